@@ -60,13 +60,13 @@ linters:
         failpoint:
           list-mode: lax
           files: ["${config-path}/internal/failpoint/**", "!$test"]
-          allow: [fletch/internal/failpoint]
+          allow: [fletch/internal/flock, fletch/internal/failpoint]
           deny:
             - { pkg: fletch, desc: "whatever may crash passes failpoints: they know nothing of it" }
         plan:
           list-mode: lax
           files: ["${config-path}/engine/plan/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/plan]
+          allow: [fletch/internal/units, fletch/fault, fletch/engine/plan]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
             - { pkg: "net", desc: "plan is pure" }
@@ -86,7 +86,7 @@ linters:
         budget:
           list-mode: lax
           files: ["${config-path}/engine/budget/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/coro, fletch/engine/budget]
+          allow: [fletch/internal/units, fletch/fault, fletch/engine/coro, fletch/engine/budget]
           deny:
             - { pkg: fletch, desc: "the accountant knows bytes and coroutines, not what they are for" }
         exec:
@@ -104,7 +104,7 @@ linters:
         shuffle:
           list-mode: lax
           files: ["${config-path}/shuffle/**", "!$test"]
-          allow: [fletch/internal/regular, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
+          allow: [fletch/internal/backoff, fletch/internal/regular, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/shuffle]
           deny:
             - { pkg: fletch, desc: "the shuffle and the engine meet in worker/attempt" }
         shuffle-small:
@@ -115,7 +115,7 @@ linters:
         storage:
           list-mode: lax
           files: ["${config-path}/storage/**", "!$test"]
-          allow: [fletch/internal/failpoint, fletch/internal/regular, fletch/internal/sealed, fletch/fault, fletch/engine/plan, fletch/storage]
+          allow: [fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/regular, fletch/internal/sealed, fletch/fault, fletch/engine/plan, fletch/storage]
           deny:
             - { pkg: fletch, desc: "storage moves bytes: it knows no records and nothing that is built on it" }
         storage-small:
@@ -138,13 +138,13 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
+          allow: [fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
@@ -206,13 +206,13 @@ linters:
         report:
           list-mode: lax
           files: ["${config-path}/report/**", "!$test"]
-          allow: [fletch/internal/terminal, fletch/fault, fletch/engine/plan, fletch/report]
+          allow: [fletch/internal/units, fletch/internal/terminal, fletch/fault, fletch/engine/plan, fletch/report]
           deny:
             - { pkg: fletch, desc: "a report is made from facts, not by what runs the job" }
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api]
+          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api alone" }
 

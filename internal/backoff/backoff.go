@@ -1,0 +1,39 @@
+// Package backoff computes the pauses between retries: exponential, capped, and with jitter, so that callers that failed
+// together do not retry together.
+package backoff
+
+import (
+	"context"
+	"math/rand/v2"
+	"time"
+)
+
+// Backoff is a sequence of pauses. Their limit starts at First and doubles up to Max. Each pause is drawn from the upper
+// half of its limit.
+type Backoff struct {
+	First, Max time.Duration
+
+	limit time.Duration // of the previous pause; zero before the first
+}
+
+// Next returns the next pause.
+func (b *Backoff) Next() time.Duration {
+	b.limit = min(max(2*b.limit, b.First), b.Max)
+	return b.limit - rand.N(b.limit/2+1)
+}
+
+// Reset starts the sequence again.
+func (b *Backoff) Reset() { b.limit = 0 }
+
+// Wait sleeps for the next pause.
+func (b *Backoff) Wait(ctx context.Context) error { return Sleep(ctx, b.Next()) }
+
+// Sleep waits for d. If ctx ends first, it returns the cause.
+func Sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	}
+}

@@ -1,0 +1,41 @@
+// Package units formats sizes and counts for people.
+package units
+
+import "strconv"
+
+// Bytes formats a size with a decimal unit: 850 B, 1.2 GB.
+func Bytes(n int64) string {
+	return scale(n, 1000, [...]string{" B", " kB", " MB", " GB", " TB", " PB", " EB"})
+}
+
+// Memory formats a size with a binary unit, as memory limits are given: 850 B, 1.5 MiB.
+func Memory(n int64) string {
+	return scale(n, 1024, [...]string{" B", " KiB", " MiB", " GiB", " TiB", " PiB", " EiB"})
+}
+
+// Count formats a number of things: 850, 12.3 M.
+func Count(n int64) string {
+	return scale(n, 1000, [...]string{"", " k", " M", " G", " T", " P", " E"})
+}
+
+// Number formats a non-negative number, with one decimal if it is below 100.
+func Number(value float64) string {
+	if value < 99.95 {
+		return strconv.FormatFloat(value, 'f', 1, 64)
+	}
+	return strconv.FormatFloat(value, 'f', 0, 64)
+}
+
+func scale(n, base int64, units [7]string) string {
+	if -base < n && n < base {
+		return strconv.FormatInt(n, 10) + units[0]
+	}
+	value, unit, sign := float64(n), 0, ""
+	if n < 0 {
+		value, sign = -value, "-"
+	}
+	for value >= float64(base)-0.5 && unit < len(units)-1 {
+		value, unit = value/float64(base), unit+1
+	}
+	return sign + Number(value) + units[unit]
+}

@@ -1,0 +1,28 @@
+package units
+
+import (
+	"math"
+	"testing"
+)
+
+func TestFormats(t *testing.T) {
+	for _, test := range []struct {
+		n                    int64
+		bytes, memory, count string
+	}{
+		{0, "0 B", "0 B", "0"},
+		{999, "999 B", "999 B", "999"},
+		{1000, "1.0 kB", "1000 B", "1.0 k"},
+		{-1536, "-1.5 kB", "-1.5 KiB", "-1.5 k"},
+		{99_950, "100 kB", "97.6 KiB", "100 k"},
+		{999_500, "1.0 MB", "976 KiB", "1.0 M"},
+		{1<<20 - 1, "1.0 MB", "1.0 MiB", "1.0 M"},
+		{256 << 20, "268 MB", "256 MiB", "268 M"},
+		{math.MaxInt64, "9.2 EB", "8.0 EiB", "9.2 E"},
+		{math.MinInt64, "-9.2 EB", "-8.0 EiB", "-9.2 E"},
+	} {
+		if got, want := [3]string{Bytes(test.n), Memory(test.n), Count(test.n)}, [3]string{test.bytes, test.memory, test.count}; got != want {
+			t.Errorf("%d: got %q, want %q", test.n, got, want)
+		}
+	}
+}
