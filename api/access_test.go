@@ -56,7 +56,7 @@ func TestAccess(t *testing.T) {
 		t.Fatal(err)
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	mux := serve.NewMux(l, trust.NewParty(trust.Identity{Role: trust.Master, Name: "m1"}, has))
+	mux := serve.NewMux(l, trust.NewCredentials(trust.Identity{Role: trust.Master, Name: "m1"}, has))
 	var servers errgroup.Group
 	servers.Go(func() error { return mux.Run(ctx) })
 	guest := trust.Role("")
@@ -83,11 +83,11 @@ func TestAccess(t *testing.T) {
 	}
 	for _, role := range []trust.Role{"", trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker, trust.Owner} {
 		for _, certified := range []bool{true, false} {
-			party := trust.NewParty(trust.Identity{Role: role, Name: "ann"}, has)
+			creds := trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, has)
 			if guest = role; !certified {
-				party = trust.Guest(secret.ServerName())
+				creds = trust.Guest(secret.ServerName())
 			}
-			conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(party)...)
+			conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(creds)...)
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -130,7 +130,7 @@ func TestOnlyMastersAreAsked(t *testing.T) {
 			return
 		}
 		defer conn.Close()
-		worker, err := trust.NewParty(trust.Identity{Role: trust.Worker, Name: "w1"}, func() *trust.Secret { return secret }).Server(t.Context(), conn)
+		worker, err := trust.NewCredentials(trust.Identity{Role: trust.Worker, Name: "w1"}, func() *trust.Secret { return secret }).Server(t.Context(), conn)
 		n := 0
 		if err == nil {
 			n, _ = worker.Read(make([]byte, 100)) // the connection ends

@@ -13,7 +13,7 @@ import (
 )
 
 // credentials let gRPC use connections whose ends know each other. A server gets them from its listener. A client makes them.
-type credentials struct{ party *trust.Party }
+type credentials struct{ creds *trust.Credentials }
 
 // authInfo is what gRPC knows of the other end.
 type authInfo struct {
@@ -29,7 +29,7 @@ func infoOf(peer trust.Identity) authInfo {
 }
 
 func (c credentials) ClientHandshake(ctx context.Context, _ string, raw net.Conn) (net.Conn, grpccredentials.AuthInfo, error) {
-	conn, err := c.party.Client(ctx, raw)
+	conn, err := c.creds.Client(ctx, raw)
 	if who := conn.Peer(); err == nil && who.Role != trust.Master && who.Role != trust.Anyone { // it would get the token
 		err = fmt.Errorf("%v is no master", who)
 	}

@@ -53,10 +53,10 @@ func ServerOptions() []grpc.ServerOption {
 
 // DialOptions returns the options for every gRPC client: limits, timeouts, and errors that come from FromStatus.
 // party is this process; nil if the cluster has no secret.
-func DialOptions(party *trust.Party) []grpc.DialOption {
+func DialOptions(creds *trust.Credentials) []grpc.DialOption {
 	return []grpc.DialOption{
-		grpc.WithTransportCredentials(credentials{party}),
-		grpc.WithPerRPCCredentials(bearer(party.Token())),
+		grpc.WithTransportCredentials(credentials{creds}),
+		grpc.WithPerRPCCredentials(bearer(creds.Token())),
 		grpc.WithNoProxy(),
 		grpc.WithDisableServiceConfig(),
 		grpc.WithDefaultCallOptions(grpc.MaxCallRecvMsgSize(MaxMessageBytes), grpc.MaxCallSendMsgSize(MaxMessageBytes)),

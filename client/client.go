@@ -37,7 +37,7 @@ type Config struct {
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
 	timeout time.Duration
-	party   *trust.Party // the user
+	creds   *trust.Credentials // the user
 	http    http.Transport
 
 	mu struct {
@@ -58,12 +58,12 @@ func New(config Config) (*Client, error) {
 			return nil, fmt.Errorf("%q is not the address of a master: use host:port", address)
 		}
 	}
-	party, err := trust.ForCommand(cmp.Or(config.Secret, os.Getenv("FLETCH_SECRET")))
+	creds, err := trust.ForCommand(cmp.Or(config.Secret, os.Getenv("FLETCH_SECRET")))
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{timeout: cmp.Or(config.Timeout, 10*time.Second), party: party}
-	c.http = http.Transport{DialContext: party.Dialer(c.timeout), IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8}
+	c := &Client{timeout: cmp.Or(config.Timeout, 10*time.Second), creds: creds}
+	c.http = http.Transport{DialContext: creds.Dialer(c.timeout), IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8}
 	c.mu.addresses = slices.Clone(config.Masters)
 	c.mu.conns = make(map[string]*grpc.ClientConn)
 	return c, nil
@@ -102,7 +102,7 @@ func (c *Client) at(address string) (api.ClusterClient, error) {
 	conn := c.mu.conns[address]
 	if conn == nil {
 		var err error
-		conn, err = grpc.NewClient("passthrough:///"+address, api.DialOptions(c.party)...)
+		conn, err = grpc.NewClient("passthrough:///"+address, api.DialOptions(c.creds)...)
 		if err != nil {
 			return nil, fmt.Errorf("connect to master %s: %w", address, err)
 		}

@@ -104,7 +104,7 @@ func TestForeignMaster(t *testing.T) {
 	}
 	var serving sync.WaitGroup
 	serving.Go(func() {
-		foreign := trust.NewParty(trust.Identity{Role: trust.Master, Name: "m1"}, func() *trust.Secret { return other })
+		foreign := trust.NewCredentials(trust.Identity{Role: trust.Master, Name: "m1"}, func() *trust.Secret { return other })
 		for {
 			conn, err := l.Accept()
 			if err != nil {

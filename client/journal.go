@@ -43,7 +43,7 @@ func (c *Client) Journal(ctx context.Context, id string) (lines []byte, err erro
 // PageKey returns a key with which this user opens the cluster's page in a browser until a time. It is empty if the user does not have the cluster's
 // secret: then the user's token opens the page, or the cluster has no secret.
 func (c *Client) PageKey(user string, until time.Time) string {
-	return c.party.PageKey(trust.Identity{Role: trust.Owner, Name: user}, until)
+	return c.creds.PageKey(trust.Identity{Role: trust.Owner, Name: user}, until)
 }
 
 // RoundTrip sends an HTTP request to a master, which passes it on to the leader, as this user. The host in the request's URL does not matter. If the
@@ -80,7 +80,7 @@ func (c *Client) sendTo(master string, r *http.Request) *http.Request {
 	sent := r.Clone(r.Context())
 	sent.URL.Scheme, sent.URL.Host, sent.Host = "http", master, master // the connection is encrypted by itself
 	sent.Header.Del("Authorization")
-	if token := c.party.Token(); token != "" {
+	if token := c.creds.Token(); token != "" {
 		sent.Header.Set("Authorization", "Bearer "+token)
 	}
 	return sent

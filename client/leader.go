@@ -74,7 +74,7 @@ func (c *Client) refused(err error) error {
 	}
 	var foreign error
 	for _, address := range c.masters() {
-		why := c.party.Foreign(address)
+		why := c.creds.Foreign(address)
 		if why == nil {
 			return nil // another cluster may have taken over the address of one master, or its file with the secret is out of date
 		}

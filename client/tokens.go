@@ -19,7 +19,7 @@ type Token struct {
 
 // CreateToken makes a token for a person or program and returns its text, which nobody can find out later.
 func (c *Client) CreateToken(ctx context.Context, name, role string, valid time.Duration) (text string, err error) {
-	t, err := c.party.NewToken()
+	t, err := c.creds.NewToken()
 	if err != nil { // the cluster may have a secret that this user does not know
 		if _, refused := c.Tokens(ctx); refused != nil {
 			err = refused

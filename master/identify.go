@@ -104,7 +104,7 @@ func (m *Master) visitor(r *http.Request) (who trust.Identity, err error) {
 		return peer.Identity, nil
 	}
 	token, isToken := trust.ParseToken(text)
-	who, isKey := m.config.Party.OpenedBy(text, time.Now())
+	who, isKey := m.config.Credentials.OpenedBy(text, time.Now())
 	switch {
 	case !shown:
 		return who, api.ErrUnproven

@@ -105,20 +105,20 @@ func TestFollowerPassesOnWhoAsks(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	party := func(who trust.Identity) *trust.Party {
-		return trust.NewParty(who, func() *trust.Secret { return secret })
+	creds := func(who trust.Identity) *trust.Credentials {
+		return trust.NewCredentials(who, func() *trust.Secret { return secret })
 	}
 	c := newCluster(t, 3)
 	for _, m := range c.masters {
 		m.stop()
 	}
 	for _, m := range c.masters {
-		m.config.Party = party(trust.Identity{Role: trust.Master, Name: m.config.ID})
+		m.config.Credentials = creds(trust.Identity{Role: trust.Master, Name: m.config.ID})
 		c.start(m)
 	}
 	leader := c.leader()
 	for _, who := range []trust.Identity{{Role: trust.Owner, Name: "ann"}, {Role: trust.Worker, Name: "w1"}} {
-		transport := &http.Transport{DialContext: party(who).Dialer(patience), DisableKeepAlives: true}
+		transport := &http.Transport{DialContext: creds(who).Dialer(patience), DisableKeepAlives: true}
 		for _, m := range c.masters {
 			for path, want := range map[string]int{"jobs": http.StatusOK, "jobs/none": map[trust.Role]int{trust.Owner: http.StatusNotFound, trust.Worker: http.StatusForbidden}[who.Role]} {
 				r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+m.config.Listen+"/api/v1/"+path, http.NoBody)

@@ -35,10 +35,10 @@ const (
 
 // newLogClient returns a client that fetches logs from workers. It keeps no connections open, because logs are rarely read. It uses no proxy
 // and follows no redirect, so it connects only to the worker's address.
-func newLogClient(party *trust.Party) *http.Client {
+func newLogClient(creds *trust.Credentials) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: party.Dialer(logWait), DisableKeepAlives: true, ResponseHeaderTimeout: logWait,
+			DialContext: creds.Dialer(logWait), DisableKeepAlives: true, ResponseHeaderTimeout: logWait,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -215,7 +215,7 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 	if err != nil {
 		return false, err
 	}
-	response, err := newLogClient(j.leader.config.Party).Do(request)
+	response, err := newLogClient(j.leader.config.Credentials).Do(request)
 	if err != nil {
 		return false, err
 	}

@@ -61,8 +61,8 @@ type Config struct {
 	Metrics string
 	// Hide are files and directories that workers hide from jobs, besides those of Private. No job may replace or extend a directory with one of them.
 	Hide []string
-	// Party is this master, as it shows itself to others; nil if the cluster has no secret.
-	Party *trust.Party
+	// Credentials is this master, as it shows itself to others; nil if the cluster has no secret.
+	Credentials *trust.Credentials
 	// ElectionTimeout is how long a master waits for a silent leader before it stands for election. Default: 500 ms.
 	ElectionTimeout time.Duration
 	// LostAfter is how long a worker may be gone before its tasks run elsewhere. Default: 10 s.
@@ -125,13 +125,13 @@ func New(config Config) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	listener, err := serve.Listen(config.Listen, config.Insecure || config.Party != nil)
+	listener, err := serve.Listen(config.Listen, config.Insecure || config.Credentials != nil)
 	if err != nil {
 		return nil, err
 	}
 	recent := &recent{}
 	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(recent.add)))
-	m := &Master{config: config, recent: recent, peers: peers{party: config.Party}, listener: listener, mux: serve.NewMux(listener, config.Party), metrics: newMetrics(), pid: int64(os.Getpid()), gone: make(chan error, 1)}
+	m := &Master{config: config, recent: recent, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials), metrics: newMetrics(), pid: int64(os.Getpid()), gone: make(chan error, 1)}
 	m.address = cmp.Or(config.Address, listener.Addr().String())
 	if config.Traces != "" {
 		m.tracer, err = traces.New(context.Background(), traces.Config{Collector: config.Traces, Cluster: config.Cluster, Log: config.Log, Journal: m.ended})
@@ -145,7 +145,7 @@ func New(config Config) (*Master, error) {
 	m.replica, err = replica.Open(replica.Config{
 		Archive: m.archive,
 		ID:      config.ID, Address: m.address, Dir: filepath.Join(config.Dir, "raft"), Cluster: config.Cluster,
-		Bootstrap: config.Peers, Listener: m.mux.Raft(), Party: config.Party, Log: config.Log, ElectionTimeout: config.ElectionTimeout,
+		Bootstrap: config.Peers, Listener: m.mux.Raft(), Credentials: config.Credentials, Log: config.Log, ElectionTimeout: config.ElectionTimeout,
 	})
 	if err != nil {
 		return nil, errors.Join(err, listener.Close())

@@ -31,7 +31,7 @@ func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
 	defer cancel()
 	// Don't use a kept connection: if the master started after an earlier call, that connection may still be waiting
 	// for its next try.
-	connection, err := grpc.NewClient("passthrough:///"+r.GetAddress(), api.DialOptions(m.config.Party)...)
+	connection, err := grpc.NewClient("passthrough:///"+r.GetAddress(), api.DialOptions(m.config.Credentials)...)
 	if err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}

@@ -14,7 +14,7 @@ import (
 
 // peers holds the connections to the other masters. A connection is made when it is first needed.
 type peers struct {
-	party *trust.Party // this master
+	creds *trust.Credentials // this master
 	mu    struct {
 		sync.Mutex
 		connections map[string]*grpc.ClientConn // by address
@@ -35,7 +35,7 @@ func (p *peers) cluster(address string) (api.ClusterClient, error) {
 	if c := p.mu.connections[address]; c != nil {
 		return api.NewClusterClient(c), nil
 	}
-	c, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(p.party)...)
+	c, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(p.creds)...)
 	if err != nil {
 		return nil, err
 	}

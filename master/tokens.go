@@ -29,7 +29,7 @@ func (s *clusterServer) AddToken(ctx context.Context, r *api.AddTokenRequest) (*
 	if err != nil {
 		return nil, err
 	}
-	if s.config.Party == nil {
+	if s.config.Credentials == nil {
 		return nil, fault.WithClass(fault.Permanent, errors.New("this cluster has no secret, so everybody may use it: give it one first (fletch secret create)"))
 	}
 	if api.Caller(ctx).Role == trust.Anyone { // the token would still count when the cluster is closed

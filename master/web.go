@@ -162,7 +162,7 @@ const headerFor = time.Minute
 
 // forward passes a request on to the leader.
 func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity, leader string) {
-	transport := &http.Transport{DialContext: s.config.Party.Dialer(askWait), DisableKeepAlives: true, ResponseHeaderTimeout: headerFor}
+	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(askWait), DisableKeepAlives: true, ResponseHeaderTimeout: headerFor}
 	defer transport.CloseIdleConnections()
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(p *httputil.ProxyRequest) {
@@ -171,7 +171,7 @@ func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity
 			p.Out.Header.Set(forwarded, s.config.ID)
 			p.Out.Header.Del("Origin")                                           // it has this master's address, and was checked
 			if r.Header.Get("Authorization") == "" && who.Role != trust.Anyone { // only this connection proves who it is
-				p.Out.Header.Set("Authorization", "Bearer "+s.config.Party.PageKey(who, time.Now().Add(forwardFor)))
+				p.Out.Header.Set("Authorization", "Bearer "+s.config.Credentials.PageKey(who, time.Now().Add(forwardFor)))
 			}
 		},
 		Transport: transport, FlushInterval: -1,

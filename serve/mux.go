@@ -28,7 +28,7 @@ const (
 // encrypted. PeerOf says who is at the other end.
 type Mux struct {
 	listener         net.Listener
-	party            *trust.Party
+	creds            *trust.Credentials
 	raft, grpc, http *branch
 	guests           *branch // gRPC of callers who have proved nothing yet
 	strangers        strangers
@@ -37,8 +37,8 @@ type Mux struct {
 
 // NewMux returns a Mux for the connections that l accepts. It accepts nothing before Run, which closes l. party is this process; nil if its
 // cluster has no secret.
-func NewMux(l net.Listener, party *trust.Party) *Mux {
-	return &Mux{listener: l, party: party, raft: newBranch(l.Addr()), grpc: newBranch(l.Addr()), http: newBranch(l.Addr()), guests: newBranch(l.Addr())}
+func NewMux(l net.Listener, creds *trust.Credentials) *Mux {
+	return &Mux{listener: l, creds: creds, raft: newBranch(l.Addr()), grpc: newBranch(l.Addr()), http: newBranch(l.Addr()), guests: newBranch(l.Addr())}
 }
 
 // Raft returns the listener for connections that start with FLETCH-RAFT/.
@@ -129,11 +129,11 @@ func pause(ctx context.Context, d time.Duration) {
 
 // dispatch finds out the protocol of a connection and passes it on.
 func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
-	raw, peer := conn, m.party.Accepts()
+	raw, peer := conn, m.creds.Accepts()
 	first, p, err := m.peek(ctx, conn)
 	sealed := p == encrypted && err == nil
 	if sealed {
-		if m.party == nil {
+		if m.creds == nil {
 			err = errForeign
 		} else {
 			conn, peer, err = m.decrypt(ctx, &peeked{Conn: conn, first: first})
@@ -156,7 +156,7 @@ func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
 func (m *Mux) decrypt(ctx context.Context, raw net.Conn) (net.Conn, trust.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, peekTime)
 	defer cancel()
-	conn, err := m.party.Server(ctx, raw)
+	conn, err := m.creds.Server(ctx, raw)
 	return conn, conn.Peer(), err
 }
 

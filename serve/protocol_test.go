@@ -14,21 +14,21 @@ import (
 func TestProtocolsByRole(t *testing.T) {
 	secret, err := trust.New()
 	must(t, err)
-	party := func(role trust.Role) *trust.Party {
-		return trust.NewParty(trust.Identity{Role: role, Name: "ann"}, func() *trust.Secret { return secret })
+	creds := func(role trust.Role) *trust.Credentials {
+		return trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, func() *trust.Secret { return secret })
 	}
 	servers := map[protocol]struct{ members, others func(*Mux) net.Listener }{
 		raftProtocol: {(*Mux).Raft, (*Mux).Raft},
 		grpcProtocol: {(*Mux).GRPC, (*Mux).Guests},
 		httpProtocol: {(*Mux).HTTP, (*Mux).HTTP},
 	}
-	clients := map[*trust.Party]trust.Role{nil: "", trust.Guest(secret.ServerName()): ""}
+	clients := map[*trust.Credentials]trust.Role{nil: "", trust.Guest(secret.ServerName()): ""}
 	for _, role := range []trust.Role{trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker, trust.Owner} {
-		clients[party(role)] = role
+		clients[creds(role)] = role
 	}
 	synctest.Test(t, func(t *testing.T) {
 		l := newMemory()
-		m := NewMux(l, party(trust.Master))
+		m := NewMux(l, creds(trust.Master))
 		run(t, m.Run)
 		for _, prefix := range prefixes {
 			want, listed := servers[prefix.is]

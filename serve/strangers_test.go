@@ -13,10 +13,10 @@ import (
 func TestStrangers(t *testing.T) {
 	secret, err := trust.New()
 	must(t, err)
-	party := trust.NewParty(trust.Identity{Role: trust.Master, Name: "m1"}, func() *trust.Secret { return secret })
+	creds := trust.NewCredentials(trust.Identity{Role: trust.Master, Name: "m1"}, func() *trust.Secret { return secret })
 	for name, listen := range map[string]func(*testing.T, net.Listener) net.Listener{
 		"a shared port": func(t *testing.T, l net.Listener) net.Listener {
-			m := NewMux(l, party)
+			m := NewMux(l, creds)
 			run(t, m.Run)
 			return m.HTTP()
 		},

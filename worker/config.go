@@ -32,8 +32,8 @@ type Config struct {
 	Insecure bool
 	// Metrics is one more address, where everybody may read /livez, /readyz and /metrics, but nothing else. Default: none.
 	Metrics string
-	// Party is this worker, as it shows itself to others; nil if the cluster has no secret.
-	Party *trust.Party
+	// Credentials is this worker, as it shows itself to others; nil if the cluster has no secret.
+	Credentials *trust.Credentials
 	// Unconfined lets the code of jobs reach all that the worker reaches. Otherwise Dir and Hide are hidden from it, except for what belongs to
 	// the job, as far as this machine can do that.
 	Unconfined bool

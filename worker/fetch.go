@@ -97,7 +97,7 @@ func (a *agent) download(ctx context.Context, sha256 string) error {
 }
 
 func (a *agent) downloadFrom(ctx context.Context, address, sha256 string) (err error) {
-	conn, err := grpc.NewClient(address, api.DialOptions(a.config.Party)...)
+	conn, err := grpc.NewClient(address, api.DialOptions(a.config.Credentials)...)
 	if err != nil {
 		return err
 	}

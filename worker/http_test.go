@@ -14,16 +14,16 @@ import (
 
 // TestOldTicket reads blocks for a job that began with a key that was removed. The reader must learn that asking again is of no use.
 func TestOldTicket(t *testing.T) {
-	parties := make([]*trust.Party, 2)
-	for i := range parties {
+	creds := make([]*trust.Credentials, 2)
+	for i := range creds {
 		secret, err := trust.New()
 		if err != nil {
 			t.Fatal(err)
 		}
-		parties[i] = trust.NewParty(trust.Identity{Role: trust.Worker, Name: "w1"}, func() *trust.Secret { return secret })
+		creds[i] = trust.NewCredentials(trust.Identity{Role: trust.Worker, Name: "w1"}, func() *trust.Secret { return secret })
 	}
-	tickets, _ := parties[1].Tickets("job")
-	a := &agent{Worker: &Worker{config: Config{Party: parties[0]}}}
+	tickets, _ := creds[1].Tickets("job")
+	a := &agent{Worker: &Worker{config: Config{Credentials: creds[0]}}}
 	server := httptest.NewServer(http.NewServeMux())
 	defer server.Close()
 	mux := server.Config.Handler.(*http.ServeMux)
@@ -42,10 +42,10 @@ func TestPagesByRole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	party := func(role trust.Role) *trust.Party {
-		return trust.NewParty(trust.Identity{Role: role, Name: "ann"}, func() *trust.Secret { return secret })
+	creds := func(role trust.Role) *trust.Credentials {
+		return trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, func() *trust.Secret { return secret })
 	}
-	b := newBench(t, func(c *Config) { c.Party = party(trust.Worker).Mixed() }) // as the test's master has no secret
+	b := newBench(t, func(c *Config) { c.Credentials = creds(trust.Worker).Mixed() }) // as the test's master has no secret
 	for role, allowed := range map[trust.Role]bool{
 		trust.Master: true, trust.Worker: true, trust.Owner: true, trust.Reader: false, trust.Submitter: false, trust.Admin: false,
 	} {
@@ -53,7 +53,7 @@ func TestPagesByRole(t *testing.T) {
 		if allowed {
 			refused = http.StatusNotFound // there is no such job
 		}
-		client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, DialContext: party(role).Dialer(patience)}}
+		client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, DialContext: creds(role).Dialer(patience)}}
 		for path, want := range map[string]int{
 			"/metrics": http.StatusOK, "/v1/jobs/none/logs": refused, "/v1/jobs/none/shuffle/0/0-1?attempts=x": refused,
 		} {

@@ -156,7 +156,7 @@ func (a *agent) giveExecutor(j *job, path string) {
 	c.granted = c.limit
 	c.loadBy = time.Now().Add(a.config.waits.load)
 	o := j.order
-	tickets, servers := a.config.Party.Tickets(o.GetJob())
+	tickets, servers := a.config.Credentials.Tickets(o.GetJob())
 	c.say(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: o.GetStages(), Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),

@@ -48,7 +48,7 @@ func (l *link) run(ctx context.Context) error {
 	refusal := ""               // the latest since then
 	for {
 		if address == "" {
-			address = leaderSearch{party: l.agent.config.Party, longest: waits.backoff, complain: l.complain, patience: waits.search}.find(ctx, l.masters.all())
+			address = leaderSearch{creds: l.agent.config.Credentials, longest: waits.backoff, complain: l.complain, patience: waits.search}.find(ctx, l.masters.all())
 		}
 		if address == "" {
 			return nil
@@ -102,7 +102,7 @@ func sleep(ctx context.Context, d time.Duration) error {
 // session runs one stream and returns after its end. welcomed says whether the master has accepted the worker. first
 // limits how long the master may take for that.
 func (l *link) session(ctx context.Context, address string, first limits) (welcomed bool, err error) {
-	conn, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(l.agent.config.Party)...)
+	conn, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(l.agent.config.Credentials)...)
 	if err != nil {
 		return false, err
 	}

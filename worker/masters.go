@@ -90,9 +90,9 @@ type opinion struct {
 
 // leaderSearch configures the search for the leader.
 type leaderSearch struct {
-	party   *trust.Party  // this worker
-	but     string        // a master to leave out
-	longest time.Duration // the longest pause between two questions to one master, approximately
+	creds   *trust.Credentials // this worker
+	but     string             // a master to leave out
+	longest time.Duration      // the longest pause between two questions to one master, approximately
 	// complain is called with the masters' answers while no leader is found: first after patience, then after twice as
 	// long, and so on. It may be nil.
 	complain func(answers []string)
@@ -112,7 +112,7 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 	ask := func(address string) {
 		if !asked[address] {
 			asked[address], answers[address] = true, "no answer"
-			asking.Go(func() { consult(ctx, s.party, address, s.longest, opinions) })
+			asking.Go(func() { consult(ctx, s.creds, address, s.longest, opinions) })
 		}
 	}
 	for _, address := range masters {
@@ -151,8 +151,8 @@ func answered(answers map[string]string) (list []string) {
 }
 
 // consult asks one master who leads, again and again until ctx ends. The pauses grow up to the longest.
-func consult(ctx context.Context, party *trust.Party, master string, longest time.Duration, opinions chan<- opinion) {
-	conn, err := grpc.NewClient("passthrough:///"+master, api.DialOptions(party)...)
+func consult(ctx context.Context, creds *trust.Credentials, master string, longest time.Duration, opinions chan<- opinion) {
+	conn, err := grpc.NewClient("passthrough:///"+master, api.DialOptions(creds)...)
 	if err != nil {
 		return // the address is invalid
 	}

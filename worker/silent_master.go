@@ -47,7 +47,7 @@ func (l *link) await(ctx context.Context, master string, within limits, heard <-
 		case <-late.C:
 			others, self := l.masters.others(master)
 			search.Go(func() {
-				other <- leaderSearch{party: l.agent.config.Party, but: self, longest: l.agent.config.waits.backoff}.find(ctx, others)
+				other <- leaderSearch{creds: l.agent.config.Credentials, but: self, longest: l.agent.config.waits.backoff}.find(ctx, others)
 			})
 		case leader := <-other:
 			return limits{}, &movedError{leader}

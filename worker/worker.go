@@ -96,11 +96,11 @@ func (w *Worker) prepare() (err error) {
 func (w *Worker) listen() (net.Listener, error) {
 	if host, port, err := net.SplitHostPort(w.config.Listen); err == nil && port == "0" && w.dir.kept != nil {
 		_, port, _ = net.SplitHostPort(w.dir.kept.Listen) //nolint:errcheck // a listener had that address
-		if l, err := serve.Listen(net.JoinHostPort(host, port), w.config.Insecure || w.config.Party != nil); err == nil {
+		if l, err := serve.Listen(net.JoinHostPort(host, port), w.config.Insecure || w.config.Credentials != nil); err == nil {
 			return l, nil
 		}
 	}
-	return serve.Listen(w.config.Listen, w.config.Insecure || w.config.Party != nil)
+	return serve.Listen(w.config.Listen, w.config.Insecure || w.config.Credentials != nil)
 }
 
 // Address returns the address of the worker's HTTP server, as others reach it.
@@ -136,7 +136,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		case <-ctx.Done():
 		}
 		// The workers serve HTTP alone.
-		mux := serve.NewMux(w.listener, w.config.Party)
+		mux := serve.NewMux(w.listener, w.config.Credentials)
 		g.Go(func() error { return mux.Run(ctx) })
 		if err := errors.Join(mux.GRPC().Close(), mux.Guests().Close(), mux.Raft().Close()); err != nil {
 			return err

@@ -74,14 +74,14 @@ func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *loc
 	defer func() { err = errors.Join(err, g.Wait()) }()
 	working, end := context.WithCancel(ctx)
 	defer end()
-	party, err := trust.ForCommand("")
+	creds, err := trust.ForCommand("")
 	if err != nil {
 		return err
 	}
 	connected := make(chan struct{}, 100*simulatedWorkers) // receives one value for each Welcome
 	for i := range simulatedWorkers {
 		w := &fakeworker.Worker{
-			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Party: party, Slots: 8, Inline: true, Attempt: nothing,
+			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Credentials: creds, Slots: 8, Inline: true, Attempt: nothing,
 			Connected: func(*api.Welcome) { connected <- struct{}{} },
 		}
 		g.Go(func() error { return w.Run(working) })

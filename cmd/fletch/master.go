@@ -84,12 +84,12 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 		}
 	}
 	log := s.log.logger(c.App.ErrWriter)
-	party, err := partyOf(log, trust.Master, s.id, s.secret, cmp.Or(s.listen, defaultMasterAddress), s.insecure)
+	creds, err := partyOf(log, trust.Master, s.id, s.secret, cmp.Or(s.listen, defaultMasterAddress), s.insecure)
 	if err != nil {
 		return err
 	}
 	config := master.Config{
-		Party: party, Hide: append(s.hide, secretPlaces(s.secret)...), Metrics: s.metrics, Traces: s.traces, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
+		Credentials: creds, Hide: append(s.hide, secretPlaces(s.secret)...), Metrics: s.metrics, Traces: s.traces, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
 		ID: s.id, Dir: s.dir, Listen: cmp.Or(s.listen, defaultMasterAddress), Address: s.advertise, Cluster: cmp.Or(s.cluster, defaultCluster),
 		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, Version: thisVersion().String(), Log: log,
 	}

@@ -21,14 +21,14 @@ func secretSetting(path *string) config.Setting {
 }
 
 // partyOf returns who a master or worker is that listens on an address.
-func partyOf(log *slog.Logger, role trust.Role, name, secret, listen string, insecure bool) (*trust.Party, error) {
-	party, err := trust.ForDaemon(role, name, secret, reachable(listen), insecure, func(err error) {
+func partyOf(log *slog.Logger, role trust.Role, name, secret, listen string, insecure bool) (*trust.Credentials, error) {
+	creds, err := trust.ForDaemon(role, name, secret, reachable(listen), insecure, func(err error) {
 		log.Warn("can't read the cluster's secret any more, so the last one still counts", "error", err)
 	})
 	if insecure && err == nil {
 		log.Warn("everybody who reaches this process can use it: to close the cluster, give all its processes a secret, then remove insecure")
 	}
-	return party, err
+	return creds, err
 }
 
 // reachable tells whether other machines may reach a process that listens on an address.

@@ -108,12 +108,12 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	log := s.log.logger(c.App.ErrWriter)
-	party, err := partyOf(log, trust.Worker, s.id, s.secret, s.listen, s.insecure)
+	creds, err := partyOf(log, trust.Worker, s.id, s.secret, s.listen, s.insecure)
 	if err != nil {
 		return err
 	}
 	w, err := worker.New(worker.Config{
-		Party: party, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPlaces(s.secret), masterBeside(s.dir)),
+		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPlaces(s.secret), masterBeside(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure,
 		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Log: log,
 	})

@@ -26,7 +26,7 @@ func BenchmarkBytes(b *testing.B) {
 			go func() {
 				conn, err := l.Accept()
 				if err == nil && protect {
-					conn, err = NewParty(Identity{Worker, "w1"}, has).Server(context.Background(), conn)
+					conn, err = NewCredentials(Identity{Worker, "w1"}, has).Server(context.Background(), conn)
 				}
 				for err == nil {
 					_, err = conn.Write(make([]byte, block))
@@ -35,7 +35,7 @@ func BenchmarkBytes(b *testing.B) {
 			}()
 			conn, err := net.Dial("tcp", l.Addr().String())
 			if err == nil && protect {
-				conn, err = NewParty(Identity{Worker, "w2"}, has).Client(b.Context(), conn)
+				conn, err = NewCredentials(Identity{Worker, "w2"}, has).Client(b.Context(), conn)
 			}
 			if err != nil {
 				b.Fatal(err)

@@ -83,7 +83,7 @@ func TestCompany(t *testing.T) {
 		{certified(marked, "fletch://master/m1"), certified(marked, "fletch://worker/w1")},
 		{certified(shared, "fletch://master/m1"), certified(shared, "fletch://worker/w1")},
 	}
-	party := func(role Role, name, text string) *Party {
+	creds := func(role Role, name, text string) *Credentials {
 		s, err := Parse([]byte(text))
 		if err != nil {
 			t.Fatal(err)
@@ -91,33 +91,33 @@ func TestCompany(t *testing.T) {
 		if again, err := Parse(s.Encode()); err != nil || !bytes.Equal(again.Encode(), s.Encode()) {
 			t.Errorf("written again: %v", err)
 		}
-		return NewParty(Identity{role, name}, has(s))
+		return NewCredentials(Identity{role, name}, has(s))
 	}
 	want := [2]Identity{{Worker, "w1"}, {Master, "m1"}}
 	for i := range steps {
 		for k := max(0, i-1); k < min(len(steps), i+2); k++ {
-			if seen, err := connect(t, party(Worker, "w1", steps[i][1]), party(Master, "m1", steps[k][0])); err != nil || seen != want {
+			if seen, err := connect(t, creds(Worker, "w1", steps[i][1]), creds(Master, "m1", steps[k][0])); err != nil || seen != want {
 				t.Errorf("step %d connects to step %d: %v, %v", i, k, seen, err)
 			}
-			from, to := party(Worker, "w1", steps[i][1]), party(Worker, "w2", steps[k][1])
+			from, to := creds(Worker, "w1", steps[i][1]), creds(Worker, "w2", steps[k][1])
 			tickets, servers := from.Tickets("job")
 			if _, err := connect(t, Guest(servers...), to); err != nil || !to.Admits("job", tickets) {
 				t.Errorf("the code of a job at step %d gets nothing at step %d: %v", i, k, err)
 			}
 		}
 	}
-	if _, err := connect(t, party(Worker, "w1", shared), party(Master, "m1", steps[3][0])); !errors.Is(err, errForeign) {
+	if _, err := connect(t, creds(Worker, "w1", shared), creds(Master, "m1", steps[3][0])); !errors.Is(err, errForeign) {
 		t.Errorf("the key alone still proves something: %v", err)
 	}
 
 	for _, role := range []Role{Reader, Submitter, Admin, Owner} {
-		server := party(role, "ann", certified(shared, "fletch://"+string(role)+"/ann"))
-		if _, err := connect(t, party(Worker, "w1", steps[3][1]), server); err == nil || !strings.Contains(err.Error(), "is no server") {
+		server := creds(role, "ann", certified(shared, "fletch://"+string(role)+"/ann"))
+		if _, err := connect(t, creds(Worker, "w1", steps[3][1]), server); err == nil || !strings.Contains(err.Error(), "is no server") {
 			t.Errorf("%s ann serves: %v", role, err)
 		}
 	}
 
-	token, err := party(Worker, "w1", shared).NewToken()
+	token, err := creds(Worker, "w1", shared).NewToken()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,7 +11,7 @@ import (
 
 // ForCommand returns who this user is for a cluster. path names the file with the cluster's secret or the user's token. If it is empty, the user's own one counts, and a
 // cluster without encryption is accepted. Without any secret, the user is nobody in particular.
-func ForCommand(path string) (*Party, error) {
+func ForCommand(path string) (*Credentials, error) {
 	who := Identity{Owner, "unknown"}
 	if u, err := user.Current(); err == nil {
 		who.Name = strings.ToValidUTF8(u.Username, "?")
@@ -31,7 +31,7 @@ func ForCommand(path string) (*Party, error) {
 		if err != nil {
 			return nil, err
 		}
-		return NewParty(who, source.Secret), nil
+		return NewCredentials(who, source.Secret), nil
 	}
 	own, err := OwnPath()
 	if err != nil {
@@ -44,15 +44,15 @@ func ForCommand(path string) (*Party, error) {
 	if err != nil {
 		return nil, err
 	}
-	party := NewParty(who, source.Secret).Mixed()
-	party.unnamed = true
-	return party, nil
+	creds := NewCredentials(who, source.Secret).Mixed()
+	creds.unnamed = true
+	return creds, nil
 }
 
 // ForDaemon returns who a master or worker is. path names the file with the cluster's secret. If it is empty, a process that only this machine
 // reaches has the secret of its user, and others are open to everybody: insecure has to permit that. complain is told when a file that has changed can't
 // be read.
-func ForDaemon(role Role, name, path string, reachable, insecure bool, complain func(error)) (*Party, error) {
+func ForDaemon(role Role, name, path string, reachable, insecure bool, complain func(error)) (*Credentials, error) {
 	var source *Source
 	var err error
 	switch {
@@ -66,10 +66,10 @@ func ForDaemon(role Role, name, path string, reachable, insecure bool, complain 
 	if err != nil {
 		return nil, err
 	}
-	party := NewParty(Identity{role, name}, source.Secret)
-	party.unnamed = path == ""
+	creds := NewCredentials(Identity{role, name}, source.Secret)
+	creds.unnamed = path == ""
 	if insecure {
-		party.Mixed()
+		creds.Mixed()
 	}
-	return party, nil
+	return creds, nil
 }

@@ -15,7 +15,7 @@ const pagePrefix = "fletch-page-1-"
 
 // PageKey returns a key that opens the cluster's page in a browser until a time, for somebody whom a party with the secret knows. Masters know it without
 // having been told. It is empty if the party has no secret.
-func (p *Party) PageKey(who Identity, until time.Time) string {
+func (p *Credentials) PageKey(who Identity, until time.Time) string {
 	if p == nil || p.secret == nil {
 		return ""
 	}
@@ -30,7 +30,7 @@ func (k *key) page(text string) []byte {
 }
 
 // OpenedBy returns who has a key of PageKey.
-func (p *Party) OpenedBy(pageKey string, now time.Time) (who Identity, ok bool) {
+func (p *Credentials) OpenedBy(pageKey string, now time.Time) (who Identity, ok bool) {
 	text, ok := strings.CutPrefix(pageKey, pagePrefix)
 	parts := strings.Split(text, ".")
 	if !ok || len(parts) != 4 || p == nil || p.secret == nil {

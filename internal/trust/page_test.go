@@ -7,14 +7,14 @@ import (
 )
 
 func TestPageKey(t *testing.T) {
-	party := func() *Party {
+	creds := func() *Credentials {
 		secret, err := New()
 		if err != nil {
 			t.Fatal(err)
 		}
-		return NewParty(Identity{Role: Master, Name: "m1"}, func() *Secret { return secret })
+		return NewCredentials(Identity{Role: Master, Name: "m1"}, func() *Secret { return secret })
 	}
-	own, other := party(), party()
+	own, other := creds(), creds()
 	now := time.Now()
 	key := own.PageKey(Identity{Role: Owner, Name: "ann@home"}, now.Add(time.Hour))
 	if who, ok := own.OpenedBy(key, now); !ok || who != (Identity{Role: Owner, Name: "ann@home"}) {
@@ -35,7 +35,7 @@ func TestPageKey(t *testing.T) {
 			t.Errorf("%s opens the page for %v", what, who)
 		}
 	}
-	if (*Party)(nil).PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" || Guest("x").PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" {
+	if (*Credentials)(nil).PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" || Guest("x").PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" {
 		t.Error("somebody without a secret makes keys")
 	}
 }

@@ -18,7 +18,7 @@ func TestMixedClientAfterCrash(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	client := NewParty(Identity{Owner, "ann"}, has(secret)).Mixed()
+	client := NewCredentials(Identity{Owner, "ann"}, has(secret)).Mixed()
 	dial := func(serve func(net.Conn)) (*Conn, error) {
 		t.Helper()
 		served := make(chan struct{})
@@ -44,7 +44,7 @@ func TestMixedClientAfterCrash(t *testing.T) {
 	}
 	crash := func(net.Conn) {}
 	proves := func(c net.Conn) {
-		NewParty(Identity{Master, "m1"}, has(secret)).Server(context.Background(), c) // the client says whether it has worked
+		NewCredentials(Identity{Master, "m1"}, has(secret)).Server(context.Background(), c) // the client says whether it has worked
 	}
 	for range 3 {
 		if _, err := dial(crash); err == nil {
@@ -70,7 +70,7 @@ func TestMixedDialer(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
 	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true, DialContext: NewParty(Identity{Master, "m1"}, has(newSecret(t))).Mixed().Dialer(time.Minute),
+		DisableKeepAlives: true, DialContext: NewCredentials(Identity{Master, "m1"}, has(newSecret(t))).Mixed().Dialer(time.Minute),
 	}}
 	reply, err := client.Get(server.URL)
 	if err != nil {
@@ -90,7 +90,7 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 		named      string
 		open, want bool
 	}{{"", true, true}, {"", false, false}, {own.path, true, false}} {
-		server := NewParty(Identity{Master, "m1"}, has(newSecret(t)))
+		server := NewCredentials(Identity{Master, "m1"}, has(newSecret(t)))
 		if c.open {
 			server.Mixed()
 		}
@@ -103,7 +103,7 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 			t.Fatal(err)
 		}
 		pipe, _ := net.Pipe() // all of them have the same address
-		for _, client := range []*Party{command, daemon} {
+		for _, client := range []*Credentials{command, daemon} {
 			_, err = connect(t, client, server)
 			if client.plain.talksTo(pipe) != c.want || errors.Is(err, errForeign) == c.want {
 				t.Errorf("%v with secret %q, open %v: %v", client.who, c.named, c.open, err)
@@ -115,8 +115,8 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 // TestTicketsWhileOpen starts a job on the first worker that has got a secret. It has to read the blocks of workers that can't encrypt.
 func TestTicketsWhileOpen(t *testing.T) {
 	secret := newSecret(t)
-	tickets, servers := NewParty(Identity{Worker, "w1"}, has(secret)).Mixed().Tickets("job")
-	if len(servers) > 0 || !NewParty(Identity{Worker, "w2"}, has(secret)).Admits("job", tickets) {
+	tickets, servers := NewCredentials(Identity{Worker, "w1"}, has(secret)).Mixed().Tickets("job")
+	if len(servers) > 0 || !NewCredentials(Identity{Worker, "w2"}, has(secret)).Admits("job", tickets) {
 		t.Errorf("the job encrypts for %q, or a worker that is closed already refuses it", servers)
 	}
 }

@@ -11,7 +11,7 @@ import (
 // that they know servers by. Whoever has them can't make one for another job. There is one for each key, as the job may run until another key
 // proves. Both are empty if the cluster has no secret. There are no servers while it is open: executors encrypt if they have some, and other workers may not
 // be able to yet.
-func (p *Party) Tickets(job string) (tickets, servers []string) {
+func (p *Credentials) Tickets(job string) (tickets, servers []string) {
 	if p == nil {
 		return nil, nil
 	}
@@ -32,7 +32,7 @@ func (k *key) ticket(job string) []byte {
 }
 
 // Admits reports whether one of the tickets is that of a job.
-func (p *Party) Admits(job string, tickets []string) bool {
+func (p *Credentials) Admits(job string, tickets []string) bool {
 	if p == nil {
 		return false
 	}

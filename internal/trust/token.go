@@ -20,7 +20,7 @@ type Token struct {
 const tokenPrefix = "fletch-token-1-"
 
 // NewToken returns a new token for the cluster that a party belongs to.
-func (p *Party) NewToken() (Token, error) {
+func (p *Credentials) NewToken() (Token, error) {
 	if p == nil {
 		return Token{}, errors.New("this cluster has no secret, so everybody may use it: give it one first (fletch secret create)")
 	}

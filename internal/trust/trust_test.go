@@ -31,7 +31,7 @@ func newSecret(t *testing.T) *Secret {
 func has(s *Secret) func() *Secret { return func() *Secret { return s } }
 
 // connect lets two parties shake hands, and returns whom each of them sees.
-func connect(t *testing.T, client, server *Party) (seen [2]Identity, err error) {
+func connect(t *testing.T, client, server *Credentials) (seen [2]Identity, err error) {
 	t.Helper()
 	a, b := net.Pipe()
 	defer a.Close()
@@ -68,30 +68,30 @@ func TestParties(t *testing.T) {
 	}
 	for i := range rotating {
 		for k := max(0, i-1); k < min(len(rotating), i+2); k++ {
-			seen, err := connect(t, NewParty(worker, has(rotating[i])), NewParty(master, has(rotating[k])))
+			seen, err := connect(t, NewCredentials(worker, has(rotating[i])), NewCredentials(master, has(rotating[k])))
 			if want := [2]Identity{worker, master}; err != nil || seen != want {
 				t.Errorf("step %d connects to step %d: %v, %v", i, k, seen, err)
 			}
 		}
 	}
 	for i, secret := range rotating[1:] { // a job that begins after the first step goes on until the end
-		tickets, servers := NewParty(worker, has(secret)).Tickets("job")
+		tickets, servers := NewCredentials(worker, has(secret)).Tickets("job")
 		for k, later := range rotating[1+i:] {
-			to := NewParty(worker, has(later))
+			to := NewCredentials(worker, has(later))
 			if _, err := connect(t, Guest(servers...), to); err != nil || !to.Admits("job", tickets) {
 				t.Errorf("a job of step %d gets nothing at step %d: %v", 1+i, 1+i+k, err)
 			}
 		}
 	}
-	if seen, err := connect(t, Guest(first.ServerName()), NewParty(master, has(rotating[2]))); err != nil || seen != [2]Identity{{}, master} {
+	if seen, err := connect(t, Guest(first.ServerName()), NewCredentials(master, has(rotating[2]))); err != nil || seen != [2]Identity{{}, master} {
 		t.Errorf("a guest: %v, %v", seen, err)
 	}
-	for name, client := range map[string]*Party{"another secret": NewParty(worker, has(other)), "a guest of another cluster": Guest(other.ServerName())} {
-		if _, err := connect(t, client, NewParty(master, has(first))); !errors.Is(err, errForeign) {
+	for name, client := range map[string]*Credentials{"another secret": NewCredentials(worker, has(other)), "a guest of another cluster": Guest(other.ServerName())} {
+		if _, err := connect(t, client, NewCredentials(master, has(first))); !errors.Is(err, errForeign) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := connect(t, NewParty(worker, has(first)), NewParty(master, has(other))); !errors.Is(err, errForeign) {
+	if _, err := connect(t, NewCredentials(worker, has(first)), NewCredentials(master, has(other))); !errors.Is(err, errForeign) {
 		t.Errorf("a foreign server: %v", err)
 	}
 }
@@ -107,10 +107,10 @@ func TestRemovedKey(t *testing.T) {
 	var client *Conn
 	go func() {
 		var err error
-		client, err = NewParty(Identity{Owner, "eve"}, has(first)).Client(t.Context(), a)
+		client, err = NewCredentials(Identity{Owner, "eve"}, has(first)).Client(t.Context(), a)
 		connected <- err
 	}()
-	server, err := NewParty(Identity{Master, "m1"}, func() *Secret { return now }).Server(t.Context(), b)
+	server, err := NewCredentials(Identity{Master, "m1"}, func() *Secret { return now }).Server(t.Context(), b)
 	if err = errors.Join(err, <-connected); err != nil {
 		t.Fatal(err)
 	}
@@ -161,7 +161,7 @@ func TestReplace(t *testing.T) {
 func TestErrorsTellNoSecret(t *testing.T) {
 	s := newSecret(t)
 	_, text, _ := strings.Cut(strings.TrimSpace(string(s.Encode())), "\n")
-	token, err := NewParty(Identity{Owner, "ann"}, has(s)).NewToken()
+	token, err := NewCredentials(Identity{Owner, "ann"}, has(s)).NewToken()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -248,13 +248,13 @@ func TestReplay(t *testing.T) {
 		defer talking.Wait()
 		defer b.Close()
 		talking.Go(func() { client(a) })
-		_, err := NewParty(Identity{Master, "m1"}, has(secret)).Server(t.Context(), b)
+		_, err := NewCredentials(Identity{Master, "m1"}, has(secret)).Server(t.Context(), b)
 		return err
 	}
 	first := new(recording)
 	if err := serve(func(c net.Conn) {
 		first.Conn = c
-		NewParty(Identity{Owner, "ann"}, has(secret)).Client(t.Context(), first) // the server says whether it has worked
+		NewCredentials(Identity{Owner, "ann"}, has(secret)).Client(t.Context(), first) // the server says whether it has worked
 	}); err != nil {
 		t.Fatal(err)
 	}
@@ -269,14 +269,14 @@ func TestReplay(t *testing.T) {
 // TestNameIsText shows a certificate whose name can't be a label of metrics.
 func TestNameIsText(t *testing.T) {
 	secret := newSecret(t)
-	if seen, err := connect(t, NewParty(Identity{Owner, "j\xfcrgen"}, has(secret)), NewParty(Identity{Master, "m1"}, has(secret))); err == nil {
+	if seen, err := connect(t, NewCredentials(Identity{Owner, "j\xfcrgen"}, has(secret)), NewCredentials(Identity{Master, "m1"}, has(secret))); err == nil {
 		t.Errorf("%q is accepted", seen[0])
 	}
 }
 
 // TestTokenFile names files that have no usable token.
 func TestTokenFile(t *testing.T) {
-	token, err := NewParty(Identity{Owner, "ann"}, has(newSecret(t))).NewToken()
+	token, err := NewCredentials(Identity{Owner, "ann"}, has(newSecret(t))).NewToken()
 	path := filepath.Join(t.TempDir(), "token")
 	if err = errors.Join(err, os.WriteFile(path, []byte(token.Text()[:70]), 0o600)); err != nil {
 		t.Fatal(err)
@@ -303,7 +303,7 @@ func TestReplaceLinked(t *testing.T) {
 func TestRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		secret := newSecret(t)
-		master, worker := NewParty(Identity{Master, "m1"}, has(secret)), NewParty(Identity{Worker, "w1"}, has(secret))
+		master, worker := NewCredentials(Identity{Master, "m1"}, has(secret)), NewCredentials(Identity{Worker, "w1"}, has(secret))
 		for range 30 {
 			if _, err := connect(t, worker, master); err != nil {
 				t.Fatalf("at %v: %v", time.Now(), err)
@@ -347,23 +347,23 @@ func TestSecretFile(t *testing.T) {
 func TestTickets(t *testing.T) {
 	first, second := newSecret(t), newSecret(t)
 	both := &Secret{keys: []*key{second.keys[0], first.keys[0]}}
-	party := func(s *Secret) *Party { return NewParty(Identity{Worker, "w1"}, has(s)) }
-	tickets, servers := party(first).Tickets("a")
+	creds := func(s *Secret) *Credentials { return NewCredentials(Identity{Worker, "w1"}, has(s)) }
+	tickets, servers := creds(first).Tickets("a")
 	if !slices.Equal(servers, []string{first.ServerName()}) {
 		t.Errorf("the servers are %s", servers)
 	}
-	of, _ := party(both).Tickets("a")
+	of, _ := creds(both).Tickets("a")
 	for _, c := range []struct {
-		party   *Party
+		creds   *Credentials
 		job     string
 		tickets []string
 		want    bool
 	}{
-		{party(first), "a", tickets, true}, {party(both), "a", tickets, true}, {party(second), "a", tickets, false},
-		{party(first), "a", of, true}, {party(second), "a", of, true},
-		{party(first), "b", tickets, false}, {party(first), "a", nil, false}, {party(first), "a", []string{"", "?"}, false}, {nil, "a", tickets, false},
+		{creds(first), "a", tickets, true}, {creds(both), "a", tickets, true}, {creds(second), "a", tickets, false},
+		{creds(first), "a", of, true}, {creds(second), "a", of, true},
+		{creds(first), "b", tickets, false}, {creds(first), "a", nil, false}, {creds(first), "a", []string{"", "?"}, false}, {nil, "a", tickets, false},
 	} {
-		if got := c.party.Admits(c.job, c.tickets); got != c.want {
+		if got := c.creds.Admits(c.job, c.tickets); got != c.want {
 			t.Errorf("job %s, tickets %q: %v", c.job, c.tickets, got)
 		}
 	}
@@ -376,7 +376,7 @@ func TestSilentClient(t *testing.T) {
 		defer a.Close()
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
-		if _, err := NewParty(Identity{Master, "m1"}, has(newSecret(t))).Server(ctx, b); !errors.Is(err, context.DeadlineExceeded) {
+		if _, err := NewCredentials(Identity{Master, "m1"}, has(newSecret(t))).Server(ctx, b); !errors.Is(err, context.DeadlineExceeded) {
 			t.Error(err)
 		}
 	})

@@ -72,7 +72,7 @@ func (s *stream) dial(ctx context.Context, to string, timeout time.Duration) (*p
 	if err != nil {
 		return nil, "", err
 	}
-	known, err := s.config.Party.Client(ctx, raw)
+	known, err := s.config.Credentials.Client(ctx, raw)
 	if err == nil {
 		err = isMaster(known.Peer())
 	}

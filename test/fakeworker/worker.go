@@ -23,8 +23,8 @@ import (
 type Worker struct {
 	ID          string
 	Incarnation string
-	Masters     []string     // addresses
-	Party       *trust.Party // as whom it connects; nil if the cluster has no secret
+	Masters     []string           // addresses
+	Credentials *trust.Credentials // as whom it connects; nil if the cluster has no secret
 	Slots       int
 	Address     string // of its HTTP server, which is optional
 	// Attempt runs an attempt and returns its end, or nil to leave it running until it is stopped. It is called on the worker's receiving
@@ -83,7 +83,7 @@ func (w *Worker) Run(ctx context.Context) error {
 
 // connect serves one stream until it ends.
 func (w *Worker) connect(ctx context.Context, address string, attempts *sync.WaitGroup) error {
-	connection, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(w.Party)...)
+	connection, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(w.Credentials)...)
 	if err != nil {
 		return err
 	}

@@ -97,7 +97,7 @@ func (p *Program) Gone(t *testing.T, pids ...int) {
 }
 
 // Owner is the test program, as the user whose commands it runs.
-var Owner *trust.Party
+var Owner *trust.Credentials
 
 // HTTP requests the daemons' pages as the Owner, each over a new connection. The addresses begin with http:, as the connections are encrypted below that.
 var HTTP = http.Client{Timeout: Patience, Transport: &http.Transport{

@@ -15,9 +15,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Party is a process, as it shows itself to others. Connections are encrypted with TLS 1.3. It is safe for concurrent use. A nil Party is a
+// Credentials is a process, as it shows itself to others. Connections are encrypted with TLS 1.3. It is safe for concurrent use. A nil Credentials is a
 // process of a cluster without a secret, whose connections are neither encrypted nor authenticated.
-type Party struct {
+type Credentials struct {
 	who    Identity
 	secret func() *Secret // nil or no secret: it proves nothing
 	known  func(server string) bool
@@ -35,9 +35,9 @@ type Party struct {
 	certs map[string]*tls.Certificate // by the name of the authority
 }
 
-// NewParty returns a process that has the cluster's secret. secret is called for each connection, as the secret may change.
-func NewParty(who Identity, secret func() *Secret) *Party {
-	return &Party{
+// NewCredentials returns a process that has the cluster's secret. secret is called for each connection, as the secret may change.
+func NewCredentials(who Identity, secret func() *Secret) *Credentials {
+	return &Credentials{
 		who: who, secret: secret, certs: map[string]*tls.Certificate{},
 		asks:  func() string { return secret().ServerName() },
 		known: func(server string) bool { return secret().accepts(server) },
@@ -46,23 +46,23 @@ func NewParty(who Identity, secret func() *Secret) *Party {
 
 // Mixed lets the process also use connections without encryption, with everybody who can't encrypt. So a cluster gets a secret one process after
 // the other.
-func (p *Party) Mixed() *Party {
+func (p *Credentials) Mixed() *Credentials {
 	p.plain = &plain{}
 	return p
 }
 
 // Guest returns a process that has no secret, but knows the names of the cluster's authorities. It can only be a client.
-func Guest(servers ...string) *Party {
-	return &Party{asks: func() string { return servers[0] }, known: func(s string) bool { return slices.Contains(servers, s) }}
+func Guest(servers ...string) *Credentials {
+	return &Credentials{asks: func() string { return servers[0] }, known: func(s string) bool { return slices.Contains(servers, s) }}
 }
 
-func (p *Party) with(t Token) *Party {
+func (p *Credentials) with(t Token) *Credentials {
 	p.token = t.Text()
 	return p
 }
 
 // Token returns the text of the token that goes with each call, or an empty string.
-func (p *Party) Token() string {
+func (p *Credentials) Token() string {
 	if p == nil {
 		return ""
 	}
@@ -89,7 +89,7 @@ func (c *Conn) Read(p []byte) (int, error) {
 func (c *Conn) Peer() Identity { return c.peer }
 
 // Accepts returns who is at the other end of a connection without encryption: Anyone if the cluster has no secret yet, or else the zero value.
-func (p *Party) Accepts() Identity {
+func (p *Credentials) Accepts() Identity {
 	if p == nil || p.plain != nil {
 		return Identity{Role: Anyone}
 	}
@@ -100,7 +100,7 @@ func (p *Party) Accepts() Identity {
 const openProtocol = "fletch-open"
 
 // Server waits until the client has proved who it is, or has said that it won't.
-func (p *Party) Server(ctx context.Context, conn net.Conn) (*Conn, error) {
+func (p *Credentials) Server(ctx context.Context, conn net.Conn) (*Conn, error) {
 	out := new(Conn)
 	config := &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, ClientAuth: tls.RequestClientCert,
@@ -130,7 +130,7 @@ func (p *Party) Server(ctx context.Context, conn net.Conn) (*Conn, error) {
 }
 
 // Client proves who this process is, and checks the server. The connection's Peer is the server.
-func (p *Party) Client(ctx context.Context, conn net.Conn) (*Conn, error) {
+func (p *Credentials) Client(ctx context.Context, conn net.Conn) (*Conn, error) {
 	if p == nil || p.plain.talksTo(conn) {
 		return &Conn{Conn: conn, peer: Identity{Role: Anyone}}, nil
 	}
@@ -180,7 +180,7 @@ func (p *Party) Client(ctx context.Context, conn net.Conn) (*Conn, error) {
 }
 
 // certificate returns this process's certificate by the authority of that name, or by its first one.
-func (p *Party) certificate(server string) (*tls.Certificate, error) {
+func (p *Credentials) certificate(server string) (*tls.Certificate, error) {
 	secret := p.secret()
 	k := secret.key(server)
 	if secret.company.own != nil && (k == nil || k.state != old) {
@@ -203,7 +203,7 @@ func (p *Party) certificate(server string) (*tls.Certificate, error) {
 }
 
 // Foreign returns why a server can't be this party's, or nil if that is not known.
-func (p *Party) Foreign(address string) error {
+func (p *Credentials) Foreign(address string) error {
 	if p == nil {
 		return nil
 	}
@@ -213,7 +213,7 @@ func (p *Party) Foreign(address string) error {
 }
 
 // Dialer returns a function for http.Transport, whose connections prove who this process is.
-func (p *Party) Dialer(within time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
+func (p *Credentials) Dialer(within time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
@@ -225,7 +225,7 @@ func (p *Party) Dialer(within time.Duration) func(ctx context.Context, network, 
 	}
 }
 
-func (p *Party) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (p *Credentials) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	raw, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
@@ -246,7 +246,7 @@ func Near(conn net.Conn) bool {
 }
 
 // Protect encrypts a connection unless both ends are processes of this user on this machine.
-func (p *Party) Protect(ctx context.Context, conn net.Conn) (net.Conn, error) {
+func (p *Credentials) Protect(ctx context.Context, conn net.Conn) (net.Conn, error) {
 	if Near(conn) && isOwn(conn) {
 		return conn, nil
 	}
