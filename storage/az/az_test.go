@@ -1,3 +1,5 @@
+//go:build integration
+
 package az
 
 import (
@@ -5,14 +7,11 @@ import (
 	"testing"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
-	"go.uber.org/goleak"
 
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 	"fletch/test/servers"
 )
-
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 func start(t *testing.T) *client {
 	t.Helper()

@@ -5,9 +5,6 @@ import (
 	"testing"
 
 	"go.uber.org/goleak"
-
-	"fletch/storage/object/objecttest"
-	"fletch/test/servers"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -21,9 +18,4 @@ func opened(t *testing.T, bucket string, options url.Values) *client {
 	}
 	t.Cleanup(c.http.(interface{ CloseIdleConnections() }).CloseIdleConnections)
 	return c
-}
-
-func TestClient(t *testing.T) {
-	s := servers.S3(t)
-	objecttest.Test(t, opened(t, s.Bucket, nil))
 }

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"net"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,6 +8,7 @@ import (
 
 	"fletch/internal/sealed"
 	"fletch/test/harness"
+	"fletch/test/loopback"
 )
 
 // TestDaemonRefused starts daemons with wrong settings. They must end and give the reason.
@@ -37,7 +37,7 @@ func TestDaemonRefused(t *testing.T) {
 	newCluster := another("newer", "", "cluster.json")
 	harness.Must(t, os.WriteFile(filepath.Join(newCluster, "cluster.json"), []byte(`{"format":99}`), 0o600))
 	master, worker := c.Masters[0].Address, c.Workers[0].Address
-	free := freeAddress(t)
+	free := loopback.Address()
 	begin := "master --id m1 --listen " + free + " --peers m1=" + free + " --dir "
 	for _, test := range []struct{ want, args string }{
 		{master + ` is in use`, "master --id m1 --listen " + master + " --dir " + dir + "/m --peers m1=" + master},
@@ -49,7 +49,7 @@ func TestDaemonRefused(t *testing.T) {
 		{`newer version of fletch`, begin + newer("m1", "raft/replica.json") + " --cluster " + c.ID},
 		{`newer version`, "worker --dir " + newer("w1", "worker.json")},
 		{`has format 99`, "cluster up --dir " + newCluster},
-		{`join the cluster: .* cluster "?other`, "master --id x --cluster other --listen " + freeAddress(t) + " --dir " + dir + "/x --peers m1=" + master + " --join " + master},
+		{`join the cluster: .* cluster "?other`, "master --id x --cluster other --listen " + loopback.Address() + " --dir " + dir + "/x --peers m1=" + master + " --join " + master},
 		{`--insecure`, "master --id x --listen 0.0.0.0:1 --peers x=0.0.0.0:1 --dir " + dir + "/open"},
 		{`--insecure`, "worker --listen 0.0.0.0:0 --dir " + dir + "/open"},
 	} {
@@ -65,12 +65,4 @@ func TestWorkerOfAnotherCluster(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)
 	c.Complains(t, 1, `belongs to cluster "?other`, "worker", "--cluster", "other", "--dir", t.TempDir(), "--master", c.Addresses())
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	harness.Must(t, err)
-	defer l.Close()
-	return l.Addr().String()
 }

@@ -1,3 +1,5 @@
+//go:build integration
+
 package cluster
 
 import (
@@ -10,6 +12,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/report"
 	"fletch/test/harness"
+	"fletch/test/loopback"
 	"fletch/test/servers"
 )
 
@@ -17,7 +20,7 @@ import (
 // killed meanwhile.
 func TestStore(t *testing.T) {
 	t.Parallel()
-	store := servers.S3For(t, "127.0.0.1")
+	store := servers.S3At(t, loopback.Address())
 	within := size
 	within.Environment, within.Failpoints = store.Environment, true
 	c := fletch.Cluster(t, within)

@@ -1,21 +1,21 @@
 package servers
 
 import (
-	"bufio"
 	"context"
 	"crypto/sha256"
 	"embed"
 	"errors"
 	"fmt"
+	"net/url"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
-	"syscall"
 	"testing"
-	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob"
+
+	"fletch/internal/flock"
+	"fletch/test/loopback"
 )
 
 // Azure starts Azurite, Microsoft's emulator of Azure Storage, and returns the name of an empty container in it. Until the test ends, the
@@ -24,35 +24,12 @@ func Azure(t testing.TB) string {
 	t.Helper()
 	program := azurite(t)
 	dir := t.TempDir() // it is removed after the server has ended
-	server := exec.CommandContext(context.WithoutCancel(t.Context()), "node", program, "--blobPort", "0", "--location", dir, "--silent", "--disableTelemetry",
-		"--skipApiVersionCheck", "--loose") // it refuses checksums otherwise
-	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	var problems strings.Builder
-	server.Stderr = &problems
-	output, err := server.StdoutPipe()
-	if err == nil {
-		err = server.Start()
-	}
-	if err != nil {
-		t.Fatalf("start azurite: %v", err)
-	}
-	t.Cleanup(func() {
-		server.Process.Kill() //nolint:errcheck // it may have ended
-		server.Wait()         //nolint:errcheck // it was killed
-	})
-	late := time.AfterFunc(azuriteStart, func() { server.Process.Kill() }) //nolint:errcheck // it may have ended
-	defer late.Stop()
-	for lines := bufio.NewScanner(output); lines.Scan(); {
-		if _, address, ok := strings.Cut(lines.Text(), " listens on "); ok {
-			return azureContainer(t, address)
-		}
-	}
-	t.Fatalf("azurite did not start within %v: %s", azuriteStart, problems.String())
-	return ""
+	u := &url.URL{Scheme: "http", Host: loopback.Address()}
+	//nolint:noctx // it ends with the test
+	start(t, exec.Command("node", program, "--blobHost", u.Hostname(), "--blobPort", u.Port(), "--location", dir, "--silent", "--disableTelemetry",
+		"--skipApiVersionCheck", "--loose"), u.Host) // without --loose it refuses checksums
+	return azureContainer(t, u.String())
 }
-
-// azuriteStart is how long it may take until the server listens. On a busy machine, Node.js takes some seconds to load it.
-const azuriteStart = time.Minute
 
 // azureContainer sets the environment for the server at an address and makes a container there.
 func azureContainer(t testing.TB, address string) string {
@@ -99,7 +76,7 @@ func azurite(t testing.TB) string {
 func installAzurite(ctx context.Context, dir string) error {
 	for _, program := range []string{"node", "npm"} {
 		if _, err := exec.LookPath(program); err != nil {
-			return fmt.Errorf("this test needs Node.js 20 or later with npm: install it, as with apt-get install nodejs npm: %w", err)
+			return fmt.Errorf("this test needs Node.js 20 or later with npm: make test-integration installs it: %w", err)
 		}
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
@@ -110,7 +87,7 @@ func installAzurite(ctx context.Context, dir string) error {
 		return err
 	}
 	defer lock.Close()
-	if err := syscall.Flock(int(lock.Fd()), syscall.LOCK_EX); err != nil { // another package's test may be installing it
+	if err := flock.Wait(ctx, lock); err != nil { // another package's test may be installing it
 		return err
 	}
 	if _, err := os.Stat(dir); err == nil || !errors.Is(err, os.ErrNotExist) {

@@ -1,2 +1,3 @@
-// Package servers starts real object stores for tests, each on a free port of the loopback interface. They end with their test and leave nothing.
+// Package servers starts real object stores for tests, each at a loopback address of its own. They end with their test and leave nothing.
+// Tests that use them have the build tag integration, because the servers must be compiled or installed first.
 package servers

@@ -13,7 +13,7 @@ import (
 func TestStore(t *testing.T) {
 	const address = "10.77.0.1" // of the router
 	harness.Must(t, ip("address", "add", address+"/32", "dev", "lo"))
-	store := servers.S3For(t, address)
+	store := servers.S3At(t, address+port)
 	c := newCluster(t, 3, 2, 256<<20, store, "--insecure")
 	sort, count := fletch.Plugin(t, "../../../examples/terasort"), fletch.Plugin(t, "../../../examples/wordcount")
 	dir := t.TempDir()

@@ -1,0 +1,48 @@
+package servers
+
+import (
+	"net"
+	"os/exec"
+	"strings"
+	"syscall"
+	"testing"
+	"time"
+)
+
+// startTimeout is how long a server may take until it listens. Compiling or installing it does not count.
+const startTimeout = time.Minute
+
+// start runs a server until the test ends, and returns once it accepts connections at the address.
+func start(t testing.TB, server *exec.Cmd, address string) {
+	t.Helper()
+	var output strings.Builder
+	server.Stdout, server.Stderr = &output, &output
+	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
+	if err := server.Start(); err != nil {
+		t.Fatal(err)
+	}
+	exited := make(chan struct{})
+	go func() {
+		server.Wait() //nolint:errcheck // it is killed in the end
+		close(exited)
+	}()
+	stop := func() {
+		server.Process.Kill() //nolint:errcheck // it may have exited
+		<-exited
+	}
+	t.Cleanup(stop)
+	late := time.After(startTimeout)
+	for {
+		select {
+		case <-exited:
+			t.Fatalf("%s has exited:\n%s", server, output.String())
+		case <-late:
+			stop()
+			t.Fatalf("%s does not listen after %v:\n%s", server, startTimeout, output.String())
+		case <-time.After(20 * time.Millisecond):
+			if c, err := net.Dial("tcp", address); err == nil && c.Close() == nil { //nolint:noctx // it is on this machine
+				return
+			}
+		}
+	}
+}
