@@ -18,7 +18,7 @@ import (
 // stopCluster stops the cluster that a script may have left.
 func stopCluster(e *testscript.Env) func() {
 	return func() {
-		ctx, cancel := context.WithTimeout(context.Background(), 2*patience)
+		ctx, cancel := context.WithTimeout(context.Background(), 2*timeout)
 		defer cancel()
 		cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), "cluster", "down")
 		cmd.Env = e.Vars
@@ -71,7 +71,7 @@ func clusterLeader(ts *testscript.TestScript, _ bool, args []string) {
 
 // ask parses the JSON that fletch prints.
 func ask(ts *testscript.TestScript, answer any, args ...string) {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), args...)
 	cmd.Env = []string{"XDG_STATE_HOME=" + ts.Getenv("XDG_STATE_HOME"), "HOME=" + ts.MkAbs(".")}
@@ -90,13 +90,10 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 	if len(args) < 2 {
 		ts.Fatalf("usage: interrupt CODE ARGUMENT...")
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 3*patience) // a job may have to be built first
-	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), args[1:]...)
+	cmd := exec.Command(filepath.Join(bin, "fletch"), args[1:]...)
 	cmd.Dir = ts.MkAbs(".")
 	cmd.Env = append(ts.Value(environment{}).([]string), "XDG_STATE_HOME="+ts.Getenv("XDG_STATE_HOME"))
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.WaitDelay = patience
 	r, w, err := os.Pipe()
 	ts.Check(err)
 	cmd.Stdout, cmd.Stderr = ts.Stdout(), w
@@ -104,7 +101,7 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 	ts.Check(w.Close())
 	stderr := bufio.NewReader(r)
 	var printed strings.Builder
-	for !strings.Contains(printed.String(), "stage 0 started") {
+	for !strings.Contains(printed.String(), "stage 0 started") { // this may include compiling, so only the timeout of go test limits it
 		line, err := stderr.ReadString('\n')
 		printed.WriteString(line)
 		if err != nil {
@@ -112,15 +109,15 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 		}
 	}
 	ts.Check(cmd.Process.Signal(os.Interrupt))
-	began := time.Now()
+	late := time.AfterFunc(timeout, func() { syscall.Kill(-cmd.Process.Pid, syscall.SIGKILL) })
 	_, copyErr := io.Copy(&printed, stderr)
 	err = cmd.Wait()
 	_, writeErr := io.WriteString(ts.Stderr(), printed.String())
 	ts.Check(copyErr)
 	ts.Check(writeErr)
 	ts.Check(r.Close())
-	if time.Since(began) > patience {
-		ts.Fatalf("it took %v to end", time.Since(began))
+	if !late.Stop() {
+		ts.Fatalf("it has not ended %v after the interrupt", timeout)
 	}
 	ts.Logf("%v", err)
 	wantCode(ts, args[0], cmd.ProcessState.ExitCode())

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -110,9 +109,7 @@ func TestHosted(t *testing.T) {
 // run runs a command in a directory and returns its output.
 func run(t *testing.T, dir string, environment []string, name string, args ...string) string {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*patience) // it may compile all of Fletch, beside other tests that do the same
-	defer cancel()
-	cmd := exec.CommandContext(ctx, name, args...)
+	cmd := exec.CommandContext(t.Context(), name, args...) // it may compile all of Fletch, so only the timeout of go test limits it
 	cmd.Dir, cmd.Env = dir, append(os.Environ(), environment...)
 	out, err := cmd.CombinedOutput()
 	if err != nil {

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"context"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -29,9 +28,7 @@ func TestReadme(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := func(script string) (string, error) {
-		ctx, cancel := context.WithTimeout(t.Context(), 5*patience)
-		defer cancel()
-		cmd := exec.CommandContext(ctx, "bash", "-euo", "pipefail", "-c", script)
+		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
 		cmd.Dir = "../.."
 		cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(dir, "state"), "XDG_CACHE_HOME="+cache, "GOCACHE="+goCache)
 		out, err := cmd.CombinedOutput()

@@ -3,7 +3,6 @@ package cli
 import (
 	"bufio"
 	"bytes"
-	"context"
 	"errors"
 	"os"
 	"os/exec"
@@ -17,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// patience is how long the effect of a signal may take. Only something that hangs takes that long.
-const patience = time.Minute
+// timeout is how long the effect of a signal, or a command that compiles nothing, may take. Only something that hangs takes that long.
+const timeout = time.Minute
 
 // signalFletch is the command
 //
@@ -37,33 +36,34 @@ func signalFletch(ts *testscript.TestScript, _ bool, args []string) {
 	defer os.Remove(fifo)
 	started, err := os.OpenFile(fifo, os.O_RDWR, 0)
 	ts.Check(err)
+	defer started.Close()
 
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	defer cancel()
-	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), args[3:]...)
+	cmd := exec.Command(filepath.Join(bin, "fletch"), args[3:]...)
 	cmd.Dir, cmd.Env = ts.MkAbs("."), ts.Value(environment{}).([]string)
 	var stdout, stderr bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &stdout, &stderr // the job has them, too: Wait returns when both processes have ended
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
-	cmd.WaitDelay = patience
 	ts.Check(cmd.Start())
+	ended := make(chan struct{})
 	go func() {
-		<-ctx.Done()
-		started.Close() // ends the read below
+		cmd.Wait()
+		started.Close() // ends the read below if the job never started
+		close(ended)
 	}()
+	// This wait includes compiling the job, so only the timeout of go test limits it.
 	line, readErr := bufio.NewReader(started).ReadString('\n')
 	if readErr == nil {
 		send(ts, args[0], args[1], cmd.Process.Pid, line)
 	}
-	err = cmd.Wait()
+	late := time.AfterFunc(timeout, func() { unix.Kill(-cmd.Process.Pid, unix.SIGKILL) }) // what is left belongs to this group
+	<-ended
 	ts.Stdout().Write(stdout.Bytes())
 	ts.Stderr().Write(stderr.Bytes())
+	if !late.Stop() {
+		ts.Fatalf("%s to %s: after %v there is still a process\n%s", args[0], args[1], timeout, stderr.String())
+	}
 	if readErr != nil {
 		ts.Fatalf("the job did not start\n%s", stderr.String())
-	}
-	if errors.Is(err, exec.ErrWaitDelay) || ctx.Err() != nil {
-		ts.Check(unix.Kill(-cmd.Process.Pid, unix.SIGKILL)) // what is left belongs to this group
-		ts.Fatalf("%s to %s: after %v there is still a process\n%s", args[0], args[1], patience, stderr.String())
 	}
 	wantCode(ts, args[2], cmd.ProcessState.ExitCode())
 }

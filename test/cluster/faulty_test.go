@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"fletch/report"
 	"fletch/test/harness"
@@ -17,7 +18,8 @@ import (
 // may run without progress.
 func TestCodeGoesWrong(t *testing.T) {
 	t.Parallel()
-	c := ownCluster(t)
+	const stuckAfter = 6 * time.Second // how long an attempt may go without finishing a record
+	c := ownCluster(t, "FLETCH_STUCK_AFTER="+stuckAfter.String())
 	unruly := plugin(t, "unruly")
 	dir := t.TempDir()
 	neighbour := c.Detach(t, "--single-attempts", unruly, "--name", "neighbour", "--wait", dir+"/free", "--output", dir+"/neighbour")

@@ -9,14 +9,13 @@ import (
 )
 
 const (
-	// stuckAfter is how long an attempt may go without finishing a record, lostAfter how long a worker may be gone.
-	stuckAfter = 6 * time.Second
-	lostAfter  = 4 * time.Second
+	// lostAfter is how long a worker may be gone, in the clusters of tests that kill one.
+	lostAfter = 4 * time.Second
 	// submitter is a variable in the environment of the tests' commands but not of executors. A job uses it to find out where it is.
 	submitter = "UNRULY_SUBMITTER"
 )
 
-var fletch = harness.New(submitter+"=1", "FLETCH_STUCK_AFTER="+stuckAfter.String(), "FLETCH_LOST_AFTER="+lostAfter.String())
+var fletch = harness.New(submitter+"=1", "FLETCH_LOST_AFTER="+lostAfter.String())
 
 // TestMain runs more tests at once than there are cores, because they mostly wait for processes.
 func TestMain(m *testing.M) { fletch.Main(m, 8) }
@@ -25,16 +24,18 @@ func TestMain(m *testing.M) { fletch.Main(m, 8) }
 var size = harness.Size{Masters: 3, Workers: 2, Memory: "1GiB", Slots: 8}
 
 // sharedCluster returns the cluster of most tests, which break only their own jobs. A job with --wait keeps four of its slots, so a test
-// that runs many jobs beside such a one takes ownCluster: else the other tests may wait for a slot until their patience ends.
+// that runs many jobs beside such a one takes ownCluster: otherwise the other tests could time out waiting for a slot.
 func sharedCluster(t *testing.T) *harness.Cluster {
 	t.Helper()
-	return fletch.Shared(t, size)
+	shared := size
+	shared.Environment = []string{"FLETCH_LOST_AFTER=" + harness.Patience.String()} // a busy machine must not cost it a worker
+	return fletch.Shared(t, shared)
 }
 
-// ownCluster starts a cluster whose slots and memory one test has alone.
-func ownCluster(t *testing.T) *harness.Cluster {
+// ownCluster starts a cluster whose slots and memory one test has alone, and which loses no worker.
+func ownCluster(t *testing.T, environment ...string) *harness.Cluster {
 	t.Helper()
 	own := size
-	own.Masters = 1
+	own.Masters, own.Environment = 1, append(environment, "FLETCH_LOST_AFTER="+harness.Patience.String())
 	return fletch.Cluster(t, own)
 }

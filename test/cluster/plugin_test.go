@@ -61,9 +61,7 @@ func TestPluginRefused(t *testing.T) {
 func plainBuild(t *testing.T) []byte {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "plain.so")
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
-	defer cancel()
-	out, err := exec.CommandContext(ctx, "go", "build", "-buildmode=plugin", "-ldflags=-s -w", "-o", path, "./testdata/jobs/nojob").CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), "go", "build", "-buildmode=plugin", "-ldflags=-s -w", "-o", path, "./testdata/jobs/nojob").CombinedOutput()
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}

@@ -2,6 +2,7 @@ package harness
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -15,6 +16,7 @@ import (
 
 	"fletch/client"
 	"fletch/internal/failpoint"
+	"fletch/test/loopback"
 )
 
 // Size says how large a cluster fletch cluster up should start. Environment has more variables for the cluster's processes.
@@ -64,7 +66,37 @@ func (p *Program) Up(dir string, size Size) (*Cluster, error) {
 			return nil, err
 		}
 	}
+	if err := assignAddresses(dir, size); err != nil {
+		return nil, err
+	}
 	return c, c.Up()
+}
+
+// assignAddresses writes the state of a new cluster, unless the directory has one. fletch cluster up would choose ports of 127.0.0.1,
+// and another test's cluster could choose the same while a process is down.
+func assignAddresses(dir string, size Size) error {
+	path := filepath.Join(dir, "cluster.json")
+	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	processes := func(prefix string, n int) (list []Process) {
+		for i := range n {
+			list = append(list, Process{ID: prefix + strconv.Itoa(i+1), Address: loopback.Address()})
+		}
+		return list
+	}
+	text, err := json.Marshal(struct {
+		Format           int
+		Cluster          string
+		Masters, Workers []Process
+	}{1, strings.ToLower(rand.Text()[:16]), processes("m", size.Masters), processes("w", size.Workers)})
+	if err == nil {
+		err = os.MkdirAll(dir, 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(path, text, 0o600)
 }
 
 // Shared returns the cluster for tests that break only their own jobs. The first call starts it. If the test fails, it shows what the cluster was doing.

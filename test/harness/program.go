@@ -27,7 +27,6 @@ import (
 	"sync"
 	"syscall"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 
@@ -76,15 +75,14 @@ func (p *Program) Main(m *testing.M, parallel int) {
 	}))
 }
 
-// Another returns another build of the program. Go does not let it open the program's plugins, because package local is compiled in another
-// way, and few other packages have to be compiled again for that. The first call builds it.
+// Another returns another build of the program. It refuses the program's plugins, because it has another build tag. The first call builds it.
 func (p *Program) Another(t *testing.T) *Program {
 	t.Helper()
 	p.another.Do(func() {
 		path := filepath.Join(p.dir, "bin", "another")
 		cache, err := Cache()
 		p.another.program = &Program{path: path, dir: p.dir, environment: append(slices.Clone(p.environment), "XDG_CACHE_HOME="+filepath.Join(cache, "another"))}
-		p.another.err = errors.Join(err, BuildFletch(path, "-tags=another", "-gcflags=fletch/local=-l"))
+		p.another.err = errors.Join(err, BuildFletch(path, "-tags=another"))
 	})
 	Must(t, p.another.err)
 	return p.another.program
@@ -93,15 +91,28 @@ func (p *Program) Another(t *testing.T) *Program {
 // BuildFletch builds the command fletch into a file. It has go run copy the program, because that keeps what it has linked in Go's build
 // cache and go build does not: of all packages whose tests need a fletch, one links it.
 func BuildFletch(path string, flags ...string) error {
-	module, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "fletch").Output() //nolint:noctx // go test has a deadline
+	dir, err := moduleDir()
 	if err != nil {
-		return fmt.Errorf("find the module fletch: %w", err)
+		return err
 	}
-	args := slices.Concat([]string{"-C", strings.TrimSpace(string(module)), "run", "-exec=cp", "-ldflags=-s -w"}, flags, []string{"fletch/cmd/fletch", path})
+	return buildFletch(dir, path, flags...)
+}
+
+func buildFletch(sources, path string, flags ...string) error {
+	args := slices.Concat([]string{"-C", sources, "run", "-exec=cp", "-ldflags=-s -w"}, flags, []string{"fletch/cmd/fletch", path})
 	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil { //nolint:noctx // go test has a deadline
 		return fmt.Errorf("build fletch: %w\n%s", err, out)
 	}
 	return nil
+}
+
+// moduleDir returns the root of the repository, also in the tests of its other modules.
+func moduleDir() (string, error) {
+	dir, err := exec.Command("go", "list", "-m", "-f", "{{.Dir}}", "fletch").Output() //nolint:noctx // go test has a deadline
+	if err != nil {
+		return "", fmt.Errorf("find the module fletch: %w", err)
+	}
+	return strings.TrimSpace(string(dir)), nil
 }
 
 // Cache returns the directory in which fletch keeps the jobs that tests have built, as Go's build cache keeps packages. So a job that many
@@ -192,14 +203,10 @@ func (p *Program) Plugin(t *testing.T, pkg string) string {
 	return path
 }
 
-// buildPatience is longer than Patience, because the first plugin compiles everything again, perhaps beside other packages' tests that do the same.
-const buildPatience = 20 * time.Minute
-
-// Build builds the plugin of a package, given by its absolute path, into a file.
+// Build builds the plugin of a package, given by its absolute path, into a file. Only the timeout of go test limits it, because compiling
+// takes as long as the build cache and the machine's load make it.
 func (p *Program) Build(pkg, path string) error {
-	ctx, cancel := context.WithTimeout(context.Background(), buildPatience)
-	defer cancel()
-	r, err := p.execute(ctx, nil, "build", pkg, "-o", path)
+	r, err := p.execute(context.Background(), nil, "build", pkg, "-o", path)
 	if err == nil && r.Code != 0 {
 		err = fmt.Errorf("fletch build %s: exit code %d\n%s", pkg, r.Code, r.Stderr)
 	}

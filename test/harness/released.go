@@ -1,0 +1,45 @@
+package harness
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"testing"
+)
+
+// Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources.
+func (p *Program) Released(t *testing.T, commit string) (released *Program, sources string) {
+	t.Helper()
+	root, err := moduleDir()
+	Must(t, err)
+	cache, err := Cache()
+	Must(t, err)
+	// The directory is always the same, so that fletch finds the jobs that it has built there.
+	sources = filepath.Join(cache, "released-"+commit)
+	if _, err := os.Stat(sources); errors.Is(err, os.ErrNotExist) {
+		Must(t, checkOut(t, root, commit, sources))
+	}
+	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment)}
+	Must(t, buildFletch(sources, released.path))
+	return released, sources
+}
+
+// checkOut writes the files of a commit to a directory, which appears whole.
+func checkOut(t *testing.T, repository, commit, dir string) error {
+	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
+		return err
+	}
+	unfinished, err := os.MkdirTemp(filepath.Dir(dir), "checkout-")
+	if err != nil {
+		return err
+	}
+	cmd := exec.CommandContext(t.Context(), "git", "-C", repository, "--work-tree", unfinished, "checkout", commit, "--", ".")
+	cmd.Env = append(cmd.Environ(), "GIT_INDEX_FILE="+filepath.Join(t.TempDir(), "index")) // leave the repository's index alone
+	if out, err := cmd.CombinedOutput(); err != nil {
+		return errors.Join(fmt.Errorf("check out %s, which needs a clone with its history (git fetch --unshallow): %w\n%s", commit, err, out), os.RemoveAll(unfinished))
+	}
+	return os.Rename(unfinished, dir)
+}
