@@ -13,25 +13,31 @@ import (
 	"fletch/test/harness"
 )
 
-// TestUpgrade replaces the program of a running cluster: one process after the other is stopped in order and started with another build, the
-// workers first. Each time a job is half done, and it must end before the next process stops: so it waits for one restart at most. A second
-// job is submitted and must end while the process is away. The jobs come from clients of both builds.
+// lastRelease is the commit of version 1.7.0.
+const lastRelease = "e85ef1ec"
+
+// TestUpgrade is a rolling upgrade from the last release: one process after the other is shut down gracefully and started from this tree, the
+// workers first. Each time a job is half done, and it must end before the next process stops, so it waits for at most one restart. A second
+// job is submitted and must end while the process is away. The clients and plugins of the two versions take turns.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds, and to elect a leader.
-	patience := harness.Patience.String()
-	before := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4,
-		Environment: []string{"FLETCH_LOST_AFTER=" + patience, "FLETCH_STUCK_AFTER=" + patience, "FLETCH_TIMEOUT=" + patience}})
-	after := before.By(fletch.Another(t))
+	released, sources := fletch.Released(t, lastRelease)
 	dir := t.TempDir()
-	pkg, err := filepath.Abs(packages["unruly"])
-	harness.Must(t, err)
-	harness.Must(t, fletch.Another(t).Build(pkg, dir+"/unruly.so"))
+	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
+	current := plugin(t, "unruly")
+	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds, and to elect a leader.
+	timeout := harness.Patience.String()
+	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4,
+		Environment: []string{"FLETCH_LOST_AFTER=" + timeout, "FLETCH_TIMEOUT=" + timeout}})
+	after := before.By(fletch)
+	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; !strings.Contains(old, "1.7.0") || strings.Contains(now, "1.7.0") {
+		t.Fatalf("this is no upgrade from 1.7.0:\n%s%s", old, now)
+	}
 	type user struct {
 		*harness.Cluster
 		job string
 	}
-	users := []user{{before, plugin(t, "unruly")}, {after, dir + "/unruly.so"}}
+	users := []user{{before, dir + "/released.so"}, {after, current}}
 
 	for i, p := range slices.Concat(before.Workers, before.Masters) {
 		one, other := users[i%2], users[1-i%2]
@@ -52,6 +58,10 @@ func TestUpgrade(t *testing.T) {
 		}
 	}
 
+	// The upgraded cluster has kept all jobs, and still serves the released client.
+	if list := before.Run(t, 0, "job", "list", "--json").Stdout; strings.Count(list, `"succeeded"`) != 2*len(before.Processes()) {
+		t.Errorf("jobs are missing:\n%s", list)
+	}
 	for by, outdated := range map[*harness.Cluster]bool{before: true, after: false} {
 		if r := by.Run(t, 0, "cluster", "up", "--dir", by.Dir); strings.Contains(r.Stderr, "another build") != outdated {
 			t.Errorf("a process was not replaced: %s", r.Stderr)
