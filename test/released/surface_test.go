@@ -15,13 +15,16 @@ import (
 	"testing"
 )
 
-// public are the packages that programs import.
+// public are the packages that the compatibility promise covers.
 var public = []string{
-	"fletch/client", "fletch/engine", "fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio", "fletch/local", "fletch/storage",
+	"fletch/client", "fletch/fault", "fletch/local",
+	"fletch/engine", "fletch/engine/batch", "fletch/engine/coro", "fletch/engine/plan",
+	"fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio",
+	"fletch/storage", "fletch/storage/az", "fletch/storage/gs", "fletch/storage/https", "fletch/storage/s3",
 }
 
-// TestSurface checks that all that the public packages have exported since commit 70b1589 is still there, with the same types. What is new
-// has to be recorded, as it counts as released with this change: run the test with -add.
+// TestSurface checks that all that the public packages have exported in a release is still there, with the same types. The commit that
+// is released records its new names: run the test with -add.
 func TestSurface(t *testing.T) {
 	s := &surface{packages: load(t), seen: map[types.Object]bool{}}
 	for _, path := range public {
@@ -47,14 +50,10 @@ func TestSurface(t *testing.T) {
 			t.Errorf("released programs may use what is gone or has changed: %s", want)
 		}
 	}
-	switch {
-	case t.Failed() || slices.Equal(have, recorded):
-	case *add:
+	if *add && !t.Failed() {
 		if err := os.WriteFile(file, []byte(strings.Join(have, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
-	default:
-		t.Errorf("%d names are new: record them with go test ./test/released -run TestSurface -add", len(have)-len(recorded))
 	}
 }
 
