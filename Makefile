@@ -1,11 +1,15 @@
-# Needs Go, gcc, make and git, python3 for test and bench, npm and Chromium for test. Every other tool is built from the versions that tools/go.mod pins.
+# Needs Go, gcc, make and git; bench also needs python3. Every other tool is built from the versions that tools/go.mod pins.
 
 SHELL := bash
 .SHELLFLAGS := -euo pipefail -c
 .DEFAULT_GOAL := help
 
-# What is compiled without its directory serves all clones of the repository, so a new one is tested without compiling it again.
-export GOFLAGS := $(strip $(shell go env GOFLAGS) -trimpath)
+# All targets compile with the same flags, so that each finds the others' packages in Go's build cache. -trimpath shares them between clones,
+# too. Without debugging information, which no target links, and with fewer garbage collections, the compiler needs a third less time.
+export GOFLAGS := $(strip $(shell go env GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
+GO = GOGC=400 go
+# For go run and go test: GOGC is not meant for the program.
+EXEC = -exec='env -u GOGC'
 
 # Whatever a test names, nothing asks a metadata address for credentials.
 export AWS_EC2_METADATA_DISABLED := true
@@ -19,18 +23,21 @@ SIZE     ?= 1GB
 MEMORY   ?= 256MiB
 ROUNDS   ?= 3
 RUN      ?=
-SEED     ?= 1
+SEED     ?=
 SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help build install uninstall dist fmt lint test race safeguards machines kernel packages fuzz soak bench generate check
+.PHONY: help example build install uninstall dist fmt lint test test-integration race race-core safeguards machines kernel packages fuzz soak bench generate check
 
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z]+:.*## / { printf "  make %-10s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+
+example: ## Count the words of two texts, into /tmp/counts
+	$(GO) run $(EXEC) ./examples/wordcount --input examples/wordcount/texts --output /tmp/counts --overwrite
 
 build: ## Build ./fletch
-	go build -ldflags='-s -w' -o fletch ./cmd/fletch
+	$(GO) build -ldflags='-s -w' -o fletch ./cmd/fletch
 
 TREE = $(DESTDIR)$(PREFIX)
 MAN  = $(TREE)/share/man/man1
@@ -41,7 +48,7 @@ FISH = $(TREE)/share/fish/vendor_completions.d
 # A running program can be replaced but not overwritten. Without cgo, the program could open no plugins.
 install: ## Install the program, its manual pages and completions: PREFIX=/usr/local DESTDIR=
 	umask 022; mkdir -p $(TREE)/bin $(MAN) $(BASH) $(ZSH) $(FISH); \
-	CGO_ENABLED=1 go build -ldflags='-s -w' -o $(TREE)/bin/.fletch.new ./cmd/fletch; \
+	CGO_ENABLED=1 $(GO) build -ldflags='-s -w' -o $(TREE)/bin/.fletch.new ./cmd/fletch; \
 	mv $(TREE)/bin/.fletch.new $(TREE)/bin/fletch; \
 	$(TREE)/bin/fletch man $(MAN); \
 	$(TREE)/bin/fletch completion bash > $(BASH)/fletch; \
@@ -62,21 +69,38 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state master/schedule master/lead test/sim || \
 		{ echo 'state, schedule, lead and the simulator start no goroutines'; exit 1; }
 
-# lint vets. Tests wait for timers and processes half of the time: two packages share a core. Those in test/ wait the longest, so they begin.
-TEST = go test -vet=off -p=$$((2 * $$(nproc))) -timeout=30m
+# Randomized tests get a fixed seed, so that they fail only because of a change.
+test test-integration race race-core safeguards: export RAPID_SEED := $(or $(SEED),1)
+test test-integration race race-core safeguards: export FLETCH_TEST_SEED := $(or $(SEED),1)
 
-test: ## Run all tests
+# lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
+# and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.
+TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $$(nproc))) -timeout=30m
+
+test: ## Run the tests that need only Go, gcc, make and git
 	$(TEST) ./test/... ./...
-	for module in $(filter-out .,$(MODULES)); do (cd $$module && $(TEST) ./...); done
+	for module in bench test/released; do (cd $$module && $(TEST) ./...); done
+	@echo 'Not run: the tests that need a browser, Python, an object store or an earlier release. Run them with: make test-integration'
 
-race: ## Run all tests with the race detector
-	go test -race ./...
+# These tests share their packages with others, so they are selected by name.
+test-integration: ## Run the tests that need a browser, Python, an object store or an earlier release; installs what is missing
+	test/install-tools.sh
+	for module in . bench; do (cd $$module && \
+		files=$$(git grep -l --untracked '^//go:build integration' -- '*_test.go' ':!bench/'); \
+		$(TEST) -tags=integration -run "^($$(grep -ohP '^func \KTest\w+' $$files | sort -u | paste -sd'|'))\$$" $$(dirname $$files | sort -u | sed 's|^|./|')); done
+	cd test/browser && $(TEST) ./...
+
+race: ## Run the tests of make test with the race detector
+	$(TEST) -race ./...
+
+race-core: ## The same for the concurrent core alone
+	$(TEST) -race ./engine/coro ./engine/budget ./shuffle/... ./worker ./worker/attempt ./master ./master/replica ./client ./serve ./internal/queue
 
 safeguards: ## Show for each safeguard which test fails without it
 	go test -count=1 -v ./test/safeguards -all
 
 machines: ## Cut networks and fill disks while jobs run: SEED=1
-	go test -tags=machines -count=1 -v -timeout=30m ./test/chaos/machines -seed=$(SEED)
+	go test -tags=machines -count=1 -v -timeout=30m ./test/chaos/machines -seed=$(or $(SEED),1)
 
 kernel: ## Limit jobs with control groups, on an emulated machine; needs Debian
 	test/kernel/run.sh
@@ -93,16 +117,21 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store schedules history jobs operators)
-STORMS = $(filter-out schedules history jobs operators,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store schedules history jobs properties)
+STORMS = $(filter-out schedules history jobs properties,$(RUNS))
 
-soak: ## Break clusters while jobs run, for an hour: RUN=kills,failover,fencing,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
-	$(if $(STORMS),go test ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Flips|Store)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
-		-seed=$(SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
-	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -seed=$(SEED) -schedules=10000)
-	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -seed=$(SEED) -duration=10m)
-	$(if $(filter jobs,$(RUNS)),FLETCH_TEST_SEED=$(SEED) go test ./local -count=1 -timeout=0 -v -run='^Test(RandomJobs|SpoiledRecords)$$' -jobs=200)
-	$(if $(filter operators,$(RUNS)),go test ./engine/exec -count=1 -timeout=0 -rapid.checks=1000)
+soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
+soak: export RAPID_SEED = $(NEW_SEED)
+soak: export FLETCH_TEST_SEED = $(NEW_SEED)
+soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
+	@echo 'SEED=$(NEW_SEED) repeats this run'
+	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Flips|Store)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
+		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
+	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
+	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
+	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^Test(RandomJobs|SpoiledRecords)$$' -jobs=200)
+	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
+		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
 bench: ## Compare with other engines, GNU sort and a cluster: SIZE=1GB MEMORY=256MiB ROUNDS=3 RUN=wordcount,terasort,groupby,...
 	cd bench && go run ./cmd/bench --size=$(SIZE) --memory=$(MEMORY) --rounds=$(ROUNDS) $(if $(RUN),--run=$(RUN))
@@ -113,7 +142,7 @@ generate: ## Generate code
 # The sums of all files, tracked or not, tell what generate changes, whatever else is uncommitted.
 SUMS = git ls-files -z --cached --others --exclude-standard | sort -zu | xargs -0 sha256sum 2>/dev/null || true
 
-check: lint ## Run lint, generate, test and race; what has to pass before a commit
+check: lint ## Run lint, generate, test, test-integration and race-core; what has to pass before a commit
 	before=$$($(SUMS)); $(MAKE) generate; \
 	diff <(echo "$$before") <($(SUMS)) || { echo 'generated code was out of date: commit what changed'; exit 1; }
-	$(MAKE) test race
+	$(MAKE) test test-integration race-core

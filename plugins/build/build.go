@@ -131,7 +131,7 @@ func (b *builder) withItsProgram(ctx context.Context, engine string) (*Job, erro
 	if err := b.enter(engine, commonEnv); err != nil {
 		return nil, err
 	}
-	flags := []string{"-trimpath"}
+	flags := []string{"-trimpath", "-gcflags=all=-dwarf=false"} // as the Makefile compiles fletch, so that the build cache serves both
 	program := filepath.Join(b.config.Dir, "program")
 	if err := b.compile(ctx, flags, program, programPackage); err != nil {
 		return nil, fmt.Errorf("build the program that runs the job: %w", err)

@@ -1,0 +1,21 @@
+#!/usr/bin/env bash
+# Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite and the Python
+# packages, in pinned versions.
+set -euo pipefail
+
+missing=()
+command -v chromium >/dev/null || missing+=(chromium)
+command -v node >/dev/null || missing+=(nodejs)
+command -v npm >/dev/null || missing+=(npm)
+python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
+((${#missing[@]} > 0)) || exit 0
+
+if ! command -v apt-get >/dev/null; then
+	echo "install these packages, or what your system has in their place: ${missing[*]}" >&2
+	exit 1
+fi
+sudo=()
+((EUID == 0)) || sudo=(sudo)
+echo "installing ${missing[*]} with apt-get"
+"${sudo[@]}" apt-get update -qq
+"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
