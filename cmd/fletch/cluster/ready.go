@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/client"
+	"fletch/internal/backoff"
 )
 
 // readyStep is the time between two checks of a starting process.
@@ -38,7 +39,7 @@ func ready(ctx context.Context, wait time.Duration, r *Result, started []*daemon
 		}()
 	}
 	var g errgroup.Group
-	for _, p := range append(append([]*Process(nil), r.Masters...), r.Workers...) {
+	for _, p := range slices.Concat(r.Masters, r.Workers) {
 		if !slices.ContainsFunc(started, func(d *daemon) bool { return d.Process == p }) {
 			go p.watch(ctx, func() { fail(errEnded) })
 		}
@@ -60,10 +61,8 @@ func ready(ctx context.Context, wait time.Duration, r *Result, started []*daemon
 // watch calls ended if the process ends before ctx does.
 func (p *Process) watch(ctx context.Context, ended func()) {
 	for p.running() {
-		select {
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, readyStep) != nil {
 			return
-		case <-time.After(readyStep):
 		}
 	}
 	ended()
@@ -86,14 +85,8 @@ func (e *startError) Error() string {
 // poll repeats check until it returns no error. If ctx ends first, poll returns the last error.
 func poll(ctx context.Context, check func() error) error {
 	for {
-		err := check()
-		if err == nil {
-			return nil
-		}
-		select {
-		case <-ctx.Done():
+		if err := check(); err == nil || backoff.Sleep(ctx, readyStep) != nil {
 			return err
-		case <-time.After(readyStep):
 		}
 	}
 }

@@ -1,4 +1,4 @@
-// Package flock locks files between processes.
+// Package flock takes locks on files by path. Unlike internal/flock, it allows the holder to remove the locked file.
 package flock
 
 import (
@@ -6,25 +6,23 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"syscall"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/backoff"
+	"fletch/internal/flock"
 )
 
-// poll is the time between two attempts to take a lock that another process holds.
-const poll = 20 * time.Millisecond
-
-// Take makes the file if necessary and locks it. Closing the file releases the lock, and so does the end of the
-// process. The owner may remove the file; a process that waits for the lock then makes a new file.
+// Take creates the file if necessary and locks it. Closing the file releases the lock, and so does the end of the
+// process. The holder may remove the file; a process that waits for the lock then creates a new file.
 func Take(ctx context.Context, path string) (*os.File, error) {
+	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
 	for {
 		if f, err := Try(path); f != nil || err != nil {
 			return f, err
 		}
-		select {
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
-		case <-time.After(poll):
+		if err := pauses.Wait(ctx); err != nil {
+			return nil, err
 		}
 	}
 }
@@ -36,28 +34,25 @@ func Try(path string) (*os.File, error) {
 		if err != nil {
 			return nil, err
 		}
-		err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-		if err == nil && isAt(f, path) {
+		locked, err := flock.Try(f)
+		if locked && isAt(f, path) {
 			return f, nil
 		}
-		if closeErr := f.Close(); closeErr != nil {
+		if closeErr := f.Close(); closeErr != nil || !locked && err == nil {
 			return nil, closeErr
 		}
-		switch {
-		case errors.Is(err, unix.EWOULDBLOCK):
-			return nil, nil
-		case err != nil && !errors.Is(err, unix.EINTR):
-			return nil, fmt.Errorf("lock %s: %w: use a file system with locks, such as a local disk", path, err)
+		if err != nil && !errors.Is(err, syscall.EINTR) {
+			return nil, fmt.Errorf("%w: use a file system with locks, such as a local disk", err)
 		}
 	}
 }
 
 // isAt reports whether the file is still at its path.
 func isAt(f *os.File, path string) bool {
-	own, err := f.Stat()
+	opened, err := f.Stat()
 	if err != nil {
 		return false
 	}
 	named, err := os.Stat(path)
-	return err == nil && os.SameFile(own, named)
+	return err == nil && os.SameFile(opened, named)
 }
