@@ -19,7 +19,7 @@ install -D -m 644 -t lib/systemd/system ../../packaging/*.service
 install -D -m 644 -t lib/systemd/system-preset ../../packaging/*.preset
 install -D -m 644 -t share/doc/fletch ../../packaging/grafana.json
 
-# The licences of everything that the program contains ask for their text.
+# The licences of the linked modules require their text to be included.
 {
 	printf 'Go\n\n' && cat "$(go env GOROOT)/LICENSE"
 	go list -C ../.. -deps -f '{{with .Module}}{{.Path}} {{.Dir}}{{end}}' ./cmd/fletch | sort -u | while read -r module dir; do

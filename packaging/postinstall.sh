@@ -1,5 +1,5 @@
 #!/bin/sh
-# Creates the user of the masters and workers, with its home, if they are not there. It starts and enables nothing, and running daemons go on.
+# Creates the user of the masters and workers, with its home, if they are not there. It starts and enables nothing, and running daemons keep running.
 set -e
 home=/var/lib/fletch
 if ! getent passwd fletch >/dev/null; then

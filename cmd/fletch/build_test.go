@@ -12,7 +12,7 @@ import (
 )
 
 // A vendor directory in the current directory does not concern a job in another module. Errors must not mention it.
-func TestVendorElsewhere(t *testing.T) {
+func TestUnrelatedVendorDir(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := os.Mkdir("vendor", 0o755); err != nil {
 		t.Fatal(err)

@@ -36,10 +36,10 @@ type clusterSettings struct {
 func (s *clusterSettings) section() config.Section {
 	return config.Section{Name: "cluster", Settings: []config.Setting{
 		s.dirSetting(),
-		{Name: "masters", Usage: "start `N` masters: 1, 3 or 5 (default: as at the first up, which starts 3)", Value: config.Count(&s.masters, 1, 9)},
-		{Name: "workers", Usage: "start `N` workers (default: as many as before; the first up starts 4)", Value: config.Count(&s.workers, 1, 256)},
-		{Name: "memory", Usage: "let all workers together use `SIZE` (default: as at the last up; half of the machine's memory at the first one)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
-		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: as at the last up; at first 2 for each of its cores)", Value: config.Count(&s.slots, 1, 1<<14)},
+		{Name: "masters", Usage: "start `N` masters: 1, 3 or 5 (default: 3; fixed once the cluster exists)", Value: config.Count(&s.masters, 1, 9)},
+		{Name: "workers", Usage: "start `N` workers (default: the previous number; at first 4)", Value: config.Count(&s.workers, 1, 256)},
+		{Name: "memory", Usage: "let all workers together use `SIZE` (default: the previous value; at first half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
+		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each of its cores)", Value: config.Count(&s.slots, 1, 1<<14)},
 	}}
 }
 
@@ -57,8 +57,8 @@ func (s *clusterSettings) defaults() (err error) {
 	return err
 }
 
-// upWait is how long a local cluster may take to become ready.
-const upWait = 30 * time.Second
+// upTimeout is how long a local cluster may take to become ready.
+const upTimeout = 30 * time.Second
 
 func clusterUpCommand() *cli.Command {
 	var s clusterSettings
@@ -81,7 +81,7 @@ accept connections only from this machine.`,
 			defer stop()
 			r, err := cluster.Up(ctx, cluster.Config{
 				Dir: s.dir, Masters: s.masters, Workers: s.workers, MemoryBytes: s.memory, Cores: runtime.GOMAXPROCS(0), Slots: s.slots,
-				Program: program, Wait: upWait,
+				Program: program, Wait: upTimeout,
 			})
 			if usage, ok := errors.AsType[*cluster.UsageError](err); ok {
 				return usagef("%w", usage)
@@ -124,7 +124,7 @@ func printUp(c *cli.Context, r *cluster.Result) error {
 	if r.Started == 0 {
 		fmt.Fprintln(c.App.ErrWriter, "\nthe cluster was already running")
 	}
-	page, err := openPage(r.Addresses())
+	page, err := localDashboardURL(r.Addresses())
 	if err != nil {
 		return err
 	}
@@ -201,7 +201,7 @@ func clusterStatusCommand() *cli.Command {
 		}, config.Section{Settings: []config.Setting{s.dirSetting()}}, to.section(), out.section())
 }
 
-// showStatus prints what a master reports, also if there is no leader.
+// showStatus prints what a master reports, even if there is no leader.
 func showStatus(ctx context.Context, c *cli.Context, cl *client.Client, out output) error {
 	s, err := cl.Status(ctx)
 	if err != nil && len(s.Masters) == 0 {
@@ -247,7 +247,7 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 	for _, w := range workers {
 		rows = append(rows, []string{
 			w.ID, w.Address, number(w.PID), strconv.Itoa(w.Slots), strconv.Itoa(w.Running),
-			fmt.Sprintf("%d MiB", w.MemoryBytes>>20), fmt.Sprintf("%.1f s ago", w.HeardSeconds), cmp.Or(w.Build, "-"), jobsOf(&w), w.StateText(),
+			fmt.Sprintf("%d MiB", w.MemoryBytes>>20), fmt.Sprintf("%.1f s ago", w.HeardSeconds), cmp.Or(w.Build, "-"), sandboxStatus(&w), w.StateText(),
 		})
 	}
 	if err := printTable(c.App.Writer, "WORKER ADDRESS PID SLOTS RUNNING MEMORY HEARD BUILD JOBS STATE", rows); err != nil {
@@ -264,8 +264,8 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 	return nil
 }
 
-// jobsOf says what the code of jobs can reach on a worker.
-func jobsOf(w *client.Worker) string {
+// sandboxStatus describes how a worker sandboxes jobs.
+func sandboxStatus(w *client.Worker) string {
 	switch {
 	case w.Limited:
 		return "confined, limited"

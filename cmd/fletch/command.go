@@ -42,7 +42,7 @@ func command(c *cli.Command, do func(c *cli.Context) error, from ...config.Secti
 	for _, s := range from {
 		c.Flags = append(c.Flags, s.Flags()...)
 	}
-	c.Flags = append(c.Flags, &cli.StringFlag{Name: config.FileFlag, Usage: "read settings from `FILE` (.toml or .yaml; default: ~/.config/fletch/config.toml) [$FLETCH_CONFIG]"})
+	c.Flags = append(c.Flags, &cli.StringFlag{Name: config.FileFlag, Usage: "read settings from `FILE`, a .toml or .yaml file (default: ~/.config/fletch/config.toml) [$FLETCH_CONFIG]"})
 	c.CustomHelpTemplate = commandHelp
 	c.HideHelpCommand = true // an argument may be named help
 	c.OnUsageError = usageError
@@ -82,11 +82,13 @@ func group(name, usage string, commands ...*cli.Command) *cli.Command {
 }
 
 // interruptible returns the command's context. SIGINT and SIGTERM cancel it.
-func interruptible(c *cli.Context) (context.Context, func()) { return interruptibleWithLeave(c, nil) }
+func interruptible(c *cli.Context) (context.Context, func()) {
+	return interruptibleWithShutdown(c, nil)
+}
 
-// interruptibleWithLeave is interruptible, except that the first SIGTERM calls leave. The command then ends by itself.
-// leave may be nil.
-func interruptibleWithLeave(c *cli.Context, leave func()) (context.Context, func()) {
+// interruptibleWithShutdown is interruptible, except that the first SIGTERM calls shutdown, if it is not nil.
+// The command then shuts down gracefully.
+func interruptibleWithShutdown(c *cli.Context, shutdown func()) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(c.Context)
 	signals := make(chan os.Signal, 1) // never closed
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -94,9 +96,9 @@ func interruptibleWithLeave(c *cli.Context, leave func()) (context.Context, func
 		for {
 			select {
 			case s := <-signals:
-				if s == syscall.SIGTERM && leave != nil {
-					leave()
-					leave = nil
+				if s == syscall.SIGTERM && shutdown != nil {
+					shutdown()
+					shutdown = nil
 					continue
 				}
 				cancel(errInterrupted)

@@ -75,8 +75,8 @@ For fish:  fletch completion fish | source`,
 	}
 }
 
-// completeWait is how long the cluster may take to list its jobs. It is short, because the user waits at a prompt.
-const completeWait = 500 * time.Millisecond
+// completeTimeout is how long the cluster may take to list its jobs. It is short, because the user waits at a prompt.
+const completeTimeout = 500 * time.Millisecond
 
 // completeJobs completes a job's ID, and flags.
 func completeJobs(c *cli.Context) {
@@ -85,7 +85,7 @@ func completeJobs(c *cli.Context) {
 	if c.Args().Present() || config.Read(c, sections(), s.section()) != nil {
 		return
 	}
-	s.timeout = completeWait
+	s.timeout = completeTimeout
 	cluster, err := s.connect()
 	if err != nil {
 		return

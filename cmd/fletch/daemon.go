@@ -36,21 +36,21 @@ func (s *logSettings) logger(w io.Writer) *slog.Logger {
 	return slog.New(slog.NewTextHandler(w, options))
 }
 
-// endWait is how long a daemon may take to end after a signal.
-const endWait = 10 * time.Second
+// stopTimeout is how long a daemon may take to end after a signal.
+const stopTimeout = 10 * time.Second
 
-// errHangs means that a daemon did not end after a signal.
-var errHangs = fmt.Errorf("the process did not end within %v after the signal", endWait)
+// errStopTimeout means that a daemon did not end after a signal.
+var errStopTimeout = fmt.Errorf("the process did not end within %v after the signal", stopTimeout)
 
-// serve runs a daemon until a signal stops it. If leave is not nil, the first SIGTERM calls it instead. After endWait,
-// serve returns even if run has not ended.
-func serve(c *cli.Context, log *slog.Logger, run func(context.Context) error, leave func()) error {
+// serve runs a daemon until a signal stops it. If shutdown is not nil, the first SIGTERM calls it instead. After
+// stopTimeout, serve returns even if run has not ended.
+func serve(c *cli.Context, log *slog.Logger, run func(context.Context) error, shutdown func()) error {
 	if on, err := failpoint.Open(); err != nil {
 		return err
 	} else if on {
 		log.Warn("failpoints are enabled, so tests can crash this process: unset " + failpoint.Variable + " unless this is a test")
 	}
-	ctx, stop := interruptibleWithLeave(c, leave)
+	ctx, stop := interruptibleWithShutdown(c, shutdown)
 	defer stop()
 	done := make(chan error, 1) // receives the result of run
 	go func() { done <- run(ctx) }()
@@ -66,7 +66,7 @@ func serve(c *cli.Context, log *slog.Logger, run func(context.Context) error, le
 			return nil
 		}
 		return err
-	case <-time.After(endWait):
-		return errHangs
+	case <-time.After(stopTimeout):
+		return errStopTimeout
 	}
 }

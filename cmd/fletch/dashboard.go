@@ -20,18 +20,18 @@ func dashboardCommand() *cli.Command {
 	var listen string
 	return clientCommand(&cli.Command{
 		Name: "dashboard", Usage: "show the cluster and its jobs in a browser",
-		Description: `The command prints an address and serves the page there until Ctrl-C. Only who has the printed
-address can open it. The page may do what you may do. The masters serve the same page at
-https://HOST:PORT, for browsers that know their certificates.`,
+		Description: `The command prints an address and serves the page there until Ctrl-C. The address contains a key
+that is required to open the page. The page has your permissions. The masters serve the same page at
+https://HOST:PORT, for browsers that trust their certificates.`,
 	}, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-		if err := hasPage(ctx, cluster); err != nil { // before the browser says so
+		if err := checkDashboard(ctx, cluster); err != nil { // fail here, not in the browser
 			return err
 		}
 		g, err := gateway.New(cmp.Or(listen, "127.0.0.1:0"), cluster)
 		if err != nil {
 			return err
 		}
-		fmt.Fprintln(c.App.Writer, pageAddress(g.Address(), g.Key))
+		fmt.Fprintln(c.App.Writer, dashboardURL(g.Address(), g.Key))
 		fmt.Fprintln(c.App.ErrWriter, "open this address in a browser; Ctrl-C ends the page")
 		return g.Run(ctx)
 	}, config.Section{Settings: []config.Setting{
@@ -39,39 +39,39 @@ https://HOST:PORT, for browsers that know their certificates.`,
 	}})
 }
 
-// hasPage returns an error unless the masters have a page.
-func hasPage(ctx context.Context, cluster *client.Client) error {
+// checkDashboard returns an error unless the masters serve the dashboard.
+func checkDashboard(ctx context.Context, cluster *client.Client) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://master/", http.NoBody)
 	if err != nil {
 		return err
 	}
-	answer, err := cluster.RoundTrip(request)
+	response, err := cluster.RoundTrip(request)
 	if err != nil {
 		return err
 	}
-	if answer.StatusCode == http.StatusNotFound {
+	if response.StatusCode == http.StatusNotFound {
 		err = errors.New("the cluster's masters run a fletch before version 1.5, which has no dashboard: upgrade them first")
 	}
-	return errors.Join(err, answer.Body.Close())
+	return errors.Join(err, response.Body.Close())
 }
 
-// pageAddress returns the address that opens a page. The browser does not send what follows the #.
-func pageAddress(hostPort, key string) string {
+// dashboardURL returns the URL that opens the dashboard. The browser does not send what follows the #.
+func dashboardURL(hostPort, key string) string {
 	if key == "" {
 		return "http://" + hostPort + "/"
 	}
 	return "http://" + hostPort + "/#key=" + url.QueryEscape(key)
 }
 
-// pageFor is how long the address that cluster up prints opens the page.
-const pageFor = 7 * 24 * time.Hour
+// dashboardKeyTTL is how long the key in the URL that cluster up prints is valid.
+const dashboardKeyTTL = 7 * 24 * time.Hour
 
-// openPage returns the address of the page of a cluster on this machine.
-func openPage(masters []string) (address string, err error) {
+// localDashboardURL returns the dashboard's URL for a cluster on this machine.
+func localDashboardURL(masters []string) (address string, err error) {
 	cluster, err := client.New(client.Config{Masters: masters})
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	return pageAddress(masters[0], cluster.PageKey(userName(), time.Now().Add(pageFor))), nil
+	return dashboardURL(masters[0], cluster.PageKey(userName(), time.Now().Add(dashboardKeyTTL))), nil
 }

@@ -23,7 +23,7 @@ func doctorCommand() *cli.Command {
 		func(c *cli.Context) error {
 			ctx, stop := interruptible(c)
 			defer stop()
-			found := doctor.Run(ctx, doctor.Checks(confined, confine.MachineHasGroups(), to.diagnose))
+			found := doctor.Run(ctx, doctor.Checks(checkSandbox, confine.MachineHasGroups(), to.diagnose))
 			if err := context.Cause(ctx); err != nil {
 				return err
 			}
@@ -49,18 +49,18 @@ func doctorCommand() *cli.Command {
 		}, to.section(), out.section())
 }
 
-// confined returns why a worker can't confine jobs on this machine, or nil.
-func confined() error {
+// checkSandbox returns why a worker can't sandbox jobs on this machine, or nil.
+func checkSandbox() error {
 	return confine.Possible(confine.Room{Hide: []string{"/etc"}, Read: []string{"/etc"}}, confine.Command...)
 }
 
-// diagnoseWait is how long the cluster may take to answer if --timeout is not given.
-const diagnoseWait = 3 * time.Second
+// diagnoseTimeout is how long the cluster may take to answer if --timeout is not given.
+const diagnoseTimeout = 3 * time.Second
 
 // diagnose checks the cluster. It is fine if there is none, because jobs also run without one.
 func (s *clientSettings) diagnose(ctx context.Context) (level doctor.Level, text string) {
 	if s.timeout == 0 {
-		s.timeout = diagnoseWait
+		s.timeout = diagnoseTimeout
 	}
 	cl, err := s.connect()
 	if errors.Is(err, errNoCluster) {

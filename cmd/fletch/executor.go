@@ -7,7 +7,7 @@ import (
 	"fletch/worker/confine"
 )
 
-// executorCommand runs the code of plugins, after it has confined the process if a worker wants that. Only Fletch itself starts it.
+// executorCommand runs the code of plugins, after entering the sandbox if the worker asks for one. Only Fletch itself starts it.
 func executorCommand() *cli.Command {
 	return &cli.Command{
 		Name:            "executor",

@@ -18,7 +18,7 @@ func flagsFirst(app *cli.App, args []string) []string {
 		return args
 	}
 	names, flags, rest := args[:1:1], []string(nil), args[1:]
-	commands, takers := app.Commands, flagsOf(app.Flags, app.Commands)
+	commands, known := app.Commands, flagsOf(app.Flags, app.Commands)
 	var arguments []string
 	for i := 0; i < len(rest); i++ {
 		word := rest[i]
@@ -28,7 +28,7 @@ func flagsFirst(app *cli.App, args []string) []string {
 		}
 		if len(word) > 1 && word[0] == '-' {
 			flags = append(flags, word)
-			if takesValue(takers, word) && i+1 < len(rest) {
+			if takesValue(known, word) && i+1 < len(rest) {
 				i++
 				flags = append(flags, rest[i])
 			}
@@ -43,7 +43,7 @@ func flagsFirst(app *cli.App, args []string) []string {
 			continue
 		}
 		names = append(names, word)
-		commands, takers = command.Subcommands, flagsOf(command.Flags, command.Subcommands)
+		commands, known = command.Subcommands, flagsOf(command.Flags, command.Subcommands)
 		if takesJobFlags(command) {
 			arguments = append(arguments, rest[i+1:]...)
 			break

@@ -2,6 +2,8 @@
 // the work.
 package main
 
+//go:generate go test -run ^TestReference$ . -update
+
 import (
 	"errors"
 	"fmt"
@@ -43,7 +45,7 @@ const (
 func run(args []string, stdout, stderr io.Writer) int {
 	a := app(stdout, stderr)
 	if len(args) > 1 && args[1] != "executor" && args[len(args)-1] != completing {
-		warnStrays(a, os.Environ(), stderr)
+		warnUnknownVariables(a, os.Environ(), stderr)
 	}
 	err := a.Run(flagsFirst(a, args))
 	if err == nil {
@@ -53,7 +55,7 @@ func run(args []string, stdout, stderr io.Writer) int {
 		return int(code)
 	}
 	fmt.Fprintf(stderr, "error: %s\n", terminal.Lines(err.Error()))
-	if _, away := errors.AsType[*client.NoLeaderError](err); away {
+	if _, noLeader := errors.AsType[*client.NoLeaderError](err); noLeader {
 		fmt.Fprint(stderr, "\nmost masters must be running: fletch cluster status shows which ones answer; name other masters with --master or FLETCH_MASTER\n")
 	}
 	return codeOf(err)

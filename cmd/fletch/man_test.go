@@ -10,7 +10,7 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// TestManuals sees that each command has a manual page that describes its subcommands and flags, and that nothing else has one.
+// TestManuals checks that each command has a manual page that describes its subcommands and flags, and that nothing else has one.
 func TestManuals(t *testing.T) {
 	dir := t.TempDir()
 	if code := run([]string{"fletch", "man", dir}, io.Discard, os.Stderr); code != 0 {

@@ -44,18 +44,18 @@ func (s *masterSettings) section() config.Section {
 		{Name: "listen", Usage: "serve on `HOST:PORT` (default: " + defaultMasterAddress + ")", Value: config.Address(&s.listen)},
 		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.advertise)},
 		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/master in $XDG_STATE_HOME)", Value: config.Text(&s.dir)},
-		{Name: "cluster", Usage: "belong to the cluster `NAME` (default: " + defaultCluster + ")", Value: config.Text(&s.cluster)},
+		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: " + defaultCluster + ")", Value: config.Text(&s.cluster)},
 		{Name: "peers", Usage: "create the cluster with the masters `NAME=HOST:PORT,...`, including this one", Value: config.Pairs(&s.peers)},
 		{Name: "join", Usage: "join the cluster with masters at `ADDRESSES`, and ignore the peers", Value: config.Addresses(&s.join)},
 		secretSetting(&s.secret),
-		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics, and nothing else, to everybody on `HOST:PORT`", Value: config.Address(&s.metrics)},
+		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
 		{Name: "traces", Usage: "send a trace of each job to the OpenTelemetry collector at `URL`, such as http://localhost:4318", Value: config.Text(&s.traces)},
-		{Name: "insecure", Usage: "allow everybody who reaches the port to run code on the workers", Value: config.Switch(&s.insecure)},
-		{Name: "hide", Usage: "let no job replace or extend a directory with the files and directories `PATHS`, which workers hide", Value: config.Paths(&s.hide)},
+		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can run code on the workers", Value: config.Switch(&s.insecure)},
+		{Name: "hide", Usage: "refuse to replace or append to an output that overlaps `PATHS`, which the workers hide from jobs", Value: config.Paths(&s.hide)},
 		{Name: "election-timeout", Usage: "replace a leader that is silent for `DURATION` (default: 500ms)", Value: config.Duration(&s.election, 50*time.Millisecond)},
-		{Name: "lost-after", Usage: "declare a worker lost that is unreachable for `DURATION` (default: 10s)", Value: config.Duration(&s.lost, 100*time.Millisecond)},
-		{Name: "history-size", Usage: "keep up to `SIZE` of what ended jobs did and logged, for the dashboard (default: 1GiB)", Value: config.Size(&s.historySize, 1<<20, 1<<50)},
-		{Name: "history-age", Usage: "keep that for `DURATION` (default: 720h)", Value: config.Duration(&s.historyAge, time.Minute)},
+		{Name: "lost-after", Usage: "declare a worker lost after it has been unreachable for `DURATION` (default: 10s)", Value: config.Duration(&s.lost, 100*time.Millisecond)},
+		{Name: "history-size", Usage: "keep up to `SIZE` of journals and logs of ended jobs, for the dashboard (default: 1GiB)", Value: config.Size(&s.historySize, 1<<20, 1<<50)},
+		{Name: "history-age", Usage: "keep the journals and logs of ended jobs for `DURATION` (default: 720h)", Value: config.Duration(&s.historyAge, time.Minute)},
 	}, s.log.settings()...)}
 }
 
@@ -84,12 +84,12 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 		}
 	}
 	log := s.log.logger(c.App.ErrWriter)
-	creds, err := partyOf(log, trust.Master, s.id, s.secret, cmp.Or(s.listen, defaultMasterAddress), s.insecure)
+	creds, err := daemonCredentials(log, trust.Master, s.id, s.secret, cmp.Or(s.listen, defaultMasterAddress), s.insecure)
 	if err != nil {
 		return err
 	}
 	config := master.Config{
-		Credentials: creds, Hide: append(s.hide, secretPlaces(s.secret)...), Metrics: s.metrics, Traces: s.traces, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
+		Credentials: creds, Hide: append(s.hide, secretPaths(s.secret)...), Metrics: s.metrics, Traces: s.traces, HistoryBytes: s.historySize, HistoryAge: s.historyAge,
 		ID: s.id, Dir: s.dir, Listen: cmp.Or(s.listen, defaultMasterAddress), Address: s.advertise, Cluster: cmp.Or(s.cluster, defaultCluster),
 		Insecure: s.insecure, ElectionTimeout: s.election, LostAfter: s.lost, Version: thisVersion().String(), Log: log,
 	}

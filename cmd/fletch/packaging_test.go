@@ -43,7 +43,7 @@ func start(t *testing.T, daemon string, settings config.Section, file string) {
 // commented finds a setting that the packaged configuration shows but does not set.
 var commented = regexp.MustCompile(`(?m)^#([a-z-]+) = (.+)$`)
 
-// TestPackagedUnits sees that the units start, with the configuration as it is installed, and with all that it shows.
+// TestPackagedUnits checks that the units start, with the configuration as it is installed, and with all that it shows.
 func TestPackagedUnits(t *testing.T) {
 	text, err := os.ReadFile(packaging + "config.toml")
 	if err != nil {
@@ -67,7 +67,7 @@ func TestPackagedUnits(t *testing.T) {
 	}
 }
 
-// TestGuide sees that the daemons start with the settings in the guide.
+// TestGuide checks that the daemons start with the settings in the guide.
 func TestGuide(t *testing.T) {
 	page, err := os.ReadFile("../../docs/guide/deploy.md")
 	if err != nil {
@@ -88,7 +88,7 @@ func TestGuide(t *testing.T) {
 	}
 }
 
-// TestPackagedConfiguration sees that the packaged configuration has each setting of its sections, with the default that the help gives. If
+// TestPackagedConfiguration checks that the packaged configuration has each setting of its sections, with the default that the help gives. If
 // that is described in words, the lines above the setting repeat them.
 func TestPackagedConfiguration(t *testing.T) {
 	text, err := os.ReadFile(packaging + "config.toml")

@@ -22,9 +22,9 @@ func jobReportCommand() *cli.Command {
 	var to clientSettings
 	var out string
 	return command(&cli.Command{
-		Name: "report", Usage: "write the page of a job as a file, to look at it without the cluster", ArgsUsage: "ID", BashComplete: completeJobs,
-		Description: `The file needs no network. It has the names of the job's files, workers and frequent keys, and what
-the job has logged. ID may also be the file of a journal (FLETCH_JOURNAL), which needs no cluster.
+		Name: "report", Usage: "save a job's dashboard page as a self-contained HTML file", ArgsUsage: "ID", BashComplete: completeJobs,
+		Description: `The file needs no network. It contains the names of the job's files and workers, its frequent keys,
+and its logs. ID may also be a journal file (FLETCH_JOURNAL), which needs no cluster.
 ` + abbreviated,
 	}, func(c *cli.Context) (err error) {
 		id := c.Args().First()
@@ -35,7 +35,7 @@ the job has logged. ID may also be the file of a journal (FLETCH_JOURNAL), which
 			}
 			defer f.Close()
 			journal := bufio.NewReader(f)
-			if begin, _ := journal.Peek(len(journalBegin)); string(begin) != journalBegin { //nolint:errcheck // then it is shorter
+			if begin, _ := journal.Peek(len(journalPrefix)); string(begin) != journalPrefix { //nolint:errcheck // then it is shorter
 				return fmt.Errorf("%s is not the journal of a job", id)
 			}
 			return writeReport(c, cmp.Or(out, strings.TrimSuffix(id, filepath.Ext(id))+".html"), journal)
@@ -61,8 +61,8 @@ the job has logged. ID may also be the file of a journal (FLETCH_JOURNAL), which
 	}}, to.section())
 }
 
-// journalBegin is how each journal begins.
-const journalBegin = `{"event":"`
+// journalPrefix is the start of every journal.
+const journalPrefix = `{"event":"`
 
 // writeReport writes the page of a job to a file.
 func writeReport(c *cli.Context, path string, journal io.Reader) error {

@@ -46,8 +46,8 @@ func TestReportOfAnOldJournal(t *testing.T) {
 	}
 }
 
-// TestReportWithoutAPlace names files that can't be written. The command says so before it looks at the job, which may take hours.
-func TestReportWithoutAPlace(t *testing.T) {
+// TestReportToUnwritablePath names files that can't be written. The command fails before it runs the job, which may take hours.
+func TestReportToUnwritablePath(t *testing.T) {
 	t.Chdir(t.TempDir())
 	for path, want := range map[string]string{"nowhere/job.html": "write the report: nowhere/job.html: no such file or directory", ".": "write the report: . is a directory"} {
 		var out bytes.Buffer

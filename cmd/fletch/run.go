@@ -81,7 +81,7 @@ func runJob(c *cli.Context) error {
 // help matches the flags with which a job lists its flags and runs nothing.
 var help = regexp.MustCompile("^--?(h|help)$")
 
-// runWithReport runs the job, and writes a page about it if that is wanted.
+// runWithReport runs the job, and writes a page about it if --report is set.
 func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	path := cmp.Or(c.String("report"), os.Getenv(reportEnv))
 	if path == "" || config.Local.Explain || slices.ContainsFunc(config.Args, help.MatchString) {
@@ -103,7 +103,7 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 			return 0, err
 		}
 	}
-	var old time.Time // when somebody wrote to the file last
+	var old time.Time // the file's modification time before the run
 	if info, missing := os.Stat(journal); missing == nil {
 		old = info.ModTime()
 	}
@@ -122,14 +122,14 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	return code, errors.Join(err, writeReport(c, path, f))
 }
 
-// This program has access to object stores and web servers. A job's own program has not, as that would make it larger and its builds slower. So
-// this program runs a job as a plugin if its arguments name such a place.
+// fletch links the clients for object stores and web servers. A job's binary does not, because they would make it larger and slower to
+// build. So fletch runs a job as a plugin if its arguments contain such a URL.
 var (
 	storeURL  = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az)://`)
 	remoteURL = regexp.MustCompile(`(^|[^a-z0-9+.-])(s3|gs|az|https?)://`)
 )
 
-// pluginFor builds a job as a plugin in a temporary directory, which remove removes. It must also be called after an error.
+// pluginFor builds a job as a plugin in a temporary directory, which remove deletes. Call remove even after an error.
 func pluginFor(c *cli.Context, job string) (file string, remove func() error, err error) {
 	remove = func() error { return nil }
 	dir, err := os.MkdirTemp("", "fletch-job-")

@@ -17,11 +17,11 @@ import (
 
 // secretSetting is the same for daemons and commands.
 func secretSetting(path *string) config.Setting {
-	return config.Setting{Name: "secret", Usage: "belong to the cluster whose secret is in `FILE` (default: the user's own)", Value: config.Text(path)}
+	return config.Setting{Name: "secret", Usage: "read the cluster's secret from `FILE`; a client may use a token instead (default: fletch/secret in $XDG_STATE_HOME)", Value: config.Text(path)}
 }
 
-// partyOf returns who a master or worker is that listens on an address.
-func partyOf(log *slog.Logger, role trust.Role, name, secret, listen string, insecure bool) (*trust.Credentials, error) {
+// daemonCredentials returns the credentials of a master or worker that listens on the given address.
+func daemonCredentials(log *slog.Logger, role trust.Role, name, secret, listen string, insecure bool) (*trust.Credentials, error) {
 	creds, err := trust.ForDaemon(role, name, secret, reachable(listen), insecure, func(err error) {
 		log.Warn("can't read the cluster's secret any more, so the last one still counts", "error", err)
 	})
@@ -31,33 +31,33 @@ func partyOf(log *slog.Logger, role trust.Role, name, secret, listen string, ins
 	return creds, err
 }
 
-// reachable tells whether other machines may reach a process that listens on an address.
+// reachable reports whether other machines may reach a process that listens on an address.
 func reachable(listen string) bool {
 	host, _, err := net.SplitHostPort(listen)
 	ip := net.ParseIP(host)
 	return err == nil && host != "localhost" && (ip == nil || !ip.IsLoopback())
 }
 
-// secretPlaces returns what has to be hidden from jobs, so that they don't find a secret: a directory for secrets, or else the file. A file may be
-// replaced, and then it appears again.
-func secretPlaces(path string) (places []string) {
-	own, err := trust.OwnPath()
+// secretPaths returns the paths to hide so that jobs can't read a secret. It includes the secret's directory if that is named fletch,
+// because a hidden file becomes visible again when it is replaced.
+func secretPaths(path string) (paths []string) {
+	userSecret, err := trust.OwnPath()
 	if err == nil {
-		places = append(places, filepath.Dir(own))
+		paths = append(paths, filepath.Dir(userSecret))
 	}
 	if path == "" {
-		return places
+		return paths
 	}
 	if path, err = filepath.Abs(path); err != nil {
-		return places
+		return paths
 	}
 	target, _ := filepath.EvalSymlinks(path) //nolint:errcheck // reading the secret reports it
 	for _, file := range []string{path, target} {
 		if dir := filepath.Dir(file); filepath.Base(dir) == "fletch" {
-			places = append(places, dir)
+			paths = append(paths, dir)
 		}
 	}
-	return append(places, path)
+	return append(paths, path)
 }
 
 func secretCommand() *cli.Command {
@@ -89,10 +89,10 @@ it, and name it with --secret. Whoever has it controls the cluster: give people 
 func secretRotateCommand() *cli.Command {
 	return command(&cli.Command{
 		Name: "rotate", Usage: "replace the secret's key, in three steps", ArgsUsage: "FILE",
-		Description: `Each call makes one step. After it, copy FILE to all machines of the cluster, whose processes notice
-the change within two seconds, and call rotate again. The cluster goes on working meanwhile. After the
-third step, commands refuse tokens from before the second, and jobs fail that run since before the first
-one: in between, make new tokens with FILE as --secret, revoke the old ones, and wait for the jobs.`,
+		Description: `Each call performs one step. After each, copy FILE to all machines of the cluster, whose processes
+reload it within two seconds. The cluster keeps working throughout. After the third step, commands
+reject tokens created before the second, and jobs that started before the first step fail. So before
+the third step, create new tokens with FILE as --secret, revoke the old ones, and wait for those jobs.`,
 	}, func(c *cli.Context) error {
 		path := c.Args().First()
 		secret, err := trust.Read(path)
@@ -112,9 +112,9 @@ one: in between, make new tokens with FILE as --secret, revoke the old ones, and
 
 func secretAuthorityCommand() *cli.Command {
 	return command(&cli.Command{
-		Name: "authority", Usage: "print the certificate by which others know the cluster", ArgsUsage: "FILE",
+		Name: "authority", Usage: "print the cluster's CA certificate", ArgsUsage: "FILE",
 		Description: `Programs such as Prometheus need it to read https://HOST:PORT/metrics with a token. It is not secret.
-The first line has the name that the servers' certificates have.`,
+The first line has the server name in the cluster's certificates.`,
 	}, func(c *cli.Context) error {
 		secret, err := trust.Read(c.Args().First())
 		if err != nil {

@@ -36,8 +36,8 @@ func (s *submitSettings) section() config.Section {
 		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.partitions, 1, plan.MaxPartitions)},
 		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.maxLine, 1, 1<<30)},
 		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.deadline, time.Millisecond)},
-		{Name: "single-attempts", Usage: "do not start a second attempt of a slow task", Value: config.Switch(&s.single)},
-		{Name: "max-failed-records", Usage: "set aside up to `N` records that fail (default: 0)", Value: config.Count(&s.maxFailed, 0, plan.MaxFailedRecords)},
+		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.single)},
+		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.maxFailed, 0, plan.MaxFailedRecords)},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.overwrite)},
 	}}
 }
@@ -96,7 +96,7 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 	if ctx.Err() != nil && err != nil {
 		err = context.Cause(ctx)
 	}
-	if _, away := errors.AsType[*client.NoLeaderError](err); away || ctx.Err() != nil && err != nil {
+	if _, noLeader := errors.AsType[*client.NoLeaderError](err); noLeader || ctx.Err() != nil && err != nil {
 		err = fmt.Errorf("%w\n\nfletch job status %s  shows whether the cluster has the job", err, submission.ID)
 	}
 	return submission.ID, errors.Join(err, release())
@@ -116,7 +116,7 @@ func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *c
 	if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil { // Describe checks the sum, so the described plugin is the one that is sent
 		return out, release, err
 	}
-	// The cluster takes the files while the job is described. If that fails, the cluster removes them after a while.
+	// The files are uploaded while the job is described. If describing fails, the cluster removes them after a while.
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	var sending errgroup.Group

@@ -30,8 +30,8 @@ can read, and name the file with --secret or FLETCH_SECRET:
 		}
 		return err
 	}, config.Section{Settings: []config.Setting{
-		{Name: "role", Usage: "let the user `ROLE`: read (jobs, logs and metrics), submit (and see the user's own jobs) or admin (everything) (default: submit)", Value: config.Choice(&role, "read", "submit", "admin"), FlagOnly: true},
-		{Name: "valid", Usage: "end the token after `DURATION`, such as 720h (default: 2160h, 90 days)", Value: config.Duration(&valid, time.Second), FlagOnly: true},
+		{Name: "role", Usage: "grant `ROLE`: read (see all jobs, logs and metrics), submit (submit jobs, and see only those) or admin (default: submit)", Value: config.Choice(&role, "read", "submit", "admin"), FlagOnly: true},
+		{Name: "valid", Usage: "let the token expire after `DURATION`, such as 720h (default: 2160h, 90 days)", Value: config.Duration(&valid, time.Second), FlagOnly: true},
 	}})
 }
 
@@ -59,7 +59,7 @@ func tokenListCommand() *cli.Command {
 }
 
 func tokenRevokeCommand() *cli.Command {
-	return clientCommand(&cli.Command{Name: "revoke", Usage: "end a token at once", ArgsUsage: "TOKEN"},
+	return clientCommand(&cli.Command{Name: "revoke", Usage: "revoke a token immediately", ArgsUsage: "TOKEN"},
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
 			return cluster.RevokeToken(ctx, c.Args().First())
 		})

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"os"
 	"slices"
 	"strings"
 	"time"
@@ -14,27 +13,38 @@ import (
 
 	"fletch/client"
 	"fletch/cmd/fletch/top"
+	"fletch/internal/backoff"
 	"fletch/report"
 )
 
 func jobTopCommand() *cli.Command {
+	var out output
 	return clientCommand(&cli.Command{
 		Name: "top", Usage: "show the cluster and its jobs, live",
-		Description: "Ctrl-C ends it. If standard output is no terminal, the command prints what it sees once.",
+		Description: "Ctrl-C stops it. With --json, or if standard output is not a terminal, the command prints one snapshot.",
 	}, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
-		display := report.DisplayOf(os.Stdout)
-		if display.Size == nil || c.App.Writer != io.Writer(os.Stdout) {
-			v, err := look(ctx, cluster)
-			if err == nil {
-				_, err = fmt.Fprintln(c.App.Writer, strings.Join(v.Lines(1000, 1000), "\n"))
-			}
-			return err
-		}
-		return watchTop(ctx, c.App.Writer, display, cluster)
-	})
+		return showTop(ctx, c.App.Writer, displayOf(c.App.Writer), cluster, out)
+	}, out.section())
 }
 
-// Terminal sequences (ECMA-48, and xterm's second screen).
+// showTop prints one snapshot, or keeps redrawing if w is a terminal and JSON was not requested.
+func showTop(ctx context.Context, w io.Writer, display report.Display, cluster topSource, out output) error {
+	if display.Size != nil && !out.json {
+		return watchTop(ctx, w, display, cluster)
+	}
+	v, err := snapshot(ctx, cluster)
+	if err != nil {
+		return err
+	}
+	if out.json {
+		v.Status.Jobs = v.Jobs
+		return printJSON(w, v.Status)
+	}
+	_, err = fmt.Fprintln(w, strings.Join(v.Lines(1000, 1000), "\n"))
+	return err
+}
+
+// Terminal sequences (ECMA-48, and xterm's alternate screen).
 const (
 	enterScreen = "\x1b[?1049h\x1b[?25l"
 	leaveScreen = "\x1b[?25h\x1b[?1049l"
@@ -44,21 +54,21 @@ const (
 )
 
 const (
-	topEvery = time.Second
-	topJobs  = 50 // ended jobs that are shown
-	topLooks = 10 // jobs whose stages are asked for
+	topInterval = time.Second
+	topJobs     = 50 // ended jobs that are shown
+	topDetailed = 10 // active jobs whose stages are fetched
 )
 
-// watched is what top asks a cluster.
-type watched interface {
+// topSource is the part of client.Client that top uses.
+type topSource interface {
 	Status(ctx context.Context) (client.Status, error)
 	Jobs(ctx context.Context, limit int) ([]client.Job, int, error)
 	ActiveJobs(ctx context.Context) ([]client.Job, error)
 	Job(ctx context.Context, id string) (client.Job, error)
 }
 
-// watchTop draws the cluster on the terminal's second screen until ctx ends.
-func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster watched) (err error) {
+// watchTop draws the cluster on the terminal's alternate screen until ctx ends.
+func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster topSource) (err error) {
 	if _, err := io.WriteString(w, enterScreen); err != nil {
 		return err
 	}
@@ -67,7 +77,7 @@ func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster 
 		err = errors.Join(err, failed)
 	}()
 	for {
-		v, err := look(ctx, cluster)
+		v, err := snapshot(ctx, cluster)
 		if errors.Is(context.Cause(ctx), errInterrupted) {
 			return nil
 		}
@@ -79,16 +89,14 @@ func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster 
 		if _, err := io.WriteString(w, frame); err != nil {
 			return err
 		}
-		select {
-		case <-time.After(topEvery):
-		case <-ctx.Done():
-			return nil
+		if backoff.Sleep(ctx, topInterval) != nil {
+			return nil //nolint:nilerr // Ctrl-C is the normal way to stop
 		}
 	}
 }
 
-// look asks for what the cluster does now. A job that runs may be older than many that have ended.
-func look(ctx context.Context, cluster watched) (v top.View, err error) {
+// snapshot returns the current state. It lists active jobs separately, because they may be older than the latest topJobs.
+func snapshot(ctx context.Context, cluster topSource) (v top.View, err error) {
 	if v.Status, err = cluster.Status(ctx); err != nil {
 		return v, err
 	}
@@ -105,12 +113,12 @@ func look(ctx context.Context, cluster watched) (v top.View, err error) {
 			v.Jobs = append(v.Jobs, old)
 		}
 	}
-	looks := 0
+	detailed := 0
 	for i, j := range v.Jobs {
-		if client.Ended(j.State) || looks == topLooks {
+		if client.Ended(j.State) || detailed == topDetailed {
 			continue
 		}
-		looks++
+		detailed++
 		if v.Jobs[i], err = cluster.Job(ctx, j.ID); err != nil {
 			return v, err
 		}

@@ -2,17 +2,21 @@ package main
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
+	"github.com/urfave/cli/v2"
+
 	"fletch/client"
 	"fletch/report"
 )
 
-// busyCluster has a job that runs, and after it 500 that have ended. Each look finds 300 more.
+// busyCluster has a job that runs, and after it 500 that have ended. Each snapshot finds 300 more.
 type busyCluster struct{ jobs []client.Job }
 
 func (c *busyCluster) add(n int, state report.State) {
@@ -21,7 +25,9 @@ func (c *busyCluster) add(n int, state report.State) {
 	}
 }
 
-func (c *busyCluster) Status(context.Context) (client.Status, error) { return client.Status{}, nil }
+func (c *busyCluster) Status(context.Context) (client.Status, error) {
+	return client.Status{Cluster: "busy", Workers: []client.Worker{{ID: "w1"}}}, nil
+}
 
 func (c *busyCluster) Jobs(_ context.Context, limit int) ([]client.Job, int, error) {
 	c.add(300, report.Succeeded)
@@ -33,8 +39,12 @@ func (c *busyCluster) ActiveJobs(context.Context) ([]client.Job, error) {
 }
 
 func (c *busyCluster) Job(context.Context, string) (client.Job, error) {
-	return c.jobs[len(c.jobs)-1], nil
+	j := c.jobs[len(c.jobs)-1]
+	j.Stages = []report.Stage{{Tasks: 8}}
+	return j, nil
 }
+
+var terminal80x24 = report.Display{Size: func() (int, int) { return 80, 24 }}
 
 // TestTop watches a cluster for ten frames. Each has the old job that still runs, and the terminal is left as it was.
 func TestTop(t *testing.T) {
@@ -42,13 +52,51 @@ func TestTop(t *testing.T) {
 		var c busyCluster
 		c.add(1, report.Running)
 		c.add(500, report.Succeeded)
-		ctx, cancel := context.WithTimeout(t.Context(), 9*topEvery+topEvery/2)
+		ctx, cancel := context.WithTimeout(t.Context(), 9*topInterval+topInterval/2)
 		defer cancel()
 		var screen strings.Builder
-		err := watchTop(ctx, &screen, report.Display{Size: func() (int, int) { return 80, 24 }}, &c)
+		err := showTop(ctx, &screen, terminal80x24, &c, output{})
 		text := screen.String()
 		if err != nil || strings.Count(text, "job-0 ") != 10 || !strings.Contains(text, "job-3500 ") || !strings.HasPrefix(text, enterScreen) || !strings.HasSuffix(text, leaveScreen) {
 			t.Errorf("%v: %q", err, text)
+		}
+	})
+}
+
+// TestTopJSON checks that --json prints one snapshot even on a terminal, in the form of cluster status --json.
+func TestTopJSON(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var c busyCluster
+		c.add(1, report.Running)
+		ctx, cancel := context.WithTimeout(t.Context(), 3*topInterval)
+		defer cancel()
+		var printed strings.Builder
+		if err := showTop(ctx, &printed, terminal80x24, &c, output{json: true}); err != nil {
+			t.Fatal(err)
+		}
+		var s client.Status
+		if err := json.Unmarshal([]byte(printed.String()), &s); err != nil {
+			t.Fatalf("%v: %q", err, &printed)
+		}
+		if s.Cluster != "busy" || len(s.Workers) != 1 || len(s.Jobs) != topJobs+1 {
+			t.Fatalf("cluster %q has %d workers and %d jobs", s.Cluster, len(s.Workers), len(s.Jobs))
+		}
+		if active := s.Jobs[topJobs]; active.ID != "job-0" || len(active.Stages) != 1 {
+			t.Errorf("the active job is %+v, want job-0 with its stage", active)
+		}
+	})
+}
+
+// TestJSONFlag checks that every command that reports on jobs or a cluster takes --json, as the guide promises.
+func TestJSONFlag(t *testing.T) {
+	exempt := []string{
+		"master", "worker", "dashboard", // servers
+		"init", "vendor", "node drain", "token revoke", "secret create", "secret rotate", // nothing on standard output
+		"job report", "token create", "secret authority", "completion", "help", // the output is a file in a format of its own
+	}
+	visitCommands(app(io.Discard, io.Discard).Commands, "", func(name string, c *cli.Command) {
+		if has, want := slices.Contains(flagNames(c), "json"), !slices.Contains(exempt, name); has != want {
+			t.Errorf("fletch %s takes --json: %t, want %t", name, has, want)
 		}
 	})
 }

@@ -13,15 +13,15 @@ import (
 	"fletch/plugins/build"
 )
 
-// warnStrays prints a warning for each variable FLETCH_* that no command reads.
-func warnStrays(a *cli.App, environ []string, stderr io.Writer) {
+// warnUnknownVariables prints a warning for each variable FLETCH_* that no command reads.
+func warnUnknownVariables(a *cli.App, environ []string, stderr io.Writer) {
 	for _, s := range spelling.Strays(environ, variables(a)) {
 		fmt.Fprintf(stderr, "warning: %s\n", s)
 	}
 }
 
-// namesVariable finds the variable in a flag's help.
-var namesVariable = regexp.MustCompile(`\[\$(\w+)\]$`)
+// variableInUsage finds the variable in a flag's help.
+var variableInUsage = regexp.MustCompile(`\[\$(\w+)\]$`)
 
 // variables returns the names of all variables that commands read.
 func variables(a *cli.App) []string {
@@ -34,7 +34,7 @@ func variables(a *cli.App) []string {
 		if !ok {
 			continue
 		}
-		if found := namesVariable.FindStringSubmatch(documented.GetUsage()); found != nil {
+		if found := variableInUsage.FindStringSubmatch(documented.GetUsage()); found != nil {
 			names = append(names, found[1])
 		}
 	}

@@ -34,7 +34,7 @@ func TestVariables(t *testing.T) {
 		}
 	}
 	var printed strings.Builder
-	warnStrays(app(io.Discard, io.Discard), append(environ, "FLETCH_MASTRE=x", "FLETCH_COLOUR=red", "FLETCH_PORT=tcp://10.0.0.1:80", "HOME=/"), &printed)
+	warnUnknownVariables(app(io.Discard, io.Discard), append(environ, "FLETCH_MASTRE=x", "FLETCH_COLOUR=red", "FLETCH_PORT=tcp://10.0.0.1:80", "HOME=/"), &printed)
 	const want = "warning: the variable FLETCH_MASTRE has no effect: did you mean FLETCH_MASTER?\n"
 	if printed.String() != want {
 		t.Errorf("printed\n%s\nwant\n%s", &printed, want)

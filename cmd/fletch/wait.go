@@ -65,7 +65,7 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 	if errors.Is(err, errInterrupted) {
 		return fmt.Errorf("%w: the job continues\n\nfletch job wait %s    returns to it\nfletch job cancel %s  cancels it", errInterrupted, id, id)
 	}
-	if _, away := errors.AsType[*client.NoLeaderError](err); away {
+	if _, noLeader := errors.AsType[*client.NoLeaderError](err); noLeader {
 		return fmt.Errorf("%w\n\njob %s is not lost: it continues once most masters are running\nfletch job wait %s  returns to it", err, id, id)
 	}
 	if err != nil {

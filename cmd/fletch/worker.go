@@ -23,7 +23,7 @@ type workerSettings struct {
 	masters                             []string
 	slots, parallelism                  int
 	memory                              int64
-	stuck, leave                        time.Duration
+	stuck, shutdown                     time.Duration
 	insecure, unconfined                bool
 	hide                                []string
 	log                                 logSettings
@@ -36,17 +36,17 @@ func (s *workerSettings) section() config.Section {
 		{Name: "advertise", Usage: "tell other processes to connect to `HOST:PORT` (default: the address of --listen)", Value: config.Address(&s.advertise)},
 		{Name: "dir", Usage: "store the data in `DIR` (default: fletch/worker in $XDG_STATE_HOME)", Value: config.Text(&s.dir)},
 		{Name: "id", Usage: "name this worker `NAME` (default: the name stored in DIR, or a new one)", Value: config.Text(&s.id)},
-		{Name: "cluster", Usage: "belong to the cluster `NAME` (default: the one stored in DIR, or any)", Value: config.Text(&s.cluster)},
+		{Name: "cluster", Usage: "belong to the cluster `NAME`, and refuse other clusters (default: the one stored in DIR, or any)", Value: config.Text(&s.cluster)},
 		{Name: "slots", Usage: "run up to `N` attempts at a time (default: 2 for each core)", Value: config.Count(&s.slots, 1, 1<<14)},
 		{Name: "parallelism", Usage: "let a job use `N` cores at a time (default: all)", Value: config.Count(&s.parallelism, 1, 4096)},
 		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
 		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},
-		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.leave, time.Second)},
+		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.shutdown, time.Second)},
 		secretSetting(&s.secret),
-		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics, and nothing else, to everybody on `HOST:PORT`", Value: config.Address(&s.metrics)},
-		{Name: "insecure", Usage: "allow everybody who reaches the port to read intermediate data", Value: config.Switch(&s.insecure)},
-		{Name: "hide", Usage: "hide the files and directories `PATHS` from the code of jobs, in addition to the secret and the data of others", Value: config.Paths(&s.hide)},
-		{Name: "unconfined", Usage: "let the code of jobs reach all that the worker reaches", Value: config.Switch(&s.unconfined)},
+		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
+		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.insecure)},
+		{Name: "hide", Usage: "hide the files and directories `PATHS` from jobs, in addition to the secret and the data of other jobs", Value: config.Paths(&s.hide)},
+		{Name: "unconfined", Usage: "run jobs without a sandbox, with the same access as the worker", Value: config.Switch(&s.unconfined)},
 	}, s.log.settings()...)}
 }
 
@@ -63,18 +63,18 @@ it immediately, and the cluster repeats its work. http://HOST:PORT has /livez, /
 	}, s.run, s.section())
 }
 
-// masterBeside returns where a master on the same machine stores its data if it is beside a worker's data in a directory for both. So it is in the
-// packages, and by default.
-func masterBeside(dir string) []string {
+// siblingMasterDir returns .../fletch/master for a worker's directory in .../fletch. That is where a master on the same machine stores
+// its data, both by default and in the packages.
+func siblingMasterDir(dir string) []string {
 	if dir, err := filepath.Abs(dir); err == nil && filepath.Base(filepath.Dir(dir)) == "fletch" {
 		return []string{filepath.Join(filepath.Dir(dir), "master")}
 	}
 	return nil
 }
 
-// besideMaster completes the settings with what the configuration file says about a master. Its data and its secret are hidden from jobs. If it is open and
-// has no secret, so is a worker on 127.0.0.1 without one: before version 1.4, that needed no insecure of its own.
-func (s *workerSettings) besideMaster(c *cli.Context) error {
+// readMasterSection applies the configuration file's [master] section to the worker. The master's data and secret are hidden from jobs.
+// A worker on loopback inherits insecure if neither has a secret, so that files which set it only for the master keep working.
+func (s *workerSettings) readMasterSection(c *cli.Context) error {
 	var dir, secret string
 	var insecure bool
 	err := config.ReadFile(c, config.Section{Name: "master", Settings: []config.Setting{
@@ -84,17 +84,17 @@ func (s *workerSettings) besideMaster(c *cli.Context) error {
 		s.hide = append(s.hide, master.Private(dir)...)
 	}
 	if secret != "" {
-		s.hide = append(s.hide, secretPlaces(secret)...)
+		s.hide = append(s.hide, secretPaths(secret)...)
 	}
 	s.insecure = s.insecure || insecure && secret == "" && s.secret == "" && !reachable(s.listen)
 	return err
 }
 
-// defaultLeave is how long a worker may finish running attempts after SIGTERM. It is shorter than the usual time limit
+// defaultShutdownTimeout is how long a worker may finish running attempts after SIGTERM. It is shorter than the usual time limit
 // of service managers.
-const defaultLeave = 30 * time.Second
+const defaultShutdownTimeout = 30 * time.Second
 
-// run runs a worker until it has left or a signal stops it.
+// run runs a worker until it has been drained or a signal stops it.
 func (s *workerSettings) run(c *cli.Context) (err error) {
 	if s.dir == "" {
 		if s.dir, err = userdir.State("worker"); err != nil {
@@ -104,16 +104,16 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 	if len(s.masters) == 0 {
 		s.masters = []string{defaultMasterAddress}
 	}
-	if err = s.besideMaster(c); err != nil {
+	if err = s.readMasterSection(c); err != nil {
 		return err
 	}
 	log := s.log.logger(c.App.ErrWriter)
-	creds, err := partyOf(log, trust.Worker, s.id, s.secret, s.listen, s.insecure)
+	creds, err := daemonCredentials(log, trust.Worker, s.id, s.secret, s.listen, s.insecure)
 	if err != nil {
 		return err
 	}
 	w, err := worker.New(worker.Config{
-		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPlaces(s.secret), masterBeside(s.dir)),
+		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure,
 		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Log: log,
 	})
@@ -121,5 +121,5 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	log.Info("serving", "worker", w.ID(), "address", w.Address(), "dir", s.dir, "version", thisVersion().String())
-	return serve(c, log, w.Run, func() { w.Pause(cmp.Or(s.leave, defaultLeave)) })
+	return serve(c, log, w.Run, func() { w.Pause(cmp.Or(s.shutdown, defaultShutdownTimeout)) })
 }

@@ -12,20 +12,20 @@ import (
 	"github.com/urfave/cli/v2"
 )
 
-// TestMasterBeside finds the data of the packages' master, which jobs must not see. Other directories may be those of jobs.
-func TestMasterBeside(t *testing.T) {
+// TestSiblingMasterDir finds the data of the packages' master, which jobs must not see. Other directories may be those of jobs.
+func TestSiblingMasterDir(t *testing.T) {
 	for dir, want := range map[string]string{
 		"/var/lib/fletch/worker": "/var/lib/fletch/master",
 		"/srv/worker":            "",
 	} {
-		if got := strings.Join(masterBeside(dir), ","); got != want {
+		if got := strings.Join(siblingMasterDir(dir), ","); got != want {
 			t.Errorf("%s: %q, want %q", dir, got, want)
 		}
 	}
 }
 
-// TestBesideMaster shares the configuration file with a master.
-func TestBesideMaster(t *testing.T) {
+// TestReadMasterSection shares the configuration file with a master.
+func TestReadMasterSection(t *testing.T) {
 	for _, test := range []struct {
 		file, secret, hidden string
 		insecure             bool
@@ -43,12 +43,12 @@ func TestBesideMaster(t *testing.T) {
 		}
 		t.Setenv("FLETCH_CONFIG", path)
 		s := workerSettings{secret: test.secret}
-		err := s.besideMaster(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil))
+		err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil))
 		if err != nil || s.insecure != test.insecure || test.hidden != "" && !slices.Contains(s.hide, test.hidden) {
 			t.Errorf("%s: insecure %v, hides %q, %v", test.file, s.insecure, s.hide, err)
 		}
 		s = workerSettings{listen: "0.0.0.0:7401"}
-		if err := s.besideMaster(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil)); err != nil || s.insecure {
+		if err := s.readMasterSection(cli.NewContext(nil, flag.NewFlagSet("", flag.ContinueOnError), nil)); err != nil || s.insecure {
 			t.Errorf("%s: a worker that other machines reach is open, %v", test.file, err)
 		}
 	}
@@ -60,7 +60,7 @@ func TestLinkedSecret(t *testing.T) {
 	if err == nil {
 		err = errors.Join(os.Mkdir(dir+"/fletch", 0o700), os.WriteFile(dir+"/fletch/secret", nil, 0o600), os.Symlink("fletch/secret", dir+"/link"))
 	}
-	if places := secretPlaces(dir + "/link"); err != nil || !slices.Contains(places, dir+"/fletch") || slices.Contains(places, dir) {
+	if places := secretPaths(dir + "/link"); err != nil || !slices.Contains(places, dir+"/fletch") || slices.Contains(places, dir) {
 		t.Errorf("hides %q, %v", places, err)
 	}
 }

@@ -10,14 +10,14 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handle is a process to stop. Its descriptor always refers to this process. Without a descriptor, the start time of
+// handle is a process to stop. Its pidfd always refers to this process. Without a pidfd, the start time of
 // the process with the PID is checked before each use, because a PID may be reused.
 type handle struct {
 	*Process
-	fd int // noDescriptor: the kernel is older than Linux 5.3, or the container forbids descriptors
+	fd int // noPidfd: the kernel is older than Linux 5.3, or the container forbids pidfds
 }
 
-const noDescriptor = -1
+const noPidfd = -1
 
 // handle returns the handle of the process that now has p's PID. This may be another process. ok is false if there is
 // none.
@@ -27,7 +27,7 @@ func (p *Process) handle() (h handle, ok bool, err error) {
 	case errors.Is(err, unix.ESRCH):
 		return h, false, nil
 	case errors.Is(err, unix.ENOSYS), errors.Is(err, unix.EPERM):
-		return handle{p, noDescriptor}, true, nil
+		return handle{p, noPidfd}, true, nil
 	case err != nil:
 		return h, false, fmt.Errorf("process %d of %s: %w", p.PID, p.ID, err)
 	}
@@ -35,7 +35,7 @@ func (p *Process) handle() (h handle, ok bool, err error) {
 }
 
 func (h handle) close() error {
-	if h.fd == noDescriptor {
+	if h.fd == noPidfd {
 		return nil
 	}
 	return unix.Close(h.fd)
@@ -53,7 +53,7 @@ func (p *Process) awaitEnd() error {
 	}
 	gone := !p.is(readStat(p.PID)) // another process has the PID now
 	if !gone {
-		gone, err = h.waitGone(killWait)
+		gone, err = h.waitGone(killTimeout)
 	}
 	if err == nil && !gone {
 		err = fmt.Errorf("%s (process %d) was killed but has not ended: stop it, then try again", p.ID, p.PID)
@@ -80,7 +80,7 @@ type stopped struct {
 }
 
 // stop ends processes with SIGINT, and after grace with SIGKILL. It returns those that were running. It does not use
-// SIGTERM, because a worker would then finish its work and save it, but the cluster is to stop.
+// SIGTERM, because that makes a worker shut down gracefully, which is pointless when the whole cluster stops.
 func stop(processes []*Process, grace time.Duration) (ended []stopped, err error) {
 	var open []handle
 	var errs []error
@@ -96,28 +96,28 @@ func stop(processes []*Process, grace time.Duration) (ended []stopped, err error
 	}
 	deadline := time.Now().Add(grace)
 	for _, h := range open {
-		obeyed, err := h.waitGone(time.Until(deadline))
-		if !obeyed && err == nil {
+		exited, err := h.waitGone(time.Until(deadline))
+		if !exited && err == nil {
 			err = h.kill()
 		}
 		errs = append(errs, err, h.close())
 		if err == nil {
-			ended = append(ended, stopped{h.Process, !obeyed})
+			ended = append(ended, stopped{h.Process, !exited})
 			h.PID, h.Started, h.Boot = 0, 0, ""
 		}
 	}
 	return ended, errors.Join(errs...)
 }
 
-// killWait is how long the kernel may take to end a killed process.
-const killWait = 5 * time.Second
+// killTimeout is how long the kernel may take to end a killed process.
+const killTimeout = 5 * time.Second
 
 // kill sends SIGKILL and waits for the end of the process.
 func (h handle) kill() error {
 	if err := h.signal(unix.SIGKILL); err != nil {
 		return err
 	}
-	gone, err := h.waitGone(killWait)
+	gone, err := h.waitGone(killTimeout)
 	if err == nil && !gone {
 		err = fmt.Errorf("%s (process %d) has not ended after SIGKILL: stop it, then try again", h.ID, h.PID)
 	}
@@ -126,7 +126,7 @@ func (h handle) kill() error {
 
 func (h handle) signal(s unix.Signal) error {
 	var err error
-	if h.fd != noDescriptor {
+	if h.fd != noPidfd {
 		err = unix.PidfdSendSignal(h.fd, s, nil, 0)
 	} else if h.running() {
 		err = unix.Kill(h.PID, s)
@@ -137,7 +137,7 @@ func (h handle) signal(s unix.Signal) error {
 	return nil
 }
 
-// pollInterval is the time between two checks of a process without a descriptor.
+// pollInterval is the time between two checks of a process without a pidfd.
 const pollInterval = 20 * time.Millisecond
 
 // waitGone waits until the process and all its threads have ended.
@@ -145,7 +145,7 @@ func (h handle) waitGone(wait time.Duration) (gone bool, err error) {
 	deadline := time.Now().Add(wait)
 	for {
 		left := max(0, time.Until(deadline))
-		if h.fd == noDescriptor {
+		if h.fd == noPidfd {
 			if gone = h.gone(); gone || left == 0 {
 				return gone, nil
 			}

@@ -16,10 +16,10 @@ import (
 	"fletch/internal/backoff"
 )
 
-// readyStep is the time between two checks of a starting process.
-const readyStep = 25 * time.Millisecond
+// readyInterval is the time between two checks of a starting process.
+const readyInterval = 25 * time.Millisecond
 
-// errEnded means that a process ended that was already running before Up: it was just being killed.
+// errEnded means that a process that was running before Up has ended: it was being killed when Up checked it.
 var errEnded = errors.New("a process of the cluster has ended")
 
 // ready waits until every process of the cluster serves and the masters know the workers. It fails immediately if one
@@ -61,7 +61,7 @@ func ready(ctx context.Context, wait time.Duration, r *Result, started []*daemon
 // watch calls ended if the process ends before ctx does.
 func (p *Process) watch(ctx context.Context, ended func()) {
 	for p.running() {
-		if backoff.Sleep(ctx, readyStep) != nil {
+		if backoff.Sleep(ctx, readyInterval) != nil {
 			return
 		}
 	}
@@ -85,7 +85,7 @@ func (e *startError) Error() string {
 // poll repeats check until it returns no error. If ctx ends first, poll returns the last error.
 func poll(ctx context.Context, check func() error) error {
 	for {
-		if err := check(); err == nil || backoff.Sleep(ctx, readyStep) != nil {
+		if err := check(); err == nil || backoff.Sleep(ctx, readyInterval) != nil {
 			return err
 		}
 	}

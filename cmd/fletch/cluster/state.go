@@ -34,8 +34,8 @@ type Process struct {
 	ID      string `json:"id"`
 	Address string `json:"address"`
 	PID     int    `json:"pid"`               // zero: it does not run
-	Started uint64 `json:"started,omitempty"` // in clock ticks after the machine's start; distinguishes the process from a later one with its PID
-	Boot    string `json:"boot,omitempty"`    // identifies the machine's start
+	Started uint64 `json:"started,omitempty"` // in clock ticks since boot; distinguishes the process from a later one with its PID
+	Boot    string `json:"boot,omitempty"`    // the kernel's boot ID
 }
 
 func stateFile(dir string) string { return filepath.Join(dir, "cluster.json") }

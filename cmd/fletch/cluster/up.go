@@ -238,7 +238,7 @@ func (s *state) masterArgs(config Config, m *Process) []string {
 	}
 }
 
-// hidden lists what jobs must not see. That is not the whole directory, where they may have files.
+// hidden lists the paths that jobs must not see. It is not the whole directory, which may also hold their inputs and outputs.
 func (s *state) hidden(config Config) string {
 	hide := []string{filepath.Join(config.Dir, "logs")}
 	for _, p := range s.all() {

@@ -97,7 +97,7 @@ func Read(c *cli.Context, known []Section, sections ...Section) error {
 	return nil
 }
 
-// ReadFile sets a section from the file alone: that of another process, for which this one's flags and variables don't count.
+// ReadFile sets a section from the file alone. It is for the section of another process, to which this one's flags and variables don't apply.
 func ReadFile(c *cli.Context, s Section) error {
 	f, err := fileOf(c)
 	if err != nil {

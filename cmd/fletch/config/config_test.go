@@ -138,7 +138,7 @@ func TestDefaultFile(t *testing.T) {
 	}
 }
 
-func TestMistakes(t *testing.T) {
+func TestErrors(t *testing.T) {
 	for _, c := range []struct{ name, text, want string }{
 		{"a.toml", "[worker]\nslot = 3", "a.toml: worker.slot: there is no such setting; the section has slots, memory"},
 		{"a.yaml", "worker:\n  slot: 3", "a.yaml:2: worker.slot: there is no such setting"},

@@ -38,33 +38,33 @@ type Finding struct {
 	Text  string `json:"text"` // what was found, and what to do unless the level is ok
 }
 
-// Check is one check. Look performs it.
+// Check is one check. Run performs it.
 type Check struct {
 	Name string
-	Look func(ctx context.Context) (Level, string)
+	Run  func(ctx context.Context) (Level, string)
 }
 
-// checkWait is the time limit of one check.
-const checkWait = 15 * time.Second
+// checkTimeout is the time limit of one check.
+const checkTimeout = 15 * time.Second
 
 // Run performs the checks one after the other.
 func Run(ctx context.Context, checks []Check) []Finding {
 	findings := make([]Finding, 0, len(checks))
 	for _, c := range checks {
-		within, cancel := context.WithTimeout(ctx, checkWait)
-		level, text := c.Look(within)
+		within, cancel := context.WithTimeout(ctx, checkTimeout)
+		level, text := c.Run(within)
 		cancel()
 		findings = append(findings, Finding{c.Name, level, text})
 	}
 	return findings
 }
 
-// Checks returns all checks. confined returns why a worker can't confine jobs here, or nil. groups tells whether the machine has control
-// groups that can limit them. cluster checks the cluster.
-func Checks(confined func() error, groups bool, cluster func(context.Context) (Level, string)) []Check {
+// Checks returns all checks. sandbox returns why a worker can't sandbox jobs here, or nil. groups reports whether the machine has
+// cgroups that can limit them. cluster checks the cluster.
+func Checks(sandbox func() error, groups bool, cluster func(context.Context) (Level, string)) []Check {
 	return []Check{
 		{"go", goTool}, {"gcc", compiler}, {"cache", cache},
-		{"memory", memory}, {"tmp", temporary}, {"cores", cores}, {"files", files}, {"jobs", jobs(confined, groups)},
+		{"memory", memory}, {"tmp", temporary}, {"cores", cores}, {"files", files}, {"jobs", jobs(sandbox, groups)},
 		{"cluster", cluster},
 	}
 }
@@ -72,14 +72,14 @@ func Checks(confined func() error, groups bool, cluster func(context.Context) (L
 // needsGo is the version that Fletch's go.mod names.
 const needsGo = "go1.26"
 
-// noBuilds ends a finding about what only builds need.
-const noBuilds = "; a machine that only runs masters or workers does not need it"
+// onlyForBuilds is appended to findings about tools that only builds need.
+const onlyForBuilds = "; a machine that only runs masters or workers does not need it"
 
 // goTool checks that jobs can be built here.
 func goTool(ctx context.Context) (Level, string) {
 	tool, err := source.FindTool()
 	if err != nil {
-		return Warn, err.Error() + noBuilds
+		return Warn, err.Error() + onlyForBuilds
 	}
 	out, err := tool.Run(ctx, "/", "env", "GOVERSION", "GOTOOLCHAIN", "GOMODCACHE")
 	if err != nil {
@@ -103,7 +103,7 @@ func compiler(ctx context.Context) (Level, string) {
 	}
 	out, err := exec.CommandContext(ctx, name, "--version").Output()
 	if err != nil {
-		return Warn, fmt.Sprintf("plugins are linked with %s, which does not run here (%v): install it, or set CC", name, err) + noBuilds
+		return Warn, fmt.Sprintf("plugins are linked with %s, which does not run here (%v): install it, or set CC", name, err) + onlyForBuilds
 	}
 	first, _, _ := strings.Cut(string(out), "\n")
 	return OK, first
@@ -132,8 +132,8 @@ func cache(context.Context) (Level, string) {
 
 // Below these values, doctor warns.
 const (
-	goodMemory = 1 << 30
-	goodFiles  = 4096
+	recommendedMemory = 1 << 30
+	recommendedFiles  = 4096
 )
 
 func memory(context.Context) (Level, string) {
@@ -142,7 +142,7 @@ func memory(context.Context) (Level, string) {
 	if limitedBy != "" {
 		text += ", the limit in " + limitedBy
 	}
-	if bytes < goodMemory {
+	if bytes < recommendedMemory {
 		return Warn, text + ": only small jobs will run well"
 	}
 	return OK, text
@@ -179,16 +179,16 @@ func cores(context.Context) (Level, string) {
 
 func files(context.Context) (Level, string) {
 	n := machine.OpenFiles()
-	if n < goodFiles {
-		return Warn, fmt.Sprintf("a process may open %d files: raise the limit with ulimit -n %d, or LimitNOFILE= of the systemd unit", n, goodFiles)
+	if n < recommendedFiles {
+		return Warn, fmt.Sprintf("a process may open %d files: raise the limit with ulimit -n %d, or LimitNOFILE= of the systemd unit", n, recommendedFiles)
 	}
 	return OK, fmt.Sprintf("a process may open %d", n)
 }
 
-// jobs checks whether a worker can keep the code of jobs from the data of others.
-func jobs(confined func() error, groups bool) func(context.Context) (Level, string) {
+// jobs checks whether a worker can sandbox jobs.
+func jobs(sandbox func() error, groups bool) func(context.Context) (Level, string) {
 	return func(context.Context) (Level, string) {
-		if err := confined(); err != nil {
+		if err := sandbox(); err != nil {
 			return Warn, fmt.Sprintf("on a worker here, they could read the cluster's secret and the data of other jobs: %v: docs/guide/security.md says what to allow", err)
 		}
 		text := "a worker here confines them to their own data, and looks at their memory ten times a second"

@@ -8,13 +8,13 @@ import (
 	"testing"
 )
 
-// TestGo has go tools that can't build jobs.
+// TestGo checks the findings for go tools that can't build jobs.
 func TestGo(t *testing.T) {
 	modules := t.TempDir()
 	for name, test := range map[string]struct {
-		says  string // what go env prints
-		level Level
-		text  string
+		output string // what go env prints
+		level  Level
+		text   string
 	}{
 		"good":               {"go1.26.8\nauto\n" + modules, OK, "go1.26.8 at "},
 		"old":                {"go1.25.1\nlocal\n" + modules, Fail, "is go1.25.1, but jobs need go1.26: install it, or set GOTOOLCHAIN=auto"},
@@ -23,7 +23,7 @@ func TestGo(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir := t.TempDir()
-			if err := os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\ncat <<EOF\n"+test.says+"\nEOF\n"), 0o755); err != nil {
+			if err := os.WriteFile(filepath.Join(dir, "go"), []byte("#!/bin/sh\ncat <<EOF\n"+test.output+"\nEOF\n"), 0o755); err != nil {
 				t.Fatal(err)
 			}
 			t.Setenv("PATH", dir+":/usr/bin:/bin")
@@ -34,7 +34,7 @@ func TestGo(t *testing.T) {
 	}
 }
 
-// TestJobs says how a worker would confine jobs, and what limits their memory.
+// TestJobs checks the finding about the sandbox and the memory limit.
 func TestJobs(t *testing.T) {
 	for _, test := range []struct {
 		refused error

@@ -1,5 +1,5 @@
-// Package gateway serves a cluster's page on this machine and passes its requests on as the user who has started it. So a browser needs neither the
-// cluster's certificates nor a token.
+// Package gateway serves a cluster's dashboard on this machine, and proxies its requests with the user's credentials. So a browser needs neither
+// the cluster's certificates nor a token.
 package gateway
 
 import (
@@ -19,7 +19,7 @@ import (
 
 // Gateway is a server for the browsers of one user.
 type Gateway struct {
-	// Key must go with each request of the page. Others on this machine don't know it.
+	// Key authenticates the page's requests, so that other users of this machine can't use the gateway.
 	Key string
 
 	listener net.Listener
@@ -41,15 +41,15 @@ func New(listen string, cluster http.RoundTripper) (*Gateway, error) {
 // Address returns where the gateway listens.
 func (g *Gateway) Address() string { return g.listener.Addr().String() }
 
-// sendFor is how long the browser may take to read a piece of an answer.
-const sendFor = 30 * time.Second
+// writeTimeout is how long the browser may take to read a chunk of a response.
+const writeTimeout = 30 * time.Second
 
 // Run serves until ctx ends.
 func (g *Gateway) Run(ctx context.Context) error {
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(r *httputil.ProxyRequest) {
 			r.SetURL(&url.URL{Scheme: "http", Host: "master"})
-			r.Out.Header.Del("Origin") // it has this address, and was checked
+			r.Out.Header.Del("Origin") // it names the gateway, and has been checked
 		},
 		Transport: g.cluster, FlushInterval: -1,
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
@@ -57,11 +57,11 @@ func (g *Gateway) Run(ctx context.Context) error {
 		},
 	}
 	return serve.HTTP(ctx, g.listener, http.NewCrossOriginProtection().Handler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		shown := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
-		if r.URL.Path != "/" && r.URL.Path != "/style.css" && r.URL.Path != "/page.js" && subtle.ConstantTimeCompare([]byte(shown), []byte(g.Key)) != 1 {
+		presented := strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer ")
+		if r.URL.Path != "/" && r.URL.Path != "/style.css" && r.URL.Path != "/page.js" && subtle.ConstantTimeCompare([]byte(presented), []byte(g.Key)) != 1 {
 			http.Error(w, "this page belongs to whoever has started it: open the address that fletch dashboard has printed", http.StatusUnauthorized)
 			return
 		}
-		proxy.ServeHTTP(serve.TimedReply(w, sendFor), r)
+		proxy.ServeHTTP(serve.TimedReply(w, writeTimeout), r)
 	})))
 }

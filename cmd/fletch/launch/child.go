@@ -31,7 +31,7 @@ type child struct {
 // statusFD is the child's descriptor of the status file: the first one of ExtraFiles.
 const statusFD = 3
 
-// start starts the program and releases it. It locks the caller to its thread until wait returns.
+// start starts the program and then releases its file. It locks the caller to its thread until wait returns.
 func start(ctx context.Context, p program, config Config) (*child, error) {
 	// The kernel signals the child when this thread ends, not when this process does.
 	runtime.LockOSThread()
@@ -67,8 +67,8 @@ func statusFile() (*os.File, error) {
 	return f, os.Remove(f.Name())
 }
 
-// oneInterrupt is the time within which several signals count as one. local.Main does the same.
-const oneInterrupt = 500 * time.Millisecond
+// interruptDebounce is the time within which several signals count as one. local.Main does the same.
+const interruptDebounce = 500 * time.Millisecond
 
 // wait waits for the child and forwards signals to it. The first signal is forwarded; a later one kills the child.
 func (c *child) wait(signals <-chan os.Signal) (code int, err error) {
@@ -81,7 +81,7 @@ func (c *child) wait(signals <-chan os.Signal) (code int, err error) {
 			if first.IsZero() {
 				first = time.Now()
 				err = c.cmd.Process.Signal(s)
-			} else if time.Since(first) >= oneInterrupt {
+			} else if time.Since(first) >= interruptDebounce {
 				err = c.cmd.Process.Kill()
 			}
 			if err != nil && !errors.Is(err, os.ErrProcessDone) {

@@ -12,7 +12,7 @@ import (
 
 var update = flag.Bool("update", false, "write the go.mod and go.sum of new jobs again, after Fletch's own go.mod has changed")
 
-// TestTidy sees that go mod tidy leaves a new job's module as it is.
+// TestTidy checks that go mod tidy leaves a new job's module as it is.
 func TestTidy(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "traffic")
 	if _, err := Job(t.Context(), dir, ""); err != nil {

@@ -11,6 +11,7 @@ import (
 
 	"fletch/client"
 	"fletch/internal/terminal"
+	"fletch/internal/units"
 	"fletch/report"
 )
 
@@ -20,10 +21,10 @@ type View struct {
 	Jobs   []client.Job // the latest first
 }
 
-// Lines describes the view in at most so many columns and rows: the cluster, then the jobs that run, then those that have ended.
+// Lines describes the view within the given columns and rows: the cluster, its workers, the active jobs, and the ended jobs.
 func (v View) Lines(columns, rows int) []string {
 	jobs := v.jobs()
-	const others = 4 // the cluster, the head of the workers, and two empty rows
+	const others = 4 // the cluster, the header of the workers, and two empty rows
 	lines := append([]string{v.cluster(), ""}, v.workers(max(rows-others-len(jobs), rows/3, 1))...)
 	lines = append(append(lines, ""), jobs...)
 	for i, line := range lines {
@@ -34,20 +35,20 @@ func (v View) Lines(columns, rows int) []string {
 
 func (v View) cluster() string {
 	s := &v.Status
-	slots, running, answer := 0, 0, 0
+	slots, running, reachable := 0, 0, 0
 	for _, w := range s.Workers {
 		slots += w.Slots
 		running += w.Running
 	}
 	for _, m := range s.Masters {
 		if m.Reachable {
-			answer++
+			reachable++
 		}
 	}
-	return fmt.Sprintf("cluster %s: %d of %d masters, %d workers, %d of %d slots busy", terminal.Line(s.Cluster), answer, len(s.Masters), len(s.Workers), running, slots)
+	return fmt.Sprintf("cluster %s: %d of %d masters, %d workers, %d of %d slots busy", terminal.Line(s.Cluster), reachable, len(s.Masters), len(s.Workers), running, slots)
 }
 
-// workers describes the workers in at most so many rows below the head. If some are left out, those that are not ready come first.
+// workers describes the workers in up to most rows below the header. If some are left out, those that are not ready come first.
 func (v View) workers(most int) []string {
 	shown, more := v.Status.Workers, []string(nil)
 	if len(shown) > most {
@@ -76,7 +77,7 @@ func (v View) jobs() []string {
 	for i := range sorted {
 		j := &sorted[i]
 		tasks, done, at := 0, 0, ""
-		percents := 0 // each stage counts the same, as on the page: later ones have no tasks yet
+		percents := 0 // each stage counts the same, as in the dashboard: later ones have no tasks yet
 		for _, s := range j.Stages {
 			tasks += s.Tasks
 			done += s.Completed
@@ -92,13 +93,13 @@ func (v View) jobs() []string {
 		if at == "" {
 			at = cmp.Or(j.Waits, firstLine(j.Error))
 		}
-		rows = append(rows, []string{j.ID, string(j.State), share, took(j.Seconds), count, clip(terminal.Line(at), 50), j.User})
+		rows = append(rows, []string{j.ID, string(j.State), share, formatSeconds(j.Seconds), count, clip(terminal.Line(at), 50), j.User})
 	}
 	return table(rows)
 }
 
-// took rounds the time of a job: only short ones need a fraction.
-func took(seconds float64) string {
+// formatSeconds formats the duration of a job, with a fraction only if it is short.
+func formatSeconds(seconds float64) string {
 	unit := time.Second
 	if seconds < 10 {
 		unit /= 10
@@ -121,11 +122,12 @@ func bar(part, of int) string {
 	return "[" + strings.Repeat("=", n) + strings.Repeat(" ", width-n) + "]"
 }
 
+// size formats a size that is zero if it is unknown.
 func size(bytes int64) string {
 	if bytes <= 0 {
 		return "-"
 	}
-	return fmt.Sprintf("%.1f GB", float64(bytes)/1e9)
+	return units.Bytes(bytes)
 }
 
 // table aligns columns.

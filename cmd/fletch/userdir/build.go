@@ -23,7 +23,7 @@ type Build struct {
 }
 
 // LockBuild makes the directory if necessary, and locks it until Unlock. The package is given by its absolute directory, or by an
-// import path and the directory in which that is valid. What was built for directories that are gone is removed.
+// import path and the directory in which that is valid. Builds of packages that no longer exist are removed.
 func LockBuild(ctx context.Context, kind, at, importPath string) (*Build, error) {
 	cache, err := Cache()
 	if err != nil {
@@ -36,7 +36,7 @@ func LockBuild(ctx context.Context, kind, at, importPath string) (*Build, error)
 		if err := os.MkdirAll(dir, 0o755); err != nil {
 			return nil, fmt.Errorf("make a directory for the built job: %w: choose another with XDG_CACHE_HOME", err)
 		}
-		// Another process may remove the directory just now.
+		// Another process may remove the directory concurrently.
 		if lock, err = flock.Take(ctx, filepath.Join(dir, LockName)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			return nil, err
 		}

@@ -11,8 +11,8 @@ import (
 	"fletch/plugins"
 )
 
-// programsFor is how long a program is kept after its last use.
-const programsFor = 24 * time.Hour
+// programTTL is how long a program is kept after its last use.
+const programTTL = 24 * time.Hour
 
 // Program returns the path of the program with a SHA-256. If the cache has no intact copy, write has to create the program as a new
 // file, and to check its sum. Adding a program removes those that were not used for a day.
@@ -29,20 +29,20 @@ func Program(sum string, write func(path string) error) (path string, err error)
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return "", err
 	}
-	removeUnused(dir, now.Add(-programsFor))
-	drafts, err := os.MkdirTemp(dir, "new-")
+	removeUnused(dir, now.Add(-programTTL))
+	tempDir, err := os.MkdirTemp(dir, "new-")
 	if err != nil {
 		return "", err
 	}
-	defer func() { err = errors.Join(err, os.RemoveAll(drafts)) }()
-	draft := filepath.Join(drafts, "program")
-	if err := write(draft); err != nil {
+	defer func() { err = errors.Join(err, os.RemoveAll(tempDir)) }()
+	temp := filepath.Join(tempDir, "program")
+	if err := write(temp); err != nil {
 		return "", err
 	}
-	return path, os.Rename(draft, path)
+	return path, os.Rename(temp, path)
 }
 
-// intact tells whether a file can be executed and has a sum.
+// intact reports whether a file is executable and has the given SHA-256.
 func intact(path, sum string) bool {
 	if unix.Access(path, unix.X_OK) != nil {
 		return false

@@ -51,7 +51,7 @@ func TestProgramIsWrittenUnlessIntact(t *testing.T) {
 // TestProgramsAreRemoved keeps neither a program that was not used for long, nor one that could not be written.
 func TestProgramsAreRemoved(t *testing.T) {
 	get := programs(t)
-	old := time.Now().Add(-2 * programsFor)
+	old := time.Now().Add(-2 * programTTL)
 	unused, _ := get("unused")
 	used, _ := get("used")
 	if err := errors.Join(os.Chtimes(unused, old, old), os.Chtimes(used, old, old)); err != nil {
