@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/disktest"
+	"fletch/test/loopback"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -41,10 +42,10 @@ func init() {
 	}
 }
 
-// onKernels runs a test as on kernels that have process descriptors, have none, or forbid them. on must call the tested
+// onKernels runs a test as on kernels that have pidfds, have none, or forbid them. on must call the tested
 // function.
 func onKernels(t *testing.T, test func(t *testing.T, on func(f func()))) {
-	t.Run("descriptors", func(t *testing.T) { test(t, func(f func()) { f() }) })
+	t.Run("pidfd", func(t *testing.T) { test(t, func(f func()) { f() }) })
 	for _, errno := range []unix.Errno{unix.ENOSYS, unix.EPERM} {
 		t.Run(unix.ErrnoName(errno), func(t *testing.T) {
 			test(t, func(f func()) { disktest.Refusing(t, errno, []uint32{unix.SYS_PIDFD_OPEN}, f) })
@@ -88,8 +89,8 @@ func testAwaitEnd(t *testing.T, on func(f func())) {
 	}
 }
 
-// TestAwaitEndOfAnother uses the PID of an earlier process for a thread.
-func TestAwaitEndOfAnother(t *testing.T) {
+// TestAwaitEndOfReusedPID uses the PID of an earlier process for a thread.
+func TestAwaitEndOfReusedPID(t *testing.T) {
 	threads, err := os.ReadDir("/proc/self/task")
 	if err != nil {
 		t.Fatal(err)
@@ -143,8 +144,8 @@ func child(t *testing.T, id, text string) *Process {
 func TestStop(t *testing.T) { onKernels(t, testStop) }
 
 func testStop(t *testing.T, on func(f func())) {
-	obeys := child(t, "obeys", "echo; exec sleep 1000")
-	defies := child(t, "defies", "trap '' INT; echo; while :; do sleep 0.01; done")
+	exits := child(t, "exits", "echo; exec sleep 1000")
+	ignores := child(t, "ignores", "trap '' INT; echo; exec sleep 1000")
 	ended := child(t, "ended", "echo") // it may still exist as a zombie
 	bystander := child(t, "bystander", "echo; exec sleep 1000")
 	reused := *bystander
@@ -153,36 +154,56 @@ func testStop(t *testing.T, on func(f func())) {
 	if err := unix.Waitid(unix.P_PID, ended.PID, nil, unix.WEXITED|unix.WNOWAIT, nil); err != nil {
 		t.Fatal(err)
 	}
-	pids := []Process{*obeys, *defies}
-	var list []stopped
-	var err error
+	pids := []Process{*exits, *ignores}
+	var list, killed []stopped
+	var err, killErr error
 	on(func() {
-		list, err = stop([]*Process{obeys, defies, ended, &reused, {ID: "never"}}, 300*time.Millisecond)
+		// The first grace period can't expire, and the second always does.
+		list, err = stop([]*Process{exits, ended, &reused, {ID: "never"}}, time.Hour)
+		killed, killErr = stop([]*Process{ignores}, time.Millisecond)
 	})
-	if err != nil {
+	if err := errors.Join(err, killErr); err != nil {
 		t.Fatal(err)
 	}
 	var got []string
-	for _, s := range list {
+	for _, s := range append(list, killed...) {
 		if s.killed {
 			s.ID += " killed"
 		}
 		got = append(got, s.ID)
 	}
-	if want := "obeys, defies killed"; strings.Join(got, ", ") != want {
+	if want := "exits, ignores killed"; strings.Join(got, ", ") != want {
 		t.Errorf("stopped %q, want %s", got, want)
 	}
-	if pids[0].running() || pids[1].running() || !bystander.running() || obeys.PID != 0 {
+	if pids[0].running() || pids[1].running() || !bystander.running() || exits.PID != 0 {
 		t.Error("the wrong processes run")
 	}
 }
 
+// savePlan stores the state of a new cluster. Its addresses are private to this process, so Up's readiness checks can't
+// reach another server.
+func savePlan(t *testing.T, config Config) *state {
+	t.Helper()
+	s, err := plan(nil, config)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, p := range s.all() {
+		p.Address = loopback.Address()
+	}
+	if err := s.save(config.Dir); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
 func TestUpNamesTheDeadProcess(t *testing.T) {
-	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 2, Wait: 20 * time.Second, Program: script(t, `
+	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 2, Wait: time.Hour, Program: script(t, `
 case $3 in
 w2) echo first; echo the disk is full >&2; exit 7;;
 *) exec sleep 1000;;
 esac`)}
+	savePlan(t, config)
 	_, err := Up(t.Context(), config)
 	if err == nil || !strings.HasPrefix(err.Error(), "w2 did not start (exit status 7); the last lines of its log, ") || !strings.HasSuffix(err.Error(), "\n\nfirst\nthe disk is full") {
 		t.Fatal(err)
@@ -203,15 +224,16 @@ esac`)}
 
 // TestUpRestartsEndedProcess ends a worker that was running when Up checked it. Up must start it again.
 func TestUpRestartsEndedProcess(t *testing.T) {
-	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 1, Wait: 20 * time.Second, Program: script(t, `
+	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 1, Wait: time.Hour, Program: script(t, `
 case $3 in
 w1) exit 7;;
 *) echo > up; exec sleep 1000;;
 esac`)}
-	s, err := plan(nil, config)
-	if err != nil {
+	started := filepath.Join(config.Dir, "up")
+	if err := unix.Mkfifo(started, 0o600); err != nil {
 		t.Fatal(err)
 	}
+	s := savePlan(t, config)
 	old := child(t, "w1", "echo; exec sleep 1000")
 	old.Address = s.Workers[0].Address
 	s.Workers[0] = old
@@ -223,10 +245,8 @@ esac`)}
 		_, err := Up(t.Context(), config)
 		done <- err
 	}()
-	for {
-		if _, err := os.Stat(filepath.Join(config.Dir, "up")); err == nil {
-			break
-		}
+	if _, err := os.ReadFile(started); err != nil { // blocks until the master has started
+		t.Fatal(err)
 	}
 	if err := syscall.Kill(old.PID, syscall.SIGKILL); err != nil {
 		t.Fatal(err)
@@ -236,8 +256,9 @@ esac`)}
 	}
 }
 
-func TestUpGivesUp(t *testing.T) {
+func TestUpTimesOut(t *testing.T) {
 	config := Config{Dir: t.TempDir(), Masters: 1, Workers: 1, Wait: 200 * time.Millisecond, Program: script(t, "exec sleep 1000")}
+	savePlan(t, config)
 	_, err := Up(t.Context(), config)
 	if err == nil || !strings.Contains(err.Error(), "the cluster is not ready after 200ms: see the logs in "+config.Dir+"/logs") {
 		t.Fatal(err)
@@ -286,7 +307,7 @@ func TestPlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	if args := strings.Join(s.workerArgs(Config{}, s.Workers[0], 4), " "); !strings.Contains(args, "--memory 67108864 ") || !strings.Contains(args, "--slots 3") {
-		t.Errorf("what the last up was told is forgotten: %s", args)
+		t.Errorf("the settings of the last up were lost: %s", args)
 	}
 }
 
@@ -301,7 +322,7 @@ func TestDownWithoutCluster(t *testing.T) {
 	}
 }
 
-func TestDownDeletesItsOwn(t *testing.T) {
+func TestDownKeepsOtherFiles(t *testing.T) {
 	dir := t.TempDir()
 	s, err := plan(nil, Config{Masters: 1, Workers: 1})
 	if err != nil {
@@ -324,7 +345,7 @@ func TestDownDeletesItsOwn(t *testing.T) {
 	}
 }
 
-func TestForeignState(t *testing.T) {
+func TestUnreadableState(t *testing.T) {
 	for _, text := range []string{`{"format": 2}`, `{`, `[]`} {
 		dir := t.TempDir()
 		if err := os.WriteFile(stateFile(dir), []byte(text), 0o600); err != nil {
