@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"fletch/cmd/fletch/userdir"
 )
@@ -81,7 +82,7 @@ func (s *state) save(dir string) error {
 }
 
 // all returns the processes in the order in which they are stopped: workers first.
-func (s *state) all() []*Process { return append(append([]*Process(nil), s.Workers...), s.Masters...) }
+func (s *state) all() []*Process { return slices.Concat(s.Workers, s.Masters) }
 
 // addresses returns the addresses of the masters.
 func (s *state) addresses() []string {
@@ -98,13 +99,8 @@ func DefaultDir() (string, error) { return userdir.State("cluster") }
 // Running returns the addresses of the masters of the cluster in a directory. It returns none if no master is running.
 func Running(dir string) ([]string, error) {
 	s, err := load(dir)
-	if err != nil || s == nil {
+	if err != nil || s == nil || !slices.ContainsFunc(s.Masters, (*Process).running) {
 		return nil, err
 	}
-	for _, m := range s.Masters {
-		if m.running() {
-			return s.addresses(), nil
-		}
-	}
-	return nil, nil
+	return s.addresses(), nil
 }

@@ -199,7 +199,8 @@ func (s *state) up(ctx context.Context, config Config) (*Result, error) {
 	result := &Result{Cluster: s.Cluster, Dir: config.Dir, Masters: s.Masters}
 	err := start()
 	for err == nil {
-		result.Workers = slices.Concat(workers, running(s.Workers[len(workers):]))
+		surplus := slices.DeleteFunc(slices.Clone(s.Workers[len(workers):]), func(p *Process) bool { return !p.running() })
+		result.Workers = slices.Concat(workers, surplus)
 		result.Started = len(started)
 		if err = ready(ctx, config.Wait, result, started); !errors.Is(err, errEnded) {
 			break
@@ -215,16 +216,6 @@ func (s *state) up(ctx context.Context, config Config) (*Result, error) {
 	}
 	_, stopErr := stop(processes, stopGrace)
 	return nil, errors.Join(err, stopErr, s.save(config.Dir))
-}
-
-func running(list []*Process) []*Process {
-	out := []*Process{}
-	for _, p := range list {
-		if p.running() {
-			out = append(out, p)
-		}
-	}
-	return out
 }
 
 func (s *state) masterArgs(config Config, m *Process) []string {

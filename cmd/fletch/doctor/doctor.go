@@ -2,6 +2,7 @@
 package doctor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -97,10 +98,7 @@ func goTool(ctx context.Context) (Level, string) {
 }
 
 func compiler(ctx context.Context) (Level, string) {
-	name := os.Getenv("CC")
-	if name == "" {
-		name = "gcc"
-	}
+	name := cmp.Or(os.Getenv("CC"), "gcc")
 	out, err := exec.CommandContext(ctx, name, "--version").Output()
 	if err != nil {
 		return Warn, fmt.Sprintf("plugins are linked with %s, which does not run here (%v): install it, or set CC", name, err) + onlyForBuilds

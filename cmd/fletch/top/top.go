@@ -61,7 +61,7 @@ func (v View) workers(most int) []string {
 	for _, w := range shown {
 		rows = append(rows, []string{
 			w.ID, w.StateText(), fmt.Sprintf("%s %d/%d", bar(w.Running, w.Slots), w.Running, w.Slots),
-			fmt.Sprintf("%s of %s", size(w.ResidentBytes), size(w.MemoryBytes)), size(w.DiskFreeBytes),
+			fmt.Sprintf("%s of %s", size(w.ResidentBytes, units.Memory), size(w.MemoryBytes, units.Memory)), size(w.DiskFreeBytes, units.Bytes),
 		})
 	}
 	return append(table(rows), more...)
@@ -122,12 +122,12 @@ func bar(part, of int) string {
 	return "[" + strings.Repeat("=", n) + strings.Repeat(" ", width-n) + "]"
 }
 
-// size formats a size that is zero if it is unknown.
-func size(bytes int64) string {
+// size formats a size, or returns a dash if it is unknown.
+func size(bytes int64, format func(int64) string) string {
 	if bytes <= 0 {
 		return "-"
 	}
-	return units.Bytes(bytes)
+	return format(bytes)
 }
 
 // table aligns columns.

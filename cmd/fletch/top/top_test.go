@@ -20,11 +20,11 @@ func TestLines(t *testing.T) {
 		v.Status.Workers = append(v.Status.Workers, client.Worker{ID: fmt.Sprint("w", i), State: "ready", Slots: 2})
 	}
 	v.Status.Workers[77].State = "aside"
-	v.Status.Workers[0].ResidentBytes, v.Status.Workers[0].MemoryBytes = 12_300_000, 2_000_000_000
+	v.Status.Workers[0].ResidentBytes, v.Status.Workers[0].MemoryBytes = 12<<20, 2<<30
 	lines := v.Lines(80, 23)
 	text := strings.Join(lines, "\n")
 	for _, want := range []string{
-		`(?m)^w0 .* 12\.3 MB of 2\.0 GB +-$`, `(?m)^w77 +suspended`, `(?m)^and \d+ more workers$`, `(?m)^long +running +\[=====     \].*\nlater +failed .*bad \?\[2Jluck$`,
+		`(?m)^w0 .* 12\.0 MiB of 2\.0 GiB +-$`, `(?m)^w77 +suspended`, `(?m)^and \d+ more workers$`, `(?m)^long +running +\[=====     \].*\nlater +failed .*bad \?\[2Jluck$`,
 	} {
 		if len(lines) > 23 || !regexp.MustCompile(want).MatchString(text) {
 			t.Errorf("want %s in 23 rows:\n%s", want, text)
