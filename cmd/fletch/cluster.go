@@ -155,7 +155,7 @@ func clusterDownCommand() *cli.Command {
 			}
 			printDown(c, e)
 			return nil
-		}, config.Section{Settings: []config.Setting{
+		}, config.Section{Name: "cluster", Settings: []config.Setting{
 			s.dirSetting(),
 			{Name: "delete", Usage: "delete the cluster's data: its jobs' history, plugins and logs", Value: config.Switch(&remove), FlagOnly: true},
 		}}, out.section())
@@ -198,7 +198,7 @@ func clusterStatusCommand() *cli.Command {
 			ctx, stop := interruptible(c)
 			defer stop()
 			return showStatus(ctx, c, cl, out)
-		}, config.Section{Settings: []config.Setting{s.dirSetting()}}, to.section(), out.section())
+		}, config.Section{Name: "cluster", Settings: []config.Setting{s.dirSetting()}}, to.section(), out.section())
 }
 
 // showStatus prints what a master reports, even if there is no leader.

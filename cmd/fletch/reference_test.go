@@ -179,13 +179,13 @@ func writeRun(page *strings.Builder, run *cli.Command) {
 
 // writeSection lists a section of the configuration file, and removes its flags from the commands that read it. Flags
 // do not record their section, and a few occur in several. So a command counts as reading the section if it has more
-// than half of the section's flags.
+// than half of the section's flags, or if both are about the local cluster.
 func writeSection(page *strings.Builder, section config.Section, commands []*commandFlags) {
 	settings := settingsOf(section.Flags())
 	var readers []string
 	for _, c := range commands {
 		rest := slices.DeleteFunc(slices.Clone(c.unlisted), func(s setting) bool { return slices.Contains(settings, s) })
-		if 2*(len(c.unlisted)-len(rest)) > len(settings) {
+		if 2*(len(c.unlisted)-len(rest)) > len(settings) || section.Name == "cluster" && strings.HasPrefix(c.name, "`cluster ") {
 			readers, c.unlisted = append(readers, c.name), rest
 		}
 	}
