@@ -11,6 +11,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
+	"fletch/internal/backoff"
 	"fletch/report"
 )
 
@@ -114,7 +115,7 @@ func (c *Client) Watch(ctx context.Context, id string, see func(report.Job)) (Jo
 		if err != nil || Ended(last.State) {
 			return last, err
 		}
-		if err := pause(ctx, searchStep); err != nil {
+		if err := backoff.Sleep(ctx, searchStep); err != nil {
 			return last, err
 		}
 	}

@@ -14,6 +14,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/trust"
 )
 
@@ -69,7 +70,7 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 		if end := s.trouble(fmt.Errorf("master %s: %w", leader, err)); end != nil {
 			return nil, end
 		}
-		if err := pause(r.Context(), searchStep); err != nil {
+		if err := backoff.Sleep(r.Context(), searchStep); err != nil {
 			return nil, err
 		}
 	}

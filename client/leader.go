@@ -11,6 +11,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 )
 
 // NoLeaderError means that no leading master was found within the timeout.
@@ -100,7 +101,7 @@ func (s *search) leader(ctx context.Context) (string, error) {
 		if err := s.trouble(err); err != nil {
 			return "", err
 		}
-		if err := pause(ctx, searchStep); err != nil {
+		if err := backoff.Sleep(ctx, searchStep); err != nil {
 			return "", err
 		}
 	}
@@ -150,7 +151,7 @@ func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address
 		if notLeader, ok := errors.AsType[*api.NotLeader](err); ok && notLeader.Leader != "" && notLeader.Leader != leader {
 			c.learn(notLeader.Leader)
 		}
-		if err := pause(ctx, searchStep/2); err != nil {
+		if err := backoff.Sleep(ctx, searchStep/2); err != nil {
 			return err
 		}
 	}
@@ -187,7 +188,7 @@ func (c *Client) try(ctx context.Context, address string, f func(context.Context
 
 // watch cancels a call when its master no longer leads.
 func (c *Client) watch(ctx context.Context, address string, cancel context.CancelCauseFunc) {
-	for silent := 0; pause(ctx, watchStep) == nil; {
+	for silent := 0; backoff.Sleep(ctx, watchStep) == nil; {
 		leader, _ := c.ask(ctx, probeWait) //nolint:errcheck // the leader's address is enough
 		if leader == address {
 			silent = 0
@@ -302,17 +303,5 @@ func (c *Client) forget(leader string) {
 	defer c.mu.Unlock()
 	if c.mu.leader == leader {
 		c.mu.leader = ""
-	}
-}
-
-// pause waits for a time. If ctx ends first, it returns the cause.
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return context.Cause(ctx)
 	}
 }

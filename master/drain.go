@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/backoff"
 	"fletch/master/state"
 )
 
@@ -46,10 +47,8 @@ func (s *clusterServer) DrainWorker(ctx context.Context, r *api.DrainWorkerReque
 			return &api.DrainWorkerReply{}, l.apply(ctx, audit)
 		}
 		asked = asked || refused == nil
-		select {
-		case <-time.After(drainPause):
-		case <-ctx.Done():
-			return nil, context.Cause(ctx)
+		if err := backoff.Sleep(ctx, drainPause); err != nil {
+			return nil, err
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/trust"
 	"fletch/master/state"
 	"fletch/serve"
@@ -57,12 +58,7 @@ func (m *Master) whileValid(ctx context.Context, shown trust.Token, f func(conte
 	defer watching.Wait()
 	defer cancel(nil)
 	watching.Go(func() {
-		for {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(recheckEvery):
-			}
+		for backoff.Sleep(ctx, recheckEvery) == nil {
 			if _, err := m.holderOf(shown); err != nil {
 				cancel(err)
 			}

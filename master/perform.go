@@ -10,6 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/failpoint"
 	"fletch/master/state"
 	"fletch/storage"
@@ -21,8 +22,7 @@ const (
 	publishFor = time.Hour
 	// goneFor limits the tries if all masters can be reached and none finds the staged files: perhaps somebody removed
 	// them.
-	goneFor      = 2 * time.Minute
-	publishPause = 100 * time.Millisecond
+	goneFor = 2 * time.Minute
 )
 
 // stageFor is how long a job waits for a file system whose server is down.
@@ -84,16 +84,11 @@ func (l *leader) publishJob(j *state.Job) state.Command {
 
 // retry calls f until it succeeds, fails for good, or most has passed. f returns final if its error is permanent.
 func (l *leader) retry(most time.Duration, f func() (final bool, err error)) error {
-	began := time.Now()
-	for pause := publishPause; ; pause = min(2*pause, 5*time.Second) {
+	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
+	for began := time.Now(); ; {
 		final, err := f()
-		if err == nil || final || !retryable(err) || time.Since(began) > most {
+		if err == nil || final || !retryable(err) || time.Since(began) > most || pauses.Wait(l.ctx) != nil {
 			return err
-		}
-		select {
-		case <-l.ctx.Done():
-			return err
-		case <-time.After(pause):
 		}
 	}
 }

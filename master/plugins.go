@@ -16,6 +16,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/master/state"
 	"fletch/plugins"
 )
@@ -135,10 +136,8 @@ func (m *Master) quorum(ctx context.Context, sha256 string, f func(ctx context.C
 		if !errors.Is(err, api.ErrUnreachable) || time.Since(began) > majorityWait {
 			return err
 		}
-		select {
-		case <-time.After(majorityPause):
-		case <-ctx.Done():
-			return context.Cause(ctx)
+		if err := backoff.Sleep(ctx, majorityPause); err != nil {
+			return err
 		}
 	}
 }

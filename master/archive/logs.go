@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/backoff"
 	"fletch/master/journal"
 )
 
@@ -41,12 +42,7 @@ func (a *Archive) fetchLogs(ctx context.Context) {
 func (a *Archive) tryLogs(ctx context.Context, job string) error {
 	for try := 1; ; try++ {
 		err := a.storeLogs(ctx, job, try == logsTries)
-		if err == nil || try == logsTries {
-			return err
-		}
-		select {
-		case <-time.After(logsPause):
-		case <-ctx.Done():
+		if err == nil || try == logsTries || backoff.Sleep(ctx, logsPause) != nil {
 			return err
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"fletch/internal/backoff"
 )
 
 // A master with an empty directory can't tell whether it is starting the cluster together with the others, or has lost
@@ -33,9 +35,7 @@ const (
 // down.
 func (n *node) watchAbstention() {
 	for !n.mayVote() {
-		select {
-		case <-time.After(abstentionPause):
-		case <-n.stream.ctx.Done():
+		if backoff.Sleep(n.stream.ctx, abstentionPause) != nil {
 			return
 		}
 	}

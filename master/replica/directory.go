@@ -7,8 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
-
+	"fletch/internal/flock"
 	"fletch/internal/sealed"
 )
 
@@ -63,8 +62,8 @@ func lockFile(name string) (*os.File, error) {
 	if err != nil {
 		return nil, fmt.Errorf("lock the replica's directory: %w", err)
 	}
-	err = unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	if errors.Is(err, unix.EWOULDBLOCK) {
+	locked, err := flock.Try(f)
+	if err == nil && !locked {
 		err = errors.New("another process uses it: stop that process, or use another directory")
 	}
 	if err != nil {

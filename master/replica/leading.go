@@ -8,6 +8,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"fletch/internal/backoff"
 )
 
 // transferPause is the pause between tries to start a term while a transfer of leadership is under way, which may fail.
@@ -95,9 +97,7 @@ func (r *Replica) takeOver(ctx context.Context, running *raft.Raft) (term uint64
 			r.failure.set(fmt.Errorf("raft takes no commands, because it has waited %s for a transfer of leadership", r.transferWait))
 			return 0, false
 		}
-		select {
-		case <-time.After(transferPause):
-		case <-ctx.Done():
+		if backoff.Sleep(ctx, transferPause) != nil {
 			return 0, false
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/backoff"
 )
 
 // Run serves until ctx ends, and then returns nil. An error means that this replica can't be trusted with the log any
@@ -97,9 +99,7 @@ func (r *Replica) takeSnapshots(ctx context.Context) {
 			return
 		}
 		for !r.takeSnapshot(ctx) {
-			select {
-			case <-time.After(r.machine.growth.limits.retry):
-			case <-ctx.Done():
+			if backoff.Sleep(ctx, r.machine.growth.limits.retry) != nil {
 				return
 			}
 		}

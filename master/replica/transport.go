@@ -5,6 +5,8 @@ import (
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"fletch/internal/backoff"
 )
 
 // transport carries raft's messages to the other masters.
@@ -24,12 +26,7 @@ const (
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) error {
 	for began := time.Now(); ; {
 		err := t.NetworkTransport.AppendEntries(id, to, request, response)
-		if err == nil || time.Since(began) > insistence || t.stream.hasMoved(id, to) {
-			return err
-		}
-		select {
-		case <-time.After(insistencePause):
-		case <-t.stream.ctx.Done():
+		if err == nil || time.Since(began) > insistence || t.stream.hasMoved(id, to) || backoff.Sleep(t.stream.ctx, insistencePause) != nil {
 			return err
 		}
 	}
