@@ -15,6 +15,8 @@ import (
 	"github.com/hashicorp/raft-wal/fs"
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
+
+	"fletch/test/seed"
 )
 
 // crashes lets raft-wal write a log, and looks before each step at what a crash would leave.
@@ -123,9 +125,7 @@ func entryOf(index uint64, bytes int) *raft.Log {
 
 // TestCrashAtEachStep grows and shortens a log as raft does. Whatever a crash leaves, a master must continue with it.
 func TestCrashAtEachStep(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	c := &crashes{VFS: fs.New(), t: t, random: rand.New(rand.NewPCG(seed, 0)), dir: t.TempDir()}
+	c := &crashes{VFS: fs.New(), t: t, random: seed.Rand(t), dir: t.TempDir()}
 	f := newFailure()
 	files, err := wal.Open(c.dir, wal.WithMetaStore(&crashingMeta{meta{failure: f}, c}), wal.WithSegmentFiler(segment.NewFiler(c.dir, c)),
 		wal.WithSegmentSize(8<<10), wal.WithLogger(newRaftLog(discard)))

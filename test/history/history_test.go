@@ -3,6 +3,7 @@ package history
 import (
 	"context"
 	"fmt"
+	"hash/crc32"
 	"math"
 	"math/rand/v2"
 	"os"
@@ -16,6 +17,7 @@ import (
 
 	"fletch/api"
 	"fletch/test/fakeworker"
+	"fletch/test/seed"
 )
 
 const (
@@ -27,10 +29,9 @@ const (
 
 // TestHistory disturbs the masters while clients submit, cancel, get and list jobs.
 func TestHistory(t *testing.T) {
-	t.Logf("-seed=%d", *seed)
 	masters := startMasters(t, 3)
 	runWorker(t, masters)
-	r := rand.New(rand.NewPCG(*seed, 0))
+	r := seed.Rand(t)
 	waits := map[string][]time.Duration{}
 	for end, n := time.Now().Add(*duration), 1; time.Now().Before(end) && !t.Failed(); n++ {
 		h := newHistory(t, masters, fmt.Sprintf("r%d-", n))
@@ -59,7 +60,7 @@ func TestHistory(t *testing.T) {
 // runWorker runs a worker until the test ends. An attempt takes some milliseconds.
 func runWorker(t *testing.T, masters []*process) {
 	w := &fakeworker.Worker{ID: "w1", Incarnation: "first", Slots: 16, Attempt: func(_ context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
-		<-time.After(time.Duration(rand.IntN(20)) * time.Millisecond)
+		<-time.After(time.Duration(crc32.ChecksumIEEE([]byte(start.GetAttempt()))%20) * time.Millisecond)
 		part, err := fakeworker.WritePart(job, start.GetAttempt(), 1, int(start.GetTask().GetIndex()), "text\n")
 		if err != nil {
 			return fakeworker.Failed(start, err)
@@ -159,11 +160,11 @@ func (h *history) check() {
 	if result != porcupine.Illegal {
 		return // Unknown: the check took too long
 	}
-	path := filepath.Join(os.TempDir(), fmt.Sprintf("history-%d-%s.html", *seed, h.prefix))
+	path := filepath.Join(os.TempDir(), fmt.Sprintf("history-%d-%s.html", seed.Get(h.t), h.prefix))
 	if err := porcupine.VisualizePath(model, info, path); err != nil {
 		h.t.Error(err)
 	}
-	h.t.Errorf("the history is not linearizable; -seed=%d; %s shows it", *seed, path)
+	h.t.Errorf("the history is not linearizable: %s shows it", path)
 }
 
 // recovery is how long after an event there was an answer again. It is unknown if no client waited for one.

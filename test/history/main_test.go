@@ -2,8 +2,8 @@
 // linearizable: a single master that never fails could have given the same answers. The masters are processes of this test's binary. The
 // workers run no code.
 //
-//	go test ./test/history                                                    # some seconds
-//	go test ./test/history -count=1 -v -timeout=0 -duration=10m [-seed=N]     # make soak RUN=history
+//	go test ./test/history                                                          # some seconds
+//	FLETCH_TEST_SEED=7 go test ./test/history -count=1 -v -timeout=0 -duration=10m  # make soak RUN=history SEED=7
 package history
 
 import (
@@ -15,10 +15,7 @@ import (
 	"go.uber.org/goleak"
 )
 
-var (
-	duration = flag.Duration("duration", 12*time.Second, "disturb masters for so long")
-	seed     = flag.Uint64("seed", uint64(time.Now().UnixNano()), "disturb them at these moments")
-)
+var duration = flag.Duration("duration", 12*time.Second, "how long to inject faults into the masters")
 
 func TestMain(m *testing.M) {
 	if config := os.Getenv(masterVariable); config != "" {

@@ -43,7 +43,7 @@
 //
 // # Running it
 //
-//	go test ./test/sim                                                    some hundred new schedules
-//	go test ./test/sim -run TestSchedules -seed 1 -schedules 10000        the long run
-//	FLETCH_SIM_SEED=17 go test ./test/sim -run TestSchedules -v           schedule 17, with what the masters log
+//	go test ./test/sim                                                            the schedules from seed 1 on
+//	FLETCH_TEST_SEED=5000 go test ./test/sim -run TestSchedules -schedules 10000  the long run, from seed 5000 on
+//	FLETCH_TEST_SEED=17 go test ./test/sim -run TestSchedules -v -schedules 1     schedule 17, with what the masters log
 package sim
