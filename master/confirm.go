@@ -2,14 +2,10 @@ package master
 
 import (
 	"context"
-	"time"
 
 	"fletch/api"
 	"fletch/master/replica"
 )
-
-// confirmWait limits how long a master waits for a quorum to confirm that it still leads.
-const confirmWait = time.Second
 
 // current is leader for reads. The state that is read after it returns includes every command that was answered before
 // the call.
@@ -18,11 +14,17 @@ const confirmWait = time.Second
 // still in this master's term. A successor would have been elected by a quorum as well. The two quorums have a master
 // in common, and a master that has voted for a successor is in a later term. Raft's own VerifyLeader is not enough: it
 // also counts answers to older questions, which wait for a master that was paused.
+//
+// The wait has no time limit of its own, because a slow answer from a busy machine does not mean that leadership is
+// lost. It ends with the term: Raft makes a leader step down if it can't reach a quorum.
 func (m *Master) current(ctx context.Context) (*leader, error) {
 	l, err := m.leader()
 	if err != nil {
 		return nil, err
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(l.ctx, cancel)()
 	if !m.confirm(ctx, l.term) {
 		return nil, m.notLeader()
 	}
@@ -31,7 +33,7 @@ func (m *Master) current(ctx context.Context) (*leader, error) {
 
 // confirm tells whether a quorum is still in a term.
 func (m *Master) confirm(ctx context.Context, term uint64) bool {
-	ctx, cancel := context.WithTimeout(ctx, confirmWait)
+	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	answers := make(chan bool) // one from each voter
 	voters := 0

@@ -47,6 +47,9 @@ func TestDeposedLeaderAnswersNothing(t *testing.T) {
 	old := c.depose()
 	defer old.master.leading.Store(nil)
 	client, ctx := c.at(old), t.Context()
+	if old.master.confirm(ctx, old.master.leading.Load().term) {
+		t.Error("a quorum confirms the old term")
+	}
 	job := &api.GetJobRequest{Id: "job-1"}
 	for name, ask := range map[string]func() error{
 		"get":     func() error { _, err := client.GetJob(ctx, job); return err },

@@ -145,8 +145,8 @@ func (l *localCluster) leader() string {
 	return ""
 }
 
-// errMissing is the answer before the job is submitted: that there is none, or that a busy leader can't be sure. A page asks again.
-var errMissing = errors.New("there is no such thing")
+// errMissing is the answer until the job is submitted.
+var errMissing = errors.New("not found")
 
 // get reads something from a master. If it is a journal, it also returns the journal's name.
 func get(ctx context.Context, by *http.Client, address, key string, into io.Writer) (n int64, journal string, err error) {
@@ -164,10 +164,11 @@ func get(ctx context.Context, by *http.Client, address, key string, into io.Writ
 	case http.StatusOK:
 		n, err = io.Copy(into, answer.Body)
 		return n, answer.Header.Get("Fletch-Journal"), err
-	case http.StatusNotFound, http.StatusServiceUnavailable:
+	case http.StatusNotFound:
 		return 0, "", errMissing
 	}
-	return 0, "", fmt.Errorf("%s: %s", address, answer.Status)
+	reason, err := io.ReadAll(answer.Body)
+	return 0, "", errors.Join(fmt.Errorf("%s: %s: %s", address, answer.Status, strings.TrimSpace(string(reason))), err)
 }
 
 var cpuSeconds = regexp.MustCompile(`(?m)^process_cpu_seconds_total (\S+)$`)
