@@ -9,7 +9,7 @@ import (
 // BenchmarkCommits measures durable commits through three masters from 256 callers.
 func BenchmarkCommits(b *testing.B) {
 	const callers = 256
-	c := newCluster(b, 3)
+	c := newTCPCluster(b, 3)
 	leader := c.leader().replica
 	submit := submitOf("bench", max(b.N, callers))
 	c.must(submit)

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"sync"
@@ -18,19 +17,21 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/master/state"
+	"fletch/test/loopback"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience limits every wait of the tests.
-const patience = 20 * time.Second
+// patience ends a test that hangs. It is far longer than any wait takes.
+const patience = time.Minute
 
-// cluster is a group of masters in this process, with real connections and directories.
+// cluster is a group of masters in this process, with real directories.
 type cluster struct {
 	t       testing.TB
 	servers []Server
 	masters map[string]*master
 	limits  limits // zero: the default
+	tcp     bool   // the masters use sockets instead of connections in memory
 
 	mu sync.RWMutex // guards the masters' replicas while they are restarted
 }
@@ -44,36 +45,32 @@ type master struct {
 	fails   bool         // Run is expected to fail
 }
 
+// newCluster starts masters that are connected in memory. It must be called in a synctest bubble.
 func newCluster(t testing.TB, n int) *cluster { return newClusterWith(t, n, limits{}) }
 
 func newClusterWith(t testing.TB, n int, l limits) *cluster {
-	c := &cluster{t: t, masters: make(map[string]*master), limits: l}
-	dir := t.TempDir()
-	var listeners []net.Listener
+	return (&cluster{t: t, limits: l}).bootstrap(n)
+}
+
+// newTCPCluster starts masters that use sockets and the real clock.
+func newTCPCluster(t testing.TB, n int) *cluster { return (&cluster{t: t, tcp: true}).bootstrap(n) }
+
+func (c *cluster) bootstrap(n int) *cluster {
+	c.masters = make(map[string]*master)
+	dir := c.t.TempDir()
 	for i := range n {
-		l := listen(t, "127.0.0.1:0")
-		listeners = append(listeners, l)
-		s := Server{ID: fmt.Sprintf("m%d", i+1), Address: l.Addr().String(), Voter: true}
+		s := Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address(), Voter: true}
 		c.servers = append(c.servers, s)
 		c.masters[s.ID] = &master{Server: s, dir: filepath.Join(dir, s.ID)}
 	}
-	for i, s := range c.servers {
-		c.run(s.ID, Config{Listener: listeners[i], Bootstrap: c.servers})
+	for _, s := range c.servers {
+		c.run(s.ID, Config{Bootstrap: c.servers})
 	}
-	t.Cleanup(c.close)
+	c.t.Cleanup(c.close)
 	return c
 }
 
 var discard = slog.New(slog.DiscardHandler)
-
-func listen(t testing.TB, address string) net.Listener {
-	t.Helper()
-	l, err := net.Listen("tcp", address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return l
-}
 
 // run starts a master with the defaults of the tests filled in.
 func (c *cluster) run(id string, config Config) {
@@ -102,8 +99,10 @@ func (c *cluster) runWith(id string, config Config, wrap func(store) store) <-ch
 func (c *cluster) open(id string, config Config) *Replica {
 	c.t.Helper()
 	m := c.masters[id]
-	if config.Listener == nil {
-		config.Listener = listen(c.t, m.Address)
+	if c.tcp {
+		config.Listener, config.WriteDeadline = listenTCP(c.t, m.Address), patience
+	} else {
+		config.Listener = listenInMemory(m.Address)
 	}
 	config.ID, config.Address, config.Dir, config.Cluster = m.ID, m.Address, m.dir, "test"
 	config.ElectionTimeout = 300 * time.Millisecond
@@ -113,6 +112,9 @@ func (c *cluster) open(id string, config Config) *Replica {
 	r, err := open(config, cmp.Or(c.limits, defaultLimits))
 	if err != nil {
 		c.t.Fatal(err)
+	}
+	if !c.tcp {
+		r.stream.connect = dialInMemory
 	}
 	return r
 }
@@ -177,27 +179,30 @@ func (c *cluster) close() {
 	stops.Wait()
 }
 
-// leader waits for a leader that has taken over.
+// leader waits for a leader that has taken over. It always lets some time pass, so that loops around it don't stop a bubble's clock.
 func (c *cluster) leader() *master {
 	c.t.Helper()
 	deadline := time.Now().Add(patience)
 	for time.Now().Before(deadline) {
+		<-time.After(5 * time.Millisecond)
 		if m := c.tryLeader(); m != nil {
 			return m
 		}
-		<-time.After(5 * time.Millisecond)
 	}
 	c.t.Fatal("no leader was elected")
 	return nil
 }
 
 func (c *cluster) tryLeader() *master {
-	c.mu.RLock()
-	defer c.mu.RUnlock()
+	var masters []master
+	c.mu.RLock() // not held while waiting: a goroutine that waits for a lock stops a bubble's clock
 	for _, m := range c.masters {
+		masters = append(masters, *m)
+	}
+	c.mu.RUnlock()
+	for _, m := range masters {
 		if m.replica != nil && m.replica.verify(c.context()) == nil {
-			copied := *m
-			return &copied
+			return &m
 		}
 	}
 	return nil
@@ -223,7 +228,7 @@ func (c *cluster) followers() []*master {
 // the election timeout.
 func (c *cluster) handOver(leader *master, f func(context.Context) error) {
 	c.t.Helper()
-	for late := time.Now().Add(patience); ; {
+	for late := time.Now().Add(patience); ; <-time.After(5 * time.Millisecond) {
 		err := f(c.context())
 		if err == nil || leader.replica.running().State() != raft.Leader {
 			return

@@ -8,9 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"testing/synctest"
 
 	"fletch/internal/disktest"
 	"fletch/master/state"
+	"fletch/test/loopback"
 )
 
 var record = flag.Bool("record", false, "write what testdata/format*.txt say anew: only in a tree with the sources that wrote the directories")
@@ -20,43 +22,45 @@ var record = flag.Bool("record", false, "write what testdata/format*.txt say ane
 func TestReleasedDirectories(t *testing.T) {
 	for _, name := range []string{"format3-log", "format3-snapshot"} {
 		t.Run(name, func(t *testing.T) {
-			dir := t.TempDir()
-			disktest.Unpack(t, "testdata/"+name+".tar.gz", dir)
-			l := listen(t, "127.0.0.1:0")
-			r, err := Open(Config{ID: "m1", Cluster: "bf47677548608bba", Dir: filepath.Join(dir, "raft"), Address: l.Addr().String(), Listener: l})
-			if err != nil {
-				t.Fatal(err)
-			}
-			stop := start(r.Run)
-			defer func() {
-				if err := stop(); err != nil {
-					t.Error(err)
-				}
-			}()
-			var have string
-			ctx, cancel := context.WithTimeout(t.Context(), patience)
-			defer cancel()
-			err = r.Leading(ctx, func(context.Context, uint64) error { // which has applied the whole log
-				r.Read(func(m *state.Machine) { have = describe(m) })
-				cancel()
-				return nil
-			})
-			if have == "" {
-				t.Fatal(err)
-			}
-			golden := "testdata/" + name + ".txt"
-			if *record {
-				if err := os.WriteFile(golden, []byte(have), 0o644); err != nil {
+			synctest.Test(t, func(t *testing.T) {
+				dir := t.TempDir()
+				disktest.Unpack(t, "testdata/"+name+".tar.gz", dir)
+				address := loopback.Address()
+				r, err := Open(Config{ID: "m1", Cluster: "bf47677548608bba", Dir: filepath.Join(dir, "raft"), Address: address, Listener: listenInMemory(address)})
+				if err != nil {
 					t.Fatal(err)
 				}
-			}
-			want, err := os.ReadFile(golden)
-			if err != nil {
-				t.Fatal(err)
-			}
-			if have != string(want) {
-				t.Errorf("the directory holds\n%s\nnot\n%s", have, want)
-			}
+				stop := start(r.Run)
+				defer func() {
+					if err := stop(); err != nil {
+						t.Error(err)
+					}
+				}()
+				var have string
+				ctx, cancel := context.WithTimeout(t.Context(), patience)
+				defer cancel()
+				err = r.Leading(ctx, func(context.Context, uint64) error { // which has applied the whole log
+					r.Read(func(m *state.Machine) { have = describe(m) })
+					cancel()
+					return nil
+				})
+				if have == "" {
+					t.Fatal(err)
+				}
+				golden := "testdata/" + name + ".txt"
+				if *record {
+					if err := os.WriteFile(golden, []byte(have), 0o644); err != nil {
+						t.Fatal(err)
+					}
+				}
+				want, err := os.ReadFile(golden)
+				if err != nil {
+					t.Fatal(err)
+				}
+				if have != string(want) {
+					t.Errorf("the directory holds\n%s\nnot\n%s", have, want)
+				}
+			})
 		})
 	}
 }

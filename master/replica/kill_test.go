@@ -13,6 +13,7 @@ import (
 
 	"fletch/internal/failpoint"
 	"fletch/master/state"
+	"fletch/test/loopback"
 )
 
 // Environment variables for the process that is killed: its data directory and its address.
@@ -25,7 +26,7 @@ const (
 func alone(t *testing.T, dir, address string) *cluster {
 	t.Helper()
 	s := Server{ID: "m1", Address: address, Voter: true}
-	c := &cluster{t: t, servers: []Server{s}, masters: map[string]*master{"m1": {Server: s, dir: dir}}, limits: small}
+	c := &cluster{t: t, servers: []Server{s}, masters: map[string]*master{"m1": {Server: s, dir: dir}}, limits: small, tcp: true}
 	c.run("m1", Config{Bootstrap: c.servers})
 	t.Cleanup(c.close)
 	return c
@@ -46,15 +47,11 @@ func TestKilledAtSnapshot(t *testing.T) {
 		}
 	}
 	dir, points := filepath.Join(t.TempDir(), "m1"), t.TempDir()
-	l := listen(t, "127.0.0.1:0")
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
+	address := loopback.Address()
 	if err := failpoint.Arm(points, failpoint.SnapshotWritten, failpoint.Order{Action: failpoint.Kill, Passage: 1}); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKilledAtSnapshot$", "-test.timeout=1m")
+	cmd := exec.CommandContext(t.Context(), os.Args[0], "-test.run=^TestKilledAtSnapshot$", "-test.timeout=5m")
 	cmd.Env = append(os.Environ(), victimDir+"="+dir, victimAddress+"="+address, failpoint.Variable+"="+points)
 	out, err := cmd.Output()
 	answered := 0

@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -250,48 +251,50 @@ func TestFaultyDisk(t *testing.T) {
 		{"a follower's disk fails", false, false, "input/output error"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
-			c := newCluster(t, 3)
-			c.must(submitOf("before", 1))
-			victim := c.followers()[0].ID
-			c.stop(victim)
-			f := &faulty{}
-			if test.hangs {
-				f.hang = make(chan struct{})
-			}
-			ended := c.runWith(victim, Config{WriteDeadline: 2 * time.Second}, func(s store) store {
-				f.store = s
-				return f
-			})
-			r := c.masters[victim].replica
-			eventually(t, r, "has the job", has("before"))
-			for test.leader && c.leader().ID != victim {
-				_ = c.leader().replica.Transfer(c.context())
-			}
-			f.arm()
-			began := time.Now()
-			if test.leader {
-				if err := r.Apply(c.context(), submitOf("during", 1))[0].Err; !errors.Is(err, ErrUnknown) {
-					t.Errorf("a command of the faulty leader: %v, want ErrUnknown", err)
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t, 3)
+				c.must(submitOf("before", 1))
+				victim := c.followers()[0].ID
+				c.stop(victim)
+				f := &faulty{}
+				if test.hangs {
+					f.hang = make(chan struct{})
 				}
-			} else {
-				c.must(submitOf("during", 1))
-			}
-			err := receive(t, ended)
-			if took := time.Since(began); took > 20*time.Second {
-				t.Errorf("Run took %s to end", took)
-			}
-			if err == nil || !strings.Contains(err.Error(), test.want) {
-				t.Errorf("Run: %v, want %q", err, test.want)
-			}
-			c.must(submitOf("after", 1))
-			if test.hangs {
-				close(f.hang)
-			}
-			f.mu.Lock()
-			defer f.mu.Unlock()
-			if f.writes != 1 {
-				t.Errorf("%d writes were tried", f.writes)
-			}
+				ended := c.runWith(victim, Config{WriteDeadline: 2 * time.Second}, func(s store) store {
+					f.store = s
+					return f
+				})
+				r := c.masters[victim].replica
+				eventually(t, r, "has the job", has("before"))
+				for test.leader && c.leader().ID != victim {
+					_ = c.leader().replica.Transfer(c.context())
+				}
+				f.arm()
+				began := time.Now()
+				if test.leader {
+					if err := r.Apply(c.context(), submitOf("during", 1))[0].Err; !errors.Is(err, ErrUnknown) {
+						t.Errorf("a command of the faulty leader: %v, want ErrUnknown", err)
+					}
+				} else {
+					c.must(submitOf("during", 1))
+				}
+				err := receive(t, ended)
+				if took := time.Since(began); took > 20*time.Second {
+					t.Errorf("Run took %s to end", took)
+				}
+				if err == nil || !strings.Contains(err.Error(), test.want) {
+					t.Errorf("Run: %v, want %q", err, test.want)
+				}
+				c.must(submitOf("after", 1))
+				if test.hangs {
+					close(f.hang)
+				}
+				f.mu.Lock()
+				defer f.mu.Unlock()
+				if f.writes != 1 {
+					t.Errorf("%d writes were tried", f.writes)
+				}
+			})
 		})
 	}
 }

@@ -20,10 +20,11 @@ import (
 // none of raft's bytes reach a master of another cluster.
 type stream struct {
 	net.Listener
-	config Config
-	ctx    context.Context // cancels dials
-	cancel context.CancelFunc
-	raft   atomic.Pointer[raft.Raft] // nil until it runs
+	config  Config
+	ctx     context.Context // cancels dials
+	cancel  context.CancelFunc
+	raft    atomic.Pointer[raft.Raft] // nil until it runs
+	connect func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu struct {
 		sync.Mutex
@@ -39,7 +40,7 @@ type stream struct {
 const refusalPause = time.Second
 
 func newStream(c Config) *stream {
-	s := &stream{Listener: c.Listener, config: c}
+	s := &stream{Listener: c.Listener, config: c, connect: new(net.Dialer).DialContext}
 	s.ctx, s.cancel = context.WithCancel(context.Background())
 	s.mu.open = make(map[*peerConn]struct{})
 	return s
@@ -68,7 +69,7 @@ func (s *stream) dial(ctx context.Context, to string, timeout time.Duration) (*p
 	deadline := time.Now().Add(timeout)
 	ctx, cancel := context.WithDeadline(ctx, deadline)
 	defer cancel()
-	raw, err := new(net.Dialer).DialContext(ctx, "tcp", to)
+	raw, err := s.connect(ctx, "tcp", to)
 	if err != nil {
 		return nil, "", err
 	}

@@ -65,7 +65,7 @@ func TestForeignConnections(t *testing.T) {
 	}
 	for _, test := range tests {
 		t.Run(test.name, func(t *testing.T) {
-			c := newCluster(t, 1)
+			c := newTCPCluster(t, 1)
 			c.leader()
 			c.stop("m1")
 			log := &lines{}
@@ -119,25 +119,27 @@ func TestRefusalsAreCounted(t *testing.T) {
 
 // After the preamble come bytes that raft never sends.
 func TestGarbageAfterThePreamble(t *testing.T) {
-	c := newCluster(t, 1)
-	leader := c.leader()
-	for _, garbage := range []string{"\xff", "\x00\xc1", "\x00\x81\xa4Term\xcf", strings.Repeat("\x00", 100), "\x03\xde\xff\xff"} {
-		conn, id, err := leader.replica.stream.dial(c.context(), leader.Address, patience)
-		if err != nil || id != leader.ID {
-			t.Fatalf("%q answers (%v)", id, err)
+	synctest.Test(t, func(t *testing.T) {
+		c := newCluster(t, 1)
+		leader := c.leader()
+		for _, garbage := range []string{"\xff", "\x00\xc1", "\x00\x81\xa4Term\xcf", strings.Repeat("\x00", 100), "\x03\xde\xff\xff"} {
+			conn, id, err := leader.replica.stream.dial(c.context(), leader.Address, patience)
+			if err != nil || id != leader.ID {
+				t.Fatalf("%q answers (%v)", id, err)
+			}
+			if _, err := io.WriteString(conn, garbage); err != nil {
+				t.Fatal(err)
+			}
+			if err := conn.Close(); err != nil {
+				t.Fatal(err)
+			}
 		}
-		if _, err := io.WriteString(conn, garbage); err != nil {
-			t.Fatal(err)
-		}
-		if err := conn.Close(); err != nil {
-			t.Fatal(err)
-		}
-	}
-	c.must(submitOf("after", 1))
+		c.must(submitOf("after", 1))
+	})
 }
 
 func TestDialErrors(t *testing.T) {
-	l := listen(t, "127.0.0.1:0")
+	l := listenTCP(t, "127.0.0.1:0")
 	defer l.Close()
 	var served sync.WaitGroup
 	answer := func(text string) {
@@ -152,7 +154,7 @@ func TestDialErrors(t *testing.T) {
 			conn.Close()
 		})
 	}
-	s := newStream(Config{Cluster: "test", Listener: listen(t, "127.0.0.1:0")})
+	s := newStream(Config{Cluster: "test", Listener: listenTCP(t, "127.0.0.1:0")})
 	dial := func() error {
 		_, err := s.Dial(raft.ServerAddress(l.Addr().String()), patience)
 		return err

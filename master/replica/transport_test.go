@@ -3,18 +3,22 @@ package replica
 import (
 	"errors"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/hashicorp/raft"
+
+	"fletch/test/loopback"
 )
 
 // aloneNode returns what a master has of raft before it runs.
 func aloneNode(t *testing.T, id, address string) *node {
 	t.Helper()
-	r, err := Open(Config{ID: id, Address: address, Dir: t.TempDir(), Cluster: "test", Listener: listen(t, address)})
+	r, err := Open(Config{ID: id, Address: address, Dir: t.TempDir(), Cluster: "test", Listener: listenInMemory(address)})
 	if err != nil {
 		t.Fatal(err)
 	}
+	r.stream.connect = dialInMemory
 	n := newNode(r, nil)
 	t.Cleanup(func() {
 		if err := errors.Join(n.transport.Close(), n.stream.shutdown(), r.Close()); err != nil {
@@ -26,33 +30,33 @@ func aloneNode(t *testing.T, id, address string) *node {
 
 // Entries go to the followers without a pipeline: raft's pipeline may stop for good while heartbeats continue.
 func TestNoPipeline(t *testing.T) {
-	n := aloneNode(t, "m1", "127.0.0.1:0")
-	if _, err := n.transport.AppendEntriesPipeline("m2", "127.0.0.1:1"); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
-		t.Errorf("a pipeline is tried: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		n := aloneNode(t, "m1", loopback.Address())
+		if _, err := n.transport.AppendEntriesPipeline("m2", raft.ServerAddress(loopback.Address())); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
+			t.Errorf("a pipeline is tried: %v", err)
+		}
+	})
 }
 
 // What a leader sends to a missing master arrives once that master is back.
 func TestEntriesForAMasterThatReturns(t *testing.T) {
-	l := listen(t, "127.0.0.1:0")
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
-		t.Fatal(err)
-	}
-	leader := aloneNode(t, "m1", "127.0.0.1:0")
-	sent := make(chan error, 1)
-	go func() {
-		sent <- leader.transport.AppendEntries("m2", raft.ServerAddress(address), &raft.AppendEntriesRequest{Term: 7}, new(raft.AppendEntriesResponse))
-	}()
-	select {
-	case err := <-sent:
-		t.Fatalf("it is given up: %v", err)
-	case <-time.After(3 * insistencePause):
-	}
-	back := aloneNode(t, "m2", address)
-	rpc := receive(t, back.transport.Consumer())
-	rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, nil)
-	if err := receive(t, sent); err != nil {
-		t.Errorf("the master is back, and the leader's message has failed: %v", err)
-	}
+	synctest.Test(t, func(t *testing.T) {
+		address := loopback.Address()
+		leader := aloneNode(t, "m1", loopback.Address())
+		sent := make(chan error, 1)
+		go func() {
+			sent <- leader.transport.AppendEntries("m2", raft.ServerAddress(address), &raft.AppendEntriesRequest{Term: 7}, new(raft.AppendEntriesResponse))
+		}()
+		select {
+		case err := <-sent:
+			t.Fatalf("it is given up: %v", err)
+		case <-time.After(3 * insistencePause):
+		}
+		back := aloneNode(t, "m2", address)
+		rpc := receive(t, back.transport.Consumer())
+		rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, nil)
+		if err := receive(t, sent); err != nil {
+			t.Errorf("the master is back, and the leader's message has failed: %v", err)
+		}
+	})
 }
