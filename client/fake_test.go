@@ -15,6 +15,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/test/loopback"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -50,7 +51,7 @@ func start(t *testing.T, n int) *fakeCluster {
 	c := &fakeCluster{}
 	c.mu.submitted, c.mu.plugins = map[string]int{}, map[string][]byte{}
 	for range n {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		l, err := net.Listen("tcp", loopback.Address()) // tests stop masters, and no other server may take their ports
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -8,7 +8,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net"
 	"os"
 	"path/filepath"
 	"testing"
@@ -20,10 +19,11 @@ import (
 	"fletch/engine/plan"
 	"fletch/master/replica"
 	"fletch/test/fakeworker"
+	"fletch/test/loopback"
 )
 
-// patience is how long a test waits for something that must happen.
-const patience = 30 * time.Second
+// patience ends a test that hangs. It is far longer than any wait takes, even on an overloaded machine.
+const patience = 2 * time.Minute
 
 // cluster is a group of masters in this process, each with its own directory and loopback port.
 type cluster struct {
@@ -42,12 +42,16 @@ func newCluster(t *testing.T, n int) *cluster {
 	c := &cluster{t: t}
 	var peers []replica.Server
 	for i := range n {
-		peers = append(peers, replica.Server{ID: fmt.Sprintf("m%d", i+1), Address: freeAddress(t), Voter: true})
+		peers = append(peers, replica.Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address(), Voter: true})
+	}
+	electionTimeout := 500 * time.Millisecond
+	if n == 1 {
+		electionTimeout = 50 * time.Millisecond // a single master is its own quorum, so it can't time out as leader
 	}
 	for _, p := range peers {
 		c.masters = append(c.masters, &member{config: Config{
-			ID: p.ID, Dir: t.TempDir(), Listen: p.Address, Peers: peers, Cluster: "test", ElectionTimeout: 500 * time.Millisecond,
-			LostAfter: 10 * time.Second, Log: slog.New(slog.NewTextHandler(testLog{t}, nil)),
+			ID: p.ID, Dir: t.TempDir(), Listen: p.Address, Peers: peers, Cluster: "test", ElectionTimeout: electionTimeout,
+			LostAfter: time.Hour, Log: slog.New(slog.NewTextHandler(testLog{t}, nil)),
 		}})
 	}
 	for _, m := range c.masters {
@@ -69,6 +73,7 @@ func (c *cluster) start(m *member) {
 	if m.master, err = New(m.config); err != nil {
 		c.t.Fatal(err)
 	}
+	m.master.pingTimeout = patience
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- m.master.Run(ctx) }()
@@ -96,15 +101,41 @@ func (c *cluster) leader() *member {
 	return leading
 }
 
-// client returns a client of the leading master.
-func (c *cluster) client() api.ClusterClient {
+// dial connects to one master for the rest of the test.
+func (c *cluster) dial(m *member) *grpc.ClientConn {
 	c.t.Helper()
-	connection, err := grpc.NewClient("passthrough:///"+c.leader().config.Listen, api.DialOptions(nil)...)
+	connection, err := grpc.NewClient("passthrough:///"+m.config.Listen, api.DialOptions(nil)...)
 	if err != nil {
 		c.t.Fatal(err)
 	}
 	c.t.Cleanup(func() { connection.Close() })
-	return api.NewClusterClient(connection)
+	return connection
+}
+
+// client returns a client of the leading master. An overloaded machine may cause an election at any time, so unary calls follow the
+// leader, as those of package client do.
+func (c *cluster) client() api.ClusterClient {
+	c.t.Helper()
+	return api.NewClusterClient(leaderConn{c.dial(c.leader()), c})
+}
+
+// leaderConn repeats unary calls at the current leader if its master no longer leads.
+type leaderConn struct {
+	*grpc.ClientConn
+	cluster *cluster
+}
+
+func (l leaderConn) Invoke(ctx context.Context, method string, request, reply any, options ...grpc.CallOption) (err error) {
+	conn := l.ClientConn
+	eventually(l.cluster.t, "a leader answers "+method, func() bool {
+		err = conn.Invoke(ctx, method, request, reply, options...)
+		_, notLeader := errors.AsType[*api.NotLeader](err)
+		if notLeader {
+			conn = l.cluster.dial(l.cluster.leader())
+		}
+		return !notLeader
+	})
+	return err
 }
 
 // worker runs a fake worker for the rest of the test, or until the returned function is called.
@@ -169,10 +200,9 @@ func (c *cluster) submit(r *api.SubmitRequest) {
 func (c *cluster) wait(id string) *api.Job {
 	c.t.Helper()
 	var job *api.Job
+	client := c.client()
 	eventually(c.t, "job "+id+" ends", func() bool {
-		ctx, cancel := context.WithTimeout(c.t.Context(), 5*time.Second)
-		defer cancel()
-		j, err := c.client().GetJob(ctx, &api.GetJobRequest{Id: id})
+		j, err := client.GetJob(c.t.Context(), &api.GetJobRequest{Id: id})
 		if err != nil {
 			c.t.Logf("get job: %v", err)
 			return false
@@ -233,16 +263,6 @@ type testLog struct{ t *testing.T }
 func (l testLog) Write(p []byte) (int, error) {
 	l.t.Log(string(bytes.TrimSpace(p)))
 	return len(p), nil
-}
-
-func freeAddress(t *testing.T) string {
-	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer l.Close()
-	return l.Addr().String()
 }
 
 // lines returns the lines of all parts of an output.

@@ -9,8 +9,6 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"google.golang.org/grpc"
-
 	"fletch/api"
 	"fletch/test/fakeworker"
 )
@@ -19,25 +17,16 @@ import (
 // paused.
 func (c *cluster) depose() *member {
 	c.t.Helper()
-	old := c.leader()
-	belief := old.master.leading.Load()
-	if err := old.master.replica.Transfer(c.t.Context()); err != nil {
-		c.t.Fatal(err)
-	}
+	var old *member
+	var belief *leader
+	eventually(c.t, "the leader hands over", func() bool { // a transfer gives up after the election timeout
+		old = c.leader()
+		belief = old.master.leading.Load()
+		return belief != nil && old.master.replica.Transfer(c.t.Context()) == nil
+	})
 	eventually(c.t, "another master leads", func() bool { return old.master.leading.Load() == nil && c.leader() != old })
 	old.master.leading.Store(belief)
 	return old
-}
-
-// at returns a client of one master.
-func (c *cluster) at(m *member) api.ClusterClient {
-	c.t.Helper()
-	connection, err := grpc.NewClient("passthrough:///"+m.config.Listen, api.DialOptions(nil)...)
-	if err != nil {
-		c.t.Fatal(err)
-	}
-	c.t.Cleanup(func() { connection.Close() })
-	return api.NewClusterClient(connection)
 }
 
 // A master that has a successor without knowing it answers no request from its old state.
@@ -46,7 +35,7 @@ func TestDeposedLeaderAnswersNothing(t *testing.T) {
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
 	old := c.depose()
 	defer old.master.leading.Store(nil)
-	client, ctx := c.at(old), t.Context()
+	client, ctx := api.NewClusterClient(c.dial(old)), t.Context()
 	if old.master.confirm(ctx, old.master.leading.Load().term) {
 		t.Error("a quorum confirms the old term")
 	}

@@ -32,7 +32,7 @@ type result[T any] struct {
 const (
 	// hangsAfter is how long this master's own file systems may take before the others are asked as well.
 	hangsAfter = 10 * time.Second
-	// remoteWait is how long another master may take, after it has answered a Ping within askWait.
+	// remoteWait is how long another master may take, after it has answered a Ping.
 	remoteWait = time.Minute
 )
 
@@ -115,7 +115,7 @@ func (f *fallback[T]) ask(ctx context.Context, address string) (none T, err erro
 	if err != nil {
 		return none, err
 	}
-	asking, cancel := context.WithTimeout(ctx, askWait)
+	asking, cancel := context.WithTimeout(ctx, f.master.pingTimeout)
 	defer cancel()
 	if _, err := other.Ping(asking, &api.PingRequest{}); err != nil {
 		f.unreachable = true

@@ -3,7 +3,6 @@ package master
 import (
 	"bytes"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -44,13 +43,9 @@ func TestGapIsFilled(t *testing.T) {
 	c.submit(&api.SubmitRequest{Id: "gap", Graph: twoStages(t.TempDir()+"/out", 4)})
 	leader := c.leader().master
 	leader.archive.Restored()
-	eventually(t, "the job is cancelled", func() bool {
-		_, err := c.client().CancelJob(t.Context(), &api.CancelJobRequest{Id: "gap"})
-		if _, notLeader := errors.AsType[*api.NotLeader](err); err != nil && !notLeader {
-			t.Fatal(err)
-		}
-		return err == nil
-	})
+	if _, err := c.client().CancelJob(t.Context(), &api.CancelJobRequest{Id: "gap"}); err != nil {
+		t.Fatal(err)
+	}
 	eventually(t, "the leader has a complete journal", func() bool {
 		p, err := leader.journal(t.Context(), "gap")
 		if err != nil {

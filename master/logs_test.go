@@ -16,6 +16,7 @@ import (
 	"fletch/api"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
+	"fletch/test/loopback"
 )
 
 // logServer is a worker that serves a job's log.
@@ -62,7 +63,8 @@ func TestJobLogs(t *testing.T) {
 	c.worker(&fakeworker.Worker{ID: "w3", Slots: 1, Attempt: hangs(&second), Address: logServer(t, func(w http.ResponseWriter, r *http.Request) {
 		http.Redirect(w, r, "http://"+target, http.StatusFound)
 	})})
-	c.worker(&fakeworker.Worker{ID: "w4", Slots: 1, Attempt: hangs(&second), Address: "127.0.0.1:1"})
+	closedPort := loopback.Address()
+	c.worker(&fakeworker.Worker{ID: "w4", Slots: 1, Attempt: hangs(&second), Address: closedPort})
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
 	eventually(t, "the job runs", func() bool { return second.Load() > 0 })
 
@@ -79,7 +81,7 @@ func TestJobLogs(t *testing.T) {
 	want := []string{
 		"w1 /v1/jobs/job-1/logs follow=1", "w1 again", "w2 later",
 		"w3 can't read the log of this worker: it answers 302 Found",
-		`w4 can't read the log of this worker: Get "http://127.0.0.1:1/v1/jobs/job-1/logs?follow=1"`,
+		`w4 can't read the log of this worker: Get "http://` + closedPort + `/v1/jobs/job-1/logs?follow=1"`,
 	}
 	if !slices.Equal(lines, want) || elsewhere.Load() > 0 {
 		t.Errorf("lines %q, want %q; %d requests went elsewhere", lines, want, elsewhere.Load())

@@ -115,6 +115,8 @@ type Master struct {
 	metrics  *metrics
 	gone     chan error // receives the error that ends Run if the data directory is gone; never closed
 
+	// pingTimeout is how long another master may take to accept a connection or to answer a Ping.
+	pingTimeout time.Duration
 	// leading is the loop of the current term; nil unless this master leads.
 	leading atomic.Pointer[leader]
 }
@@ -131,7 +133,10 @@ func New(config Config) (*Master, error) {
 	}
 	recent := &recent{}
 	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(recent.add)))
-	m := &Master{config: config, recent: recent, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials), metrics: newMetrics(), pid: int64(os.Getpid()), gone: make(chan error, 1)}
+	m := &Master{
+		config: config, recent: recent, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials),
+		metrics: newMetrics(), pid: int64(os.Getpid()), gone: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
+	}
 	m.address = cmp.Or(config.Address, listener.Addr().String())
 	if config.Traces != "" {
 		m.tracer, err = traces.New(context.Background(), traces.Config{Collector: config.Traces, Cluster: config.Cluster, Log: config.Log, Journal: m.ended})

@@ -19,6 +19,7 @@ import (
 	"fletch/master/lead"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
+	"fletch/test/loopback"
 )
 
 func TestJobRunsToItsEnd(t *testing.T) {
@@ -255,7 +256,7 @@ func TestIdleWorkersHearOfTheirLeader(t *testing.T) {
 	defer end()
 	<-time.After(lead.Heartbeat * 3 / 2)
 	if err := stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Hello{Hello: &api.Hello{
-		Id: "w1", Incarnation: "x", Slots: 1, Cluster: "test", Address: "127.0.0.1:1",
+		Id: "w1", Incarnation: "x", Slots: 1, Cluster: "test", Address: loopback.Address(),
 	}}}); err != nil {
 		t.Fatal(err)
 	}

@@ -130,7 +130,7 @@ func (m *Master) removed(ctx context.Context) bool {
 
 // membersAt asks the master at an address for the members. It returns nil if there is no answer.
 func (m *Master) membersAt(ctx context.Context, address string) *api.StatusReply {
-	ctx, cancel := context.WithTimeout(ctx, askWait)
+	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
 	defer cancel()
 	peer, err := m.peers.cluster(address)
 	if err != nil {

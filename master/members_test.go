@@ -13,6 +13,7 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/test/fakeworker"
+	"fletch/test/loopback"
 )
 
 // TestHistorySurvivesRestarts stops all masters and starts them again.
@@ -56,7 +57,7 @@ func TestMembers(t *testing.T) {
 	if err != nil || len(reply.GetMasters()) != 2 {
 		t.Fatalf("remove: %v, %v", reply, err)
 	}
-	address := freeAddress(t)
+	address := loopback.Address()
 	_, err = c.client().AddMaster(t.Context(), &api.AddMasterRequest{Id: "m4", Address: address})
 	if err == nil || fault.ClassOf(err) != fault.Permanent || !strings.Contains(err.Error(), "start it first") {
 		t.Errorf("a master that does not run: %v", err)
@@ -124,7 +125,7 @@ func TestMovedAlone(t *testing.T) {
 	c := newCluster(t, 1)
 	m := c.leader()
 	m.stop()
-	m.config.Listen, m.config.Peers = freeAddress(t), nil
+	m.config.Listen, m.config.Peers = loopback.Address(), nil
 	c.start(m)
 	if former := c.leader().master.movedFrom(); former != "" {
 		t.Errorf("it is told that others look for it at %s", former)
@@ -144,7 +145,7 @@ func TestMovedMasterSaysSo(t *testing.T) {
 	moved.stop()
 	log := &lookout{text: "the other masters know this one at its old address"}
 	moved.config.Log = slog.New(slog.NewTextHandler(log, nil))
-	moved.config.Listen, moved.config.Peers = freeAddress(t), nil
+	moved.config.Listen, moved.config.Peers = loopback.Address(), nil
 	c.start(moved)
 	eventually(t, "it says that it has moved", func() bool { return log.seen.Load() == 1 })
 	if moved.master.Joined(t.Context()) {
@@ -209,7 +210,7 @@ func TestSecondConnection(t *testing.T) {
 	c := newCluster(t, 1)
 	l := c.leader().master.leading.Load()
 	var second atomic.Int32
-	address := freeAddress(t)
+	address := loopback.Address()
 	stop := c.worker(&fakeworker.Worker{ID: "w1", Address: address, Slots: 10, Attempt: hangs(&second)})
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
 	eventually(t, "the second stage runs", func() bool { return second.Load() > 0 })

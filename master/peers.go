@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"sync"
-	"time"
 
 	"google.golang.org/grpc"
 
@@ -81,12 +80,9 @@ func (m *Master) others() []string {
 	return addresses
 }
 
-// askWait is how long another master may take to answer a Ping.
-const askWait = 500 * time.Millisecond
-
 // ask fills in which masters answer, and their process IDs.
 func (m *Master) ask(ctx context.Context, masters []*api.Master) {
-	ctx, cancel := context.WithTimeout(ctx, askWait)
+	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
 	defer cancel()
 	var wait sync.WaitGroup
 	for _, master := range masters {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"net"
 	"os"
 	"sync"
 	"time"
@@ -63,12 +62,11 @@ func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest
 // told.
 func sameMachine(ctx context.Context) bool {
 	p, ok := peer.FromContext(ctx)
-	if !ok || p.LocalAddr == nil {
+	if !ok {
 		return false
 	}
-	here, _, err := net.SplitHostPort(p.LocalAddr.String())
-	there, _, errThere := net.SplitHostPort(p.Addr.String())
-	return err == nil && errThere == nil && here == there
+	from := hostOf(p.Addr) // a connection to any loopback address comes from 127.0.0.1
+	return from.IsLoopback() || from != nil && from.Equal(hostOf(p.LocalAddr))
 }
 
 // hasPlugin asks another master whether it has a plugin.

@@ -98,9 +98,6 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	})
 }
 
-// understandWait is how long a master may take to say whether it understands jobs with programs.
-const understandWait = 500 * time.Millisecond
-
 // understanding is which jobs all masters understand. One that does not would stop at the command, and say that it needs a newer version,
 // or would fail the job when it publishes.
 type understanding struct {
@@ -142,7 +139,7 @@ func (m *Master) understood(ctx context.Context, address string) (*api.PingReply
 	if err != nil {
 		return nil, err
 	}
-	asking, cancel := context.WithTimeout(ctx, understandWait)
+	asking, cancel := context.WithTimeout(ctx, m.pingTimeout)
 	defer cancel()
 	reply, err := peer.Ping(asking, &api.PingRequest{})
 	if err == nil && reply.GetProtocol() > 0 && reply.GetLookups() && reply.GetOutputs() && reply.GetTokens() {

@@ -162,7 +162,7 @@ const headerFor = time.Minute
 
 // forward passes a request on to the leader.
 func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity, leader string) {
-	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(askWait), DisableKeepAlives: true, ResponseHeaderTimeout: headerFor}
+	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(s.pingTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: headerFor}
 	defer transport.CloseIdleConnections()
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(p *httputil.ProxyRequest) {

@@ -216,7 +216,7 @@ func TestLogs(t *testing.T) {
 	defer m.stop()
 	m.apply(t, newLog(), 6)
 	var stored io.ReadCloser
-	for late := time.After(10 * time.Second); stored == nil; {
+	for late := time.After(2 * time.Minute); stored == nil; {
 		select {
 		case <-late:
 			t.Fatalf("the logs are not stored after %d tries", len(tries))

@@ -57,7 +57,7 @@ func TestTraces(t *testing.T) {
 		select {
 		case m := <-received:
 			got = spans(m)
-		case <-time.After(20 * time.Second):
+		case <-time.After(2 * time.Minute):
 			t.Fatal("the collector gets nothing")
 		}
 		if first == nil {

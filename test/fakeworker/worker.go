@@ -17,6 +17,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/trust"
+	"fletch/test/loopback"
 )
 
 // Worker is a worker. Set its fields before Run.
@@ -54,7 +55,7 @@ const retryAfter = 50 * time.Millisecond
 func (w *Worker) Run(ctx context.Context) error {
 	w.mu.jobs, w.mu.stops, w.mu.ended = map[string]*api.JobOrder{}, map[string]context.CancelFunc{}, map[string]*api.AttemptEnded{}
 	w.news = make(chan struct{}, 1)
-	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
+	listener, err := new(net.ListenConfig).Listen(ctx, "tcp", loopback.Address()) // refuses connections once the worker has ended
 	if err != nil {
 		return err
 	}

@@ -6,8 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"math/rand/v2"
-	"net"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -22,6 +20,7 @@ import (
 	"fletch/api"
 	"fletch/master"
 	"fletch/master/replica"
+	"fletch/test/loopback"
 )
 
 // masterVariable makes this binary a master. It holds the Config as JSON.
@@ -64,11 +63,7 @@ func startMasters(t *testing.T, n int) (masters []*process) {
 	dir := t.TempDir()
 	var peers []replica.Server
 	for i := range n {
-		// An address of its own, as other tests could take a port of 127.0.0.1 while the master is down.
-		l, err := net.Listen("tcp", fmt.Sprintf("127.%d.%d.%d:0", 1+rand.IntN(254), rand.IntN(256), i+1))
-		must(t, err)
-		peers = append(peers, replica.Server{ID: fmt.Sprint("m", i+1), Address: l.Addr().String(), Voter: true})
-		must(t, l.Close())
+		peers = append(peers, replica.Server{ID: fmt.Sprint("m", i+1), Address: loopback.Address(), Voter: true})
 	}
 	for _, p := range peers {
 		connection, err := grpc.NewClient("passthrough:///"+p.Address, api.DialOptions(nil)...)
