@@ -13,7 +13,7 @@ import (
 	"fletch/internal/trust"
 )
 
-// callers says which roles may make a call. Owner and Anyone may make all calls. Handlers decide what else depends on the request, such as whose job it is.
+// callers lists the roles that may call each method. Owner and Anyone may make all calls. Handlers check what depends on the request, such as the owner of a job.
 var callers = map[string][]trust.Role{
 	Cluster_Status_FullMethodName:        {trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker},
 	Cluster_Ping_FullMethodName:          {trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker},
@@ -32,7 +32,7 @@ var callers = map[string][]trust.Role{
 	Cluster_JobLogs_FullMethodName:       {trust.Reader, trust.Submitter, trust.Admin, trust.Master},
 	Cluster_JobJournal_FullMethodName:    {trust.Reader, trust.Submitter, trust.Admin, trust.Master},
 	Cluster_DrainWorker_FullMethodName:   {trust.Admin},
-	Cluster_AddMaster_FullMethodName:     {trust.Admin, trust.Master}, // one that joins, with a company's certificate
+	Cluster_AddMaster_FullMethodName:     {trust.Admin, trust.Master}, // a master that joins, with a certificate of an external CA
 	Cluster_RemoveMaster_FullMethodName:  {trust.Admin},
 	Cluster_Audit_FullMethodName:         {trust.Admin},
 	Cluster_AddToken_FullMethodName:      {trust.Admin},
@@ -41,12 +41,12 @@ var callers = map[string][]trust.Role{
 	Workers_Connect_FullMethodName:       {trust.Worker},
 }
 
-// As returns a context for a call that somebody makes by another way than gRPC, or an error if they may not make it.
+// As returns a context for a call that did not arrive through gRPC, or an error if the caller may not make it.
 func As(ctx context.Context, who trust.Identity, method string) (context.Context, error) {
 	return context.WithValue(ctx, callerKey{}, who), permit(who, method)
 }
 
-// permit returns an error unless somebody may make a call.
+// permit returns an error unless the identity may call the method.
 func permit(who trust.Identity, method string) error {
 	if who.Role == trust.Owner || who.Role == trust.Anyone || slices.Contains(callers[method], who.Role) {
 		return nil
@@ -57,13 +57,13 @@ func permit(who trust.Identity, method string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("%v may not do that", who))
 }
 
-// ErrUnproven means that somebody has not said who they are.
+// ErrUnproven means that the caller is not authenticated.
 var ErrUnproven = fault.WithClass(fault.Permanent, fmt.Errorf("this cluster wants to know who you are: name the file with its secret or your token "+
 	"with --secret or FLETCH_SECRET; whoever runs the cluster can give you a token (fletch token create)"))
 
 type callerKey struct{}
 
-// Caller returns who makes a call, from its context.
+// Caller returns the caller's identity from the context of a call.
 func Caller(ctx context.Context) trust.Identity {
 	if who, ok := ctx.Value(callerKey{}).(trust.Identity); ok {
 		return who
@@ -79,7 +79,7 @@ func infoIn(ctx context.Context) (info authInfo) {
 	return info
 }
 
-// MemberOptions returns options for a server whose callers have proved who they are with their connection.
+// MemberOptions returns options for a server whose callers are authenticated by their connections.
 func MemberOptions() []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.Creds(credentials{}),
@@ -98,9 +98,9 @@ func MemberOptions() []grpc.ServerOption {
 	}
 }
 
-// GuestOptions returns options for a server whose callers prove who they are with each call. identify returns whom the headers of a call name. A call
+// TokenOptions returns options for a server whose callers send a token with each call. identify authenticates the headers of a call. A call
 // that is refused costs no more than its headers.
-func GuestOptions(identify func(ctx context.Context) (trust.Identity, error)) []grpc.ServerOption {
+func TokenOptions(identify func(ctx context.Context) (trust.Identity, error)) []grpc.ServerOption {
 	return []grpc.ServerOption{
 		grpc.Creds(credentials{}),
 		grpc.InTapHandle(func(ctx context.Context, call *tap.Info) (context.Context, error) {

@@ -59,10 +59,12 @@ func TestAccess(t *testing.T) {
 	mux := serve.NewMux(l, trust.NewCredentials(trust.Identity{Role: trust.Master, Name: "m1"}, has))
 	var servers errgroup.Group
 	servers.Go(func() error { return mux.Run(ctx) })
-	guest := trust.Role("")
+	tokenRole := trust.Role("")
 	for listener, options := range map[net.Listener][]grpc.ServerOption{
-		mux.GRPC():   api.MemberOptions(),
-		mux.Guests(): api.GuestOptions(func(context.Context) (trust.Identity, error) { return trust.Identity{Role: guest, Name: "ann"}, nil }),
+		mux.GRPC(): api.MemberOptions(),
+		mux.Guests(): api.TokenOptions(func(context.Context) (trust.Identity, error) {
+			return trust.Identity{Role: tokenRole, Name: "ann"}, nil
+		}),
 	} {
 		server := grpc.NewServer(append(api.ServerOptions(), options...)...)
 		api.RegisterClusterServer(server, api.UnimplementedClusterServer{})
@@ -84,7 +86,7 @@ func TestAccess(t *testing.T) {
 	for _, role := range []trust.Role{"", trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker, trust.Owner} {
 		for _, certified := range []bool{true, false} {
 			creds := trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, has)
-			if guest = role; !certified {
+			if tokenRole = role; !certified {
 				creds = trust.Guest(secret.ServerName())
 			}
 			conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(creds)...)

@@ -90,7 +90,7 @@ func (c *checker) size(what string, n int64) int64 {
 	return n
 }
 
-// count tells whether n of something are allowed.
+// count reports whether n of something are allowed.
 func (c *checker) count(what string, n, limit int) bool {
 	if n > limit {
 		c.fail("%d %s, but the limit is %d", n, what, limit)
@@ -98,7 +98,7 @@ func (c *checker) count(what string, n, limit int) bool {
 	return n <= limit
 }
 
-// present tells whether a message is there.
+// present reports whether a message is there.
 func (c *checker) present(there bool) bool {
 	if !there {
 		c.fail("it is missing")

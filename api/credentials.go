@@ -12,7 +12,7 @@ import (
 	"fletch/internal/trust"
 )
 
-// credentials let gRPC use connections whose ends know each other. A server gets them from its listener. A client makes them.
+// credentials let gRPC use authenticated connections. A server gets them from its listener; a client performs the handshake.
 type credentials struct{ creds *trust.Credentials }
 
 // authInfo is what gRPC knows of the other end.

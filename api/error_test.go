@@ -114,7 +114,7 @@ func TestErrorIsBounded(t *testing.T) {
 		t.Errorf("%d attempts", len(m.GetLost()))
 	}
 	if n := len(QuarantineOf(&plan.Quarantine{First: strings.Repeat("x", maxFirst+1)}).GetFirst()); n != maxFirst {
-		t.Errorf("%d bytes of why a record was set aside", n)
+		t.Errorf("%d bytes of why a record was quarantined", n)
 	}
 	if m := roundTrip(t, ErrorOf(errors.New("no \xff"))); m.GetMessage() != "no \uFFFD" {
 		t.Errorf("message %q", m.GetMessage())

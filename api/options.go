@@ -52,7 +52,7 @@ func ServerOptions() []grpc.ServerOption {
 }
 
 // DialOptions returns the options for every gRPC client: limits, timeouts, and errors that come from FromStatus.
-// party is this process; nil if the cluster has no secret.
+// creds authenticate this process; nil if the cluster has no secret.
 func DialOptions(creds *trust.Credentials) []grpc.DialOption {
 	return []grpc.DialOption{
 		grpc.WithTransportCredentials(credentials{creds}),

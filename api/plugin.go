@@ -63,5 +63,5 @@ func LeavePlugin(f *os.File, path string, final bool) error {
 	return nil
 }
 
-// placePrefix begins the names of the places that a plugins.Store names. Under other names, a master could make files that the sender's programs use.
+// placePrefix starts the name of each path that a plugins.Store offers. With other names, a master could plant files that the sender's programs use.
 const placePrefix = ".left-"

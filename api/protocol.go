@@ -1,6 +1,6 @@
 package api
 
-// Protocol is the version of what the programs of a cluster say to each other about a job: clients, masters, agents and the
-// executors that run the program of the job's submitter. It rises when a program of the version before would misunderstand a
-// message. A field that may be ignored does not count. docs/format/executor.md describes the version.
+// Protocol is the version of the messages about a job that clients, masters, agents and executors exchange. Executors
+// run the program of the job's submitter. The version rises when a program of the previous version would misinterpret a
+// message, but not for a field that may be ignored. docs/format/executor.md describes the version.
 const Protocol = 1

@@ -6,7 +6,7 @@ import (
 	"fletch/engine/plan"
 )
 
-// maxFirst limits the text that says why a record was set aside, in bytes. A function's error may quote a record of any
+// maxFirst limits the text that says why a record was quarantined, in bytes. A function's error may quote a record of any
 // size.
 const maxFirst = 1 << 10
 
@@ -32,7 +32,7 @@ func PlanRecords(b []byte) ([]plan.RecordID, error) {
 	return records, nil
 }
 
-// QuarantineOf returns the message for the records that a task has set aside, or nil if there are none.
+// QuarantineOf returns the message for the records that a task has quarantined, or nil if there are none.
 func QuarantineOf(q *plan.Quarantine) *Quarantine {
 	if q == nil {
 		return nil

@@ -21,7 +21,7 @@ func partOf(p *plan.Part) *Part {
 	return &Part{Sink: narrow(p.Sink), Partition: narrow(p.Partition), Name: p.Name, Rows: p.Rows, Bytes: p.Bytes, Crc32C: p.CRC32C, Files: narrow(p.Files)}
 }
 
-// maxFrequent is how many frequent keys of a result count. More would only fill the masters' logs.
+// maxFrequent is how many frequent keys of a result are kept. More would only fill the masters' logs.
 const maxFrequent = 100
 
 // Plan returns the result in a message.

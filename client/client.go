@@ -28,7 +28,7 @@ import (
 type Config struct {
 	// Masters are addresses (host:port) of some masters. The client learns the other masters from them.
 	Masters []string
-	// Secret is the file with the cluster's secret. Default: the one that FLETCH_SECRET names, or this user's own one, if there is one.
+	// Secret is the file with the cluster's secret. Default: the one that FLETCH_SECRET names, or this user's default secret, if it exists.
 	Secret string
 	// Timeout is how long a call looks for the leader. Default: 10 s.
 	Timeout time.Duration
@@ -37,7 +37,7 @@ type Config struct {
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
 	timeout time.Duration
-	creds   *trust.Credentials // the user
+	creds   *trust.Credentials // of the user
 	http    http.Transport
 
 	mu struct {

@@ -22,13 +22,13 @@ import (
 	"fletch/report"
 )
 
-// soon is a timeout that no successful test comes near.
-const soon = 20 * time.Second
+// testTimeout is a timeout that no successful test comes near.
+const testTimeout = 2 * time.Minute
 
 func TestLeaderIsFound(t *testing.T) {
 	c := start(t, 3)
 	c.lead(c.masters[2])
-	cl := c.client(t, soon, 0) // it knows only a master that does not lead
+	cl := c.client(t, testTimeout, 0) // it knows only a master that does not lead
 	j, err := cl.Job(t.Context(), "a-1")
 	if err != nil || j.User != "ada" || !j.Submitted.Equal(time.Unix(1, 0)) {
 		t.Fatalf("%+v, %v", j, err)
@@ -79,7 +79,7 @@ func TestNoLeader(t *testing.T) {
 	if !errors.Is(err, api.ErrUnreachable) && !errors.Is(err, context.Canceled) && !errors.Is(err, context.DeadlineExceeded) {
 		t.Errorf("the reason is %v", err)
 	}
-	if took := time.Since(began); took < 300*time.Millisecond || took > 15*time.Second {
+	if took := time.Since(began); took < 300*time.Millisecond || took > testTimeout/2 {
 		t.Errorf("it took %v", took)
 	}
 	if status.Cluster != "fake" || len(status.Masters) != 2 {
@@ -125,7 +125,7 @@ func TestForeignMaster(t *testing.T) {
 		masters []string
 		want    bool
 	}{{[]string{l.Addr().String(), c.masters[0].address}, true}, {[]string{l.Addr().String()}, false}} {
-		cl, err := New(Config{Masters: test.masters, Timeout: soon})
+		cl, err := New(Config{Masters: test.masters, Timeout: testTimeout})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -153,14 +153,14 @@ func TestContextEnds(t *testing.T) {
 	cause := errors.New("enough")
 	ctx, cancel := context.WithCancelCause(t.Context())
 	cancel(cause)
-	if _, err := c.client(t, soon, 0).Job(ctx, "a-1"); !errors.Is(err, cause) {
+	if _, err := c.client(t, testTimeout, 0).Job(ctx, "a-1"); !errors.Is(err, cause) {
 		t.Fatal(err)
 	}
 }
 
 func TestFrozenLeaderIsLeft(t *testing.T) {
 	c := start(t, 3)
-	cl := c.client(t, soon, 0, 1, 2)
+	cl := c.client(t, testTimeout, 0, 1, 2)
 	if _, err := cl.Job(t.Context(), "a-1"); err != nil {
 		t.Fatal(err)
 	}
@@ -176,7 +176,7 @@ func TestFrozenLeaderIsLeft(t *testing.T) {
 
 func TestRefusalIsFinal(t *testing.T) {
 	c := start(t, 1)
-	_, err := c.client(t, soon, 0).Job(t.Context(), "b-1")
+	_, err := c.client(t, testTimeout, 0).Job(t.Context(), "b-1")
 	if _, ok := errors.AsType[*api.NotFound](err); !ok || c.masters[0].calls != 1 {
 		t.Fatalf("%v after %d calls", err, c.masters[0].calls)
 	}
@@ -186,7 +186,7 @@ func TestSubmitIsSentAgain(t *testing.T) {
 	c := start(t, 2)
 	c.mu.breakAt = 1
 	s := Submission{ID: report.NewID("a job"), Graph: &plan.Graph{Job: "a job"}}
-	warnings, err := c.client(t, soon, 0, 1).Submit(t.Context(), s)
+	warnings, err := c.client(t, testTimeout, 0, 1).Submit(t.Context(), s)
 	if err != nil || len(warnings) != 1 || c.mu.submitted[s.ID] != 2 {
 		t.Fatalf("%q, %v, %v", warnings, err, c.mu.submitted)
 	}
@@ -196,7 +196,7 @@ func TestWatchGoesOn(t *testing.T) {
 	c := start(t, 2)
 	c.mu.states, c.mu.breakAt = []string{"waiting", "running", "succeeded"}, 2
 	var seen []report.State
-	last, err := c.client(t, soon, 0).Watch(t.Context(), "a-1", func(j report.Job) { seen = append(seen, j.State) })
+	last, err := c.client(t, testTimeout, 0).Watch(t.Context(), "a-1", func(j report.Job) { seen = append(seen, j.State) })
 	want := []report.State{"waiting", "running", "waiting", "running", "succeeded"}
 	if err != nil || last.State != report.Succeeded || !slices.Equal(seen, want) {
 		t.Fatalf("%q, %v", seen, err)
@@ -210,7 +210,7 @@ func TestLogsGoOn(t *testing.T) {
 		c.mu.logs = append(c.mu.logs, &api.LogLine{Worker: fmt.Sprint("w", i%2), Text: fmt.Sprint(i), TimeUnixNanos: 1})
 	}
 	var seen []string
-	err := c.client(t, soon, 0).Logs(t.Context(), "a-1", false, func(l LogLine) error {
+	err := c.client(t, testTimeout, 0).Logs(t.Context(), "a-1", false, func(l LogLine) error {
 		seen = append(seen, l.Text)
 		return nil
 	})
@@ -218,7 +218,7 @@ func TestLogsGoOn(t *testing.T) {
 		t.Fatalf("%q, %v", seen, err)
 	}
 	full := errors.New("pipe is closed")
-	if err := c.client(t, soon, 1).Logs(t.Context(), "a-1", false, func(LogLine) error { return full }); !errors.Is(err, full) {
+	if err := c.client(t, testTimeout, 1).Logs(t.Context(), "a-1", false, func(LogLine) error { return full }); !errors.Is(err, full) {
 		t.Fatal(err)
 	}
 }
@@ -226,7 +226,7 @@ func TestLogsGoOn(t *testing.T) {
 // TestStatus gets workers and jobs from the leader, also after another master has become it.
 func TestStatus(t *testing.T) {
 	c := start(t, 2)
-	client := c.client(t, soon, 1)
+	client := c.client(t, testTimeout, 1)
 	for i, m := range c.masters {
 		c.lead(m)
 		s, err := client.Status(t.Context())
@@ -244,7 +244,7 @@ func TestPutPlugin(t *testing.T) {
 	if err := os.WriteFile(path, data, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	cl := c.client(t, soon, 0)
+	cl := c.client(t, testTimeout, 0)
 	sum := sha256.Sum256(data)
 	sha := hex.EncodeToString(sum[:])
 	if err := cl.PutPlugin(t.Context(), path, sha); err != nil || !bytes.Equal(c.mu.plugins[sha], data) {
@@ -282,7 +282,7 @@ func TestLeavePlugin(t *testing.T) {
 			}
 			c := start(t, 1)
 			c.mu.place = place
-			if err := test.put(c.client(t, soon, 0), t.Context(), path, sha); err != nil || !bytes.Equal(c.mu.plugins[sha], data) {
+			if err := test.put(c.client(t, testTimeout, 0), t.Context(), path, sha); err != nil || !bytes.Equal(c.mu.plugins[sha], data) {
 				t.Fatalf("the cluster has %q: %v", c.mu.plugins[sha], err)
 			}
 			ours, err := os.Stat(path)

@@ -81,7 +81,7 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 
 // statusOfAny returns the first answer of any master, or an empty Status if none answers.
 func (c *Client) statusOfAny(ctx context.Context, masters []string) (s Status) {
-	ctx, cancel := context.WithTimeout(ctx, probeWait)
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
 	defer cancel()
 	replies := make(chan *api.StatusReply)
 	for _, address := range masters {

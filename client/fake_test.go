@@ -145,7 +145,7 @@ func (m *fakeMaster) wait() {
 	}
 }
 
-// sent tells whether a stream breaks after its n-th message. Then the next master takes over.
+// sent reports whether a stream breaks after its n-th message. Then the next master takes over.
 func (m *fakeMaster) sent(n int) error {
 	c := m.cluster
 	c.mu.Lock()

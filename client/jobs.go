@@ -29,7 +29,7 @@ type Submission struct {
 	// Deadline is how long the job may take from its submission. Zero means no limit.
 	Deadline       time.Duration
 	SingleAttempts bool // slow tasks get no second attempt beside the first
-	// MaxFailedRecords is how many records may be set aside.
+	// MaxFailedRecords is how many records may be quarantined.
 	MaxFailedRecords int
 }
 
@@ -115,13 +115,13 @@ func (c *Client) Watch(ctx context.Context, id string, see func(report.Job)) (Jo
 		if err != nil || Ended(last.State) {
 			return last, err
 		}
-		if err := backoff.Sleep(ctx, searchStep); err != nil {
+		if err := backoff.Sleep(ctx, searchInterval); err != nil {
 			return last, err
 		}
 	}
 }
 
-// Ended tells whether a job in this state has ended.
+// Ended reports whether a job in this state has ended.
 func Ended(s report.State) bool {
 	return s == report.Succeeded || s == report.Failed || s == report.Cancelled
 }
@@ -194,7 +194,7 @@ func (c *Client) stream(ctx context.Context, open func(context.Context, api.Clus
 	return c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		next, err := open(ctx, master)
 		for received := false; err == nil; received = true {
-			if err = next(); received && elsewhere(err) {
+			if err = next(); received && isLeaderError(err) {
 				return nil
 			}
 		}

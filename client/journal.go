@@ -67,10 +67,10 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err == nil {
 			err = errors.Join(errors.New(answer.Status), answer.Body.Close())
 		}
-		if end := s.trouble(fmt.Errorf("master %s: %w", leader, err)); end != nil {
+		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader, err)); end != nil {
 			return nil, end
 		}
-		if err := backoff.Sleep(r.Context(), searchStep); err != nil {
+		if err := backoff.Sleep(r.Context(), searchInterval); err != nil {
 			return nil, err
 		}
 	}
@@ -79,7 +79,7 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 // sendTo returns a request as this user sends it to a master.
 func (c *Client) sendTo(master string, r *http.Request) *http.Request {
 	sent := r.Clone(r.Context())
-	sent.URL.Scheme, sent.URL.Host, sent.Host = "http", master, master // the connection is encrypted by itself
+	sent.URL.Scheme, sent.URL.Host, sent.Host = "http", master, master // the dialer encrypts the connection
 	sent.Header.Del("Authorization")
 	if token := c.creds.Token(); token != "" {
 		sent.Header.Set("Authorization", "Bearer "+token)

@@ -31,10 +31,10 @@ func (e *NoLeaderError) Error() string {
 func (e *NoLeaderError) Unwrap() error { return e.Last }
 
 const (
-	firstProbe = 700 * time.Millisecond // how long masters may take to say who leads, in the first rounds
-	probeWait  = 2 * time.Second        // the same in later rounds
-	searchStep = 100 * time.Millisecond // between two rounds of questions
-	watchStep  = 500 * time.Millisecond // between two checks of the leader during a call
+	firstProbeTimeout = 700 * time.Millisecond // how long masters may take to say who leads, in the first rounds
+	probeTimeout      = 2 * time.Second        // the same in later rounds
+	searchInterval    = 100 * time.Millisecond // between two rounds of questions
+	watchInterval     = 500 * time.Millisecond // between two checks of the leader during a call
 	// maxSilent is how many times in a row no master may say that it leads before a call is given up. The machines may
 	// be busy, or the master may win its next election.
 	maxSilent = 4
@@ -46,13 +46,13 @@ var errMoved = errors.New("the master no longer leads, or does not answer")
 // search is one call's search for the leader. It may take as long as the client's timeout.
 type search struct {
 	client *Client
-	began  time.Time // when the trouble started; zero if there is none
+	began  time.Time // of the first failure; zero if there is none
 	rounds int       // of questions
 	last   error
 }
 
-// trouble records an error. If the search has taken too long, it returns a NoLeaderError.
-func (s *search) trouble(err error) error {
+// recordFailure records an error. If the search has taken too long, it returns a NoLeaderError.
+func (s *search) recordFailure(err error) error {
 	if err != nil {
 		s.last = err
 	}
@@ -90,7 +90,7 @@ func (s *search) leader(ctx context.Context) (string, error) {
 		return leader, nil
 	}
 	for {
-		leader, err := s.client.ask(ctx, s.left())
+		leader, err := s.client.ask(ctx, s.roundTimeout())
 		if leader != "" {
 			s.client.learn(leader)
 			return leader, nil
@@ -98,24 +98,24 @@ func (s *search) leader(ctx context.Context) (string, error) {
 		if ctx.Err() != nil {
 			return "", context.Cause(ctx)
 		}
-		if err := s.trouble(err); err != nil {
+		if err := s.recordFailure(err); err != nil {
 			return "", err
 		}
-		if err := backoff.Sleep(ctx, searchStep); err != nil {
+		if err := backoff.Sleep(ctx, searchInterval); err != nil {
 			return "", err
 		}
 	}
 }
 
-// left returns how long the next round of questions may take. A silent master must not delay the answers of the others.
+// roundTimeout returns how long the next round of questions may take. A silent master must not delay the answers of the others.
 // If all masters are slow, the rounds become longer.
-func (s *search) left() time.Duration {
-	wait := min(probeWait, firstProbe<<min(s.rounds/4, 8))
+func (s *search) roundTimeout() time.Duration {
+	wait := min(probeTimeout, firstProbeTimeout<<min(s.rounds/4, 8))
 	s.rounds++
 	if !s.began.IsZero() {
 		wait = min(wait, s.client.timeout-time.Since(s.began))
 	}
-	return max(wait, searchStep)
+	return max(wait, searchInterval)
 }
 
 // call calls f with the leader. If the leader changes, it calls f again with the next one.
@@ -134,31 +134,31 @@ func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address
 		began := time.Now()
 		err = c.try(ctx, leader, f)
 		if time.Since(began) > c.timeout {
-			s.began = time.Time{} // the earlier trouble had ended
+			s.began = time.Time{} // the earlier failures were transient
 		}
 		switch {
 		case err == nil:
 			return nil
 		case ctx.Err() != nil:
 			return context.Cause(ctx)
-		case !elsewhere(err):
+		case !isLeaderError(err):
 			return err
 		}
-		if end := s.trouble(fmt.Errorf("master %s: %w", leader, err)); end != nil {
+		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader, err)); end != nil {
 			return end
 		}
 		c.forget(leader)
 		if notLeader, ok := errors.AsType[*api.NotLeader](err); ok && notLeader.Leader != "" && notLeader.Leader != leader {
 			c.learn(notLeader.Leader)
 		}
-		if err := backoff.Sleep(ctx, searchStep/2); err != nil {
+		if err := backoff.Sleep(ctx, searchInterval/2); err != nil {
 			return err
 		}
 	}
 }
 
-// elsewhere tells whether an error concerns only this master, so that another one may succeed.
-func elsewhere(err error) bool {
+// isLeaderError reports whether an error concerns only this master, so that another one may succeed.
+func isLeaderError(err error) bool {
 	_, notLeader := errors.AsType[*api.NotLeader](err)
 	return notLeader || errors.Is(err, api.ErrUnreachable) || errors.Is(err, errMoved) ||
 		errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) // the master is stopping, or has lost its quorum
@@ -188,8 +188,8 @@ func (c *Client) try(ctx context.Context, address string, f func(context.Context
 
 // watch cancels a call when its master no longer leads.
 func (c *Client) watch(ctx context.Context, address string, cancel context.CancelCauseFunc) {
-	for silent := 0; backoff.Sleep(ctx, watchStep) == nil; {
-		leader, _ := c.ask(ctx, probeWait) //nolint:errcheck // the leader's address is enough
+	for silent := 0; backoff.Sleep(ctx, watchInterval) == nil; {
+		leader, _ := c.ask(ctx, probeTimeout) //nolint:errcheck // the leader's address is enough
 		if leader == address {
 			silent = 0
 			continue
@@ -208,7 +208,7 @@ type answer struct {
 	err     error
 }
 
-// ask asks all masters at once who leads. It returns the one that says so about itself, because what others say may be
+// ask asks all masters at once who leads. It returns the one that names itself, because what others say may be
 // out of date. After the first answer the others have a quarter of the time left, because some may be paused. The error
 // is from a master that did not answer.
 func (c *Client) ask(ctx context.Context, wait time.Duration) (leader string, err error) {

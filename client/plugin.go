@@ -15,8 +15,8 @@ func (c *Client) PutPlugin(ctx context.Context, path, sha256 string) error {
 	return c.putPlugin(ctx, path, sha256, false)
 }
 
-// GivePlugin is PutPlugin for a file whose bytes nothing will ever change, though its name may be removed. Masters on this machine
-// link to it, which saves the time to copy it and to write it to the disk.
+// GivePlugin is PutPlugin for a file whose content will never change, though the file may be removed. Masters on this machine
+// link to it, which saves copying it and writing it to the disk.
 func (c *Client) GivePlugin(ctx context.Context, path, sha256 string) error {
 	return c.putPlugin(ctx, path, sha256, true)
 }

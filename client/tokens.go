@@ -17,7 +17,7 @@ type Token struct {
 	By      string    `json:"by"`
 }
 
-// CreateToken makes a token for a person or program and returns its text, which nobody can find out later.
+// CreateToken makes a token for a person or program and returns its text, which can't be retrieved later.
 func (c *Client) CreateToken(ctx context.Context, name, role string, valid time.Duration) (text string, err error) {
 	t, err := c.creds.NewToken()
 	if err != nil { // the cluster may have a secret that this user does not know
@@ -38,7 +38,7 @@ func (c *Client) CreateToken(ctx context.Context, name, role string, valid time.
 	return t.Text(), nil
 }
 
-// RevokeToken ends a token at once.
+// RevokeToken invalidates a token immediately.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
 	return c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		_, err := master.RevokeToken(ctx, &api.RevokeTokenRequest{Id: id})

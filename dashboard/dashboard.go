@@ -1,5 +1,5 @@
-// Package dashboard is the page on which people see jobs and the cluster. All of it is in the program, so it works without a network, and nothing on it
-// asks another host for anything. The page draws a job from its journal (package master/journal), whether a master serves the journal or the page
+// Package dashboard is the web page that shows jobs and the cluster. All its assets are embedded, so it works offline and makes no
+// requests to other hosts. The page draws a job from its journal (package master/journal), whether a master serves the journal or the page
 // carries it: Report makes a single file to send to others.
 package dashboard
 

@@ -24,7 +24,7 @@ func Report(w io.Writer, journal io.Reader) error {
 	}
 	style := asset("style.css")
 	policy := fmt.Sprintf("default-src 'none'; script-src '%s'; style-src '%s'; img-src data:", hash(script()), hash(style))
-	// All parts but the journal are this program's own, and the journal is base64.
+	// All parts but the journal are embedded in this program, and the journal is base64.
 	page, err := render(parts{
 		Policy: template.HTML(`<meta http-equiv="Content-Security-Policy" content="` + policy + "\">\n"), //nolint:gosec // see above
 		Style:  template.HTML("<style>" + style + "</style>"),                                            //nolint:gosec // see above
@@ -53,7 +53,7 @@ func Report(w io.Writer, journal io.Reader) error {
 	return out.Flush()
 }
 
-// hash names a text in a content policy.
+// hash returns the hash of a text for a Content-Security-Policy.
 func hash(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return "sha256-" + base64.StdEncoding.EncodeToString(sum[:])

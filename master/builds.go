@@ -15,7 +15,7 @@ type builds struct {
 		sync.Mutex
 		programs map[string]*plugins.Program // by build
 		needs    map[string]*plugins.Needs   // by SHA-256; nil while they are being read, and if they can't be read
-		misfits  map[plugin]string           // results of misfit
+		verdicts map[plugin]string           // results of incompatibility
 	}
 }
 
@@ -56,7 +56,7 @@ func (b *builds) read(sha256, path string) {
 	b.mu.needs[sha256] = needs
 }
 
-// claim tells whether the caller is the first to read what a plugin needs.
+// claim reports whether the caller is the first to read what a plugin needs.
 func (b *builds) claim(sha256 string) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -70,9 +70,9 @@ func (b *builds) claim(sha256 string) bool {
 	return true
 }
 
-// misfit returns why workers of a build can't open a plugin: with their own program if own is true, and otherwise with any. It returns an
-// empty text if they can, or if too little is known. known is false if reading the plugin's needs has not started.
-func (b *builds) misfit(sha256, build string, own bool) (why string, known bool) {
+// incompatibility returns why workers of a build can't open a plugin: with their own program if ownProgram is true, and otherwise with any.
+// It returns "" if they can, or if too little is known. known is false if reading the plugin's needs has not started.
+func (b *builds) incompatibility(sha256, build string, ownProgram bool) (why string, knownProgram bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	needs, known := b.mu.needs[sha256]
@@ -83,16 +83,16 @@ func (b *builds) misfit(sha256, build string, own bool) (why string, known bool)
 	if needs, has := needs.Machine(), program.Machine(); needs != has {
 		return fmt.Sprintf("the job was built for %s, and this worker is for %s", needs, has), true
 	}
-	if !own {
+	if !ownProgram {
 		return "", true
 	}
-	why, found := b.mu.misfits[plugin{sha256, build}]
+	why, found := b.mu.verdicts[plugin{sha256, build}]
 	if !found {
-		why = misfitText(needs.Differences(program, "the worker's"))
-		if b.mu.misfits == nil {
-			b.mu.misfits = map[plugin]string{}
+		why = describeDifferences(needs.Differences(program, "the worker's"))
+		if b.mu.verdicts == nil {
+			b.mu.verdicts = map[plugin]string{}
 		}
-		b.mu.misfits[plugin{sha256, build}] = why
+		b.mu.verdicts[plugin{sha256, build}] = why
 	}
 	return why, true
 }
@@ -100,7 +100,7 @@ func (b *builds) misfit(sha256, build string, own bool) (why string, known bool)
 // maxDifferences is how many differences between a plugin and a program are named.
 const maxDifferences = 2
 
-func misfitText(differences []string) string {
+func describeDifferences(differences []string) string {
 	more := ""
 	switch n := len(differences); {
 	case n == 0:
@@ -118,13 +118,13 @@ func (b *builds) forget(needed map[string]bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	maps.DeleteFunc(b.mu.needs, func(sha256 string, _ *plugins.Needs) bool { return !needed[sha256] })
-	maps.DeleteFunc(b.mu.misfits, func(p plugin, _ string) bool { return !needed[p.sha256] })
+	maps.DeleteFunc(b.mu.verdicts, func(p plugin, _ string) bool { return !needed[p.sha256] })
 }
 
-// misfit is builds.misfit for the loop. If a plugin arrived while another master led, its needs are read in the
+// incompatibility is builds.incompatibility for the loop. If a plugin arrived while another master led, its needs are read in the
 // background.
-func (l *leader) misfit(sha256, build string, own bool) string {
-	why, known := l.builds.misfit(sha256, build, own)
+func (l *leader) incompatibility(sha256, build string, ownProgram bool) string {
+	why, known := l.builds.incompatibility(sha256, build, ownProgram)
 	if path, here := l.plugins.Path(sha256); !known && here {
 		l.work.Go(func() error {
 			l.builds.read(sha256, path)

@@ -6,10 +6,10 @@ import "testing"
 // worker.
 func TestNeedsAreReadOnce(t *testing.T) {
 	var b builds
-	if _, known := b.misfit("x", "build", true); known || !b.claim("x") {
+	if _, known := b.incompatibility("x", "build", true); known || !b.claim("x") {
 		t.Error("the plugin is not read")
 	}
-	if _, known := b.misfit("x", "build", true); !known || b.claim("x") {
+	if _, known := b.incompatibility("x", "build", true); !known || b.claim("x") {
 		t.Error("the plugin is read again")
 	}
 	if b.forget(nil); !b.claim("x") {

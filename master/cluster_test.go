@@ -22,8 +22,8 @@ import (
 	"fletch/test/loopback"
 )
 
-// patience ends a test that hangs. It is far longer than any wait takes, even on an overloaded machine.
-const patience = 2 * time.Minute
+// testTimeout ends a test that hangs. It is far longer than any wait takes, even on an overloaded machine.
+const testTimeout = 2 * time.Minute
 
 // cluster is a group of masters in this process, each with its own directory and loopback port.
 type cluster struct {
@@ -73,7 +73,7 @@ func (c *cluster) start(m *member) {
 	if m.master, err = New(m.config); err != nil {
 		c.t.Fatal(err)
 	}
-	m.master.pingTimeout = patience
+	m.master.pingTimeout = testTimeout
 	ctx, cancel := context.WithCancel(context.Background())
 	done := make(chan error, 1)
 	go func() { done <- m.master.Run(ctx) }()
@@ -218,12 +218,12 @@ func eventually(t *testing.T, what string, f func() bool) {
 	t.Helper()
 	ticks := time.NewTicker(5 * time.Millisecond)
 	defer ticks.Stop()
-	late := time.After(patience)
+	late := time.After(testTimeout)
 	for !f() {
 		select {
 		case <-ticks.C:
 		case <-late:
-			t.Fatalf("after %v it is still not true that %s", patience, what)
+			t.Fatalf("after %v it is still not true that %s", testTimeout, what)
 		}
 	}
 }

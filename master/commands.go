@@ -70,7 +70,7 @@ func (l *leader) finishBatch(batch []proposal, outcomes []replica.Outcome) {
 	l.queue = append(again, l.queue...)
 }
 
-// undecided tells whether the result of a command is unknown. Usually the term has ended, and the next leader finds
+// undecided reports whether the result of a command is unknown. Usually the term has ended, and the next leader finds
 // out.
 func undecided(err error) bool {
 	var notLeader *replica.NotLeaderError

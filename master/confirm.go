@@ -7,8 +7,8 @@ import (
 	"fletch/master/replica"
 )
 
-// current is leader for reads. The state that is read after it returns includes every command that was answered before
-// the call.
+// confirmedLeader is like leader, for linearizable reads: the state that is read after it returns includes every command
+// that was acknowledged before the call.
 //
 // A master that was paused or cut off may have a successor without knowing it. So a quorum has to confirm that it is
 // still in this master's term. A successor would have been elected by a quorum as well. The two quorums have a master
@@ -17,7 +17,7 @@ import (
 //
 // The wait has no time limit of its own, because a slow answer from a busy machine does not mean that leadership is
 // lost. It ends with the term: Raft makes a leader step down if it can't reach a quorum.
-func (m *Master) current(ctx context.Context) (*leader, error) {
+func (m *Master) confirmedLeader(ctx context.Context) (*leader, error) {
 	l, err := m.leader()
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func (m *Master) current(ctx context.Context) (*leader, error) {
 	return l, nil
 }
 
-// confirm tells whether a quorum is still in a term.
+// confirm reports whether a quorum is still in a term.
 func (m *Master) confirm(ctx context.Context, term uint64) bool {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()

@@ -74,11 +74,11 @@ func TestConfirmationEndsWithTheTerm(t *testing.T) {
 		<-ctx.Done()
 		return context.Cause(ctx)
 	})
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	answer := make(chan error, 1)
 	go func() {
-		_, err := leader.master.current(ctx)
+		_, err := leader.master.confirmedLeader(ctx)
 		answer <- err
 	}()
 	for _, m := range c.masters {

@@ -19,8 +19,8 @@ type workersServer struct {
 	*Master
 }
 
-// helloWait is how long a worker may take to introduce itself.
-const helloWait = 10 * time.Second
+// helloTimeout is how long a worker may take to introduce itself.
+const helloTimeout = 10 * time.Second
 
 // connection is one stream of a worker.
 type connection struct {
@@ -42,7 +42,7 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 	stopping := context.AfterFunc(l.ctx, func() { cancel(l.notLeader()) })
 	defer stopping()
 	c := &connection{outbox: newOutbox(cancel)}
-	late := time.AfterFunc(helloWait, func() { cancel(errors.New("the worker sent no Hello in time")) })
+	late := time.AfterFunc(helloTimeout, func() { cancel(errors.New("the worker sent no Hello in time")) })
 	defer late.Stop()
 	go func() { cancel(l.receive(ctx, stream, c, late)) }()
 	beats := time.NewTicker(lead.Heartbeat)
@@ -77,7 +77,7 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 
 // disconnect reports the end of a stream to the Coordinator.
 func (l *leader) disconnect(c *connection, why error) {
-	delete(l.homes, c)
+	delete(l.loopbackWorkers, c)
 	if c.ended = why; c.known != nil {
 		l.lead.Disconnect(time.Now(), c.known, why)
 	}
@@ -123,7 +123,7 @@ func (l *leader) register(ctx context.Context, c *connection, hello *api.Hello) 
 			return
 		}
 		if from, ok := peer.FromContext(ctx); ok {
-			if err := l.homes.admit(c, hello, from); err != nil {
+			if err := l.loopbackWorkers.admit(c, hello, from); err != nil {
 				registered <- fault.WithClass(fault.Permanent, err)
 				return
 			}

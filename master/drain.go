@@ -16,9 +16,9 @@ const defaultDrain = 10 * time.Minute
 const (
 	// drainPause is the wait before a worker is asked again that has not confirmed that it leaves.
 	drainPause = 200 * time.Millisecond
-	// drainPatience is how long the worker may be disconnected. After a change of the leader all workers have to
+	// drainReconnectTimeout is how long the worker may be disconnected. After a change of the leader all workers have to
 	// reconnect.
-	drainPatience = 3 * time.Second
+	drainReconnectTimeout = 3 * time.Second
 )
 
 // DrainWorker asks a worker to leave until the worker confirms it. A single request may be lost, and the next leader
@@ -40,7 +40,7 @@ func (s *clusterServer) DrainWorker(ctx context.Context, r *api.DrainWorkerReque
 		switch {
 		case err != nil:
 			return nil, err
-		case refused != nil && (!known && !asked || time.Since(began) > drainPatience):
+		case refused != nil && (!known && !asked || time.Since(began) > drainReconnectTimeout):
 			return nil, refused
 		case leaving, !known: // or it has left already
 			audit := state.Audit{User: userOf(ctx, r.GetUser()), Action: "drain worker", Subject: r.GetId(), At: time.Now()}

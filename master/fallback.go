@@ -20,8 +20,8 @@ type fallback[T any] struct {
 	remote      func(ctx context.Context, other api.ClusterClient) (T, error)
 	running     chan result[T] // receives the result of local while that runs; nil otherwise
 	unreachable bool           // in the last try, another master could not be reached
-	// patience is how long local may take before the others are asked as well. Default: hangsAfter.
-	patience time.Duration
+	// localTimeout is how long local may take before the others are asked as well. Default: defaultLocalTimeout.
+	localTimeout time.Duration
 }
 
 type result[T any] struct {
@@ -30,10 +30,10 @@ type result[T any] struct {
 }
 
 const (
-	// hangsAfter is how long this master's own file systems may take before the others are asked as well.
-	hangsAfter = 10 * time.Second
-	// remoteWait is how long another master may take, after it has answered a Ping.
-	remoteWait = time.Minute
+	// defaultLocalTimeout is how long this master's own file systems may take before the others are asked as well.
+	defaultLocalTimeout = 10 * time.Second
+	// remoteTimeout is how long another master may take, after it has answered a Ping.
+	remoteTimeout = time.Minute
 )
 
 var errHangs = fault.WithClass(fault.Retryable, errors.New("the file system does not answer"))
@@ -52,15 +52,15 @@ func (f *fallback[T]) do(ctx context.Context) (T, error) {
 	select {
 	case r = <-f.running:
 		f.running = nil
-	case <-time.After(cmp.Or(f.patience, hangsAfter)):
+	case <-time.After(cmp.Or(f.localTimeout, defaultLocalTimeout)):
 	case <-ctx.Done():
 		select {
 		case <-f.running:
-		case <-time.After(joinFor):
+		case <-time.After(joinTimeout):
 		}
 		return r.value, context.Cause(ctx)
 	}
-	if r.settles() {
+	if r.isFinal() {
 		return r.value, r.err
 	}
 	asking, cancel := context.WithCancel(ctx)
@@ -72,20 +72,20 @@ func (f *fallback[T]) do(ctx context.Context) (T, error) {
 	case other = <-others:
 	case r = <-f.running: // the others may hang as well, and for longer
 		f.running = nil
-		if r.settles() {
+		if r.isFinal() {
 			cancel()
 		}
 		other = <-others
 	}
-	if other.err == nil && !r.settles() {
+	if other.err == nil && !r.isFinal() {
 		return other.value, nil
 	}
 	return r.value, r.err
 }
 
-// settles tells whether the other masters need not be asked. If a file exists here, it exists, even if a master without
+// isFinal reports whether the other masters need not be asked. If a file exists here, it exists, even if a master without
 // this file system would not see it.
-func (r result[T]) settles() bool { return r.err == nil || errors.Is(r.err, fs.ErrExist) }
+func (r result[T]) isFinal() bool { return r.err == nil || errors.Is(r.err, fs.ErrExist) }
 
 // askOthers asks one master after the other until one succeeds. why is this master's own error.
 func (f *fallback[T]) askOthers(ctx context.Context, why error) result[T] {
@@ -121,7 +121,7 @@ func (f *fallback[T]) ask(ctx context.Context, address string) (none T, err erro
 		f.unreachable = true
 		return none, err
 	}
-	ctx, cancel = context.WithTimeout(ctx, remoteWait)
+	ctx, cancel = context.WithTimeout(ctx, remoteTimeout)
 	defer cancel()
 	return f.remote(ctx, other)
 }

@@ -28,7 +28,7 @@ func TestFallback(t *testing.T) {
 		t.Errorf("it fails here: %v", err)
 	}
 	hangs := make(chan struct{})
-	e.patience, e.local = 10*time.Millisecond, func() (struct{}, error) { <-hangs; return struct{}{}, errTest }
+	e.localTimeout, e.local = 10*time.Millisecond, func() (struct{}, error) { <-hangs; return struct{}{}, errTest }
 	for range 2 { // in the second round the first call still hangs
 		if _, err := e.do(t.Context()); err != nil {
 			t.Errorf("it hangs here: %v", err)
@@ -93,28 +93,28 @@ func TestFallbackWithoutAll(t *testing.T) {
 func TestFallbackTakesTime(t *testing.T) {
 	c := newCluster(t, 1)
 	asked := make(chan struct{})
-	e := fallback[int]{master: c.leader().master, patience: time.Millisecond, local: func() (int, error) { <-asked; return 7, nil }}
+	e := fallback[int]{master: c.leader().master, localTimeout: time.Millisecond, local: func() (int, error) { <-asked; return 7, nil }}
 	if _, err := e.do(t.Context()); !errors.Is(err, errHangs) {
 		t.Errorf("once: %v", err)
 	}
 	time.AfterFunc(10*time.Millisecond, func() { close(asked) })
-	if value, err := e.finish(t.Context(), patience); value != 7 || err != nil {
+	if value, err := e.finish(t.Context(), testTimeout); value != 7 || err != nil {
 		t.Errorf("to its end: %d, %v", value, err)
 	}
 	e.local = func() (int, error) { <-t.Context().Done(); return 0, nil }
 	if _, err := e.finish(t.Context(), 10*time.Millisecond); !errors.Is(err, errHangs) {
-		t.Errorf("what hangs for ever: %v", err)
+		t.Errorf("what hangs forever: %v", err)
 	}
 }
 
 // TestFallbackOthersHang lets this master finish while another master that it asked hangs.
 func TestFallbackOthersHang(t *testing.T) {
 	c := newCluster(t, 3)
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
 	asked := make(chan struct{}, len(c.masters))
 	e := fallback[int]{
-		master: c.leader().master, patience: time.Millisecond,
+		master: c.leader().master, localTimeout: time.Millisecond,
 		local: func() (int, error) { <-asked; return 7, nil },
 		remote: func(ctx context.Context, _ api.ClusterClient) (int, error) {
 			asked <- struct{}{}
@@ -127,8 +127,8 @@ func TestFallbackOthersHang(t *testing.T) {
 	}
 }
 
-// TestInputsElsewhere lets another master list the inputs that this one does not find.
-func TestInputsElsewhere(t *testing.T) {
+// TestInputsOnAnotherMaster lets another master list the inputs that this one does not find.
+func TestInputsOnAnotherMaster(t *testing.T) {
 	c := newCluster(t, 3)
 	l := c.leader().master.leading.Load()
 	e := fallback[int]{

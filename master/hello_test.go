@@ -38,7 +38,7 @@ func TestWorkersOutOfReach(t *testing.T) {
 		{worker{"[::1]:1", "fd00::3", "fd00::1"}, worker{"[::]:1", "fd00::2", "fd00::1"}, "--listen [fd00::2]:7401"},
 		{worker{"127.0.0.1:1", "10.0.0.2", "10.0.0.1"}, worker{"127.0.0.1:1", "127.0.0.1", "127.0.0.1"}, "--listen HOST:7401"},
 	} {
-		there := homes{}
+		there := loopbackWorkers{}
 		admit := func(w worker) error {
 			return there.admit(&connection{}, &api.Hello{Id: "w1", Address: w.advertised}, &peer.Peer{Addr: at(w.theirs), LocalAddr: at(w.ours)})
 		}

@@ -12,8 +12,8 @@ import (
 	"fletch/storage"
 )
 
-// listWait is how long listing a job's inputs may take.
-const listWait = time.Minute
+// listTimeout is how long listing a job's inputs may take.
+const listTimeout = time.Minute
 
 // inspection is what a master finds in storage before it accepts a job.
 type inspection struct {
@@ -46,7 +46,7 @@ func (l *leader) inspect(ctx context.Context, sent *api.Graph, graph *plan.Graph
 			return inspection{found, splits}, err
 		},
 	}
-	return f.finish(ctx, listWait)
+	return f.finish(ctx, listTimeout)
 }
 
 // ListInputs inspects the files of a job for the leader if the leader's file systems fail.
@@ -61,7 +61,7 @@ func (s *clusterServer) ListInputs(ctx context.Context, r *api.ListInputsRequest
 
 // inspect lists a job's inputs and splits them, and checks that its outputs don't exist yet.
 func inspect(ctx context.Context, graph *plan.Graph, stages []plan.Stage) (inspection, error) {
-	ctx, cancel := context.WithTimeoutCause(ctx, listWait, fmt.Errorf("the inputs could not be listed within %v", listWait))
+	ctx, cancel := context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("the inputs could not be listed within %v", listTimeout))
 	defer cancel()
 	splits, err := storage.Inputs(ctx, graph, stages)
 	if err != nil {

@@ -16,7 +16,7 @@ import (
 	"fletch/master/state"
 )
 
-// archiveConfig says what the archive of this master keeps.
+// archiveConfig returns the configuration of this master's archive.
 func (m *Master) archiveConfig() archive.Config {
 	return archive.Config{
 		Dir: filepath.Join(m.config.Dir, "journals"), Bytes: m.config.HistoryBytes, Age: m.config.HistoryAge, Log: m.config.Log, Logs: m.fetchLogs,
@@ -43,8 +43,8 @@ func (m *Master) archiveConfig() archive.Config {
 // ended returns the journal of a job that has ended.
 func (m *Master) ended(job string) (io.ReadCloser, error) { return m.archive.Read(job) }
 
-// fetchLogs calls add with each line that a job has logged. The leader asks the workers, and the other masters ask the leader. If it is not tried again
-// (last), it makes do with the workers that answer.
+// fetchLogs calls add with each line that a job has logged. The leader asks the workers, and the other masters ask the leader. On the last try, it
+// skips workers that do not answer.
 func (m *Master) fetchLogs(ctx context.Context, job string, last bool, add func(journal.LogLine) error) error {
 	return m.askLogs(ctx, &api.JobLogsRequest{Id: job, Follow: true}, last, add) // the workers write the last lines after the job's end
 }
@@ -84,25 +84,25 @@ func (m *Master) askLogs(ctx context.Context, request *api.JobLogsRequest, last 
 }
 
 const (
-	// journalIn is how long after the end of a job all masters have written it down.
-	journalIn = 5 * time.Second
-	// journalAgain is the pause before other masters are asked again for a journal.
-	journalAgain = time.Minute
-	// journalStep is the pause between two looks at a journal that lags behind its job.
-	journalStep = 20 * time.Millisecond
+	// maxJournalLag is how long after the end of a job all masters have written it to their journals.
+	maxJournalLag = 5 * time.Second
+	// journalSearchInterval is the pause before other masters are asked again for a journal.
+	journalSearchInterval = time.Minute
+	// journalPollInterval is the pause between two looks at a journal that lags behind its job.
+	journalPollInterval = 20 * time.Millisecond
 )
 
 // journal returns a job's journal. If this master lacks some of what happened to a job that has ended, it looks for a complete journal on the other
 // masters.
 func (m *Master) journal(ctx context.Context, job string) (*archive.Piece, error) {
 	p, err := m.currentJournal(ctx, job)
-	if err == nil && p.Ended && !p.Partial || !m.endedBefore(job, time.Now().Add(-journalIn)) {
+	if err == nil && p.Ended && !p.Partial || !m.endedBefore(job, time.Now().Add(-maxJournalLag)) {
 		return p, err
 	}
-	if last, asked := m.sought.Load(job); asked && time.Since(last.(time.Time)) < journalAgain {
+	if last, asked := m.journalSearches.Load(job); asked && time.Since(last.(time.Time)) < journalSearchInterval {
 		return p, err
 	}
-	m.sought.Store(job, time.Now())
+	m.journalSearches.Store(job, time.Now())
 	for _, address := range m.others() {
 		if m.adopt(ctx, address, job) == nil {
 			if p != nil {
@@ -126,7 +126,7 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece
 	if j.Status.Ended() {
 		changed = j.Finished
 	}
-	ctx, cancel := context.WithTimeout(ctx, journalIn-max(time.Since(changed), 0))
+	ctx, cancel := context.WithTimeout(ctx, maxJournalLag-max(time.Since(changed), 0))
 	defer cancel()
 	for {
 		p, err := m.archive.Read(job)
@@ -138,13 +138,13 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece
 			return nil, err
 		}
 		select {
-		case <-time.After(journalStep):
+		case <-time.After(journalPollInterval):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// endedBefore tells whether a job had ended at a time.
+// endedBefore reports whether a job had ended at a time.
 func (m *Master) endedBefore(id string, at time.Time) (ended bool) {
 	m.replica.Read(func(s *state.Machine) {
 		j := s.Job(id)
@@ -153,12 +153,12 @@ func (m *Master) endedBefore(id string, at time.Time) (ended bool) {
 	return ended
 }
 
-// adoptFor is how long another master may take to send a journal.
-const adoptFor = 10 * time.Second
+// adoptTimeout is how long another master may take to send a journal.
+const adoptTimeout = 10 * time.Second
 
 // adopt takes over the journal of another master.
 func (m *Master) adopt(ctx context.Context, address, job string) error {
-	ctx, cancel := context.WithTimeout(ctx, adoptFor)
+	ctx, cancel := context.WithTimeout(ctx, adoptTimeout)
 	defer cancel()
 	peer, err := m.peers.cluster(address)
 	if err != nil {
@@ -186,7 +186,7 @@ func (s *clusterServer) JobJournal(r *api.JobJournalRequest, stream grpc.ServerS
 		_, err = io.Copy(send, p)
 		return errors.Join(err, p.Close())
 	}
-	if _, err := s.current(ctx); err != nil {
+	if _, err := s.confirmedLeader(ctx); err != nil {
 		return err
 	}
 	if err := s.visible(ctx, r.GetId()); err != nil {
@@ -228,7 +228,7 @@ func (m *Master) writeJournal(ctx context.Context, job string, w io.Writer) erro
 
 // writeLogs writes what the workers have of a job's log, because the archive has not stored it yet.
 func (m *Master) writeLogs(ctx context.Context, job string, ended bool, w io.Writer) error {
-	ctx, cancel := context.WithTimeout(ctx, logWait)
+	ctx, cancel := context.WithTimeout(ctx, logTimeout)
 	defer cancel()
 	var lines []byte
 	err := m.askLogs(ctx, &api.JobLogsRequest{Id: job, Follow: ended}, true, func(l journal.LogLine) error {

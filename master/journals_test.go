@@ -113,7 +113,7 @@ func TestFollowerPassesOnWhoAsks(t *testing.T) {
 	}
 	leader := c.leader()
 	for _, who := range []trust.Identity{{Role: trust.Owner, Name: "ann"}, {Role: trust.Worker, Name: "w1"}} {
-		transport := &http.Transport{DialContext: creds(who).Dialer(patience), DisableKeepAlives: true}
+		transport := &http.Transport{DialContext: creds(who).Dialer(testTimeout), DisableKeepAlives: true}
 		for _, m := range c.masters {
 			for path, want := range map[string]int{"jobs": http.StatusOK, "jobs/none": map[trust.Role]int{trust.Owner: http.StatusNotFound, trust.Worker: http.StatusForbidden}[who.Role]} {
 				r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+m.config.Listen+"/api/v1/"+path, http.NoBody)
@@ -228,7 +228,7 @@ func TestTraceOfAJob(t *testing.T) {
 				t.Errorf("the trace has no %q", text)
 			}
 		}
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("the collector gets nothing")
 	}
 }

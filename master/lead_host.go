@@ -21,8 +21,8 @@ func (l *leader) Propose(c state.Command, then lead.Then) {
 	l.queue = append(l.queue, proposal{c, then})
 }
 
-// Perform implements lead.Host.
-func (l *leader) Perform(j *state.Job, then func(time.Time, state.Command)) {
+// RunStep implements lead.Host.
+func (l *leader) RunStep(j *state.Job, then func(time.Time, state.Command)) {
 	l.work.Go(func() error {
 		var outcome state.Command
 		if j.NextStep == state.StepPlan {
@@ -39,14 +39,14 @@ func (l *leader) Perform(j *state.Job, then func(time.Time, state.Command)) {
 	})
 }
 
-// probeWait is how long a worker's address may take to answer. If it does not answer at all, it does not refuse
+// probeTimeout is how long a worker's address may take to answer. If it does not answer at all, it does not refuse
 // connections.
-const probeWait = time.Second
+const probeTimeout = time.Second
 
 // Probe implements lead.Host.
 func (l *leader) Probe(address string, then func(now time.Time, refused bool)) {
 	l.work.Go(func() error {
-		ctx, cancel := context.WithTimeout(l.ctx, probeWait)
+		ctx, cancel := context.WithTimeout(l.ctx, probeTimeout)
 		defer cancel()
 		connection, err := new(net.Dialer).DialContext(ctx, "tcp", address)
 		if err == nil {

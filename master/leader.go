@@ -19,9 +19,9 @@ type leader struct {
 	ctx  context.Context // ends with the term; safe for concurrent use
 	work *errgroup.Group // the loop's background work; see join
 	// calls are functions for the loop to run. It is unbuffered and never closed.
-	calls chan func()
-	lead  *lead.Coordinator
-	homes homes
+	calls           chan func()
+	lead            *lead.Coordinator
+	loopbackWorkers loopbackWorkers
 	commands
 }
 
@@ -30,16 +30,16 @@ const maxCalls = 4096
 
 // run runs the jobs until ctx ends with the term.
 func (m *Master) run(ctx context.Context, term uint64) error {
-	l := &leader{Master: m, term: term, calls: make(chan func()), homes: homes{}}
+	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}}
 	l.work, l.ctx = errgroup.WithContext(ctx)
 	m.config.Log.Info("leading", "term", term)
 	m.metrics.leads.Set(1)
 	m.metrics.term.Set(float64(term))
 	l.lead = lead.New(lead.Config{
 		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Log: m.config.Log,
-		Ended:    func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
-		JobEnded: func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
-		Misfit:   l.misfit, Unable: l.unable, Machine: machineOf(),
+		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
+		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
+		Incompatibility: l.incompatibility, MachineFault: l.stageOnOthers, Machine: machineOf(),
 	}, l, time.Now())
 	m.leading.Store(l)
 	err := l.loop()
@@ -58,8 +58,8 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	}
 }
 
-// joinFor is how long a master waits for its loop's background work after the term has ended.
-const joinFor = 5 * time.Second
+// joinTimeout is how long a master waits for its loop's background work after the term has ended.
+const joinTimeout = 5 * time.Second
 
 // join waits for the loop's background work. Work that hangs in the storage of an output is left behind, as this master
 // may have to lead again. If it finishes later, that does no more harm than a slow master.
@@ -69,7 +69,7 @@ func (l *leader) join() error {
 	select {
 	case err := <-ended:
 		return err
-	case <-time.After(joinFor):
+	case <-time.After(joinTimeout):
 		l.config.Log.Warn("the storage of an output does not respond: unfinished work there was abandoned", "term", l.term)
 		return nil
 	}
@@ -77,7 +77,7 @@ func (l *leader) join() error {
 
 // loop owns the leader.
 func (l *leader) loop() error {
-	ticks := time.NewTicker(lead.TickEvery)
+	ticks := time.NewTicker(lead.TickInterval)
 	defer ticks.Stop()
 	for {
 		changed := l.replica.Changed()
@@ -103,7 +103,7 @@ func (l *leader) step() <-chan time.Time {
 	wake := l.lead.Step(now)
 	l.flush()
 	l.metrics.workers.Set(float64(l.lead.Connected()))
-	l.metrics.running.Set(float64(l.lead.AtWork()))
+	l.metrics.running.Set(float64(l.lead.RunningAttempts()))
 	if wake.IsZero() {
 		return nil
 	}

@@ -24,11 +24,11 @@ import (
 )
 
 const (
-	// logWait is how long connecting to a worker may take, and how long the worker may pause between lines when it has
+	// logTimeout is how long connecting to a worker may take, and how long the worker may pause between lines when it has
 	// more to send.
-	logWait = 5 * time.Second
-	// logAgain is the pause before a worker that has no log of a running job is asked again.
-	logAgain = 500 * time.Millisecond
+	logTimeout = 5 * time.Second
+	// logPollInterval is the pause before a worker that has no log of a running job is asked again.
+	logPollInterval = 500 * time.Millisecond
 	// maxLogLine is the longest log line in bytes that is passed on.
 	maxLogLine = 1 << 20
 )
@@ -38,7 +38,7 @@ const (
 func newLogClient(creds *trust.Credentials) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: creds.Dialer(logWait), DisableKeepAlives: true, ResponseHeaderTimeout: logWait,
+			DialContext: creds.Dialer(logTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: logTimeout,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -56,7 +56,7 @@ type logLine struct {
 // workers mix as they arrive. With follow it continues until the job has ended, and also waits for workers that have no
 // line yet.
 func (s *clusterServer) JobLogs(r *api.JobLogsRequest, stream grpc.ServerStreamingServer[api.LogLine]) error {
-	l, err := s.current(stream.Context())
+	l, err := s.confirmedLeader(stream.Context())
 	if err == nil {
 		err = s.visible(stream.Context(), r.GetId())
 	}
@@ -154,13 +154,13 @@ func (m *Master) workersSince(submitted time.Time) []state.Worker {
 	return slices.DeleteFunc(workers, func(w state.Worker) bool { return w.Lost && w.LostAt.Before(submitted) })
 }
 
-// last tells whether the workers will have no more lines than they have now.
+// last reports whether the workers will have no more lines than they have now.
 func (j *jobLogs) last() bool { return !j.request.GetFollow() || j.leader.hasEnded(j.request.GetId()) }
 
 // pause waits before workers are asked again.
 func (j *jobLogs) pause(ctx context.Context) error {
 	select {
-	case <-time.After(logAgain):
+	case <-time.After(logPollInterval):
 		return nil
 	case <-j.leader.ctx.Done():
 		return j.leader.notLeader()
@@ -227,12 +227,12 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 	default:
 		return false, fmt.Errorf("it answers %s", response.Status)
 	}
-	stalled := time.AfterFunc(logWait, func() { cancel(fmt.Errorf("it sent nothing for %v", logWait)) })
+	stalled := time.AfterFunc(logTimeout, func() { cancel(fmt.Errorf("it sent nothing for %v", logTimeout)) })
 	defer stalled.Stop()
 	lines := bufio.NewScanner(response.Body)
 	lines.Buffer(nil, maxLogLine)
 	for {
-		if stalled.Reset(logWait); j.request.GetFollow() {
+		if stalled.Reset(logTimeout); j.request.GetFollow() {
 			stalled.Stop() // the job may have nothing to log for a long time
 		}
 		if !lines.Scan() {

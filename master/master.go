@@ -1,12 +1,12 @@
 // Package master is one master of a cluster. Each master holds a replica of the jobs' state. The leader also runs the
 // loop that plans jobs, hands tasks to workers, records which attempts won and publishes outputs. A master sees plans,
-// sizes, names, and keys that many records have. It never opens a plugin and never sees a record.
+// sizes, names, and frequent keys. It never opens a plugin and never sees a record.
 //
 //	clients --gRPC--> server.go, submit.go ---- commands ----> replica (Raft, disk) ---> state.Machine
 //	                                                              ^                         |
 //	workers --stream--> connection.go --> leader.go: the loop ----+--- reads snapshots -----+
 //	                                        | package lead: decisions
-//	                                        | lead_host.go, perform.go, outputs.go: slow work
+//	                                        | lead_host.go, job_steps.go, outputs.go: slow work
 //	                                        | commands.go: batches of proposals
 //
 // One goroutine, the leader's loop, owns everything that lives for one term: the lead.Coordinator, which knows what
@@ -57,23 +57,23 @@ type Config struct {
 	Cluster string
 	// Insecure permits a Listen beyond loopback. Then anybody who reaches the port can run code on the workers.
 	Insecure bool
-	// Metrics is one more address, where everybody may read /livez, /readyz and /metrics, but nothing else. Default: none.
+	// Metrics is an additional address, where anyone may read /livez, /readyz and /metrics, but nothing else. Default: none.
 	Metrics string
-	// Hide are files and directories that workers hide from jobs, besides those of Private. No job may replace or extend a directory with one of them.
+	// Hide are files and directories that workers hide from jobs, besides those of StateDirs. No job may replace or extend a directory with one of them.
 	Hide []string
-	// Credentials is this master, as it shows itself to others; nil if the cluster has no secret.
+	// Credentials authenticate this master to others; nil if the cluster has no secret.
 	Credentials *trust.Credentials
 	// ElectionTimeout is how long a master waits for a silent leader before it stands for election. Default: 500 ms.
 	ElectionTimeout time.Duration
 	// LostAfter is how long a worker may be gone before its tasks run elsewhere. Default: 10 s.
 	LostAfter time.Duration
-	// HistoryBytes and HistoryAge limit what is kept of the jobs that have ended, besides their summaries: when each task ran, and what was logged.
+	// HistoryBytes and HistoryAge limit the stored journals and logs of ended jobs. Their summaries are not affected.
 	// Default: 1 GiB and 30 days.
 	HistoryBytes int64
 	HistoryAge   time.Duration
 	// Traces is the URL of an OpenTelemetry collector, which gets a trace of each job that ends while this master leads. Default: none.
 	Traces string
-	// Version is the program's version, for people.
+	// Version is the program's version, for display.
 	Version string
 	// Log receives what the master logs. Default: nothing is logged.
 	Log *slog.Logger
@@ -95,25 +95,25 @@ func (c Config) withDefaults() (Config, error) {
 
 // Master is one master.
 type Master struct {
-	config   Config
-	address  string
-	listener net.Listener
-	monitors net.Listener // of Config.Metrics; nil if there is none
-	mux      *serve.Mux
-	replica  *replica.Replica
-	archive  *archive.Archive
-	sought   sync.Map       // by job: when its journal was looked for on other masters
-	tracer   *traces.Tracer // nil if there is no collector
-	recent   *recent
-	plugins  *plugins.Store
-	program  program
-	modern   sync.Map // the replies of other masters that understand all commands, by address
-	quorums  quorums
-	builds   builds
-	peers    peers
-	pid      int64
-	metrics  *metrics
-	gone     chan error // receives the error that ends Run if the data directory is gone; never closed
+	config          Config
+	address         string
+	listener        net.Listener
+	metricsListener net.Listener // of Config.Metrics; nil if there is none
+	mux             *serve.Mux
+	replica         *replica.Replica
+	archive         *archive.Archive
+	journalSearches sync.Map       // by job: when other masters were last asked for its journal
+	tracer          *traces.Tracer // nil if there is no collector
+	decisions       *decisionLog
+	plugins         *plugins.Store
+	program         program
+	upToDate        sync.Map // by address: the Ping replies of masters that have all features
+	quorums         quorums
+	builds          builds
+	peers           peers
+	pid             int64
+	metrics         *metrics
+	dirRemoved      chan error // receives the error that ends Run if the data directory is gone; never closed
 
 	// pingTimeout is how long another master may take to accept a connection or to answer a Ping.
 	pingTimeout time.Duration
@@ -131,11 +131,11 @@ func New(config Config) (*Master, error) {
 	if err != nil {
 		return nil, err
 	}
-	recent := &recent{}
-	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(recent.add)))
+	decisions := &decisionLog{}
+	config.Log = slog.New(slog.NewMultiHandler(config.Log.Handler(), logtext.New(decisions.add)))
 	m := &Master{
-		config: config, recent: recent, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials),
-		metrics: newMetrics(), pid: int64(os.Getpid()), gone: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
+		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials),
+		metrics: newMetrics(), pid: int64(os.Getpid()), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
 	}
 	m.address = cmp.Or(config.Address, listener.Addr().String())
 	if config.Traces != "" {
@@ -157,7 +157,7 @@ func New(config Config) (*Master, error) {
 	}
 	m.plugins, err = plugins.NewStore(filepath.Join(config.Dir, "plugins"))
 	if err == nil && config.Metrics != "" {
-		m.monitors, err = serve.Listen(config.Metrics, true)
+		m.metricsListener, err = serve.Listen(config.Metrics, true)
 	}
 	if err != nil {
 		return nil, errors.Join(err, m.replica.Close(), listener.Close())
@@ -170,9 +170,9 @@ func (m *Master) Address() string { return m.address }
 
 // Run serves until ctx ends or a part fails.
 func (m *Master) Run(ctx context.Context) error {
-	members := grpc.NewServer(append(api.ServerOptions(), append(api.MemberOptions(), m.metrics.counting())...)...)
-	guests := grpc.NewServer(append(api.ServerOptions(), append(api.GuestOptions(m.identify), m.metrics.counting(), m.rechecking())...)...)
-	for _, server := range []*grpc.Server{members, guests} {
+	byCertificate := grpc.NewServer(append(api.ServerOptions(), append(api.MemberOptions(), m.metrics.counting())...)...)
+	byToken := grpc.NewServer(append(api.ServerOptions(), append(api.TokenOptions(m.identify), m.metrics.counting(), m.rechecking())...)...)
+	for _, server := range []*grpc.Server{byCertificate, byToken} {
 		api.RegisterClusterServer(server, &clusterServer{Master: m})
 		api.RegisterWorkersServer(server, &workersServer{Master: m})
 	}
@@ -196,22 +196,22 @@ func (m *Master) Run(ctx context.Context) error {
 	g.Go(func() error { m.watchMembership(inner); return nil })
 	g.Go(func() error {
 		select {
-		case err := <-m.gone:
+		case err := <-m.dirRemoved:
 			return err
 		case <-inner.Done():
 			return nil
 		}
 	})
 	g.Go(func() error {
-		return serve.HTTP(inner, m.mux.HTTP(), m.pages(serve.Health(m.live, m.ready, m.forReaders, m.metrics.registry)))
+		return serve.HTTP(inner, m.mux.HTTP(), m.httpHandler(serve.Health(m.live, m.ready, m.requireAuth, m.metrics.registry)))
 	})
-	if m.monitors != nil {
+	if m.metricsListener != nil {
 		g.Go(func() error {
-			return serve.HTTP(inner, serve.ForStrangers(m.monitors), serve.Health(m.live, m.ready, serve.Open, m.metrics.registry))
+			return serve.HTTP(inner, serve.ForStrangers(m.metricsListener), serve.Health(m.live, m.ready, serve.Open, m.metrics.registry))
 		})
 	}
-	g.Go(func() error { return serve.GRPC(inner, m.mux.GRPC(), members) })
-	g.Go(func() error { return serve.GRPC(inner, m.mux.Guests(), guests) })
+	g.Go(func() error { return serve.GRPC(inner, m.mux.GRPC(), byCertificate) })
+	g.Go(func() error { return serve.GRPC(inner, m.mux.Guests(), byToken) })
 	err := g.Wait()
 	stop()
 	err = errors.Join(err, <-archived, m.peers.close())

@@ -352,7 +352,7 @@ func TestRemovedDirectory(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), "was removed") {
 			t.Errorf("it has ended with %v", err)
 		}
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Error("it is still running")
 	}
 }

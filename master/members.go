@@ -27,7 +27,7 @@ func (s *clusterServer) AddMaster(ctx context.Context, r *api.AddMasterRequest) 
 // checkJoin returns an error if the master to be added does not answer at its address. The cluster would have to wait
 // for the missing member.
 func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
-	ctx, cancel := context.WithTimeout(ctx, helloWait)
+	ctx, cancel := context.WithTimeout(ctx, helloTimeout)
 	defer cancel()
 	// Don't use a kept connection: if the master started after an earlier call, that connection may still be waiting
 	// for its next try.
@@ -57,12 +57,12 @@ func (m *Master) checkJoin(ctx context.Context, r *api.AddMasterRequest) error {
 	return nil
 }
 
-// isMember tells whether a master is a member of this cluster.
+// isMember reports whether a master is a member of this cluster.
 func (m *Master) isMember(other *api.Master) bool {
 	return slices.ContainsFunc(m.replica.Servers(), func(s replica.Server) bool { return s.ID == other.GetId() && s.Address == other.GetAddress() })
 }
 
-// Joined tells whether this master is a member of a cluster, with its current address, and need not join one. It waits
+// Joined reports whether this master is a member of a cluster, with its current address, and need not join one. It waits
 // until Run has read the state.
 func (m *Master) Joined(ctx context.Context) bool { return m.replica.Joined(ctx) }
 
@@ -73,14 +73,14 @@ func (s *clusterServer) RemoveMaster(ctx context.Context, r *api.RemoveMasterReq
 	})
 }
 
-// membershipEvery is how often a master checks that it is still a member.
-const membershipEvery = 2 * time.Second
+// membershipInterval is how often a master checks that it is still a member.
+const membershipInterval = 2 * time.Second
 
 // watchMembership logs once if the other masters ignore this one, and why. Then it returns, or when ctx ends. A master
-// that was removed or has moved while it was down would stand for election for ever: the others refuse it without
+// that was removed or has moved while it was down would stand for election forever: the others refuse it without
 // saying why.
 func (m *Master) watchMembership(ctx context.Context) {
-	ticks := time.NewTicker(membershipEvery)
+	ticks := time.NewTicker(membershipInterval)
 	defer ticks.Stop()
 	for {
 		select {
@@ -100,7 +100,7 @@ func (m *Master) watchMembership(ctx context.Context) {
 	}
 }
 
-// movedFrom returns the address at which the other masters know this one, or an empty text if it is the current one.
+// movedFrom returns the address at which the other masters know this one, or "" if it is the current one.
 func (m *Master) movedFrom() string {
 	members := m.replica.Servers()
 	for _, s := range members {
@@ -111,7 +111,7 @@ func (m *Master) movedFrom() string {
 	return ""
 }
 
-// removed tells whether the leading master does not count this one among the members. A follower may not know the
+// removed reports whether the leading master does not count this one among the members. A follower may not know the
 // members yet, so it is asked only for the leader.
 func (m *Master) removed(ctx context.Context) bool {
 	masters := m.others()

@@ -83,13 +83,13 @@ func TestMembers(t *testing.T) {
 	}
 }
 
-// lookout counts the log lines that contain a text.
-type lookout struct {
+// logCounter counts the log lines that contain a text.
+type logCounter struct {
 	text string
 	seen atomic.Int32
 }
 
-func (l *lookout) Write(line []byte) (int, error) {
+func (l *logCounter) Write(line []byte) (int, error) {
 	if strings.Contains(string(line), l.text) {
 		l.seen.Add(1)
 	}
@@ -102,7 +102,7 @@ func TestRemovedMasterSaysSo(t *testing.T) {
 	leader := c.leader()
 	followers := slices.DeleteFunc(slices.Clone(c.masters), func(m *member) bool { return m == leader })
 	for i, m := range followers[:2] {
-		log := &lookout{text: "this master was removed from its cluster"}
+		log := &logCounter{text: "this master was removed from its cluster"}
 		m.stop()
 		m.config.Log = slog.New(slog.NewTextHandler(log, nil))
 		down := i > 0
@@ -143,7 +143,7 @@ func TestMovedMasterSaysSo(t *testing.T) {
 	i := slices.IndexFunc(c.masters, func(m *member) bool { return m != leader })
 	moved := c.masters[i]
 	moved.stop()
-	log := &lookout{text: "the other masters know this one at its old address"}
+	log := &logCounter{text: "the other masters know this one at its old address"}
 	moved.config.Log = slog.New(slog.NewTextHandler(log, nil))
 	moved.config.Listen, moved.config.Peers = loopback.Address(), nil
 	c.start(moved)

@@ -36,7 +36,7 @@ func (m *Master) handleOutputs(s outputStep, j *state.Job) error {
 		location := *j.Graph.Nodes[sink].Sink
 		var err error
 		if s != removeOutputs {
-			err = m.checkPrivate(location)
+			err = m.checkHidden(location)
 		}
 		switch {
 		case err != nil:
@@ -79,7 +79,7 @@ func (m *Master) stage(id string, output plan.Location) error {
 	return storage.Stage(id, output)
 }
 
-// leftOver tells whether an output belongs to a job that has ended.
+// leftOver reports whether an output belongs to a job that has ended.
 func (m *Master) leftOver(output string) (ended bool) {
 	job := output[:max(strings.LastIndexByte(output, '-'), 0)]
 	m.replica.Read(func(s *state.Machine) {
@@ -124,8 +124,8 @@ func (l *leader) onOthers(s outputStep, j *state.Job) {
 	}
 }
 
-// behindFor is how long this master may take to receive the state that the leader already has.
-const behindFor = 5 * time.Second
+// catchUpTimeout is how long this master may take to receive the state that the leader already has.
+const catchUpTimeout = 5 * time.Second
 
 // HandleOutputs performs a step for the leader if the leader's file systems fail.
 func (s *clusterServer) HandleOutputs(ctx context.Context, r *api.HandleOutputsRequest) (*api.HandleOutputsReply, error) {
@@ -147,7 +147,7 @@ func (s *clusterServer) HandleOutputs(ctx context.Context, r *api.HandleOutputsR
 // jobAt returns a job once this master's state allows a step. An output is published only after the decision, and
 // removed only after the job has ended.
 func (m *Master) jobAt(ctx context.Context, job string, s outputStep) (*state.Job, error) {
-	ctx, cancel := context.WithTimeout(ctx, behindFor)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	for {
 		changed := m.replica.Changed()

@@ -13,7 +13,7 @@ import (
 
 // peers holds the connections to the other masters. A connection is made when it is first needed.
 type peers struct {
-	creds *trust.Credentials // this master
+	creds *trust.Credentials // of this master
 	mu    struct {
 		sync.Mutex
 		connections map[string]*grpc.ClientConn // by address
@@ -103,7 +103,7 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 	wait.Wait()
 }
 
-// Ping tells that this master is alive.
+// Ping returns this master's identity, term and features.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true}, nil
 }

@@ -25,17 +25,17 @@ import (
 // it.
 
 const (
-	// pluginWait is how long sending a plugin from master to master may take.
-	pluginWait = 2 * time.Minute
-	// askPluginWait is how long a master may take to say whether it has a plugin.
-	askPluginWait = 3 * time.Second
-	// majorityWait is how long unreachable masters are tried again if they are needed for a majority. majorityPause is
+	// pluginTimeout is how long sending a plugin from master to master may take.
+	pluginTimeout = 2 * time.Minute
+	// havePluginTimeout is how long a master may take to say whether it has a plugin.
+	havePluginTimeout = 3 * time.Second
+	// majorityTimeout is how long unreachable masters are tried again if they are needed for a majority. majorityPause is
 	// the pause between tries.
-	majorityWait  = 5 * time.Second
-	majorityPause = 100 * time.Millisecond
-	// collectEvery is how often unneeded plugins are removed, collectGrace how long they are kept.
-	collectEvery = 10 * time.Minute
-	collectGrace = time.Hour
+	majorityTimeout = 5 * time.Second
+	majorityPause   = 100 * time.Millisecond
+	// collectInterval is how often unneeded plugins are removed, collectGrace how long they are kept.
+	collectInterval = 10 * time.Minute
+	collectGrace    = time.Hour
 )
 
 // quorums remembers the plugins that a quorum was seen to have.
@@ -58,7 +58,7 @@ func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest
 	return reply, nil
 }
 
-// sameMachine tells whether a call comes from this machine. If a proxy makes it seem so, the caller finds no file at the path that it is
+// sameMachine reports whether a call comes from this machine. If a proxy makes it seem so, the caller finds no file at the path that it is
 // told.
 func sameMachine(ctx context.Context) bool {
 	p, ok := peer.FromContext(ctx)
@@ -115,7 +115,7 @@ func (m *Master) putPlugin(ctx context.Context, sha256 string, size int64, r io.
 	err := m.plugins.Put(ctx, sha256, size, r)
 	if errors.Is(err, fs.ErrNotExist) {
 		select {
-		case m.gone <- fmt.Errorf("the data directory %s was removed: %w", m.config.Dir, err):
+		case m.dirRemoved <- fmt.Errorf("the data directory %s was removed: %w", m.config.Dir, err):
 		default:
 		}
 	}
@@ -131,7 +131,7 @@ func (m *Master) quorum(ctx context.Context, sha256 string, f func(ctx context.C
 	}
 	for began := time.Now(); ; {
 		err := m.tryQuorum(ctx, sha256, f)
-		if !errors.Is(err, api.ErrUnreachable) || time.Since(began) > majorityWait {
+		if !errors.Is(err, api.ErrUnreachable) || time.Since(began) > majorityTimeout {
 			return err
 		}
 		if err := backoff.Sleep(ctx, majorityPause); err != nil {
@@ -146,7 +146,7 @@ func (m *Master) tryQuorum(ctx context.Context, sha256 string, f func(ctx contex
 	results := make(chan error, len(others))
 	for _, address := range others {
 		err := m.peers.background(func() {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pluginWait)
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), pluginTimeout)
 			defer cancel()
 			peer, err := m.peers.cluster(address)
 			if err == nil {
@@ -266,7 +266,7 @@ func (s *clusterServer) GetPlugin(r *api.GetPluginRequest, stream grpc.ServerStr
 
 // fetchPlugin gets a plugin from any master that has it.
 func (m *Master) fetchPlugin(ctx context.Context, sha256 string) error {
-	ctx, cancel := context.WithTimeout(ctx, pluginWait)
+	ctx, cancel := context.WithTimeout(ctx, pluginTimeout)
 	defer cancel()
 	errs := []error{&api.NotFound{What: "plugin " + sha256}}
 	for _, address := range m.others() {
@@ -276,7 +276,7 @@ func (m *Master) fetchPlugin(ctx context.Context, sha256 string) error {
 				return err
 			}
 			// A master that hangs must not use up the time for the others.
-			asking, cancel := context.WithTimeout(ctx, askPluginWait)
+			asking, cancel := context.WithTimeout(ctx, havePluginTimeout)
 			defer cancel()
 			if err := m.hasPlugin(asking, peer, sha256); err != nil {
 				return err
@@ -301,7 +301,7 @@ func (m *Master) fetchPlugin(ctx context.Context, sha256 string) error {
 
 // collectPlugins removes plugins that no job needs, until ctx ends.
 func (m *Master) collectPlugins(ctx context.Context) error {
-	ticks := time.NewTicker(collectEvery)
+	ticks := time.NewTicker(collectInterval)
 	defer ticks.Stop()
 	for {
 		select {

@@ -8,8 +8,8 @@ import (
 	"fletch/plugins"
 )
 
-// Most jobs name the program that their masters run, too. A master has that without an upload: it answers from its own file at once, and
-// copies the file to its store, because the next process of this master may run another program.
+// Most jobs name the same program that the masters run, which needs no upload. The master serves its own executable at once, and copies
+// it to its store in the background, because it may run another program after a restart.
 
 // program is the state of that copy.
 type program struct{ storing atomic.Bool }
@@ -47,7 +47,7 @@ func (m *Master) storeProgram(sha256 string) error {
 	if err != nil {
 		return err
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), pluginWait)
+	ctx, cancel := context.WithTimeout(context.Background(), pluginTimeout)
 	defer cancel()
 	return m.putPlugin(ctx, sha256, info.Size(), f)
 }

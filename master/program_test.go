@@ -90,20 +90,21 @@ func TestProgramIsNotLinked(t *testing.T) {
 func TestPlansOfMixedVersions(t *testing.T) {
 	c := newCluster(t, 3)
 	leader := c.leader().master
-	if have := leader.othersUnderstand(t.Context()); have != (understanding{lookups: true}) {
+	if have := leader.negotiateFeatures(t.Context()); have != (missingFeatures{}) {
 		t.Errorf("masters of this version: %+v", have)
 	}
 	other := leader.others()[1]
+	old := "a at " + other
 	for _, test := range []struct {
 		reply *api.PingReply
-		want  understanding
+		want  missingFeatures
 	}{
-		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, understanding{plain: "a at " + other, lookups: true, open: "a at " + other}},
-		{&api.PingReply{Id: "a", Protocol: 1}, understanding{plain: "a at " + other, open: "a at " + other}},
-		{&api.PingReply{Id: "a"}, understanding{without: "a at " + other, plain: "a at " + other, open: "a at " + other}},
+		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, missingFeatures{outputModes: old, tokens: old}},
+		{&api.PingReply{Id: "a", Protocol: 1}, missingFeatures{lookups: old, outputModes: old, tokens: old}},
+		{&api.PingReply{Id: "a"}, missingFeatures{programs: old, lookups: old, outputModes: old, tokens: old}},
 	} {
-		leader.modern.Store(other, test.reply)
-		if have := leader.othersUnderstand(t.Context()); have != test.want {
+		leader.upToDate.Store(other, test.reply)
+		if have := leader.negotiateFeatures(t.Context()); have != test.want {
 			t.Errorf("with a master that answers %v: %+v, want %+v", test.reply, have, test.want)
 		}
 	}

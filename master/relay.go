@@ -26,7 +26,7 @@ func (m *Master) replicatePlugin(stream pluginStream) error {
 		return err
 	}
 	if first.GetLeft() != "" {
-		return m.replicateLeft(stream.Context(), first)
+		return m.replicateLocal(stream.Context(), first)
 	}
 	sha256 := first.GetSha256()
 	if _, have := m.plugins.Path(sha256); have || first.GetSize() > maxRelayed {
@@ -55,8 +55,8 @@ func (m *Master) replicatePlugin(stream pluginStream) error {
 	return g.Wait()
 }
 
-// replicateLeft stores a plugin that a client on this machine has left here on a quorum. All masters check it at the same time.
-func (m *Master) replicateLeft(ctx context.Context, plugin *api.PluginChunk) error {
+// replicateLocal replicates a plugin that a local client has passed as a file to a quorum. All masters check it at the same time.
+func (m *Master) replicateLocal(ctx context.Context, plugin *api.PluginChunk) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.Go(func() error { return m.plugins.Take(ctx, plugin.GetLeft(), plugin.GetSha256(), plugin.GetSize()) })
 	g.Go(func() error {

@@ -11,8 +11,8 @@ import (
 	"fletch/internal/trust"
 )
 
-// changing are the calls of users that change something.
-var changing = []string{
+// mutatingMethods are the calls with which users change something.
+var mutatingMethods = []string{
 	api.Cluster_Submit_FullMethodName, api.Cluster_CancelJob_FullMethodName, api.Cluster_DrainWorker_FullMethodName, api.Cluster_AddMaster_FullMethodName,
 	api.Cluster_RemoveMaster_FullMethodName, api.Cluster_AddToken_FullMethodName, api.Cluster_RevokeToken_FullMethodName,
 }
@@ -21,7 +21,7 @@ var changing = []string{
 func (m *metrics) counting() grpc.ServerOption {
 	return grpc.ChainUnaryInterceptor(func(ctx context.Context, request any, call *grpc.UnaryServerInfo, handle grpc.UnaryHandler) (any, error) {
 		reply, err := handle(ctx, request)
-		if err == nil && slices.Contains(changing, call.FullMethod) {
+		if err == nil && slices.Contains(mutatingMethods, call.FullMethod) {
 			who := api.Caller(ctx)
 			if who.Role == trust.Anyone {
 				who.Name = ""

@@ -22,11 +22,11 @@ type clusterServer struct {
 	*Master
 }
 
-// watchEvery is how often a watcher is told about a job's changes at most. The end of a job is sent at once.
-const watchEvery = 100 * time.Millisecond
+// watchInterval is how often a watcher is told about a job's changes at most. The end of a job is sent at once.
+const watchInterval = 100 * time.Millisecond
 
-// look returns a job with its running attempts, and what it waits for.
-func (l *leader) look(ctx context.Context, id string) (s *state.Job, running []view.Attempt, waits string, err error) {
+// inspectJob returns a job with its running attempts, and what it waits for.
+func (l *leader) inspectJob(ctx context.Context, id string) (s *state.Job, running []view.Attempt, waits string, err error) {
 	err = l.do(ctx, func() {
 		l.replica.Read(func(m *state.Machine) { s = m.Job(id) })
 		if s != nil && !s.Status.Ended() {
@@ -42,7 +42,7 @@ func (l *leader) look(ctx context.Context, id string) (s *state.Job, running []v
 // job describes a job as the leader knows it. It does so outside the loop, because many clients may watch a job with
 // many attempts.
 func (l *leader) job(ctx context.Context, id string) (*api.Job, error) {
-	s, running, waits, err := l.look(ctx, id)
+	s, running, waits, err := l.inspectJob(ctx, id)
 	if err != nil {
 		return nil, err
 	}
@@ -67,7 +67,7 @@ func putJob(s *state.Job, j report.Job) *api.Job {
 
 // GetJob returns a job.
 func (s *clusterServer) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.Job, error) {
-	l, err := s.current(ctx)
+	l, err := s.confirmedLeader(ctx)
 	if err == nil {
 		err = s.visible(ctx, r.GetId())
 	}
@@ -80,14 +80,14 @@ func (s *clusterServer) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.
 // WatchJob sends a job whenever it changes, and returns after its end.
 func (s *clusterServer) WatchJob(r *api.GetJobRequest, stream grpc.ServerStreamingServer[api.Job]) error {
 	ctx := stream.Context()
-	l, err := s.current(ctx)
+	l, err := s.confirmedLeader(ctx)
 	if err == nil {
 		err = s.visible(ctx, r.GetId())
 	}
 	if err != nil {
 		return err
 	}
-	ticks := time.NewTicker(watchEvery)
+	ticks := time.NewTicker(watchInterval)
 	defer ticks.Stop()
 	var ended bool
 	for {
@@ -129,7 +129,7 @@ func (m *Master) hasEnded(id string) (ended bool) {
 
 // ListJobs lists jobs, the latest first.
 func (s *clusterServer) ListJobs(ctx context.Context, r *api.ListJobsRequest) (*api.ListJobsReply, error) {
-	l, err := s.current(ctx)
+	l, err := s.confirmedLeader(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -159,7 +159,7 @@ func (m *Master) latest(ctx context.Context, limit int, active bool) (jobs []*st
 			all = m.Jobs()
 		}
 	})
-	all = slices.DeleteFunc(all, func(j *state.Job) bool { return !sees(ctx, j) })
+	all = slices.DeleteFunc(all, func(j *state.Job) bool { return !canSee(ctx, j) })
 	slices.Reverse(all)
 	return all[:min(len(all), limit)], len(all)
 }
@@ -189,12 +189,12 @@ func (s *clusterServer) CancelJob(ctx context.Context, r *api.CancelJobRequest) 
 
 // ExplainJob returns a job's plan as text.
 func (s *clusterServer) ExplainJob(ctx context.Context, r *api.GetJobRequest) (*api.ExplainReply, error) {
-	if _, err := s.current(ctx); err != nil {
+	if _, err := s.confirmedLeader(ctx); err != nil {
 		return nil, err
 	}
 	var j *state.Job
 	s.replica.Read(func(m *state.Machine) { j = m.Job(r.GetId()) })
-	if j == nil || !sees(ctx, j) {
+	if j == nil || !canSee(ctx, j) {
 		return nil, &api.NotFound{What: "job " + r.GetId()}
 	}
 	return &api.ExplainReply{Text: plan.Explain(j.Graph, j.Plan(), j.Facts())}, nil
@@ -205,7 +205,7 @@ const statusJobs = 20
 
 // Status describes the cluster. A former leader names no leader until it knows the next one.
 func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.StatusReply, error) {
-	l, err := s.current(ctx)
+	l, err := s.confirmedLeader(ctx)
 	var leader replica.Server
 	if known, _ := s.replica.Leader(); err == nil || known.ID != s.config.ID {
 		leader = known
@@ -230,7 +230,7 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 
 // Audit returns the users' requests, the latest first.
 func (s *clusterServer) Audit(ctx context.Context, r *api.AuditRequest) (*api.AuditReply, error) {
-	if _, err := s.current(ctx); err != nil {
+	if _, err := s.confirmedLeader(ctx); err != nil {
 		return nil, err
 	}
 	limit := int(r.GetLimit())

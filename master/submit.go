@@ -46,40 +46,40 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 		return err
 	}
 	if r.GetProtocol() > api.Protocol {
-		return fault.WithClass(fault.Permanent, errors.New("this fletch is newer than the cluster's masters, which don't understand all of the job: upgrade them first"))
+		return fault.WithClass(fault.Permanent, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first"))
 	}
 	code := state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: r.GetProtocol()}
-	if err := l.spread(ctx, code.Plugin); err != nil {
+	if err := l.ensureOnQuorum(ctx, code.Plugin); err != nil {
 		return err
 	}
 	lookups := graph.Joins() && graph.RowBytes
 	outputs := slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Sink != nil && (n.Sink.Mode != plan.Create || n.Sink.Lists()) })
 	omitEmpty := graph.OmitEmpty // all masters have to publish the same parts
 	if code.Program != "" || lookups || outputs || omitEmpty {
-		others := l.othersUnderstand(ctx)
-		if code.Program != "" && others.without != "" {
-			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.1, which does not understand this job: upgrade all masters first", others.without))
+		missing := l.negotiateFeatures(ctx)
+		if code.Program != "" && missing.programs != "" {
+			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.1, which can't run this job: upgrade all masters first", missing.programs))
 		}
-		if outputs && others.plain != "" {
-			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.3, which can't replace or extend an output, or write its files by size or into directories: upgrade all masters first", others.plain))
+		if outputs && missing.outputModes != "" {
+			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.3, which can't replace or extend an output, or write its files by size or into directories: upgrade all masters first", missing.outputModes))
 		}
-		lookups = lookups && others.lookups
-		omitEmpty = omitEmpty && others.plain == ""
+		lookups = lookups && missing.lookups == ""
+		omitEmpty = omitEmpty && missing.outputModes == ""
 	}
 	if code.Program != "" {
-		if err := l.spread(ctx, code.Program); err != nil {
+		if err := l.ensureOnQuorum(ctx, code.Program); err != nil {
 			return err
 		}
 	}
 	if path, here := l.plugins.Path(r.GetPlugin()); here {
 		l.builds.read(r.GetPlugin(), path)
 	}
-	var misfit string
-	if err := l.do(ctx, func() { misfit = l.lead.NoneOpens(time.Now(), code) }); err != nil {
+	var incompatible string
+	if err := l.do(ctx, func() { incompatible = l.lead.WhyNoneCompatible(time.Now(), code) }); err != nil {
 		return err
 	}
-	if misfit != "" {
-		return fault.WithClass(fault.Permanent, errors.New(misfit))
+	if incompatible != "" {
+		return fault.WithClass(fault.Permanent, errors.New(incompatible))
 	}
 	found, err := l.inspect(ctx, r.GetGraph(), graph, stages)
 	if err != nil {
@@ -98,58 +98,8 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	})
 }
 
-// understanding is which jobs all masters understand. One that does not would stop at the command, and say that it needs a newer version,
-// or would fail the job when it publishes.
-type understanding struct {
-	without string // a master that knows no jobs with programs, as before version 1.1; empty if there is none
-	plain   string // a master that only makes new outputs, as before version 1.3; empty if there is none
-	lookups bool   // all know the command submit_with_lookups, as since version 1.2
-	open    string // a master that knows no tokens, as before version 1.4; empty if there is none
-}
-
-// othersUnderstand asks the other masters. One that does not answer counts as up to date: its failure must neither stop jobs nor show in
-// the parts of their outputs.
-func (m *Master) othersUnderstand(ctx context.Context) understanding {
-	all := understanding{lookups: true}
-	for _, address := range m.others() {
-		reply, err := m.understood(ctx, address)
-		if err != nil {
-			continue
-		}
-		if reply.GetProtocol() == 0 {
-			all.without = fmt.Sprintf("%s at %s", reply.GetId(), address)
-		}
-		if !reply.GetOutputs() {
-			all.plain = fmt.Sprintf("%s at %s", reply.GetId(), address)
-		}
-		if !reply.GetTokens() {
-			all.open = fmt.Sprintf("%s at %s", reply.GetId(), address)
-		}
-		all.lookups = all.lookups && reply.GetLookups()
-	}
-	return all
-}
-
-// understood returns what another master understands. A master that understands everything is asked once.
-func (m *Master) understood(ctx context.Context, address string) (*api.PingReply, error) {
-	if reply, known := m.modern.Load(address); known {
-		return reply.(*api.PingReply), nil
-	}
-	peer, err := m.peers.cluster(address)
-	if err != nil {
-		return nil, err
-	}
-	asking, cancel := context.WithTimeout(ctx, m.pingTimeout)
-	defer cancel()
-	reply, err := peer.Ping(asking, &api.PingRequest{})
-	if err == nil && reply.GetProtocol() > 0 && reply.GetLookups() && reply.GetOutputs() && reply.GetTokens() {
-		m.modern.Store(address, reply)
-	}
-	return reply, err
-}
-
-// spread makes sure that a majority of the masters, including this one, has a plugin or program.
-func (l *leader) spread(ctx context.Context, sha256 string) error {
+// ensureOnQuorum makes sure that a majority of the masters, including this one, has a plugin or program.
+func (l *leader) ensureOnQuorum(ctx context.Context, sha256 string) error {
 	if _, ok := l.file(sha256); !ok {
 		if err := l.fetchPlugin(ctx, sha256); err != nil {
 			return err
@@ -158,9 +108,9 @@ func (l *leader) spread(ctx context.Context, sha256 string) error {
 	return l.quorum(ctx, sha256, l.givePlugin)
 }
 
-// isSubmitted tells whether a job with this ID was submitted. It returns an error if that is a different job.
+// isSubmitted reports whether a job with this ID was submitted. It returns an error if that is a different job.
 func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (known bool, err error) {
-	if _, err := s.current(ctx); err != nil {
+	if _, err := s.confirmedLeader(ctx); err != nil {
 		return false, err
 	}
 	var j *state.Job
@@ -188,7 +138,7 @@ func stagesOf(m *api.Graph) (*plan.Graph, []plan.Stage, error) {
 	return graph, stages, fault.WithClass(fault.Permanent, err)
 }
 
-// nameOf names the user. If the user has not proved a name, it is what the client says.
+// nameOf returns the authenticated name of the user, or else the name that the client claims.
 func nameOf(ctx context.Context, user string) string {
 	if who := api.Caller(ctx); who.Role != trust.Anyone && who.Name != "" {
 		return who.Name

@@ -20,8 +20,8 @@ var (
 	tokenNameForm = regexp.MustCompile(`^[A-Za-z0-9._@+-]{1,100}$`)
 )
 
-// maxValid is how long a token may be valid.
-const maxValid = 10 * 366 * 24 * time.Hour
+// maxTokenLifetime is how long a token may be valid.
+const maxTokenLifetime = 10 * 366 * 24 * time.Hour
 
 // AddToken adds a token.
 func (s *clusterServer) AddToken(ctx context.Context, r *api.AddTokenRequest) (*api.AddTokenReply, error) {
@@ -43,14 +43,14 @@ func (s *clusterServer) AddToken(ctx context.Context, r *api.AddTokenRequest) (*
 		err = fmt.Errorf("%q can't be the name of a token: use up to 100 letters, digits and . _ @ + -", t.GetName())
 	case !slices.Contains([]trust.Role{trust.Reader, trust.Submitter, trust.Admin}, trust.Role(t.GetRole())):
 		err = fmt.Errorf("there is no role %q: choose read, submit or admin", t.GetRole())
-	case valid <= 0 || valid > maxValid:
+	case valid <= 0 || valid > maxTokenLifetime:
 		err = errors.New("a token is valid for up to ten years")
 	}
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if open := l.othersUnderstand(ctx).open; open != "" {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.4, which knows no tokens: upgrade all masters first", open))
+	if old := l.negotiateFeatures(ctx).tokens; old != "" {
+		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.4, which knows no tokens: upgrade all masters first", old))
 	}
 	now := time.Now()
 	return &api.AddTokenReply{}, l.apply(ctx, state.AddToken{At: now, Token: state.Token{
@@ -73,7 +73,7 @@ func (s *clusterServer) RevokeToken(ctx context.Context, r *api.RevokeTokenReque
 
 // ListTokens returns all tokens, the latest first.
 func (s *clusterServer) ListTokens(ctx context.Context, _ *api.ListTokensRequest) (*api.ListTokensReply, error) {
-	if _, err := s.current(ctx); err != nil {
+	if _, err := s.confirmedLeader(ctx); err != nil {
 		return nil, err
 	}
 	reply := &api.ListTokensReply{}

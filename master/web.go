@@ -27,24 +27,24 @@ import (
 	"fletch/serve"
 )
 
-// web serves the dashboard and its API, which docs/guide/api.md describes. Each request is one of the calls that clients make, so the same rules say who
-// may make it. A master that does not lead passes requests on.
+// web serves the dashboard and its API, which docs/guide/api.md describes. Each request corresponds to a gRPC method, and has
+// the same access rules. A follower forwards requests to the leader.
 type web struct {
 	*clusterServer
-	answers answers
+	cache responseCache
 }
 
-// pages serves the dashboard, the API, and for all other paths what other serves.
-func (m *Master) pages(other http.Handler) http.Handler {
+// httpHandler serves the dashboard, the API, and passes all other paths to other.
+func (m *Master) httpHandler(other http.Handler) http.Handler {
 	s := &web{clusterServer: &clusterServer{Master: m}}
 	mux := http.NewServeMux()
 	page := dashboard.Page()
 	for _, path := range []string{"GET /{$}", "GET /style.css", "GET /page.js"} {
 		mux.Handle(path, page)
 	}
-	mux.Handle("GET /api/v1/cluster", s.call(api.Cluster_Status_FullMethodName, s.shared(s.cluster)))
-	mux.Handle("GET /api/v1/jobs", s.call(api.Cluster_ListJobs_FullMethodName, s.shared(s.jobs)))
-	mux.Handle("GET /api/v1/jobs/{job}", s.call(api.Cluster_GetJob_FullMethodName, s.shared(s.job)))
+	mux.Handle("GET /api/v1/cluster", s.call(api.Cluster_Status_FullMethodName, s.cached(s.cluster)))
+	mux.Handle("GET /api/v1/jobs", s.call(api.Cluster_ListJobs_FullMethodName, s.cached(s.jobs)))
+	mux.Handle("GET /api/v1/jobs/{job}", s.call(api.Cluster_GetJob_FullMethodName, s.cached(s.job)))
 	mux.Handle("GET /api/v1/jobs/{job}/journal", s.call(api.Cluster_JobJournal_FullMethodName, s.journal))
 	mux.Handle("GET /api/v1/jobs/{job}/logs", s.call(api.Cluster_JobLogs_FullMethodName, s.logs))
 	mux.Handle("GET /api/v1/jobs/{job}/report", s.call(api.Cluster_JobJournal_FullMethodName, s.report))
@@ -53,14 +53,14 @@ func (m *Master) pages(other http.Handler) http.Handler {
 	return http.NewCrossOriginProtection().Handler(mux)
 }
 
-// forwarded marks a request that another master has passed on.
+// forwarded marks a request that another master has forwarded.
 const forwarded = "Fletch-Forwarded"
 
-// call serves requests that are a call of the masters' API.
+// call serves a request with the access rules of a gRPC method.
 func (s *web) call(method string, f func(ctx context.Context, w http.ResponseWriter, r *http.Request) error) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		who, err := s.visitor(r)
-		if err == nil && (who.Role == "" || who.Role == trust.Master) { // another master has passed on what proves nothing
+		who, err := s.authenticate(r)
+		if err == nil && (who.Role == "" || who.Role == trust.Master) { // a master has forwarded an unauthenticated request
 			err = api.ErrUnproven
 		}
 		if err == nil && who.Role == trust.Anyone {
@@ -75,14 +75,14 @@ func (s *web) call(method string, f func(ctx context.Context, w http.ResponseWri
 			_, err = s.leader()
 		}
 		if err == nil {
-			err = s.whileWelcome(ctx, r, func(ctx context.Context) error { return f(ctx, reply, r) })
+			err = s.whileAuthorized(ctx, r, func(ctx context.Context) error { return f(ctx, reply, r) })
 		}
-		notLeader, elsewhere := errors.AsType[*api.NotLeader](err)
+		notLeader, isNotLeader := errors.AsType[*api.NotLeader](err)
 		switch {
 		case err == nil:
 		case reply.begun:
-			panic(http.ErrAbortHandler) // so that the reader doesn't take a part for the whole
-		case elsewhere && notLeader.Leader != "" && r.Header.Get(forwarded) == "":
+			panic(http.ErrAbortHandler) // so that the client doesn't mistake a truncated reply for a complete one
+		case isNotLeader && notLeader.Leader != "" && r.Header.Get(forwarded) == "":
 			s.forward(w, r, who, notLeader.Leader)
 		case errors.Is(err, api.ErrUnproven):
 			http.Error(w, unproven, codeOf(err, who))
@@ -139,7 +139,7 @@ func codeOf(err error, who trust.Identity) int {
 
 var errHost = errors.New("this cluster has no secret, so its page opens only under the address of a master, not under another name")
 
-// checkHost refuses names that a master does not know as its own. Otherwise any web page could send requests to a cluster without a secret, by pointing
+// checkHost refuses host names other than this master's. Otherwise any web page could send requests to a cluster without a secret, by pointing
 // its own name to the cluster's address.
 func (s *web) checkHost(hostPort string) error {
 	host, _, err := net.SplitHostPort(hostPort)
@@ -154,15 +154,15 @@ func (s *web) checkHost(hostPort string) error {
 	return errHost
 }
 
-// forwardFor is how long the leader believes who has sent a request that was passed on. The masters' clocks may differ.
-const forwardFor = time.Hour
+// forwardedKeyTTL is how long the key that identifies the sender of a forwarded request is valid. The masters' clocks may differ.
+const forwardedKeyTTL = time.Hour
 
-// headerFor is how long the leader may take to begin its answer. It may first have to ask other masters for a journal.
-const headerFor = time.Minute
+// forwardTimeout is how long the leader may take to begin its answer. It may first have to ask other masters for a journal.
+const forwardTimeout = time.Minute
 
 // forward passes a request on to the leader.
 func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity, leader string) {
-	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(s.pingTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: headerFor}
+	transport := &http.Transport{DialContext: s.config.Credentials.Dialer(s.pingTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: forwardTimeout}
 	defer transport.CloseIdleConnections()
 	proxy := &httputil.ReverseProxy{
 		Rewrite: func(p *httputil.ProxyRequest) {
@@ -171,7 +171,7 @@ func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity
 			p.Out.Header.Set(forwarded, s.config.ID)
 			p.Out.Header.Del("Origin")                                           // it has this master's address, and was checked
 			if r.Header.Get("Authorization") == "" && who.Role != trust.Anyone { // only this connection proves who it is
-				p.Out.Header.Set("Authorization", "Bearer "+s.config.Credentials.PageKey(who, time.Now().Add(forwardFor)))
+				p.Out.Header.Set("Authorization", "Bearer "+s.config.Credentials.PageKey(who, time.Now().Add(forwardedKeyTTL)))
 			}
 		},
 		Transport: transport, FlushInterval: -1,
@@ -179,18 +179,18 @@ func (s *web) forward(w http.ResponseWriter, r *http.Request, who trust.Identity
 			http.Error(w, fmt.Sprintf("the leading master does not answer: %v", err), http.StatusServiceUnavailable)
 		},
 	}
-	proxy.ServeHTTP(serve.TimedReply(w, sendFor), r)
+	proxy.ServeHTTP(serve.TimedReply(w, writeTimeout), r)
 }
 
-// shared answers requests with JSON. Many pages may look at the same thing, so those who may see the same get the same answer for a moment.
-func (s *web) shared(f func(ctx context.Context, r *http.Request) (any, error)) func(context.Context, http.ResponseWriter, *http.Request) error {
+// cached responds with JSON. Many pages may poll the same URL, so callers with the same visibility share a response for cacheTTL.
+func (s *web) cached(f func(ctx context.Context, r *http.Request) (any, error)) func(context.Context, http.ResponseWriter, *http.Request) error {
 	return func(ctx context.Context, w http.ResponseWriter, r *http.Request) error {
 		key := r.URL.RequestURI()
 		if who := api.Caller(ctx); who.Role == trust.Submitter {
 			key += " " + who.Name
 		}
-		text, err := s.answers.get(key, func() ([]byte, error) {
-			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), answerIn)
+		text, err := s.cache.get(key, func() ([]byte, error) {
+			ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), responseTimeout)
 			defer cancel()
 			value, err := f(ctx, r)
 			if err != nil {
@@ -210,7 +210,7 @@ func send(w http.ResponseWriter, text []byte) error {
 	w.Header().Set("Content-Type", "application/json")
 	w.Header().Set("X-Content-Type-Options", "nosniff")
 	w.Header().Set("Cache-Control", "no-store")
-	_, err := serve.NewTimedWriter(w, sendFor).Write(text)
+	_, err := serve.NewTimedWriter(w, writeTimeout).Write(text)
 	return err
 }
 
@@ -222,12 +222,12 @@ func (s *web) cluster(ctx context.Context, _ *http.Request) (any, error) {
 	}
 	decisions := []decision{}
 	if api.Caller(ctx).Role != trust.Submitter { // they name the jobs of others
-		decisions = append(decisions, s.recent.all()...)
+		decisions = append(decisions, s.decisions.all()...)
 	}
 	return clusterOf(m, decisions), nil
 }
 
-// shownJobs is how many jobs are listed at most. It leaves room for all ended ones that the masters keep.
+// shownJobs is how many jobs are listed at most. It is more than the number of ended jobs that the masters keep.
 const shownJobs = 2000
 
 // jobs answers with the latest jobs, and with the older ones that have not ended.
@@ -237,7 +237,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	all, total := s.latest(ctx, math.MaxInt, false)
-	latest, older := []jobAnswer{}, []jobAnswer{}
+	latest, older := []jobResponse{}, []jobResponse{}
 	for i, j := range all {
 		list := &latest
 		if int64(i) >= min(limit, shownJobs) {
@@ -246,14 +246,14 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			}
 			list = &older
 		}
-		answer := answerOf(j, nil, "")
+		answer := jobResponseOf(j, nil, "")
 		answer.Stages = []report.Stage{} // each job has them in its own answer
 		*list = append(*list, answer)
 	}
 	return struct {
-		Jobs  []jobAnswer `json:"jobs"`
-		Older []jobAnswer `json:"older"`
-		Total int         `json:"total"`
+		Jobs  []jobResponse `json:"jobs"`
+		Older []jobResponse `json:"older"`
+		Total int           `json:"total"`
 	}{latest, older, total}, nil
 }
 
@@ -266,20 +266,20 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	known, attempts, waits, err := l.look(ctx, r.PathValue("job"))
+	known, attempts, waits, err := l.inspectJob(ctx, r.PathValue("job"))
 	if err != nil {
 		return nil, err
 	}
 	out := struct {
-		jobAnswer
-		Running []attemptAnswer `json:"running"`
-	}{answerOf(known, attempts, waits), []attemptAnswer{}}
+		jobResponse
+		Running []attemptResponse `json:"running"`
+	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
 	if !known.Status.Ended() {
 		out.Counters = known.Counters()
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {
 		start := max(a.Ordered.Sub(known.Submitted).Microseconds(), 0)
-		out.Running = append(out.Running, attemptAnswer{a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes})
+		out.Running = append(out.Running, attemptResponse{a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes})
 	}
 	return out, nil
 }
@@ -299,8 +299,8 @@ func number(r *http.Request, name string, otherwise int64) (int64, error) {
 	return n, nil
 }
 
-// sendFor is how long a browser may take to read a piece of a long answer.
-const sendFor = 30 * time.Second
+// writeTimeout is how long a browser may take to read a piece of a long answer.
+const writeTimeout = 30 * time.Second
 
 // journal answers with the lines of a job's journal after the first from bytes. The header Fletch-From says where the answer begins, which is 0 if the
 // caller names another journal (of).
@@ -329,7 +329,7 @@ func (s *web) journal(ctx context.Context, w http.ResponseWriter, r *http.Reques
 	if p.Partial {
 		h.Set("Fletch-Partial", "true")
 	}
-	_, err = io.Copy(serve.NewTimedWriter(w, sendFor), p)
+	_, err = io.Copy(serve.NewTimedWriter(w, writeTimeout), p)
 	return errors.Join(err, p.Close())
 }
 
@@ -347,20 +347,20 @@ func (s *web) logs(ctx context.Context, w http.ResponseWriter, r *http.Request) 
 	}
 	w.Header().Set("Content-Type", "application/jsonl")
 	w.Header().Set("Cache-Control", "no-store")
-	out := serve.NewTimedWriter(w, sendFor)
+	out := serve.NewTimedWriter(w, writeTimeout)
 	if err = out.Flush(); err != nil { // the first line may come late
 		return err
 	}
 	encoder := json.NewEncoder(out)
 	err = l.sendLogs(ctx, &api.JobLogsRequest{Id: r.PathValue("job"), Follow: true}, func(line *api.LogLine) error {
-		return errors.Join(encoder.Encode(logAnswer{
+		return errors.Join(encoder.Encode(logResponse{
 			Worker: line.GetWorker(), Attempt: line.GetAttempt(), Time: time.Unix(0, line.GetTimeUnixNanos()).UTC(), Level: line.GetLevel(), Text: line.GetText(),
 		}), out.Flush())
 	})
 	if err != nil {
 		return err
 	}
-	return out.Flush() // the last line may be older than sendFor, and the reply has yet to end
+	return out.Flush() // the last line may be older than writeTimeout, and the reply has yet to end
 }
 
 // report answers with the page of a job as one file.
@@ -374,7 +374,7 @@ func (s *web) report(ctx context.Context, w http.ResponseWriter, r *http.Request
 	defer lines.Close()
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")
 	w.Header().Set("Content-Disposition", fmt.Sprintf("attachment; filename=%q", id+".html"))
-	return dashboard.Report(serve.NewTimedWriter(w, sendFor), lines)
+	return dashboard.Report(serve.NewTimedWriter(w, writeTimeout), lines)
 }
 
 // cancel cancels a job.
@@ -385,7 +385,7 @@ func (s *web) cancel(ctx context.Context, w http.ResponseWriter, r *http.Request
 	}
 	var j *state.Job
 	s.replica.Read(func(m *state.Machine) { j = m.Job(id) })
-	text, err := json.Marshal(answerOf(j, nil, ""))
+	text, err := json.Marshal(jobResponseOf(j, nil, ""))
 	if err != nil {
 		return err
 	}

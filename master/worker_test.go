@@ -63,7 +63,7 @@ func TestUndecidedCommandsAreProposedAgain(t *testing.T) {
 			if err != nil {
 				t.Errorf("outcome %v", err)
 			}
-		case <-time.After(patience):
+		case <-time.After(testTimeout):
 			t.Fatal("the result of a command was lost because its first outcome was unknown")
 		}
 	}

@@ -24,14 +24,14 @@ import (
 // openPages is how many pages show the job.
 const openPages = 100
 
-// pages runs a job of very many tasks while nobody looks at it, and while many pages do, by turns. Then it opens the page in a browser.
+// pages runs a job of very many tasks alternately with no open page and with many. Then it opens the page in a browser.
 func pages(ctx context.Context, c Config) (rows []report.Row, err error) {
 	err = simulated(ctx, c, func(ctx context.Context, l *localCluster, cluster *client.Client, stop func()) error {
 		key := cluster.PageKey("bench", time.Now().Add(time.Hour))
-		var alone, watched []watching
+		var alone, watched []pageRun
 		for round := range c.Rounds {
 			for _, n := range [][]int{{0, openPages}, {openPages, 0}}[round%2] {
-				w, err := l.watched(ctx, cluster, key, n)
+				w, err := l.runWithPages(ctx, cluster, key, n)
 				if err != nil {
 					return err
 				}
@@ -54,8 +54,8 @@ func pages(ctx context.Context, c Config) (rows []report.Row, err error) {
 		if err != nil {
 			return err
 		}
-		seconds := func(w watching) float64 { return w.seconds }
-		busy := func(w watching) float64 { return w.busy }
+		seconds := func(w pageRun) float64 { return w.seconds }
+		busy := func(w pageRun) float64 { return w.busy }
 		const job = "a job of 100,000 tasks"
 		rows = []report.Row{
 			{Benchmark: job, Contestant: "no page", Seconds: middle(alone, seconds)},
@@ -70,14 +70,14 @@ func pages(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return rows, err
 }
 
-// watching is a job that pages have shown.
-type watching struct {
+// pageRun is one run of the job.
+type pageRun struct {
 	job           string
 	seconds, busy float64 // the job's time, and the processor time of the leader
 }
 
 // middle returns the median of a figure.
-func middle(all []watching, of func(watching) float64) float64 {
+func middle(all []pageRun, of func(pageRun) float64) float64 {
 	var figures []float64
 	for _, w := range all {
 		figures = append(figures, of(w))
@@ -86,17 +86,17 @@ func middle(all []watching, of func(watching) float64) float64 {
 	return figures[len(figures)/2]
 }
 
-// watched runs a job while n pages show it.
-func (l *localCluster) watched(ctx context.Context, cluster *client.Client, key string, n int) (w watching, err error) {
+// runWithPages runs a job while n pages show it.
+func (l *localCluster) runWithPages(ctx context.Context, cluster *client.Client, key string, n int) (w pageRun, err error) {
 	before, err := leaderCPU(ctx, l, key)
 	if err != nil {
 		return w, err
 	}
 	w.job = rep.NewID("many")
-	looking, stop := context.WithCancel(ctx)
+	polling, stop := context.WithCancel(ctx)
 	var g errgroup.Group
 	for range n {
-		g.Go(func() error { return look(looking, l, key, w.job) })
+		g.Go(func() error { return pollLikePage(polling, l, key, w.job) })
 	}
 	done, err := l.manyTasks(ctx, cluster, w.job)
 	stop()
@@ -108,11 +108,11 @@ func (l *localCluster) watched(ctx context.Context, cluster *client.Client, key 
 	return w, err
 }
 
-// look asks for what a page asks for, once a second, over connections that stay open as those of a browser do.
-func look(ctx context.Context, l *localCluster, key, id string) error {
+// pollLikePage makes the requests of one open page, once a second, over persistent connections.
+func pollLikePage(ctx context.Context, l *localCluster, key, id string) error {
 	browser := &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 2}}
 	defer browser.CloseIdleConnections()
-	read, of := int64(0), "" // so many bytes of this journal
+	read, of := int64(0), "" // the bytes read so far, and the ID of their journal
 	for {
 		job := "http://" + l.leader() + "/api/v1/jobs/" + id
 		_, _, err := get(ctx, browser, job, key, io.Discard)

@@ -1,4 +1,4 @@
-// Package archive keeps the journals of jobs on a master's disk, and what the jobs have logged. It is told each command that the master's replica
+// Package archive keeps the journals of jobs on a master's disk, and what the jobs have logged. It receives each command that the master's replica
 // applies, so every master writes the same journals and none has to send them to another. The replica never waits for it.
 //
 // A journal is the file JOB.journal. Each time something is added, a line with the index of the latest command follows. After a crash, the file is cut
@@ -24,12 +24,12 @@ import (
 // Config sets up an Archive.
 type Config struct {
 	Dir string
-	// Bytes limits what the jobs that have ended take. The journals of the oldest ones are removed first. Default: 1 GiB.
+	// Bytes limits the disk space of ended jobs. The journals of the oldest ones are removed first. Default: 1 GiB.
 	Bytes int64
 	// Age limits how long they are kept. Default: 30 days.
 	Age time.Duration
 	// Known returns the jobs that the master knows, and whether they have ended. The others are removed. It returns nil, and nothing is removed, until
-	// the master knows at least the jobs that it knew before it has started.
+	// the master knows at least the jobs that it knew before it restarted.
 	Known func() map[string]bool
 	// Logs calls add with each line that a job has logged. After an error it is tried again, unless this is the last time. Default: there are no logs.
 	Logs func(ctx context.Context, job string, last bool, add func(journal.LogLine) error) error
@@ -73,7 +73,7 @@ type observed struct {
 	gap    bool            // commands are missing here
 }
 
-// maxObserved is how many commands may wait to be written down, if the disk is slow. Of further ones, the journals miss what they say.
+// maxObserved is how many commands may wait to be written, if the disk is slow. Further ones are dropped, which leaves gaps in the journals.
 const maxObserved = 100_000
 
 // Open opens the archive in a directory, and makes it if necessary.
@@ -116,11 +116,11 @@ func (a *Archive) put(all ...observed) {
 	}
 }
 
-// Restored says that the replica has got the state of another master instead of commands.
+// Restored records that the replica has installed a snapshot of another master, skipping commands.
 func (a *Archive) Restored() { a.put(observed{gap: true}) }
 
-// syncWait is how long the disk may take.
-const syncWait = 10 * time.Second
+// syncTimeout is how long the disk may take.
+const syncTimeout = 10 * time.Second
 
 // Sync returns when all that was observed is on the disk. The replica calls it before it forgets the commands. It does so even if that fails: then the
 // journals are not complete.
@@ -129,16 +129,16 @@ func (a *Archive) Sync() {
 	a.observed.Put(observed{synced: done})
 	select {
 	case <-done:
-	case <-time.After(syncWait):
+	case <-time.After(syncTimeout):
 		a.config.Log.Warn("the disk does not answer: the journals of jobs may not be complete")
 	}
 }
 
 const (
-	// gather is how long commands are collected before they are written down together.
-	gather = 100 * time.Millisecond
-	// pruneEvery is how often old journals are looked for.
-	pruneEvery = time.Minute
+	// batchDelay is how long commands are collected before they are written as one batch.
+	batchDelay = 100 * time.Millisecond
+	// pruneInterval is how often old journals are looked for.
+	pruneInterval = time.Minute
 )
 
 // Run writes the journals until ctx ends.
@@ -150,7 +150,7 @@ func (a *Archive) Run(ctx context.Context) error {
 	}()
 	defer func() { <-fetching }()
 	a.missingLogs()
-	prune := time.NewTicker(pruneEvery)
+	prune := time.NewTicker(pruneInterval)
 	defer prune.Stop()
 	for {
 		select {
@@ -163,13 +163,13 @@ func (a *Archive) Run(ctx context.Context) error {
 			return nil
 		}
 		select { // the next ones together
-		case <-time.After(gather):
+		case <-time.After(batchDelay):
 		case <-ctx.Done():
 		}
 	}
 }
 
-// write writes down what was observed. Errors are logged: a job must not fail because of its journal.
+// write writes what was observed. Errors are logged: a job must not fail because of its journal.
 func (a *Archive) write(all []observed) {
 	var synced []chan<- struct{}
 	changed := map[string]*entry{}

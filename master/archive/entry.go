@@ -48,7 +48,7 @@ func newEntry(dir, job string) *entry {
 	return e
 }
 
-// mark ends what was written at once. What the file says after the last one counts for nothing.
+// mark ends a batch of lines. Anything after the last mark of a file is ignored.
 type mark struct {
 	Event   string `json:"event"` // written
 	Index   uint64 `json:"index"`
@@ -139,7 +139,7 @@ func (e *entry) take(o observed, changes []state.Change) {
 	e.mu.ended = ends
 }
 
-// gap says that commands are missing.
+// gap records that commands are missing.
 func (e *entry) gap() {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -208,7 +208,7 @@ func (e *entry) sync() error {
 	return nil
 }
 
-// hasEnded tells whether the journal has the end of the job.
+// hasEnded reports whether the journal has the end of the job.
 func (e *entry) hasEnded() bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

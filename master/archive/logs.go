@@ -15,10 +15,10 @@ import (
 )
 
 const (
-	// logsFor is how long fetching the logs of a job may take, and logsTries how often it is tried.
-	logsFor   = 30 * time.Second
-	logsTries = 3
-	logsPause = 5 * time.Second
+	// logsTimeout is how long fetching the logs of a job may take, and logsTries how often it is tried.
+	logsTimeout = 30 * time.Second
+	logsTries   = 3
+	logsPause   = 5 * time.Second
 )
 
 // fetchLogs stores the logs of jobs that have ended.
@@ -64,7 +64,7 @@ func (a *Archive) logsPath(job string) string { return filepath.Join(a.config.Di
 
 // storeLogs stores the log of a job. The file appears when it is complete.
 func (a *Archive) storeLogs(ctx context.Context, job string, last bool) (err error) {
-	ctx, cancel := context.WithTimeout(ctx, logsFor)
+	ctx, cancel := context.WithTimeout(ctx, logsTimeout)
 	defer cancel()
 	path := a.logsPath(job)
 	f, err := os.OpenFile(path+".tmp", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)

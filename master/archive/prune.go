@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// kept is what the archive has of a job that has ended.
-type kept struct {
+// storedJob describes the files of an ended job.
+type storedJob struct {
 	job   string
 	files []string
 	bytes int64
@@ -26,7 +26,7 @@ func (a *Archive) prune(now time.Time) {
 		a.config.Log.Warn("can't look for old journals", "error", err)
 		return
 	}
-	jobs := map[string]*kept{}
+	jobs := map[string]*storedJob{}
 	for _, f := range files {
 		info, err := f.Info()
 		job := jobOf(f.Name())
@@ -34,7 +34,7 @@ func (a *Archive) prune(now time.Time) {
 			continue
 		}
 		if jobs[job] == nil {
-			jobs[job] = &kept{job: job}
+			jobs[job] = &storedJob{job: job}
 		}
 		jobs[job].files = append(jobs[job].files, f.Name())
 		jobs[job].bytes += info.Size()
@@ -42,22 +42,22 @@ func (a *Archive) prune(now time.Time) {
 			jobs[job].at = info.ModTime()
 		}
 	}
-	var latest []*kept
+	var latest []*storedJob
 	for _, k := range jobs {
 		latest = append(latest, k)
 	}
-	slices.SortFunc(latest, func(x, y *kept) int { return y.at.Compare(x.at) })
+	slices.SortFunc(latest, func(x, y *storedJob) int { return y.at.Compare(x.at) })
 	total := int64(0)
 	for _, k := range latest {
 		_, isKnown := known[k.job]
 		age := now.Sub(k.at)
-		if total += k.bytes; total > a.config.Bytes || age > a.config.Age || !isKnown && age > pruneEvery {
+		if total += k.bytes; total > a.config.Bytes || age > a.config.Age || !isKnown && age > pruneInterval {
 			a.remove(k)
 		}
 	}
 }
 
-func (a *Archive) remove(k *kept) {
+func (a *Archive) remove(k *storedJob) {
 	a.mu.Lock()
 	delete(a.mu.jobs, k.job)
 	a.mu.Unlock()

@@ -1,5 +1,5 @@
-// Package journal writes down what happens to a job: its operators, how its stages were planned, how each attempt ended and what it did meanwhile, and
-// how the job ended. A journal is lines of JSON that only grow, so whoever reads it continues where it stopped. It follows from the commands of package
+// Package journal records what happens to a job: its operators, how its stages were planned, how each attempt ended and what it did meanwhile, and
+// how the job ended. A journal is an append-only sequence of JSON lines, so a reader can resume where it stopped. It follows from the commands of package
 // state alone. So every master has the same journals without asking another one, and a job in one process has one, too. The package is pure.
 //
 // The page shows jobs from their journals. Format: docs/format/journal.md.
@@ -82,7 +82,7 @@ func Jobs(c state.Command, changes []state.Change) map[string][]state.Change {
 	return jobs
 }
 
-// changed appends what a job's snapshots tell.
+// changed appends the lines for a change between two snapshots of a job.
 func (w *Writer) changed(dst []byte, c state.Change) []byte {
 	for i, s := range c.After.Stages {
 		before := &state.Stage{}
@@ -273,7 +273,7 @@ func (w *Writer) stage(j *state.Job, s *state.Stage) planned {
 // maxAgain is how many tasks a line names.
 const maxAgain = 10_000
 
-// again appends which finished tasks run again.
+// again appends a line with the finished tasks that must run again.
 func (w *Writer) again(dst []byte, j *state.Job, s, before *state.Stage) []byte {
 	a := again{Event: "again", At: w.at(latest(j)), Stage: s.ID}
 	for t := range s.Changed(before) {
@@ -295,5 +295,5 @@ func latest(j *state.Job) time.Time {
 	return j.Events[len(j.Events)-1].At
 }
 
-// fenced tells whether a command came too late.
+// fenced reports whether a command came too late.
 func fenced(err error) bool { return fault.ClassOf(err) == fault.Fenced }

@@ -9,7 +9,7 @@ import (
 	"fletch/master/state"
 )
 
-// tally adds up what the attempts of a stage say of the most frequent keys of an exchange.
+// tally sums the most frequent keys of an exchange, as the attempts of a stage report them.
 type tally struct {
 	rows float64            // that went to the exchange
 	keys map[string]float64 // of them, by key

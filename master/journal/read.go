@@ -10,7 +10,7 @@ import (
 	"slices"
 )
 
-// Record is what the journal of a job says that has ended.
+// Record is the parsed journal of an ended job.
 type Record struct {
 	Begin    Begin
 	Attempts []Attempt

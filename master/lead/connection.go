@@ -13,8 +13,8 @@ import (
 const (
 	// Heartbeat is how often each side of a connection sends a message. If it has nothing to say, the message is empty.
 	Heartbeat = 500 * time.Millisecond
-	// silence is how long a connection may carry no message before the leader gives it up.
-	silence = 4 * time.Second
+	// silenceTimeout is how long a connection may carry no message before the leader gives it up.
+	silenceTimeout = 4 * time.Second
 )
 
 // Stream sends messages to a worker. Its methods return at once.
@@ -54,13 +54,13 @@ var (
 // same worker ID, the new one is refused. Otherwise two copies of one data directory would keep evicting each other.
 func (l *Coordinator) Connect(now time.Time, stream Stream, hello *api.Hello, then func(error)) *Connection {
 	c := &Connection{hello: hello, stream: stream, jobs: map[string]*sentJob{}, stopped: map[string]bool{}}
-	address, lives := l.namesake(now, hello)
+	address, lives := l.duplicate(now, hello)
 	if !lives {
 		l.register(now, c, then)
 		return c
 	}
 	l.host.Probe(address, func(now time.Time, refused bool) {
-		if _, lives := l.namesake(now, hello); lives && !refused {
+		if _, lives := l.duplicate(now, hello); lives && !refused {
 			then(fault.WithClass(fault.Permanent, fmt.Errorf("worker %s is already running at %s: start this one with a data directory that is not a copy", hello.GetId(), address)))
 			return
 		}
@@ -69,8 +69,8 @@ func (l *Coordinator) Connect(now time.Time, stream Stream, hello *api.Hello, th
 	return c
 }
 
-// namesake returns the address of another process with the worker's ID, if that process was heard from just now.
-func (l *Coordinator) namesake(now time.Time, hello *api.Hello) (address string, lives bool) {
+// duplicate returns the address of another process with the worker's ID, if that process was heard from just now.
+func (l *Coordinator) duplicate(now time.Time, hello *api.Hello) (address string, lives bool) {
 	w := l.workers[hello.GetId()]
 	if w == nil || w.connection == nil || w.connection.hello.GetIncarnation() == hello.GetIncarnation() || w.address == hello.GetAddress() {
 		return "", false
@@ -112,14 +112,14 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 		w.running = nil
 		l.stale = true
 	}
-	if w.epoch != registered.Epoch || w.pausing {
+	if w.epoch != registered.Epoch || w.restarting {
 		for _, j := range l.jobs {
-			delete(j.unable, w.id) // this is usually another process, which may find what the earlier one lacked
+			delete(j.machineFaults, w.id) // this is usually another process, which may find what the earlier one lacked
 		}
 	}
 	known := w.running
 	w.epoch, w.address, w.connection, c.worker = registered.Epoch, c.hello.GetAddress(), c, w
-	w.leaving, w.ending, w.pausing, w.probe = c.hello.GetLeaving(), false, false, probe{}
+	w.leaving, w.ending, w.restarting, w.probe = c.hello.GetLeaving(), false, false, probe{}
 	w.suspended = l.faults.tooMany(w.id, now) // until Tick compares all workers
 	w.running = map[state.AttemptID]*attempt{}
 	if c.hello.GetEpoch() == w.epoch {
@@ -136,9 +136,9 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 			delete(l.running, id)
 		}
 	}
-	l.board.Put(w.view())
+	l.scheduler.Put(w.view())
 	delete(l.awaited, w.id)
-	l.unfit = nil
+	l.excluded = nil
 	c.heard = now
 	l.welcome(c)
 	l.config.Log.Info("worker connected", "worker", w.id, "address", w.address, "epoch", w.epoch, "running", len(w.running))
@@ -148,11 +148,11 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 func (l *Coordinator) welcome(c *Connection) {
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Welcome{Welcome: &api.Welcome{
 		Cluster: l.config.Cluster, Term: l.config.Term, Epoch: c.worker.epoch,
-		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silence.Milliseconds(),
+		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(),
 	}}})
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}})
 	for _, id := range sorted(l.jobs) {
-		c.tellStaging(l.jobs[id])
+		c.sendStaging(l.jobs[id])
 	}
 	for _, id := range c.hello.GetJobs() {
 		if l.jobs[id] == nil {
@@ -181,7 +181,7 @@ func (l *Coordinator) Disconnect(now time.Time, c *Connection, why error) {
 	c.ended = why
 	if w := c.worker; w != nil && w.connection == c {
 		w.connection, w.gone = nil, now
-		l.board.SetSlots(w.id, 0)
+		l.scheduler.SetSlots(w.id, 0)
 		l.config.Log.Warn("worker disconnected", "worker", w.id, "reason", why)
 	}
 }
@@ -194,7 +194,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 	c.heard, c.last = now, s
 	if w := c.worker; w.leaving != s.GetLeaving() || w.ending != s.GetEnding() {
 		w.leaving, w.ending = s.GetLeaving(), s.GetEnding()
-		l.board.SetSlots(w.id, w.slots())
+		l.scheduler.SetSlots(w.id, w.slots())
 	}
 	for _, p := range s.GetProgress() {
 		if id, err := state.ParseAttemptID(p.GetAttempt()); err == nil {
@@ -206,7 +206,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 	for _, e := range s.GetEnded() {
 		l.end(now, c, e)
 	}
-	if s.GetKept() && !c.worker.pausing {
-		l.pause(c.worker)
+	if s.GetKept() && !c.worker.restarting {
+		l.releaseForRestart(c.worker)
 	}
 }

@@ -4,7 +4,7 @@
 // the simulator runs the same code as a master.
 //
 //	Connect, Heartbeat, Disconnect ----> Coordinator ----> Host.Propose: commands for the replicated state
-//	Tick, Step (the time) -------------^   |  `----------> Host.Perform, Abandon, Probe: slow work
+//	Tick, Step (the time) -------------^   |  `----------> Host.RunStep, Abandon, Probe: slow work
 //	the functions that the Host was given -'  `----------> Stream.Send: orders
 //
 // What must survive the term is in the replicated state. A Coordinator learns the rest, which attempt runs where, from
@@ -28,9 +28,9 @@ type Host interface {
 	Read(f func(*state.Machine))
 	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed.
 	Propose(c state.Command, then Then)
-	// Perform performs the next step of a job, planning or publishing, and passes on the command that reports the
+	// RunStep runs the next step of a job, planning or publishing, and passes on the command that reports the
 	// result.
-	Perform(j *state.Job, then func(now time.Time, outcome state.Command))
+	RunStep(j *state.Job, then func(now time.Time, outcome state.Command))
 	// Abandon removes the staged outputs of a job that has not succeeded.
 	Abandon(j *state.Job)
 	// Probe finds out whether an address refuses connections, because no process listens there any more.
@@ -53,16 +53,15 @@ type Config struct {
 	Ended func(outcome string)
 	// JobEnded is called at the end of each job.
 	JobEnded func(state.Status)
-	// Misfit returns why a worker can't open a plugin: with its own program if own is true, and otherwise with the
-	// program that the job names. It returns an empty text if the worker can, or if that is not known. build is
-	// Hello.build. It must return at once. Default: every program can open every plugin.
-	Misfit func(plugin, build string, own bool) string
-	// Unable is called the first time that a worker's machine lacks what a job reads or writes. Perhaps it is this
-	// master that sees another file system than the workers. Default: do nothing.
-	Unable func(*state.Job)
-	// Machine tells whether an address means the same machine that uses it, as 127.0.0.1 does (own), or another machine
-	// than this one (other). Default: neither.
-	Machine func(address string) (own, other bool)
+	// Incompatibility returns why a worker can't open a plugin: with the worker's own program if ownProgram is true, and
+	// otherwise with the program that the job names. It returns "" if the worker can, or if that is not known. build is
+	// Hello.build. It must not block. Default: every program can open every plugin.
+	Incompatibility func(plugin, build string, ownProgram bool) string
+	// MachineFault is called the first time that a worker's machine lacks what a job reads or writes. The cause may be
+	// that this master sees another file system than the workers. Default: do nothing.
+	MachineFault func(*state.Job)
+	// Machine reports whether an address is a loopback address, or belongs to another machine (remote). Default: neither.
+	Machine func(address string) (loopback, remote bool)
 }
 
 // Coordinator makes the decisions of one term. One goroutine owns it.
@@ -70,16 +69,16 @@ type Coordinator struct {
 	config Config
 	host   Host
 
-	number  uint64          // of the next attempt
-	board   *schedule.Board // the workers and what they run, as below
-	workers map[string]*worker
-	running map[state.AttemptID]*attempt
-	jobs    map[string]*job // those that have not ended, and those whose last step is still under way
-	faults  faults
-	unfit   unfit // nil: it has to be computed again
-	// scattered says that some workers are on other machines, and some can be reached only from this machine.
-	scattered bool
-	settling
+	number    uint64              // of the next attempt
+	scheduler *schedule.Scheduler // the workers and what they run, as below
+	workers   map[string]*worker
+	running   map[state.AttemptID]*attempt
+	jobs      map[string]*job // those that have not ended, and those whose last step is still under way
+	faults    faults
+	excluded  exclusions // nil: it has to be computed again
+	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
+	mixedAddresses bool
+	gracePeriod
 	epochs   *api.Epochs // what workers were told
 	stale    bool        // epochs is older than the state
 	released []*Connection
@@ -87,31 +86,31 @@ type Coordinator struct {
 	ticked   time.Time // when Tick was last called
 }
 
-// TickEvery is how often Tick must be called.
-const TickEvery = 250 * time.Millisecond
+// TickInterval is how often Tick must be called.
+const TickInterval = 250 * time.Millisecond
 
 // New returns a Coordinator. It takes the known workers from the state, and cleans up after jobs that have ended
 // without success.
 func New(config Config, host Host, now time.Time) *Coordinator {
-	if config.Misfit == nil {
-		config.Misfit = func(string, string, bool) string { return "" }
+	if config.Incompatibility == nil {
+		config.Incompatibility = func(string, string, bool) string { return "" }
 	}
-	if config.Unable == nil {
-		config.Unable = func(*state.Job) {}
+	if config.MachineFault == nil {
+		config.MachineFault = func(*state.Job) {}
 	}
 	if config.Machine == nil {
-		config.Machine = func(string) (own, other bool) { return false, false }
+		config.Machine = func(string) (loopback, remote bool) { return false, false }
 	}
 	l := &Coordinator{
-		config: config, host: host, board: schedule.NewBoard(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
-		jobs: map[string]*job{}, faults: faults{}, settling: newSettling(now), began: now, ticked: now,
+		config: config, host: host, scheduler: schedule.New(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
+		jobs: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
 	}
 	var ended, active []*state.Job
 	host.Read(func(s *state.Machine) {
 		for _, w := range s.Workers() {
 			if !w.Lost {
 				l.workers[w.ID] = &worker{id: w.ID, epoch: w.Epoch, address: w.Address, gone: now}
-				l.board.Put(l.workers[w.ID].view())
+				l.scheduler.Put(l.workers[w.ID].view())
 				l.awaited[w.ID] = true
 			}
 		}
@@ -127,7 +126,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 			l.note(j.ID, now, fmt.Sprintf("master %s leads, in term %d", config.Master, config.Term))
 		}
 	}
-	l.learnEpochs()
+	l.readEpochs()
 	return l
 }
 
@@ -143,26 +142,26 @@ func (l *Coordinator) Step(now time.Time) (wake time.Time) {
 	l.holdBack(active)
 	for _, s := range active {
 		j := l.jobs[s.ID]
-		l.tellStaging(j)
-		if !j.performing && !j.heldBack && s.NextStep != state.NoStep {
-			l.perform(now, j)
+		l.sendStaging(j)
+		if !j.stepRunning && !j.heldBack && s.NextStep != state.NoStep {
+			l.runStep(now, j)
 		}
 	}
 	if l.stale {
-		l.tellEpochs()
+		l.sendEpochs()
 	}
 	return l.assign(now, active)
 }
 
 // assign starts and stops attempts of the jobs that activeJobs returned.
 func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time) {
-	if !l.settled(now) {
+	if !l.graceOver(now) {
 		return l.until
 	}
-	if l.unfit == nil {
-		l.unfit = l.findUnfit(now, active)
+	if l.excluded == nil {
+		l.excluded = l.findExclusions(now, active)
 	}
-	d := l.board.Assign(active, schedule.Turn{Now: now, Term: l.config.Term, Next: l.number, Unfit: l.unfit})
+	d := l.scheduler.Assign(active, schedule.Round{Now: now, Term: l.config.Term, Next: l.number, Excluded: l.excluded})
 	for _, s := range d.Starts {
 		l.start(now, s)
 	}
@@ -176,7 +175,7 @@ func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time
 
 // Tick checks deadlines: of silent workers, of workers that leave, and of jobs.
 func (l *Coordinator) Tick(now time.Time) {
-	late := now.Sub(l.ticked) > silence/2
+	late := now.Sub(l.ticked) > silenceTimeout/2
 	if l.ticked = now; late {
 		return // this process was held up: handle what the workers have sent meanwhile first
 	}
@@ -185,7 +184,7 @@ func (l *Coordinator) Tick(now time.Time) {
 	}
 	l.closeReleased(now)
 	l.setSlots(now)
-	l.unfit = nil
+	l.excluded = nil
 	for _, id := range sorted(l.jobs) {
 		l.watchJob(now, l.jobs[id])
 	}

@@ -31,16 +31,16 @@ func (l *Coordinator) Unfinished(job string) []state.Ordered {
 			running = append(running, a)
 		}
 	}
-	return atWork(running)
+	return oldestAttempts(running)
 }
 
-// maxAtWork limits the size of a command that lists attempts.
-const maxAtWork = 1000
+// maxListedAttempts limits the size of a command that lists attempts.
+const maxListedAttempts = 1000
 
-// atWork lists attempts for a command: the oldest ones, if there are too many.
-func atWork(running []*attempt) (all []state.Ordered) {
+// oldestAttempts lists attempts for a command: the oldest ones, if there are too many.
+func oldestAttempts(running []*attempt) (all []state.Ordered) {
 	slices.SortFunc(running, func(a, b *attempt) int { return cmp.Or(a.since().Compare(b.since()), a.id.Compare(b.id)) })
-	for _, a := range running[:min(len(running), maxAtWork)] {
+	for _, a := range running[:min(len(running), maxListedAttempts)] {
 		all = append(all, state.Ordered{Attempt: a.id, At: a.since(), Worker: a.worker.id, Rows: a.rows, Bytes: a.bytes})
 	}
 	return all
@@ -63,16 +63,16 @@ func (l *Coordinator) status(now time.Time, w *worker) (state, reason string) {
 	state = w.state()
 	switch {
 	case state == "aside":
-		return state, fmt.Sprintf("it has failed %d times within %v, the last time: %s", maxFaults, faultsFor, cmp.Or(w.fault, "it was lost"))
+		return state, fmt.Sprintf("it has failed %d times within %v, the last time: %s", maxFaults, faultWindow, cmp.Or(w.fault, "it was lost"))
 	case state != "ready":
 		return state, ""
 	}
 	able := false
 	for _, id := range sorted(l.jobs) {
-		if !l.unfit[id][w.id] {
+		if !l.excluded[id][w.id] {
 			able = true
 		} else if reason == "" {
-			reason = fmt.Sprintf("job %s: %s", id, firstLine(l.whyNot(now, l.jobs[id], w)))
+			reason = fmt.Sprintf("job %s: %s", id, firstLine(l.whyExcluded(now, l.jobs[id], w)))
 		}
 	}
 	if reason != "" && !able {
@@ -116,19 +116,19 @@ func (l *Coordinator) Connected() (n int) {
 	return n
 }
 
-// AtWork returns how many attempts were ordered and are not known to have ended.
-func (l *Coordinator) AtWork() int { return len(l.running) }
+// RunningAttempts returns how many attempts were ordered and are not known to have ended.
+func (l *Coordinator) RunningAttempts() int { return len(l.running) }
 
 // Jobs returns how many unfinished jobs are making progress, and how many wait, usually for workers.
 func (l *Coordinator) Jobs() (running, waiting int) {
-	atWork := map[string]bool{}
+	hasAttempts := map[string]bool{}
 	for id := range l.running {
-		atWork[id.Job] = true
+		hasAttempts[id.Job] = true
 	}
 	for id, j := range l.jobs {
 		switch {
 		case j.state == nil || j.state.Status.Ended():
-		case atWork[id] || !j.heldBack && j.state.NextStep != state.NoStep:
+		case hasAttempts[id] || !j.heldBack && j.state.NextStep != state.NoStep:
 			running++
 		default:
 			waiting++

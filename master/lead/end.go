@@ -26,7 +26,7 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	if a.deciding {
 		return // the earlier report will be acknowledged
 	}
-	if e.GetError().GetOfMachine() && l.rerunsElsewhere(now, a, e.GetError().GetMessage()) {
+	if e.GetError().GetOfMachine() && l.excludeWorker(now, a, e.GetError().GetMessage()) {
 		l.config.Log.Warn("an attempt failed because its machine lacks something", "attempt", a.name, "worker", a.worker.id, "error", e.GetError().GetMessage())
 		l.acknowledge(a, failed, true)
 		return
@@ -42,7 +42,7 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		command = c
 	case state.Fail:
 		if e.GetError().GetOfMachine() {
-			c.Class = l.classElsewhere(now, id.Job, c.Class)
+			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}
 		c.Ordered = a.ordered
 		command = c

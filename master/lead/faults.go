@@ -5,9 +5,9 @@ import (
 )
 
 const (
-	// maxFaults is how many faults within faultsFor suspend a worker.
-	maxFaults = 3
-	faultsFor = 10 * time.Minute
+	// maxFaults is how many faults within faultWindow suspend a worker.
+	maxFaults   = 3
+	faultWindow = 10 * time.Minute
 )
 
 // faults are the latest faults of each worker: attempts that failed for a reason that lies with the worker, and losses.
@@ -25,31 +25,31 @@ func (f faults) add(worker string, began, now time.Time) (counts bool) {
 	return true
 }
 
-// tooMany tells whether a worker has had too many faults recently.
+// tooMany reports whether a worker has had too many faults recently.
 func (f faults) tooMany(worker string, now time.Time) bool {
 	list := f[worker]
-	if len(list) > 0 && now.Sub(list[len(list)-1]) > faultsFor {
+	if len(list) > 0 && now.Sub(list[len(list)-1]) > faultWindow {
 		delete(f, worker)
 	}
-	return len(list) == maxFaults && now.Sub(list[0]) <= faultsFor
+	return len(list) == maxFaults && now.Sub(list[0]) <= faultWindow
 }
 
 // setSlots tells the scheduler how many attempts each worker may run now. If more than half of the workers that could
 // work would be suspended, the fault is not theirs, and none is suspended.
 func (l *Coordinator) setSlots(now time.Time) {
-	able, aside := 0, 0
+	available, suspended := 0, 0
 	for _, w := range l.workers {
 		w.suspended = false
 		if w.slots() == 0 {
 			continue
 		}
-		able++
+		available++
 		if w.suspended = l.faults.tooMany(w.id, now); w.suspended {
-			aside++
+			suspended++
 		}
 	}
 	for _, w := range l.workers {
-		w.suspended = w.suspended && 2*aside <= able
-		l.board.SetSlots(w.id, w.slots())
+		w.suspended = w.suspended && 2*suspended <= available
+		l.scheduler.SetSlots(w.id, w.slots())
 	}
 }

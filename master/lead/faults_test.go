@@ -9,13 +9,13 @@ import (
 	"fletch/master/schedule"
 )
 
-// TestAside makes workers fail too often, one after the other. With the third of four, the workers are not to blame.
-func TestAside(t *testing.T) {
-	l := &Coordinator{board: schedule.NewBoard(), workers: map[string]*worker{}, faults: faults{}}
+// TestSuspension makes workers fail too often, one after the other. With the third of four, the workers are not to blame.
+func TestSuspension(t *testing.T) {
+	l := &Coordinator{scheduler: schedule.New(), workers: map[string]*worker{}, faults: faults{}}
 	for i := range 4 {
 		id := fmt.Sprint("w", i)
 		l.workers[id] = &worker{id: id, connection: &Connection{hello: &api.Hello{Slots: 2}}}
-		l.board.Put(l.workers[id].view())
+		l.scheduler.Put(l.workers[id].view())
 	}
 	now := time.Unix(1e9, 0)
 	for i, want := range []int{1, 2, 0, 0} {
@@ -24,20 +24,20 @@ func TestAside(t *testing.T) {
 			l.faults.add(fmt.Sprint("w", i), now, now)
 		}
 		l.setSlots(now)
-		aside := 0
+		suspended := 0
 		for _, w := range l.workers {
 			if w.suspended != (w.slots() == 0) {
 				t.Errorf("%s is suspended: %t, and has %d slots", w.id, w.suspended, w.slots())
 			}
 			if w.suspended {
-				aside++
+				suspended++
 			}
 		}
-		if aside != want {
-			t.Errorf("%d workers have failed too often, %d are suspended, want %d", i+1, aside, want)
+		if suspended != want {
+			t.Errorf("%d workers have failed too often, %d are suspended, want %d", i+1, suspended, want)
 		}
 	}
-	if l.setSlots(now.Add(2 * faultsFor)); l.workers["w0"].suspended {
+	if l.setSlots(now.Add(2 * faultWindow)); l.workers["w0"].suspended {
 		t.Error("faults are not forgotten")
 	}
 }

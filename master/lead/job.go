@@ -12,15 +12,15 @@ import (
 
 // job is what the Coordinator knows about a job besides its replicated state.
 type job struct {
-	state      *state.Job
-	performing bool               // its next step is under way
-	heldBack   bool               // it may not start yet, because others run
-	expiring   bool               // its deadline has passed
-	producers  map[int]*producers // by stage
-	unable     map[string]unable  // by ID, workers whose machines lack something
-	lacking    bool               // Config.Unable was called for the job
-	staging    *api.StagingOrder  // what the workers were told; nil before
-	progress   progress
+	state           *state.Job
+	stepRunning     bool                    // its next step is under way
+	heldBack        bool                    // it may not start yet, because others run
+	expiring        bool                    // its deadline has passed
+	producers       map[int]*producers      // by stage
+	machineFaults   map[string]machineFault // by ID, workers whose machines lack something
+	hadMachineFault bool                    // Config.MachineFault was called for the job
+	staging         *api.StagingOrder       // what the workers were told; nil before
+	progress        progress
 }
 
 // activeJobs reads the snapshots of the jobs that have not ended, in the order of submission, and forgets the others.
@@ -35,15 +35,15 @@ func (l *Coordinator) activeJobs() (active []*state.Job) {
 	})
 	for _, a := range active {
 		if l.jobs[a.ID] == nil {
-			l.jobs[a.ID] = &job{producers: map[int]*producers{}, unable: map[string]unable{}}
-			l.unfit = nil
+			l.jobs[a.ID] = &job{producers: map[int]*producers{}, machineFaults: map[string]machineFault{}}
+			l.excluded = nil
 		}
 		l.jobs[a.ID].state = a
 	}
 	if len(l.jobs) > len(active) {
 		for _, id := range sorted(l.jobs) {
 			// Wait for the running step: only then are all its staged files there to be removed.
-			if j := l.jobs[id]; !j.performing && (j.state == nil || j.state.Status.Ended()) {
+			if j := l.jobs[id]; !j.stepRunning && (j.state == nil || j.state.Status.Ended()) {
 				l.releaseJob(id, j)
 			}
 		}
@@ -51,8 +51,8 @@ func (l *Coordinator) activeJobs() (active []*state.Job) {
 	return active
 }
 
-// tellStaging tells all workers where a job has staged its outputs, once it has begun.
-func (l *Coordinator) tellStaging(j *job) {
+// sendStaging tells all workers where a job has staged its outputs, once it has begun.
+func (l *Coordinator) sendStaging(j *job) {
 	if j.staging != nil || j.state.Status == state.Waiting {
 		return
 	}
@@ -63,12 +63,12 @@ func (l *Coordinator) tellStaging(j *job) {
 		}
 	}
 	for _, id := range sorted(l.workers) {
-		l.workers[id].connection.tellStaging(j)
+		l.workers[id].connection.sendStaging(j)
 	}
 }
 
-// tellStaging does nothing for a worker that is disconnected, or a job that has not begun.
-func (c *Connection) tellStaging(j *job) {
+// sendStaging does nothing for a worker that is disconnected, or a job that has not begun.
+func (c *Connection) sendStaging(j *job) {
 	if c != nil && j.staging != nil {
 		c.send(&api.MasterMessage{Message: &api.MasterMessage_Staging{Staging: j.staging}})
 	}
@@ -88,31 +88,31 @@ func (l *Coordinator) releaseJob(id string, j *job) {
 	if j.state != nil {
 		l.config.JobEnded(j.state.Status)
 		l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
-		if j.state.Status != state.Succeeded || j.lacking { // staged files may be left, even on another file system than the published ones
+		if j.state.Status != state.Succeeded || j.hadMachineFault { // staged files may be left, even on another file system than the published ones
 			l.host.Abandon(j.state)
 		}
 	}
 }
 
-// perform starts the next step of a job. Its result is a command.
-func (l *Coordinator) perform(now time.Time, j *job) {
-	j.performing = true
+// runStep starts the next step of a job. Its result is a command.
+func (l *Coordinator) runStep(now time.Time, j *job) {
+	j.stepRunning = true
 	snapshot := j.state
 	done := func(now time.Time, o state.Outcome, err error) { l.finishStep(now, j, snapshot, o, err) }
 	if snapshot.NextStep == state.StepCommit {
 		l.host.Propose(state.Publish{Job: snapshot.ID, At: now}, done)
 		return
 	}
-	l.host.Perform(snapshot, func(_ time.Time, outcome state.Command) { l.host.Propose(outcome, done) })
+	l.host.RunStep(snapshot, func(_ time.Time, outcome state.Command) { l.host.Propose(outcome, done) })
 }
 
 // finishStep handles the result of a step on snapshot. Some commands would be refused again and again, because they are too
 // large or a broken engine made them. They end the job.
 func (l *Coordinator) finishStep(now time.Time, j *job, snapshot *state.Job, o state.Outcome, err error) {
 	if err == nil || fault.ClassOf(err) == fault.Fenced || o.Job != nil && o.Job != snapshot {
-		j.performing = false
+		j.stepRunning = false
 		return
 	}
 	abort := state.Abort{Job: snapshot.ID, Class: fault.Permanent, Message: fmt.Sprintf("the job can't continue: %v", err), At: now}
-	l.host.Propose(abort, func(time.Time, state.Outcome, error) { j.performing = false })
+	l.host.Propose(abort, func(time.Time, state.Outcome, error) { j.stepRunning = false })
 }

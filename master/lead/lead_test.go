@@ -19,8 +19,8 @@ func TestLostWorker(t *testing.T) {
 		refuses bool
 		after   time.Duration
 	}{
-		"its process has ended": {true, refusedFor + 2*TickEvery},
-		"the reason is unknown": {false, lostAfter + TickEvery},
+		"its process has ended": {true, refusalPeriod + 2*TickInterval},
+		"the reason is unknown": {false, lostAfter + TickInterval},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
@@ -29,11 +29,11 @@ func TestLostWorker(t *testing.T) {
 			one.finish(2, nil)
 			w.refuse["w1:1"] = test.refuses
 			one.leave()
-			w.pass(test.after - 2*TickEvery)
+			w.pass(test.after - 2*TickInterval)
 			if worker, _ := w.machine.Worker("w1"); worker.Lost {
 				t.Error("the worker was declared lost too early")
 			}
-			w.pass(2 * TickEvery)
+			w.pass(2 * TickInterval)
 			if worker, _ := w.machine.Worker("w1"); !worker.Lost {
 				t.Fatalf("the worker is not lost after %v", test.after)
 			}
@@ -80,11 +80,11 @@ func TestSilentWorker(t *testing.T) {
 	w := newWorld(t)
 	one := w.connect(&api.Hello{Id: "w1", Slots: 4})
 	one.silent = true
-	w.pass(silence)
+	w.pass(silenceTimeout)
 	if one.closed != nil {
-		t.Errorf("the stream was ended after %v: %v", silence, one.closed)
+		t.Errorf("the stream was ended after %v: %v", silenceTimeout, one.closed)
 	}
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	if one.closed == nil {
 		t.Error("the stream of a silent worker is still open")
 	}
@@ -116,7 +116,7 @@ func TestStreamEndsWhileRegistering(t *testing.T) {
 		t.Errorf("attempts were started on a stream that had ended: %v", dying.started)
 	}
 	w.refuse["w1:1"] = true
-	w.pass(2 * refusedFor)
+	w.pass(2 * refusalPeriod)
 	two := w.connect(&api.Hello{Id: "w2", Slots: 4})
 	w.finishAll(two)
 	w.wantSucceeded("a")
@@ -128,7 +128,7 @@ func TestLateEnds(t *testing.T) {
 	one, two := w.connect(&api.Hello{Id: "w1", Slots: 2}), w.connect(&api.Hello{Id: "w2", Slots: 2})
 	w.submit("a", 4, state.Settings{MaxRetryable: 1})
 	one.silent = true
-	w.pass(silence + lostAfter + 2*TickEvery)
+	w.pass(silenceTimeout + lostAfter + 2*TickInterval)
 	again := w.connect(&api.Hello{Id: "w1", Slots: 2, Epoch: one.epoch})
 	late := again.epoch
 	again.started = append(slices.Clone(one.started), again.started...)
@@ -155,7 +155,7 @@ func TestLeaving(t *testing.T) {
 	if leaving, err := w.leader.Drain("w1", time.Minute); !leaving || err != nil {
 		t.Errorf("it leaves: %t, %v", leaving, err)
 	}
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	one.finish(2, nil)
 	w.pass(time.Second)
 	if len(one.started) > 0 || one.released {
@@ -163,14 +163,14 @@ func TestLeaving(t *testing.T) {
 	}
 	w.finishAll(two)
 	w.wantSucceeded("a")
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	if !one.released {
 		t.Error("the worker is not released although it is not needed any more")
 	}
 	if w.job("a").Stages[0].Failed > 0 || w.ended[failed] > 0 {
 		t.Error("a task failed as its worker left")
 	}
-	if w.pass(2 * silence); one.closed == nil {
+	if w.pass(2 * silenceTimeout); one.closed == nil {
 		t.Error("the stream of a worker that has left is still open")
 	}
 	if _, err := w.leader.Drain("w1", time.Minute); err == nil || w.leader.Knows("w1") {
@@ -185,7 +185,7 @@ func TestLeavingTooSlowly(t *testing.T) {
 	w.submit("a", 4, state.Settings{MaxRetryable: 1})
 	one.finish(1, nil)
 	one.say(&api.Heartbeat{Leaving: true, Ending: true})
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	if !one.released {
 		t.Error("the worker is not released when its time is up")
 	}
@@ -209,18 +209,18 @@ func TestFaultyWorker(t *testing.T) {
 		t.Errorf("a worker that may have been unable to begin a job is told of it %d times, want %d", len(one.told), maxFaults)
 	}
 	two.leave()
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	if len(one.started) != 1 {
 		t.Error("the only worker that is left gets no attempts")
 	}
 	w.finishAll(one)
 	w.refuse["w2:1"] = true
-	w.pass(2 * refusedFor)
+	w.pass(2 * refusalPeriod)
 	w.finishAll(one)
 	w.wantSucceeded("a")
 	w.submit("b", 1, state.Settings{})
 	w.connect(&api.Hello{Id: "w3", Slots: 1})
-	w.pass(faultsFor)
+	w.pass(faultWindow)
 	w.submit("c", 20, state.Settings{})
 	if len(one.started) == 0 {
 		t.Error("faults of long ago count")
@@ -265,9 +265,9 @@ func TestNextLeaderWaitsNotForEver(t *testing.T) {
 	w.refuse["w1:1"] = true
 	w.lead()
 	again := w.connect(&api.Hello{Id: "w2", Slots: 4, Epoch: two.epoch, Running: names(two.started)})
-	w.pass(refusedFor + 3*TickEvery)
+	w.pass(refusalPeriod + 3*TickInterval)
 	if len(again.started) != 2 {
-		t.Errorf("%d attempts were started %v after the leader was gone, want those of the other worker", len(again.started), refusedFor+3*TickEvery)
+		t.Errorf("%d attempts were started %v after the leader was gone, want those of the other worker", len(again.started), refusalPeriod+3*TickInterval)
 	}
 }
 
@@ -279,7 +279,7 @@ func TestDeadline(t *testing.T) {
 	if w.job("a").Status != state.Running {
 		t.Errorf("the job is %s before its deadline", w.job("a").Status)
 	}
-	w.pass(2 * TickEvery)
+	w.pass(2 * TickInterval)
 	if j := w.job("a"); j.Status != state.Failed || !strings.Contains(j.Err().Error(), "deadline of 1m0s") {
 		t.Errorf("the job is %s: %v", j.Status, j.Err())
 	}
@@ -363,7 +363,7 @@ func TestCancelDuringAStep(t *testing.T) {
 	w := newWorld(t)
 	w.submit("a", 1, state.Settings{})
 	finishStep := w.leader.jobs["a"]
-	finishStep.performing = true
+	finishStep.stepRunning = true
 	if _, err := w.machine.Apply(state.Cancel{Job: "a", At: w.now}); err != nil {
 		t.Fatal(err)
 	}
@@ -391,7 +391,7 @@ func TestSlowWorker(t *testing.T) {
 		t.Fatalf("%d second attempts run, want one: a quarter of the slots", len(two.started))
 	}
 	two.finish(1, nil)
-	w.pass(TickEvery)
+	w.pass(TickInterval)
 	if len(one.stopped) != 1 {
 		t.Errorf("stopped %v, want the loser", one.stopped)
 	}

@@ -13,9 +13,9 @@ import (
 // A worker is always lost by state.Lose, for one of these reasons: it was silent for too long; its address refuses
 // connections, as its process has ended; or it has left.
 
-// refusedFor is how long the address of a missing worker has to refuse connections before the worker is lost. If the
+// refusalPeriod is how long the address of a missing worker has to refuse connections before the worker is lost. If the
 // worker has only lost its connection to this master, it is back by then.
-const refusedFor = time.Second
+const refusalPeriod = time.Second
 
 // probe is what is known about the address of a missing worker.
 type probe struct {
@@ -27,15 +27,15 @@ type probe struct {
 func (l *Coordinator) watch(now time.Time, w *worker) {
 	switch {
 	case w.losing:
-	case w.connection != nil && now.Sub(w.connection.heard) > silence:
+	case w.connection != nil && now.Sub(w.connection.heard) > silenceTimeout:
 		l.config.Log.Warn("a worker is silent", "worker", w.id, "for", now.Sub(w.connection.heard).Round(time.Millisecond))
 		l.Disconnect(now, w.connection, errSilent)
 	case w.connection != nil:
 		l.watchLeaving(now, w)
 	case now.Sub(w.gone) > l.config.LostAfter:
 		l.lose(now, w, fmt.Sprintf("it was gone for %v", now.Sub(w.gone).Round(100*time.Millisecond)))
-	case w.pausing: // its next process is not listening yet, which is expected
-	case !w.probe.refused.IsZero() && now.Sub(w.probe.refused) >= refusedFor:
+	case w.restarting: // its next process is not listening yet, which is expected
+	case !w.probe.refused.IsZero() && now.Sub(w.probe.refused) >= refusalPeriod:
 		l.lose(now, w, "its process has ended")
 	case !w.probe.asking:
 		w.probe.asking = true
@@ -54,21 +54,21 @@ func (l *Coordinator) watch(now time.Time, w *worker) {
 func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 	w.losing = true
 	l.config.Log.Warn("a worker is lost: its tasks run elsewhere", "worker", w.id, "reason", reason)
-	l.host.Propose(state.Lose{Worker: w.id, Epoch: w.epoch, Reason: reason, At: now, Running: atWork(slices.Collect(maps.Values(w.running)))}, func(now time.Time, _ state.Outcome, err error) {
+	l.host.Propose(state.Lose{Worker: w.id, Epoch: w.epoch, Reason: reason, At: now, Running: oldestAttempts(slices.Collect(maps.Values(w.running)))}, func(now time.Time, _ state.Outcome, err error) {
 		w.losing = false
 		if err != nil {
 			return // another incarnation of the worker has connected meanwhile
 		}
-		l.tellJobs(now, w, reason)
+		l.noteLoss(now, w, reason)
 		for _, a := range w.running {
 			delete(l.running, a.id)
 		}
 		delete(l.workers, w.id)
 		delete(l.awaited, w.id)
-		l.board.Remove(w.id)
+		l.scheduler.Remove(w.id)
 		l.stale = true
 		switch {
-		case w.connection == nil && w.pausing:
+		case w.connection == nil && w.restarting:
 		case w.connection == nil:
 			l.faults.add(w.id, now, now)
 		case w.leaving:
@@ -79,8 +79,8 @@ func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 	})
 }
 
-// tellJobs adds an event to each job that had attempts running on a lost worker.
-func (l *Coordinator) tellJobs(now time.Time, w *worker, reason string) {
+// noteLoss adds an event to each job that had attempts running on a lost worker.
+func (l *Coordinator) noteLoss(now time.Time, w *worker, reason string) {
 	running := map[string]int{}
 	for id := range w.running {
 		running[id.Job]++
@@ -92,8 +92,8 @@ func (l *Coordinator) tellJobs(now time.Time, w *worker, reason string) {
 	}
 }
 
-// learnEpochs reads the current epochs of all workers from the state.
-func (l *Coordinator) learnEpochs() {
+// readEpochs reads the current epochs of all workers from the state.
+func (l *Coordinator) readEpochs() {
 	l.epochs, l.stale = &api.Epochs{}, false
 	l.host.Read(func(s *state.Machine) {
 		for _, w := range s.Workers() {
@@ -105,9 +105,9 @@ func (l *Coordinator) learnEpochs() {
 	})
 }
 
-// tellEpochs sends all workers the current epochs, so that no reader waits for a lost worker.
-func (l *Coordinator) tellEpochs() {
-	l.learnEpochs()
+// sendEpochs sends all workers the current epochs, so that no reader waits for a lost worker.
+func (l *Coordinator) sendEpochs() {
+	l.readEpochs()
 	m := &api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}}
 	for _, id := range sorted(l.workers) {
 		if c := l.workers[id].connection; c != nil {

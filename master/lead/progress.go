@@ -56,17 +56,17 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	}
 }
 
-// Waits returns what a job waits for that can't continue by itself. It is empty if the job continues.
+// Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state == nil || j.state.Status.Ended() || !j.heldBack && j.state.NextStep != state.NoStep || l.atWork(id) > 0 {
+	if j == nil || j.state == nil || j.state.Status.Ended() || !j.heldBack && j.state.NextStep != state.NoStep || l.countRunning(id) > 0 {
 		return ""
 	}
 	return l.waits(j)
 }
 
-// atWork returns the number of running attempts of a job.
-func (l *Coordinator) atWork(job string) (n int) {
+// countRunning returns the number of running attempts of a job.
+func (l *Coordinator) countRunning(job string) (n int) {
 	for id := range l.running {
 		if id.Job == job {
 			n++
@@ -92,8 +92,8 @@ func (l *Coordinator) waits(j *job) string {
 		return "its outputs are being published"
 	case j.state.NextStep != state.NoStep && !j.heldBack:
 		return "it is being planned"
-	case l.atWork(j.state.ID) > 0:
-		return l.listAtWork(j.state.ID)
+	case l.countRunning(j.state.ID) > 0:
+		return l.describeRunning(j.state.ID)
 	case connected == 0 && len(gone) > 0:
 		return "no worker is connected, these are gone: " + strings.Join(gone[:min(len(gone), maxNamed)], ", ")
 	case connected == 0:
@@ -113,8 +113,8 @@ func (l *Coordinator) waits(j *job) string {
 // maxNamed is how many things of one kind a message names.
 const maxNamed = 5
 
-// listAtWork names the running attempts of a job.
-func (l *Coordinator) listAtWork(job string) string {
+// describeRunning names the running attempts of a job.
+func (l *Coordinator) describeRunning(job string) string {
 	var names []string
 	for _, w := range sorted(l.workers) {
 		for id, a := range l.workers[w].running {

@@ -22,7 +22,7 @@ type worker struct {
 	fault      string      // the latest failure of its attempts; empty if there was none
 	leaving    bool        // it takes no more attempts
 	ending     bool        // its time to leave is up
-	pausing    bool        // its next process will take over all that it holds
+	restarting bool        // its next process will take over all that it holds
 	probe      probe
 }
 
@@ -32,12 +32,12 @@ type attempt struct {
 	name        string
 	worker      *worker
 	ordered     time.Time // zero if another leader ordered it
-	adopted     time.Time // when this one has heard of it, in that case
+	adopted     time.Time // if ordered is zero: when this leader learned of it
 	rows, bytes int64
 	deciding    bool // its end is proposed
 }
 
-// since returns a time at which the attempt was there already.
+// since returns the earliest known time at which the attempt existed.
 func (a *attempt) since() time.Time {
 	if a.ordered.IsZero() {
 		return a.adopted
@@ -85,5 +85,5 @@ func (w *worker) endJob(id string) {
 func (l *Coordinator) forget(a *attempt) {
 	delete(l.running, a.id)
 	delete(a.worker.running, a.id)
-	l.board.End(a.id)
+	l.scheduler.End(a.id)
 }

@@ -60,7 +60,7 @@ func (w *world) Propose(c state.Command, then Then) {
 	})
 }
 
-func (w *world) Perform(j *state.Job, then func(time.Time, state.Command)) {
+func (w *world) RunStep(j *state.Job, then func(time.Time, state.Command)) {
 	w.work = append(w.work, func() {
 		if j.NextStep == state.StepPublish {
 			then(w.now, state.Published{Job: j.ID, At: w.now})
@@ -92,7 +92,7 @@ func (w *world) settle() {
 // pass lets time pass, in which connected workers send their heartbeats.
 func (w *world) pass(d time.Duration) {
 	for until := w.now.Add(d); w.now.Before(until); {
-		w.now = w.now.Add(TickEvery)
+		w.now = w.now.Add(TickInterval)
 		for _, p := range w.peers {
 			if !p.silent && p.closed == nil {
 				p.say(&api.Heartbeat{})

@@ -27,7 +27,7 @@ const voteKey = "LastVoteTerm"
 var errAbstains = errors.New("this master started with an empty directory: it votes once all others have answered and it has their entries")
 
 const (
-	abstentionPause = 50 * time.Millisecond // between two rounds of questions
+	abstentionPause = 50 * time.Millisecond // between two rounds of polling the other masters
 	firstEntries    = 1                     // in the log of a new master: the first members
 )
 
@@ -53,13 +53,13 @@ func (n *node) mayVote() bool {
 		}
 	}
 	last := make([]int64, len(voters))
-	var questions sync.WaitGroup
+	var requests sync.WaitGroup
 	for i, s := range voters {
 		if string(s.ID) != n.config.ID {
-			questions.Go(func() { last[i] = n.stream.lastOf(n.stream.ctx, string(s.Address)) })
+			requests.Go(func() { last[i] = n.stream.lastIndexOf(n.stream.ctx, string(s.Address)) })
 		}
 	}
-	questions.Wait()
+	requests.Wait()
 	own := int64(n.raft.LastIndex()) // read after the answers: what the others had then is what counts
 	fresh, caughtUp := 0, own > firstEntries
 	for i, s := range voters {
@@ -74,9 +74,9 @@ func (n *node) mayVote() bool {
 	return caughtUp || fresh > len(voters)/2
 }
 
-// lastOf returns the last index of another master's log, or -1 if that master does not say.
-func (s *stream) lastOf(ctx context.Context, address string) int64 {
-	conn, _, err := s.dial(ctx, address, knockWait)
+// lastIndexOf returns the last index of another master's log, or -1 if that master does not say.
+func (s *stream) lastIndexOf(ctx context.Context, address string) int64 {
+	conn, _, err := s.dial(ctx, address, dialTimeout)
 	if err != nil || conn.Close() != nil {
 		return -1
 	}

@@ -47,7 +47,7 @@ func (r *Replica) Apply(ctx context.Context, commands ...state.Command) []Outcom
 	return outcomes
 }
 
-// fits tells whether another command fits into the proposal.
+// fits reports whether another command fits into the proposal.
 func (p *proposal) fits(payload []byte) bool {
 	return p.commands < packCommands && len(p.payload)+len(payload) <= packBytes
 }
@@ -56,7 +56,7 @@ func (p *proposal) fits(payload []byte) bool {
 func (r *Replica) await(ctx context.Context, p *proposal) ([]Outcome, error) {
 	select {
 	case <-p.done:
-		return p.outcomes, r.explain(p.err)
+		return p.outcomes, r.translate(p.err)
 	case <-ctx.Done():
 		return nil, fmt.Errorf("%w: %w", ErrUnknown, context.Cause(ctx))
 	}

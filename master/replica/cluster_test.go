@@ -22,8 +22,8 @@ import (
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// patience ends a test that hangs. It is far longer than any wait takes.
-const patience = time.Minute
+// testTimeout ends a test that hangs. It is far longer than any wait takes.
+const testTimeout = time.Minute
 
 // cluster is a group of masters in this process, with real directories.
 type cluster struct {
@@ -100,7 +100,7 @@ func (c *cluster) open(id string, config Config) *Replica {
 	c.t.Helper()
 	m := c.masters[id]
 	if c.tcp {
-		config.Listener, config.WriteDeadline = listenTCP(c.t, m.Address), patience
+		config.Listener, config.WriteDeadline = listenTCP(c.t, m.Address), testTimeout
 	} else {
 		config.Listener = listenInMemory(m.Address)
 	}
@@ -136,7 +136,7 @@ func receive[T any](t testing.TB, from <-chan T) T {
 	select {
 	case x := <-from:
 		return x
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatal("nothing has come in time")
 		panic("unreachable")
 	}
@@ -182,7 +182,7 @@ func (c *cluster) close() {
 // leader waits for a leader that has taken over. It always lets some time pass, so that loops around it don't stop a bubble's clock.
 func (c *cluster) leader() *master {
 	c.t.Helper()
-	deadline := time.Now().Add(patience)
+	deadline := time.Now().Add(testTimeout)
 	for time.Now().Before(deadline) {
 		<-time.After(5 * time.Millisecond)
 		if m := c.tryLeader(); m != nil {
@@ -228,7 +228,7 @@ func (c *cluster) followers() []*master {
 // the election timeout.
 func (c *cluster) handOver(leader *master, f func(context.Context) error) {
 	c.t.Helper()
-	for late := time.Now().Add(patience); ; <-time.After(5 * time.Millisecond) {
+	for late := time.Now().Add(testTimeout); ; <-time.After(5 * time.Millisecond) {
 		err := f(c.context())
 		if err == nil || leader.replica.running().State() != raft.Leader {
 			return
@@ -240,8 +240,8 @@ func (c *cluster) handOver(leader *master, f func(context.Context) error) {
 }
 
 func (c *cluster) context() context.Context {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
-	time.AfterFunc(2*patience, cancel)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
+	time.AfterFunc(2*testTimeout, cancel)
 	return ctx
 }
 
@@ -274,7 +274,7 @@ func (c *cluster) must(commands ...state.Command) {
 // eventually waits until a master's state is as wanted.
 func eventually(t testing.TB, r *Replica, what string, want func(*state.Machine) bool) {
 	t.Helper()
-	timeout := time.After(patience)
+	timeout := time.After(testTimeout)
 	for {
 		changed := r.Changed()
 		ok := false

@@ -29,9 +29,9 @@ type Config struct {
 	Bootstrap []Server
 	// Listener returns the connections that start with PreamblePrefix. Run closes it.
 	Listener net.Listener
-	// Credentials is this master; nil if the cluster has no secret.
+	// Credentials authenticate this master; nil if the cluster has no secret.
 	Credentials *trust.Credentials
-	// Archive is told the commands that were applied, and must run as long as the replica; nil if there is none.
+	// Archive receives the commands that were applied, and must run as long as the replica; nil if there is none.
 	Archive *archive.Archive
 	// Log receives what happens. Default: nothing is logged.
 	Log *slog.Logger

@@ -146,7 +146,7 @@ func TestMissingSnapshot(t *testing.T) {
 			t.Fatal(err)
 		}
 		c.masters["m1"].stop = nil
-		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // a replica that starts without a state would serve for ever
+		ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second) // a replica that starts without a state would serve forever
 		defer cancel()
 		if err := c.open("m1", Config{}).Run(ctx); !errors.Is(err, errDamaged) || !strings.Contains(err.Error(), "a snapshot is missing") {
 			t.Errorf("Run: %v, want the snapshot that is missing", err)

@@ -52,29 +52,29 @@ func TestElectionAfterFailedTransfer(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		c := newCluster(t, 3)
 		c.must(submitOf("before", 1))
-		leader, heir := c.leader(), c.followers()[0]
-		c.stop(heir.ID)
+		leader, successor := c.leader(), c.followers()[0]
+		c.stop(successor.ID)
 		slow := &slowTerm{armed: make(chan struct{}), let: make(chan struct{}), asked: make(chan struct{})}
-		c.runWith(heir.ID, Config{}, func(s store) store {
+		c.runWith(successor.ID, Config{}, func(s store) store {
 			slow.store = s
 			return slow
 		})
-		c.masters[heir.ID].fails = false
-		eventually(t, c.masters[heir.ID].replica, "has the job", has("before"))
+		c.masters[successor.ID].fails = false
+		eventually(t, c.masters[successor.ID].replica, "has the job", has("before"))
 
 		close(slow.armed)
-		transfer := leader.replica.running().LeadershipTransferToServer(raft.ServerID(heir.ID), raft.ServerAddress(heir.Address))
+		transfer := leader.replica.running().LeadershipTransferToServer(raft.ServerID(successor.ID), raft.ServerAddress(successor.Address))
 		receive(t, slow.asked)
 		if err := transfer.Error(); err == nil {
 			t.Fatal("leadership went to a master that can't write its term")
 		}
-		// The heir misses these entries, so the others won't elect it.
+		// The successor misses these entries, so the others won't elect it.
 		if err := leader.replica.Apply(c.context(), submitOf("between", 1))[0].Err; err != nil {
 			t.Fatal(err)
 		}
 		c.kill(leader.ID)
 		close(slow.let)
-		if next := c.leader(); next.ID == heir.ID || next.ID == leader.ID {
+		if next := c.leader(); next.ID == successor.ID || next.ID == leader.ID {
 			t.Errorf("%s leads", next.ID)
 		}
 		c.must(submitOf("after", 1))
@@ -108,7 +108,7 @@ func TestTransferThatNeverEnds(t *testing.T) {
 		victim := c.followers()[0].ID
 		c.stop(victim)
 		r := c.open(victim, Config{})
-		r.transferWait = 100 * time.Millisecond
+		r.transferTimeout = 100 * time.Millisecond
 		m := c.masters[victim]
 		ended := make(chan error, 1)
 		m.replica, m.fails = r, true

@@ -37,7 +37,7 @@ func TestReleasedDirectories(t *testing.T) {
 					}
 				}()
 				var have string
-				ctx, cancel := context.WithTimeout(t.Context(), patience)
+				ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 				defer cancel()
 				err = r.Leading(ctx, func(context.Context, uint64) error { // which has applied the whole log
 					r.Read(func(m *state.Machine) { have = describe(m) })

@@ -93,8 +93,8 @@ func (r *Replica) takeOver(ctx context.Context, running *raft.Raft) (term uint64
 			return term, true // its leader has written the barrier in this term
 		case err != nil && !errors.Is(err, raft.ErrLeadershipTransferInProgress):
 			return 0, false
-		case err != nil && time.Since(began) > r.transferWait:
-			r.failure.set(fmt.Errorf("raft takes no commands, because it has waited %s for a transfer of leadership", r.transferWait))
+		case err != nil && time.Since(began) > r.transferTimeout:
+			r.failure.set(fmt.Errorf("raft takes no commands, because it has waited %s for a transfer of leadership", r.transferTimeout))
 			return 0, false
 		}
 		if backoff.Sleep(ctx, transferPause) != nil {
@@ -132,7 +132,7 @@ func (r *Replica) Transfer(ctx context.Context) error {
 	if len(reachable) == 0 {
 		return errors.New("no other master that could lead answers")
 	}
-	return r.explain(r.ask(ctx, func(running *raft.Raft) raft.Future {
+	return r.translate(r.ask(ctx, func(running *raft.Raft) raft.Future {
 		if len(reachable) == len(others) {
 			return running.LeadershipTransfer()
 		}

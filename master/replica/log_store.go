@@ -49,16 +49,16 @@ func (d *disk) try(what string, op func() error) error {
 	}
 }
 
-// leave ends the goroutine where raft would panic because of an error. The deferred calls answer those who wait for
+// exitGoroutine ends the goroutine where raft would panic because of an error. The deferred calls answer those who wait for
 // raft, and the owner of the failure shuts raft down.
-func leave() { runtime.Goexit() }
+func exitGoroutine() { runtime.Goexit() }
 
 // GetLog implements raft.LogStore.
 func (d *disk) GetLog(index uint64, log *raft.Log) error {
 	var found raft.Log // an overdue read may write this after GetLog has returned
 	err := d.try(fmt.Sprintf("read entry %d of the log", index), func() error { return d.read(index, &found) })
 	if err != nil && !errors.Is(err, raft.ErrLogNotFound) {
-		leave()
+		exitGoroutine()
 	}
 	*log = found
 	return err
@@ -109,7 +109,7 @@ func (d *disk) SetUint64(key []byte, value uint64) error {
 		return errAbstains
 	}
 	if d.try("write the term", func() error { return d.store.SetUint64(key, value) }) != nil {
-		leave()
+		exitGoroutine()
 	}
 	return nil
 }
@@ -118,8 +118,8 @@ func (d *disk) SetUint64(key []byte, value uint64) error {
 // snapshot.
 func (d *disk) IsMonotonic() bool { return true }
 
-// endKey stores the last index of the log after an orderly end. raft-wal takes damage at the very end of the log for a
-// write that a crash interrupted, and drops it. After an orderly end there is no such write.
+// endKey stores the last index of the log after a clean shutdown. raft-wal takes damage at the very end of the log for a
+// write that a crash interrupted, and drops it. After a clean shutdown there is no such write.
 var endKey = []byte("fletch-end")
 
 // verify reads the whole log, because the disk may have changed it since it was written. Like GetLog, it ends the

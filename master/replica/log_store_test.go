@@ -23,7 +23,7 @@ func openSmallLog(t *testing.T, dir string) (*disk, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &disk{store: log, deadline: patience, failure: f}, nil
+	return &disk{store: log, deadline: testTimeout, failure: f}, nil
 }
 
 // checked returns the result of verify, which ends its goroutine if it finds damage.
@@ -140,10 +140,10 @@ func TestMissingMeta(t *testing.T) {
 	}
 }
 
-// raft-wal takes a damaged last entry for one whose write a crash has interrupted, and drops it. After an orderly end
+// raft-wal takes a damaged last entry for one whose write a crash has interrupted, and drops it. After a clean shutdown
 // there was no such write, and the entry counts.
 func TestLastEntryIsGone(t *testing.T) {
-	for name, orderly := range map[string]bool{"after an orderly end": true, "after a crash": false} {
+	for name, orderly := range map[string]bool{"after a clean shutdown": true, "after a crash": false} {
 		t.Run(name, func(t *testing.T) {
 			d, err := openSmallLog(t, t.TempDir())
 			if err != nil {
@@ -207,7 +207,7 @@ func TestDiskFailsOnce(t *testing.T) {
 	}
 	defer log.Close()
 	f := &faulty{store: log.store}
-	d := &disk{store: f, deadline: patience, failure: newFailure()}
+	d := &disk{store: f, deadline: testTimeout, failure: newFailure()}
 	entry := &raft.Log{Index: 1, Term: 1}
 	if err := d.StoreLog(entry); err != nil {
 		t.Fatal(err)

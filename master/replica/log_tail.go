@@ -69,20 +69,20 @@ func readTail(content []byte) tail {
 	return before
 }
 
-// isFollowed tells whether rest, which follows the end that readTail found, contains a complete write. raft-wal starts
+// isFollowed reports whether rest, which follows the end that readTail found, contains a complete write. raft-wal starts
 // a write only after the previous one is on the disk. So in that case the previous write was not interrupted, but
 // damaged later.
 func isFollowed(rest []byte) bool {
 	for at := 0; at+frameBytes <= len(rest); at += frameBytes {
-		if rest[at] == commitFrame && beginsWhole(rest[at+frameBytes:]) {
+		if rest[at] == commitFrame && startsWithCompleteWrite(rest[at+frameBytes:]) {
 			return true
 		}
 	}
 	return false
 }
 
-// beginsWhole tells whether content starts with a complete write.
-func beginsWhole(content []byte) bool {
+// startsWithCompleteWrite reports whether content starts with a complete write.
+func startsWithCompleteWrite(content []byte) bool {
 	for at := 0; at+frameBytes <= len(content); {
 		value := binary.LittleEndian.Uint32(content[at+4:])
 		switch content[at] {
@@ -102,10 +102,10 @@ func frameLength(payload uint32) int {
 	return frameBytes + (int(payload)+frameBytes-1)/frameBytes*frameBytes
 }
 
-// mendTail prepares the last file on the list for raft-wal, which can't handle everything that a crash or a full disk
+// repairTail prepares the last file on the list for raft-wal, which can't handle everything that a crash or a full disk
 // leaves there. It returns the updated list. If the last file is sealed, raft-wal would still try to write to it, and
 // refuse every entry.
-func mendTail(dir string, list types.PersistentState) (types.PersistentState, error) {
+func repairTail(dir string, list types.PersistentState) (types.PersistentState, error) {
 	n := len(list.Segments)
 	if n == 0 || !list.Segments[n-1].SealTime.IsZero() {
 		return list, nil

@@ -132,7 +132,7 @@ func TestCrashAtEachStep(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	log := &disk{store: files, deadline: patience, failure: f}
+	log := &disk{store: files, deadline: testTimeout, failure: f}
 	write := func(from, to uint64) {
 		t.Helper()
 		for next := from; next <= to; {

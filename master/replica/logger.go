@@ -54,7 +54,7 @@ func (l *raftLog) Accept(name string, level hclog.Level, msg string, args ...any
 	if !l.to.Enabled(ctx, to) {
 		return
 	}
-	hidden, ok := l.passes(msg)
+	hidden, ok := l.allow(msg)
 	if !ok {
 		return
 	}
@@ -76,8 +76,8 @@ func isClosed(arg any) bool {
 	return ok && errors.Is(err, net.ErrClosed)
 }
 
-// passes tells whether a text may be logged again, and how many lines were hidden since the last logged one.
-func (l *raftLog) passes(text string) (hidden int, ok bool) {
+// allow reports whether a text may be logged again, and how many lines were hidden since the last logged one.
+func (l *raftLog) allow(text string) (hidden int, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if now := time.Now(); now.Sub(l.periodStart) >= logPeriod {

@@ -14,8 +14,8 @@ import (
 )
 
 const (
-	knockWait  = 2 * time.Second  // for a member to answer
-	changeWait = 10 * time.Second // for an earlier change of the members
+	dialTimeout   = 2 * time.Second  // for a member to answer
+	changeTimeout = 10 * time.Second // for an earlier change of the members
 )
 
 // Servers returns the members of the cluster, in the order in which they were added. It returns none before Run.
@@ -43,8 +43,8 @@ func (r *Replica) Joined(ctx context.Context) bool {
 }
 
 // Add adds a running master that has an empty directory and no Bootstrap. If the master is a member already and has
-// moved, Add records its new address. The error has class fault.Permanent if the cluster would be worse with this
-// member.
+// moved, Add records its new address. The error has class fault.Permanent if this member would make the cluster less
+// available.
 func (r *Replica) Add(ctx context.Context, s Server) error {
 	if err := r.canChange(); err != nil {
 		return err
@@ -66,7 +66,7 @@ func (r *Replica) Add(ctx context.Context, s Server) error {
 		add = (*raft.Raft).AddVoter
 	}
 	return r.change(ctx, func(running *raft.Raft) raft.Future {
-		return add(running, raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, changeWait)
+		return add(running, raft.ServerID(s.ID), raft.ServerAddress(s.Address), 0, changeTimeout)
 	})
 }
 
@@ -89,17 +89,17 @@ func (r *Replica) Remove(ctx context.Context, id string) error {
 		if err := r.Transfer(ctx); err != nil {
 			return fmt.Errorf("hand over leadership before master %s is removed: %w", id, err)
 		}
-		return r.explain(raft.ErrNotLeader)
+		return r.translate(raft.ErrNotLeader)
 	}
 	return r.change(ctx, func(running *raft.Raft) raft.Future {
-		return running.RemoveServer(raft.ServerID(id), 0, changeWait)
+		return running.RemoveServer(raft.ServerID(id), 0, changeTimeout)
 	})
 }
 
 // canChange returns an error on a follower, because only the leader knows enough to check a change.
 func (r *Replica) canChange() error {
 	if running := r.running(); running == nil || running.State() != raft.Leader {
-		return r.explain(raft.ErrNotLeader)
+		return r.translate(raft.ErrNotLeader)
 	}
 	return nil
 }
@@ -112,14 +112,14 @@ func (r *Replica) change(ctx context.Context, question func(*raft.Raft) raft.Fut
 		return errors.New("another change of the masters has not finished: try again later")
 	case err == nil, errors.Is(err, ErrUnknown), errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrLeadershipLost),
 		errors.Is(err, raft.ErrLeadershipTransferInProgress), errors.Is(err, raft.ErrRaftShutdown):
-		return r.explain(err)
+		return r.translate(err)
 	}
 	return fault.WithClass(fault.Permanent, err) // raft has checked the members and refused them
 }
 
 // checkReachable returns why a member can't be reached at its address, or nil.
 func (r *Replica) checkReachable(ctx context.Context, s Server) error {
-	conn, id, err := r.stream.dial(ctx, s.Address, knockWait)
+	conn, id, err := r.stream.dial(ctx, s.Address, dialTimeout)
 	if err != nil {
 		return err
 	}

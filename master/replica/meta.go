@@ -43,7 +43,7 @@ func (m *meta) Load(dir string) (types.PersistentState, error) {
 	if err != nil {
 		return m.Log, err
 	}
-	list, err := mendTail(dir, m.Log)
+	list, err := repairTail(dir, m.Log)
 	if err == nil && len(list.Segments) > len(m.Log.Segments) {
 		err = m.CommitState(list)
 	}

@@ -16,7 +16,7 @@ import (
 const (
 	maxAppendEntries = 64
 	transportTimeout = 3 * time.Second // for a message; after this time a connection that a broken network has cut is given up
-	connectionsKept  = 3               // to each master
+	maxPooledConns   = 3               // to each master
 	rpcsInFlight     = 1               // no pipeline, see below
 	segmentBytes     = 16 << 20        // of the log's files
 )
@@ -50,7 +50,7 @@ func newNode(r *Replica, log store) *node {
 		stream: r.stream,
 	}
 	n.transport = &transport{stream: n.stream, NetworkTransport: raft.NewNetworkTransportWithConfig(&raft.NetworkTransportConfig{
-		Stream: n.stream, MaxPool: connectionsKept, MaxRPCsInFlight: rpcsInFlight, Timeout: transportTimeout, Logger: n.log,
+		Stream: n.stream, MaxPool: maxPooledConns, MaxRPCsInFlight: rpcsInFlight, Timeout: transportTimeout, Logger: n.log,
 		MsgpackUseNewTimeFormat: true,
 	})}
 	return n

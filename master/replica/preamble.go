@@ -21,7 +21,7 @@ const PreamblePrefix = "FLETCH-RAFT/"
 const (
 	preambleVersion = "1"
 	maxLine         = 512 // bytes of the preamble or its answer
-	preambleWait    = 10 * time.Second
+	preambleTimeout = 10 * time.Second
 )
 
 // refusedError means that the other side does not belong to this cluster.
@@ -29,8 +29,8 @@ type refusedError struct{ why string }
 
 func (e *refusedError) Error() string { return "refused: " + e.why }
 
-// greet sends the preamble. It returns the ID of the answering master and the last index of its log, or -1.
-func greet(conn net.Conn, cluster string, deadline time.Time) (id string, last int64, err error) {
+// sendPreamble sends the preamble. It returns the ID of the answering master and the last index of its log, or -1.
+func sendPreamble(conn net.Conn, cluster string, deadline time.Time) (id string, last int64, err error) {
 	if err := conn.SetDeadline(deadline); err != nil {
 		return "", -1, err
 	}
@@ -56,9 +56,9 @@ func greet(conn net.Conn, cluster string, deadline time.Time) (id string, last i
 	return "", -1, errors.New("the answer is not that of a fletch master")
 }
 
-// welcome reads the preamble of a connection and answers it. self is what this master says about itself. If the
+// answerPreamble reads the preamble of a connection and answers it. self is what this master says about itself. If the
 // connection is refused, the error says why.
-func welcome(conn net.Conn, cluster, self string, deadline time.Time) error {
+func answerPreamble(conn net.Conn, cluster, self string, deadline time.Time) error {
 	if err := conn.SetDeadline(deadline); err != nil {
 		return err
 	}

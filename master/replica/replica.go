@@ -30,17 +30,17 @@ type Replica struct {
 	machine   *machine
 	committer *committer
 	stream    *stream
-	// transferWait is how long a new leader waits for a transfer of leadership that started in an earlier term.
-	transferWait time.Duration
+	// transferTimeout is how long a new leader waits for a transfer of leadership that started in an earlier term.
+	transferTimeout time.Duration
 
 	mu struct {
 		sync.Mutex
 		raft    *raft.Raft // nil before Run has started it, and after Run has begun to stop it
 		replays uint64     // see node
 	}
-	questions sync.WaitGroup // those that raft has yet to answer; added to while mu.raft is set
-	started   chan struct{}  // closed once raft runs
-	stopped   chan struct{}  // closed when Run has begun to stop
+	requests sync.WaitGroup // those that raft has yet to answer; added to while mu.raft is set
+	started  chan struct{}  // closed once raft runs
+	stopped  chan struct{}  // closed when Run has begun to stop
 }
 
 // Open checks or creates the directory, and locks it. Nothing runs before Run.
@@ -58,7 +58,7 @@ func open(config Config, l limits) (*Replica, error) {
 	f := newFailure()
 	return &Replica{
 		config: config, directory: d, failure: f, machine: newMachine(f, l, config.Archive), committer: newCommitter(), stream: newStream(config),
-		transferWait: 2 * transportTimeout, started: make(chan struct{}), stopped: make(chan struct{}),
+		transferTimeout: 2 * transportTimeout, started: make(chan struct{}), stopped: make(chan struct{}),
 	}, nil
 }
 
@@ -72,7 +72,7 @@ func (r *Replica) Read(f func(*state.Machine)) { r.machine.read(f) }
 // Changed returns a channel that is closed at the next change of the state.
 func (r *Replica) Changed() <-chan struct{} { return r.machine.changed() }
 
-// Replayed tells whether the state has at least what it had when an earlier process ended. Before that, it may lack jobs.
+// Replayed reports whether the state has at least what it had when an earlier process ended. Before that, it may lack jobs.
 func (r *Replica) Replayed() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -86,12 +86,12 @@ func (r *Replica) running() *raft.Raft {
 	return r.mu.raft
 }
 
-// ask asks raft something and waits for the answer until ctx ends. A question can't be taken back.
+// ask sends raft a request and waits for its result until ctx ends. A request can't be cancelled.
 func (r *Replica) ask(ctx context.Context, question func(*raft.Raft) raft.Future) error {
 	r.mu.Lock()
 	running := r.mu.raft
 	if running != nil {
-		r.questions.Add(1)
+		r.requests.Add(1)
 	}
 	r.mu.Unlock()
 	if running == nil {
@@ -99,7 +99,7 @@ func (r *Replica) ask(ctx context.Context, question func(*raft.Raft) raft.Future
 	}
 	answer := make(chan error, 1)
 	go func() {
-		defer r.questions.Done()
+		defer r.requests.Done()
 		answer <- question(running).Error()
 	}()
 	select {
@@ -112,8 +112,8 @@ func (r *Replica) ask(ctx context.Context, question func(*raft.Raft) raft.Future
 	}
 }
 
-// explain turns an error from raft into an error of this package.
-func (r *Replica) explain(err error) error {
+// translate turns an error from raft into an error of this package.
+func (r *Replica) translate(err error) error {
 	switch {
 	case err == nil, errors.Is(err, ErrUnknown):
 		return err

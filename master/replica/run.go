@@ -21,7 +21,7 @@ func (r *Replica) Run(ctx context.Context) error { return r.run(ctx, openLog) }
 func (r *Replica) run(ctx context.Context, open func(Config, *failure) (store, error)) error {
 	err := r.runNode(ctx, open)
 	if err != nil {
-		err = r.advise(err)
+		err = r.withAdvice(err)
 	}
 	return errors.Join(err, r.directory.close())
 }
@@ -55,7 +55,7 @@ func (r *Replica) serve(ctx context.Context, n *node) error {
 		})
 	})
 	work.Go(func() { r.takeSnapshots(inner) })
-	// A failure may come at any time up to the end, and leave calls of raft waiting for ever.
+	// A failure may come at any time up to the end, and leave calls of raft waiting forever.
 	unwatch := context.AfterFunc(r.failure.context, n.halt)
 	defer unwatch()
 	select {
@@ -73,7 +73,7 @@ func (r *Replica) serve(ctx context.Context, n *node) error {
 		return err
 	}
 	return within(r.config.WriteDeadline, "questions to raft", func() error {
-		r.questions.Wait()
+		r.requests.Wait()
 		return nil
 	})
 }
@@ -116,8 +116,8 @@ func (r *Replica) takeSnapshot(ctx context.Context) bool {
 	return false
 }
 
-// advise adds to an error what an operator can do.
-func (r *Replica) advise(err error) error {
+// withAdvice adds to an error what an operator can do.
+func (r *Replica) withAdvice(err error) error {
 	err = fmt.Errorf("replica in %s: %w", r.config.Dir, err)
 	switch {
 	case errors.Is(err, errDamaged), errors.Is(err, wal.ErrCorrupt):

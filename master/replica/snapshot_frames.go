@@ -80,7 +80,7 @@ func newFrameReader(from io.Reader) (*frameReader, error) {
 	r := &frameReader{from: bufio.NewReaderSize(from, 256<<10)}
 	header := make([]byte, snapshotHeader)
 	if _, err := io.ReadFull(r.from, header); err != nil {
-		return nil, cutOff(err)
+		return nil, truncated(err)
 	}
 	if string(header[:len(snapshotMagic)]) != snapshotMagic {
 		return nil, fmt.Errorf("it does not start like a snapshot: %w", errDamaged)
@@ -96,7 +96,7 @@ func newFrameReader(from io.Reader) (*frameReader, error) {
 func (r *frameReader) next() (*api.SnapshotRecord, error) {
 	var header [frameHeader]byte
 	if _, err := io.ReadFull(r.from, header[:]); err != nil {
-		return nil, cutOff(err)
+		return nil, truncated(err)
 	}
 	length := binary.LittleEndian.Uint32(header[:])
 	if length > maxRecordBytes {
@@ -104,7 +104,7 @@ func (r *frameReader) next() (*api.SnapshotRecord, error) {
 	}
 	payload, err := readExactly(r.from, int(length))
 	if err != nil {
-		return nil, cutOff(err)
+		return nil, truncated(err)
 	}
 	r.sum = crc32.Update(r.sum, castagnoli, header[:4])
 	r.sum = crc32.Update(r.sum, castagnoli, payload)
@@ -148,7 +148,7 @@ func readExactly(from io.Reader, n int) ([]byte, error) {
 	return out, nil
 }
 
-func cutOff(err error) error {
+func truncated(err error) error {
 	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
 		return fmt.Errorf("it is cut off: %w", errDamaged)
 	}

@@ -126,7 +126,7 @@ func readMeta(f *os.File) (*raft.SnapshotMeta, error) {
 	}
 	var header [frameHeader]byte
 	if _, err := io.ReadFull(f, header[:]); err != nil {
-		return nil, cutOff(err)
+		return nil, truncated(err)
 	}
 	length := binary.LittleEndian.Uint32(header[:])
 	if length > maxMetaBytes {
@@ -134,7 +134,7 @@ func readMeta(f *os.File) (*raft.SnapshotMeta, error) {
 	}
 	payload := make([]byte, length)
 	if _, err := io.ReadFull(f, payload); err != nil {
-		return nil, cutOff(err)
+		return nil, truncated(err)
 	}
 	if crc32.Checksum(payload, castagnoli) != binary.LittleEndian.Uint32(header[4:]) {
 		return nil, errDamaged

@@ -35,9 +35,9 @@ type stream struct {
 	handlers sync.WaitGroup // one for each accepted connection that raft has not closed
 }
 
-// refusalPause is the shortest time between two log lines about refused connections. Anybody can connect, as often as
+// refusalLogInterval is the shortest time between two log lines about refused connections. Anybody can connect, as often as
 // they like.
-const refusalPause = time.Second
+const refusalLogInterval = time.Second
 
 func newStream(c Config) *stream {
 	s := &stream{Listener: c.Listener, config: c, connect: new(net.Dialer).DialContext}
@@ -86,7 +86,7 @@ func (s *stream) dial(ctx context.Context, to string, timeout time.Duration) (*p
 	}
 	interrupt := context.AfterFunc(ctx, conn.interrupt)
 	defer interrupt()
-	id, last, err := greet(conn, s.config.Cluster, deadline)
+	id, last, err := sendPreamble(conn, s.config.Cluster, deadline)
 	if err != nil {
 		return nil, "", errors.Join(fmt.Errorf("connect to master %s: %w", to, err), conn.Close())
 	}
@@ -155,7 +155,7 @@ func (s *stream) shutdown() error {
 func (s *stream) refuse(from net.Addr, why error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.mu.hidden++; time.Since(s.mu.refused) < refusalPause {
+	if s.mu.hidden++; time.Since(s.mu.refused) < refusalLogInterval {
 		return
 	}
 	s.config.Log.LogAttrs(s.ctx, slog.LevelWarn, "refused a connection to this master's replica",
@@ -168,21 +168,21 @@ type peerConn struct {
 	net.Conn
 	stream   *stream
 	accepted bool
-	last     int64     // only if dialled: what greet returned
+	last     int64     // only if dialled: what sendPreamble returned
 	deadline time.Time // only if dialled: for the current message and its answer
 
-	welcomed  bool // only if accepted; used only by its reader
-	closeOnce sync.Once
-	closeErr  error
+	preambleRead bool // only if accepted; used only by its reader
+	closeOnce    sync.Once
+	closeErr     error
 }
 
 // Read implements net.Conn.
 func (c *peerConn) Read(p []byte) (int, error) {
-	if c.accepted && !c.welcomed {
-		c.welcomed = true
+	if c.accepted && !c.preambleRead {
+		c.preambleRead = true
 		err := isMaster(peerOf(c.Conn))
 		if err == nil {
-			err = welcome(c.Conn, c.stream.config.Cluster, c.stream.self(), time.Now().Add(preambleWait))
+			err = answerPreamble(c.Conn, c.stream.config.Cluster, c.stream.self(), time.Now().Add(preambleTimeout))
 		}
 		if err != nil {
 			c.stream.refuse(c.RemoteAddr(), err)
@@ -215,8 +215,8 @@ func isMaster(who trust.Identity) error {
 	return fmt.Errorf("%v is no master", who)
 }
 
-// leastBytesPerSecond is the least speed at which a master must receive a message.
-const leastBytesPerSecond = 1 << 20
+// minBytesPerSecond is the least speed at which a master must receive a message.
+const minBytesPerSecond = 1 << 20
 
 // SetDeadline implements net.Conn.
 func (c *peerConn) SetDeadline(t time.Time) error {
@@ -226,10 +226,10 @@ func (c *peerConn) SetDeadline(t time.Time) error {
 
 // Write implements net.Conn. Raft gives every message the same time, whatever its size, and writes it in pieces. So
 // each piece adds the time that its size needs. Otherwise a message that is too large for the time would be sent again
-// for ever, and nothing after it.
+// forever, and nothing after it.
 func (c *peerConn) Write(p []byte) (int, error) {
 	if !c.deadline.IsZero() {
-		if err := c.SetDeadline(c.deadline.Add(time.Duration(len(p)) * time.Second / leastBytesPerSecond)); err != nil {
+		if err := c.SetDeadline(c.deadline.Add(time.Duration(len(p)) * time.Second / minBytesPerSecond)); err != nil {
 			return 0, err
 		}
 	}

@@ -82,7 +82,7 @@ func TestForeignConnections(t *testing.T) {
 			if test.sends == "" {
 				conn.(*net.TCPConn).CloseWrite()
 			}
-			conn.SetReadDeadline(time.Now().Add(patience))
+			conn.SetReadDeadline(time.Now().Add(testTimeout))
 			answer, _ := bufio.NewReader(conn).ReadString('\n') // the rest is a reset, if bytes were left unread
 			if !strings.Contains(answer, test.answer) {
 				t.Errorf("answer %q, want %q", answer, test.answer)
@@ -123,7 +123,7 @@ func TestGarbageAfterThePreamble(t *testing.T) {
 		c := newCluster(t, 1)
 		leader := c.leader()
 		for _, garbage := range []string{"\xff", "\x00\xc1", "\x00\x81\xa4Term\xcf", strings.Repeat("\x00", 100), "\x03\xde\xff\xff"} {
-			conn, id, err := leader.replica.stream.dial(c.context(), leader.Address, patience)
+			conn, id, err := leader.replica.stream.dial(c.context(), leader.Address, testTimeout)
 			if err != nil || id != leader.ID {
 				t.Fatalf("%q answers (%v)", id, err)
 			}
@@ -156,7 +156,7 @@ func TestDialErrors(t *testing.T) {
 	}
 	s := newStream(Config{Cluster: "test", Listener: listenTCP(t, "127.0.0.1:0")})
 	dial := func() error {
-		_, err := s.Dial(raft.ServerAddress(l.Addr().String()), patience)
+		_, err := s.Dial(raft.ServerAddress(l.Addr().String()), testTimeout)
 		return err
 	}
 	answer("HTTP/1.1 400 Bad Request\r\n\r\n")
@@ -199,7 +199,7 @@ func FuzzWelcome(f *testing.F) {
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		const good = "FLETCH-RAFT/1 test\n"
 		conn := &script{in: bytes.NewReader(sent)}
-		err := welcome(conn, "test", "m1", time.Time{})
+		err := answerPreamble(conn, "test", "m1", time.Time{})
 		if accepted := bytes.HasPrefix(sent, []byte(good)); accepted != (err == nil) {
 			t.Errorf("%q: %v", sent, err)
 		}

@@ -16,9 +16,9 @@ type transport struct {
 }
 
 const (
-	// insistence is how long a leader keeps sending a message that fails.
-	insistence      = 30 * time.Second
-	insistencePause = 50 * time.Millisecond
+	// appendRetryTimeout is how long a leader keeps sending a message that fails.
+	appendRetryTimeout = 30 * time.Second
+	appendRetryPause   = 50 * time.Millisecond
 )
 
 // AppendEntries implements raft.Transport. It tries again if a master is gone that may come back. With each failure
@@ -26,13 +26,13 @@ const (
 func (t *transport) AppendEntries(id raft.ServerID, to raft.ServerAddress, request *raft.AppendEntriesRequest, response *raft.AppendEntriesResponse) error {
 	for began := time.Now(); ; {
 		err := t.NetworkTransport.AppendEntries(id, to, request, response)
-		if err == nil || time.Since(began) > insistence || t.stream.hasMoved(id, to) || backoff.Sleep(t.stream.ctx, insistencePause) != nil {
+		if err == nil || time.Since(began) > appendRetryTimeout || t.stream.hasMoved(id, to) || backoff.Sleep(t.stream.ctx, appendRetryPause) != nil {
 			return err
 		}
 	}
 }
 
-// hasMoved tells whether a master is no longer a member at this address.
+// hasMoved reports whether a master is no longer a member at this address.
 func (s *stream) hasMoved(id raft.ServerID, address raft.ServerAddress) bool {
 	running := s.raft.Load()
 	return running != nil && !slices.ContainsFunc(running.GetConfiguration().Configuration().Servers, func(s raft.Server) bool {

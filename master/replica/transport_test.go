@@ -11,8 +11,8 @@ import (
 	"fletch/test/loopback"
 )
 
-// aloneNode returns what a master has of raft before it runs.
-func aloneNode(t *testing.T, id, address string) *node {
+// idleNode returns what a master has of raft before it runs.
+func idleNode(t *testing.T, id, address string) *node {
 	t.Helper()
 	r, err := Open(Config{ID: id, Address: address, Dir: t.TempDir(), Cluster: "test", Listener: listenInMemory(address)})
 	if err != nil {
@@ -28,10 +28,10 @@ func aloneNode(t *testing.T, id, address string) *node {
 	return n
 }
 
-// Entries go to the followers without a pipeline: raft's pipeline may stop for good while heartbeats continue.
+// Entries go to the followers without a pipeline: raft's pipeline may stop permanently while heartbeats continue.
 func TestNoPipeline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		n := aloneNode(t, "m1", loopback.Address())
+		n := idleNode(t, "m1", loopback.Address())
 		if _, err := n.transport.AppendEntriesPipeline("m2", raft.ServerAddress(loopback.Address())); !errors.Is(err, raft.ErrPipelineReplicationNotSupported) {
 			t.Errorf("a pipeline is tried: %v", err)
 		}
@@ -42,7 +42,7 @@ func TestNoPipeline(t *testing.T) {
 func TestEntriesForAMasterThatReturns(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		address := loopback.Address()
-		leader := aloneNode(t, "m1", loopback.Address())
+		leader := idleNode(t, "m1", loopback.Address())
 		sent := make(chan error, 1)
 		go func() {
 			sent <- leader.transport.AppendEntries("m2", raft.ServerAddress(address), &raft.AppendEntriesRequest{Term: 7}, new(raft.AppendEntriesResponse))
@@ -50,9 +50,9 @@ func TestEntriesForAMasterThatReturns(t *testing.T) {
 		select {
 		case err := <-sent:
 			t.Fatalf("it is given up: %v", err)
-		case <-time.After(3 * insistencePause):
+		case <-time.After(3 * appendRetryPause):
 		}
-		back := aloneNode(t, "m2", address)
+		back := idleNode(t, "m2", address)
 		rpc := receive(t, back.transport.Consumer())
 		rpc.Respond(&raft.AppendEntriesResponse{Term: 7, Success: true}, nil)
 		if err := receive(t, sent); err != nil {

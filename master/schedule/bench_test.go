@@ -9,17 +9,17 @@ import (
 )
 
 // BenchmarkTurn runs a job of 100,000 tasks on 1,000 workers with 8 slots, all of them full. Attempts commit, and a
-// turn fills their slots. It measures only the board, not the state.
+// round fills their slots. It measures only the scheduler, not the state.
 func BenchmarkTurn(b *testing.B) {
 	const tasks, workers, slots = 100_000, 1000, 8
 	for _, ended := range []int{1, 50, 500} {
 		b.Run(fmt.Sprint("ended=", ended), func(b *testing.B) {
 			b.ReportAllocs()
 			var m *state.Machine
-			var board *Board
+			var scheduler *Scheduler
 			var running []state.AttemptID
-			turn := func() int {
-				d := board.Assign(m.Active(), Turn{Term: 1, Next: uint64(len(running))})
+			round := func() int {
+				d := scheduler.Assign(m.Active(), Round{Term: 1, Next: uint64(len(running))})
 				for _, s := range d.Starts {
 					running = append(running, s.Attempt)
 				}
@@ -29,12 +29,12 @@ func BenchmarkTurn(b *testing.B) {
 			for b.Loop() {
 				b.StopTimer()
 				if committed+slots*workers+ended > tasks {
-					m, board, running, committed = state.New(), NewBoard(), nil, 0
+					m, scheduler, running, committed = state.New(), New(), nil, 0
 					addJob(b, m, "a", tasks, 16)
 					for w := range workers {
-						board.Put(Worker{ID: fmt.Sprint("w", w), Slots: slots})
+						scheduler.Put(Worker{ID: fmt.Sprint("w", w), Slots: slots})
 					}
-					if n := turn(); n != workers*slots {
+					if n := round(); n != workers*slots {
 						b.Fatalf("%d starts", n)
 					}
 				}
@@ -43,9 +43,9 @@ func BenchmarkTurn(b *testing.B) {
 				}
 				b.StartTimer()
 				for _, id := range running[committed : committed+ended] {
-					board.End(id)
+					scheduler.End(id)
 				}
-				if n := turn(); n != ended {
+				if n := round(); n != ended {
 					b.Fatalf("%d starts", n)
 				}
 				committed += ended
@@ -54,7 +54,7 @@ func BenchmarkTurn(b *testing.B) {
 	}
 }
 
-// BenchmarkAssign decides without a board in the middle of the same job.
+// BenchmarkAssign decides without a scheduler in the middle of the same job.
 func BenchmarkAssign(b *testing.B) {
 	const tasks, n, slots = 100_000, 1000, 8
 	m := state.New()
@@ -69,7 +69,7 @@ func BenchmarkAssign(b *testing.B) {
 	workers[0].Slots++
 	b.ReportAllocs()
 	for b.Loop() {
-		if d := Assign(m.Active(), workers, Turn{Term: 1, Next: tasks}); len(d.Starts) != 1 {
+		if d := Assign(m.Active(), workers, Round{Term: 1, Next: tasks}); len(d.Starts) != 1 {
 			b.Fatalf("%d starts", len(d.Starts))
 		}
 	}

@@ -96,8 +96,8 @@ func TestAssignProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMachine(t, now)
 		workers := drawWorkers(t, m)
-		turn := Turn{Now: now, Term: 7, Next: 100}
-		d := Assign(m.Active(), workers, turn)
+		round := Round{Now: now, Term: 7, Next: 100}
+		d := Assign(m.Active(), workers, round)
 
 		running, perJob := checkStops(t, m, workers, d)
 		could := startable(m.Active(), running, now)
@@ -118,7 +118,7 @@ func TestAssignProperties(t *testing.T) {
 		for i := range shuffled {
 			shuffled[i].Running = rapid.Permutation(shuffled[i].Running).Draw(t, "running")
 		}
-		if retry := Assign(m.Active(), shuffled, turn); show(retry) != show(d) {
+		if retry := Assign(m.Active(), shuffled, round); show(retry) != show(d) {
 			t.Fatalf("in another order of workers: %+v instead of %+v", retry, d)
 		}
 	})
@@ -180,7 +180,7 @@ func checkAvoids(t *rapid.T, workers []Worker, d Decision, m *state.Machine) {
 	}
 }
 
-// waitsElsewhere tells whether a task avoids all workers with a free slot, but not all workers.
+// waitsElsewhere reports whether a task avoids all workers with a free slot, but not all workers.
 func waitsElsewhere(task *state.Task, workers []Worker, d Decision) bool {
 	others := false
 	for _, w := range workers {

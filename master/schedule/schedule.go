@@ -1,5 +1,5 @@
 // Package schedule decides which attempts run where. It is pure: jobs, workers and the time go in, orders come out, and the caller sends
-// them. A Board remembers what it was told and what it decided, so the cost of a decision depends on what has changed and what is started,
+// them. A Scheduler remembers what it was told and what it decided, so the cost of a decision depends on what has changed and what is started,
 // not on the size of the cluster. Decisions do not depend on the order in which workers and their attempts were reported.
 package schedule
 
@@ -17,13 +17,13 @@ type Worker struct {
 	Running []state.AttemptID // ordered and not known to have ended; each fills a slot
 }
 
-// Turn holds the time and the other arguments of a decision.
-type Turn struct {
+// Round holds the time and the other arguments of a decision.
+type Round struct {
 	Now  time.Time
 	Term uint64 // of the master that decides
 	Next uint64 // the number of the next attempt: larger than any other of this term
-	// Unfit holds, by job, the workers that must not get its tasks.
-	Unfit map[string]map[string]bool
+	// Excluded holds, by job, the workers that must not get its tasks.
+	Excluded map[string]map[string]bool
 }
 
 // Start orders an attempt.
@@ -43,18 +43,18 @@ type Stop struct {
 
 // Decision says what must happen now.
 type Decision struct {
-	Starts []Start // numbered from Turn.Next
-	Stops  []Stop  // each attempt once, unless its worker is put on the board again
+	Starts []Start // numbered from Round.Next
+	Stops  []Stop  // each attempt once, unless its worker is Put again
 	// Wake is when a waiting task may be tried again. Decide again by then, or earlier if a job or a worker changes. It
 	// is zero if no waiting task could use a free slot.
 	Wake time.Time
 }
 
-// Assign decides once, without a Board.
-func Assign(jobs []*state.Job, workers []Worker, turn Turn) Decision {
-	b := NewBoard()
+// Assign decides once, without a Scheduler.
+func Assign(jobs []*state.Job, workers []Worker, round Round) Decision {
+	b := New()
 	for _, w := range workers {
 		b.Put(w)
 	}
-	return b.Assign(jobs, turn)
+	return b.Assign(jobs, round)
 }

@@ -21,12 +21,12 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //
 //	job ID SPLITS PARTITIONS...     a chain of a source and a shuffle for each number of partitions, planned
 //	branches ID                     stages 0 and 1 are a chain, stage 2 is separate; two tasks each
-//	commit ATTEMPT...               at the time of the last turn
+//	commit ATTEMPT...               at the time of the last round
 //	fail ATTEMPT... [on=WORKER]     likewise
 //	lose READER ATTEMPT...          the reader could not fetch these attempts' output
 //	cancel JOB
-//	assign [now=DURATION] [next=N]  a turn of term 1; a line of input is a worker: ID SLOTS ATTEMPT...; with unfit=JOB:WORKER it is
-//	                                unfit for a job
+//	assign [now=DURATION] [next=N]  a round of term 1; a line of input is a worker: ID SLOTS ATTEMPT...; with excluded=JOB:WORKER it is
+//	                                excluded for a job
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
 		s := &script{m: state.New()}
@@ -92,11 +92,11 @@ type script struct {
 }
 
 func (s *script) assign(t *testing.T, d *datadriven.TestData) string {
-	now, next, unfit := "0s", 1, ""
+	now, next, excluded := "0s", 1, ""
 	d.MaybeScanArgs(t, "now", &now)
 	d.MaybeScanArgs(t, "next", &next)
-	d.MaybeScanArgs(t, "unfit", &unfit)
-	job, worker, _ := strings.Cut(unfit, ":")
+	d.MaybeScanArgs(t, "excluded", &excluded)
+	job, worker, _ := strings.Cut(excluded, ":")
 	offset, err := time.ParseDuration(now)
 	if err != nil {
 		t.Fatal(err)
@@ -115,8 +115,8 @@ func (s *script) assign(t *testing.T, d *datadriven.TestData) string {
 		}
 		workers = append(workers, w)
 	}
-	return show(Assign(s.m.Active(), workers, Turn{
-		Now: s.now, Term: 1, Next: uint64(next), Unfit: map[string]map[string]bool{job: {worker: true}},
+	return show(Assign(s.m.Active(), workers, Round{
+		Now: s.now, Term: 1, Next: uint64(next), Excluded: map[string]map[string]bool{job: {worker: true}},
 	}))
 }
 

@@ -5,46 +5,46 @@ import (
 	"container/heap"
 )
 
-// worker is a worker on the board.
+// worker is a worker that the Scheduler knows.
 type worker struct {
 	id      string
 	slots   int
 	running int // attempts that fill a slot
-	place   int // index among the free workers, or nowhere
+	index   int // among the free workers, or notInHeap
 }
 
-const nowhere = -1
+const notInHeap = -1
 
 func (w *worker) free() int { return w.slots - w.running }
 
 // freeWorkers is a heap of the workers with free slots: the one with the most first, then by ID.
 type freeWorkers []*worker
 
-// settle updates a worker's place after its slots or attempts have changed.
-func (f *freeWorkers) settle(w *worker) {
+// update moves a worker within the heap after its slots or attempts have changed.
+func (f *freeWorkers) update(w *worker) {
 	switch free := w.free() > 0; {
-	case free && w.place == nowhere:
+	case free && w.index == notInHeap:
 		heap.Push(f, w)
 	case free:
-		heap.Fix(f, w.place)
-	case w.place != nowhere:
-		heap.Remove(f, w.place)
+		heap.Fix(f, w.index)
+	case w.index != notInHeap:
+		heap.Remove(f, w.index)
 	}
 }
 
-// first returns the worker with the most free slots that suits, or nil.
-func (f *freeWorkers) first(suits func(*worker) bool) *worker {
+// first returns the worker with the most free slots that matches, or nil.
+func (f *freeWorkers) first(matches func(*worker) bool) *worker {
 	var passed []*worker
 	var found *worker
 	for f.Len() > 0 && found == nil {
-		if w := (*f)[0]; suits(w) {
+		if w := (*f)[0]; matches(w) {
 			found = w
 		} else {
 			passed = append(passed, heap.Pop(f).(*worker))
 		}
 	}
 	for _, w := range passed {
-		f.settle(w)
+		f.update(w)
 	}
 	return found
 }
@@ -53,7 +53,7 @@ func (f freeWorkers) Len() int { return len(f) }
 
 func (f freeWorkers) Swap(i, j int) {
 	f[i], f[j] = f[j], f[i]
-	f[i].place, f[j].place = i, j
+	f[i].index, f[j].index = i, j
 }
 
 func (f freeWorkers) Less(i, j int) bool {
@@ -63,14 +63,14 @@ func (f freeWorkers) Less(i, j int) bool {
 // Push implements heap.Interface.
 func (f *freeWorkers) Push(x any) {
 	w := x.(*worker)
-	w.place = len(*f)
+	w.index = len(*f)
 	*f = append(*f, w)
 }
 
 // Pop implements heap.Interface.
 func (f *freeWorkers) Pop() any {
 	last := (*f)[len(*f)-1]
-	last.place = nowhere
+	last.index = notInHeap
 	*f = (*f)[:len(*f)-1]
 	return last
 }

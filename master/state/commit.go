@@ -47,7 +47,7 @@ func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	}
 	// Use the state's own copies of names. Those of a decoded command would take memory for each task.
 	c.Attempt.Job, c.Worker = j.ID, ws[c.Worker].ID
-	after := j.win(t, &c).setAside(&c).rerunEarlierPasses(&c, ws)
+	after := j.win(t, &c).quarantine(&c).rerunEarlierPasses(&c, ws)
 	return after, after.Fence(c.Attempt)
 }
 

@@ -33,7 +33,7 @@ const maxInterrupted = 20
 //
 //   - User, Retryable and Interrupted count against the task. The job fails at the limit of the class.
 //   - Cancelled and Fenced count as Retryable. If the attempt is current, nothing asked for its end, and no attempt may
-//     fail for ever.
+//     fail forever.
 //   - Permanent fails the job at once.
 //   - FetchFailed does not count against the reader.
 type Fail struct {
@@ -51,7 +51,7 @@ type Fail struct {
 	Running []Ordered // as in Cancel; only if the failure Ends the job
 }
 
-// Ends tells whether the failure would end the job as it is now.
+// Ends reports whether the failure would end the job as it is now.
 func (c Fail) Ends(j *Job) bool {
 	t := j.task(c.Attempt)
 	return c.Class != fault.FetchFailed && j.fence(t, c.Attempt) == nil && j.blame(t, &c).Status.Ended()
@@ -87,7 +87,7 @@ func cut(s string, most int) string {
 	return strings.ToValidUTF8(s[:most], "") + " ..."
 }
 
-// blames tells whether every attempt in lost wrote output that the stage reads, or read before it was replaced. If not,
+// blames reports whether every attempt in lost wrote output that the stage reads, or read before it was replaced. If not,
 // the report is wrong, and the failure counts against the reader.
 func (j *Job) blames(lost []AttemptID, stage int) bool {
 	for _, id := range lost {
@@ -102,7 +102,7 @@ func (j *Job) blames(lost []AttemptID, stage int) bool {
 	return len(lost) > 0
 }
 
-// replaced tells whether the task of every lost attempt has moved on to a later stage attempt.
+// replaced reports whether the task of every lost attempt has moved on to a later stage attempt.
 func (j *Job) replaced(lost []AttemptID) bool {
 	return len(lost) > 0 && !slices.ContainsFunc(lost, func(id AttemptID) bool {
 		t := j.task(id)

@@ -38,7 +38,7 @@ func (j *Job) fence(t *Task, id AttemptID) error {
 	return fault.WithClass(fault.Fenced, fmt.Errorf("attempt %s is refused: %s", id, why))
 }
 
-// HasEnded tells whether an attempt has won or failed, as far as a job that still runs remembers.
+// HasEnded reports whether an attempt has won or failed, as far as a job that still runs remembers.
 func (j *Job) HasEnded(id AttemptID) bool {
 	t := j.task(id)
 	return t != nil && (t.Committed && t.Winner == id || t.failed(id) != nil)

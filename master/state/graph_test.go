@@ -146,8 +146,8 @@ func fittingResult(j *Job, id AttemptID, bytes []int64) plan.Result {
 	return r
 }
 
-// setAside returns the quarantine of an attempt that has set records aside.
-func setAside(g *plan.Graph, id AttemptID, records []string) *plan.Quarantine {
+// quarantineOf returns the quarantine of an attempt that has quarantined records.
+func quarantineOf(g *plan.Graph, id AttemptID, records []string) *plan.Quarantine {
 	q := &plan.Quarantine{First: records[0] + " fails", Part: plan.Part{Name: id.String() + "-quarantine", Rows: int64(len(records))}}
 	q.Part.Sink = slices.IndexFunc(g.Nodes, func(n plan.Node) bool { return n.Kind == plan.Sink })
 	for _, r := range records {

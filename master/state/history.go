@@ -8,7 +8,7 @@ import (
 	"fletch/engine/plan"
 )
 
-// history holds the latest jobs that have ended, within bounds, for people to look at.
+// history holds the latest jobs that have ended, within bounds, for display.
 type history struct {
 	jobs   []*Job // in the order in which they ended
 	weight int64  // the sum of the jobs' weights
@@ -77,7 +77,7 @@ func (j *Job) compact() *Job {
 	return &after
 }
 
-// MadeOf tells whether the job was submitted with this graph. If an ended job kept only an outline, the outlines are
+// MadeOf reports whether the job was submitted with this graph. If an ended job kept only an outline, the outlines are
 // compared.
 func (j *Job) MadeOf(g *plan.Graph) bool {
 	own, g := unlisted(j.Graph), unlisted(g)

@@ -30,7 +30,7 @@ func (s Status) String() string { return statuses[s] }
 // MarshalText makes the status a word in JSON.
 func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 
-// Ended tells whether the job has ended. Nothing changes it any more.
+// Ended reports whether the job has ended. Nothing changes it any more.
 func (s Status) Ended() bool { return s >= Succeeded }
 
 // Step is what the machine's owner must do for a job next, besides running the attempts of its pending tasks. It
@@ -69,7 +69,7 @@ type Settings struct {
 	Deadline time.Duration `json:"deadline,omitempty"`
 	// SingleAttempts keeps slow tasks from getting a second attempt beside the first.
 	SingleAttempts bool `json:"single_attempts,omitempty"`
-	// MaxFailedRecords is how many records the job may set aside because a function fails on them or a source can't
+	// MaxFailedRecords is how many records the job may quarantine because a function fails on them or a source can't
 	// read them. One more fails the job.
 	MaxFailedRecords int `json:"max_failed_records,omitempty"`
 }
@@ -82,7 +82,7 @@ func (s Settings) withDefaults() (Settings, error) {
 		return s, fmt.Errorf("the deadline is %v: it can't be negative", s.Deadline)
 	}
 	if n := s.MaxFailedRecords; n < 0 || n > plan.MaxFailedRecords {
-		return s, fmt.Errorf("the job may set %d records aside: use 0 to %d", n, plan.MaxFailedRecords)
+		return s, fmt.Errorf("the job may quarantine %d records: use 0 to %d", n, plan.MaxFailedRecords)
 	}
 	for _, limit := range []*int{&s.MaxRetryable, &s.MaxUser, &s.MaxLost} {
 		if *limit < 0 || *limit > maxFailures {
@@ -113,7 +113,7 @@ type Job struct {
 	Stages   []*Stage
 	NextStep Step    // invariant: nextStep() of this snapshot
 	Events   []Event // the oldest first
-	// Quarantined holds the records that the job's tasks have set aside, in the order of their commits. Of an ended job
+	// Quarantined holds the records that the job's tasks have quarantined, in the order of their commits. Of an ended job
 	// only the number for each stage is kept.
 	Quarantined []Quarantined
 
@@ -166,7 +166,7 @@ func (j *Job) Plan() []plan.Stage {
 	return stages
 }
 
-// Runnable tells whether the stage's pending tasks can run: everything that they read is committed.
+// Runnable reports whether the stage's pending tasks can run: everything that they read is committed.
 func (j *Job) Runnable(stage int) bool {
 	for _, parent := range j.Stages[stage].Parents {
 		if !j.Stages[parent].Complete() {
@@ -224,7 +224,7 @@ func (j *Job) Parts() map[int][]plan.Part {
 	return parts
 }
 
-// omitsEmpty tells whether the outputs of a stage leave out parts without records. They don't if someone has asked for a number of
+// omitsEmpty reports whether the outputs of a stage leave out parts without records. They don't if someone has asked for a number of
 // partitions.
 func (j *Job) omitsEmpty(s *Stage) bool {
 	return j.Graph.OmitEmpty && j.Settings.Partitions == 0 &&
@@ -313,7 +313,7 @@ func (j *Job) TaskBytes(t *Task) int64 {
 	return n
 }
 
-// Needed tells whether a job that has not ended still reads, or may read, what a worker holds in an epoch.
+// Needed reports whether a job that has not ended still reads, or may read, what a worker holds in an epoch.
 func (m *Machine) Needed(h Holder) bool {
 	for _, j := range m.Active() {
 		for _, s := range j.Stages {

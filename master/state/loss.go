@@ -42,7 +42,7 @@ import (
 // writes the same records to each block again. Its readers can't tell which of its attempts they have read.
 
 // maxStageAttempts is how often a task may restart, for whatever reason, before the job fails. A task is not to blame
-// for lost workers, but a cluster that keeps losing them must not run a job for ever.
+// for lost workers, but a cluster that keeps losing them must not run a job forever.
 const maxStageAttempts = 100
 
 // loss collects what one command takes from a job.
@@ -138,14 +138,14 @@ func (l *loss) reopenGone(stage int) {
 	}
 }
 
-// needs tells whether another stage still has to read the blocks that a stage wrote, perhaps for the second time.
+// needs reports whether another stage still has to read the blocks that a stage wrote, perhaps for the second time.
 func (j *Job) needs(s *plan.Stage) bool {
 	return slices.ContainsFunc(s.Outputs, func(out int) bool {
 		return j.Graph.Nodes[out].Kind == plan.Exchange && !j.wasRead(&j.exchanges[j.exchange(out)])
 	})
 }
 
-// wasRead tells whether all stages that read an exchange are complete.
+// wasRead reports whether all stages that read an exchange are complete.
 func (j *Job) wasRead(x *exchange) bool {
 	return !slices.ContainsFunc(x.readers, func(reader int) bool { return !j.Stages[reader].Complete() })
 }

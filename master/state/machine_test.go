@@ -163,7 +163,7 @@ func (w *world) drawAdvance(t *rapid.T) Command {
 	return w.step(t, j)
 }
 
-// mayRun tells whether such an attempt can exist. It can't if its stage was never runnable under its stage attempt.
+// mayRun reports whether such an attempt can exist. It can't if its stage was never runnable under its stage attempt.
 func (w *world) mayRun(j *Job, id AttemptID) bool {
 	task := j.task(id)
 	_, runnable := w.read[attempted{id.Stage, id.Task, id.StageAttempt}]
@@ -293,7 +293,7 @@ func (w *world) checkStep(t *rapid.T, before, after *Job, c Command) {
 	}
 }
 
-// beginsAnew tells whether a change must restart the tasks of a stage: a stage that they read, directly or not, has
+// beginsAnew reports whether a change must restart the tasks of a stage: a stage that they read, directly or not, has
 // changed and its output depends on order.
 func beginsAnew(before, after *Job, stage int) bool {
 	return slices.ContainsFunc(after.writersFor(stage), func(writer int) bool {

@@ -10,8 +10,8 @@ import (
 	"fletch/fault"
 )
 
-// Quarantined holds the records that a task has set aside: the task left them out of its input, and no task had set
-// them aside before. Every other attempt that reads the same input leaves them out as well. That is true of one that
+// Quarantined holds the records that a task has quarantined: the task left them out of its input, and no task had
+// quarantined them before. Every other attempt that reads the same input leaves them out as well. That is true of one that
 // runs again after a loss, so that it writes the same records. It is also true of other stages with the same root,
 // whose tasks are the same. So each record takes part in all of a job or in none of it.
 type Quarantined struct {
@@ -26,8 +26,8 @@ const (
 	maxFailedText = 500
 )
 
-// Omit returns the records that attempts of a task leave out. Records that a later pass over the same root has set
-// aside are not among them until rerunEarlierPasses runs, because that pass has read what this stage wrote with them.
+// Omit returns the records that attempts of a task leave out. Records that a later pass over the same root has
+// quarantined are not among them until rerunEarlierPasses runs, because that pass has read what this stage wrote with them.
 func (j *Job) Omit(stage, task int) (records []plan.RecordID) {
 	s := j.Stages[stage]
 	if s.Sampled { // bounds are made from the sample, so it must be the same each time
@@ -42,7 +42,7 @@ func (j *Job) Omit(stage, task int) (records []plan.RecordID) {
 	return records
 }
 
-// FailedRecords returns how many records a stage has set aside.
+// FailedRecords returns how many records a stage has quarantined.
 func (j *Job) FailedRecords(stage int) (n int64) {
 	for i := range j.Quarantined {
 		if j.Quarantined[i].Stage == stage {
@@ -77,8 +77,8 @@ func (j *Job) checkQuarantine(q *plan.Quarantine) error {
 	return nil
 }
 
-// setAside adds the records that the winner of a task has set aside. The job fails if there are too many.
-func (j *Job) setAside(c *Commit) *Job {
+// quarantine adds the records that the winner of a task has quarantined. The job fails if there are too many.
+func (j *Job) quarantine(c *Commit) *Job {
 	q := c.Result.Quarantine
 	if q == nil {
 		return j
@@ -105,6 +105,7 @@ func (j *Job) setAside(c *Commit) *Job {
 	return after.note(c.At, "the first record was set aside: "+line)
 }
 
+// tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all versions must word it alike.
 func (j *Job) tooManyFailed() string {
 	var first []string
 	for i := range j.Quarantined[:min(len(j.Quarantined), shownFailed)] {
@@ -114,7 +115,7 @@ func (j *Job) tooManyFailed() string {
 		j.Settings.MaxFailedRecords, strings.Join(first, "\n"))
 }
 
-// rerunEarlierPasses runs when a pass over a root is complete and has set records aside. Earlier passes over the same root have
+// rerunEarlierPasses runs when a pass over a root is complete and has quarantined records. Earlier passes over the same root have
 // taken these records in. So their tasks run again without the records, even those that still have an attempt running.
 // Everything that reads what they write restarts, including the later pass.
 func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
@@ -160,7 +161,7 @@ func (j *Job) earlierPasses(s *Stage) (earlier []int) {
 	return earlier
 }
 
-// forgetQuarantine forgets what the tasks of a restarted stage have set aside. Their input may differ now, and the same records
+// forgetQuarantine forgets what the tasks of a restarted stage have quarantined. Their input may differ now, and the same records
 // may reach other tasks.
 func (j *Job) forgetQuarantine(stage int) *Job {
 	if j.FailedRecords(stage) == 0 {
@@ -171,7 +172,7 @@ func (j *Job) forgetQuarantine(stage int) *Job {
 	return &after
 }
 
-// compactQuarantine reduces the quarantine to the number of records that each stage has set aside.
+// compactQuarantine reduces the quarantine to the number of records that each stage has quarantined.
 func (j *Job) compactQuarantine() (counts []Quarantined) {
 	for _, s := range j.Stages {
 		if n := j.FailedRecords(s.ID); n > 0 {

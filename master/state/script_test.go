@@ -21,10 +21,10 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // second time it must change nothing and give the same answer. The commands of a script:
 //
 //	submit ID [user=N] [retryable=N] [lost=N] [by=USER]    a job, in the language of parseGraph
-//	       [aside=N]                                       which sets up to this many records aside
+//	       [quarantine=N]                                  which quarantines up to this many records
 //	plan ID                                                what plan.Next returns
 //	commit ATTEMPT [bytes=(N, ...)] [on=WORKER] [epoch=N]  a fitting result, with these bytes in each exchange
-//	       [aside=(RECORD, ...)]                           and with records set aside
+//	       [quarantine=(RECORD, ...)]                      and with records quarantined
 //	fail ATTEMPT CLASS [lost=(ATTEMPT, ...)] [on=WORKER]   the message is the input
 //	cancel ID [by=USER], publish|published|abort ID        the reason is the input
 //	register WORKER [as=INCARNATION], lose WORKER [epoch=N]
@@ -88,7 +88,7 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 		d.MaybeScanArgs(t, "user", &c.Settings.MaxUser)
 		d.MaybeScanArgs(t, "retryable", &c.Settings.MaxRetryable)
 		d.MaybeScanArgs(t, "lost", &c.Settings.MaxLost)
-		d.MaybeScanArgs(t, "aside", &c.Settings.MaxFailedRecords)
+		d.MaybeScanArgs(t, "quarantine", &c.Settings.MaxFailedRecords)
 		d.MaybeScanArgs(t, "by", &c.User)
 		var deadline string
 		if d.MaybeScanArgs(t, "deadline", &deadline) {
@@ -113,8 +113,8 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 			}
 		}
 		c := Commit{Attempt: id, Result: fittingResult(s.m.Job(id.Job), id, bytes), At: s.now}
-		if arg, ok := d.Arg("aside"); ok {
-			c.Result.Quarantine = setAside(s.m.Job(id.Job).Graph, id, arg.Vals)
+		if arg, ok := d.Arg("quarantine"); ok {
+			c.Result.Quarantine = quarantineOf(s.m.Job(id.Job).Graph, id, arg.Vals)
 		}
 		d.MaybeScanArgs(t, "on", &c.Worker)
 		c.Epoch = s.epoch(t, d, c.Worker)
@@ -268,7 +268,7 @@ func showJob(b *strings.Builder, j *Job) {
 	}
 	for i := range j.Quarantined {
 		q := &j.Quarantined[i]
-		fmt.Fprintf(b, "stage %d, task %d: %d records set aside\n", q.Stage, q.Task, q.Part.Rows)
+		fmt.Fprintf(b, "stage %d, task %d: %d records quarantined\n", q.Stage, q.Task, q.Part.Rows)
 	}
 	for i, s := range j.Stages {
 		skew := ""

@@ -35,7 +35,7 @@ type Stage struct {
 // Len returns the number of tasks. It is zero if the stage is skipped or not planned yet.
 func (s *Stage) Len() int { return s.tasks.len }
 
-// Complete tells whether every task is committed, or none is needed. If output is lost, a complete stage becomes
+// Complete reports whether every task is committed, or none is needed. If output is lost, a complete stage becomes
 // incomplete again.
 func (s *Stage) Complete() bool { return s.Skipped || s.tasks.len > 0 && s.Committed == s.tasks.len }
 
@@ -97,7 +97,7 @@ type Task struct {
 	CutOff []string
 }
 
-// Avoids tells whether the task should rather run on another worker: it failed on this one, or could not read its input
+// Avoids reports whether the task should rather run on another worker: it failed on this one, or could not read its input
 // there.
 func (t *Task) Avoids(worker string) bool {
 	return slices.Contains(t.CutOff, worker) || slices.ContainsFunc(t.Failures, func(f Failure) bool { return f.Worker == worker })

@@ -14,11 +14,11 @@ import (
 type Code struct {
 	Plugin  string // SHA-256 of the job's plugin, in hexadecimal digits
 	Program string // SHA-256 of the program that opens the plugin; empty if that is the worker's own
-	// Protocol is the version of what the program says: api.Protocol of the submitter.
+	// Protocol is the program's protocol version: api.Protocol of the submitter.
 	Protocol uint32
 }
 
-// validSum tells whether a text is empty or a SHA-256.
+// validSum reports whether a text is empty or a SHA-256.
 func validSum(s string) bool {
 	return s == "" || len(s) == 64 && strings.Trim(s, "0123456789abcdef") == ""
 }
@@ -32,7 +32,7 @@ type Submit struct {
 	Code     Code
 	Args     []string // the job's own; must not change either
 	User     string   // the user who submits
-	// Lookups says that a join may look up its small input though a sink takes the result. Masters before version 1.2 plan no such
+	// Lookups says that a join may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
 	// stages.
 	Lookups bool
 	At      time.Time

@@ -24,7 +24,7 @@ type Token struct {
 
 const (
 	maxTokens = 10_000
-	// tokenKept is how long a token stays in the list after its end.
+	// tokenKept is how long a token stays in the list after it has expired.
 	tokenKept = 30 * 24 * time.Hour
 )
 
@@ -34,7 +34,7 @@ type AddToken struct {
 	At    time.Time
 }
 
-// RevokeToken ends a token at once.
+// RevokeToken invalidates a token immediately.
 type RevokeToken struct {
 	ID, User string
 	At       time.Time

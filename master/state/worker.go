@@ -53,7 +53,7 @@ type Lose struct {
 	Running []Ordered
 }
 
-// Ordered is an attempt that runs. The state does not depend on it.
+// Ordered is a running attempt. The state does not depend on it.
 type Ordered struct {
 	Attempt     AttemptID
 	At          time.Time // when it was ordered, or when a new leader has heard of it
@@ -139,7 +139,7 @@ func (m *Machine) Workers() []Worker {
 // workers are the known workers, by ID.
 type workers map[string]Worker
 
-// hold tells whether a holder still holds its blocks.
+// hold reports whether a holder still holds its blocks.
 func (ws workers) hold(h Holder) bool {
 	w, known := ws[h.Worker]
 	return h == Holder{} || known && w.Epoch == h.Epoch

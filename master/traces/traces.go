@@ -81,14 +81,14 @@ func New(ctx context.Context, config Config) (*Tracer, error) {
 // Ended takes a job that has ended. It returns at once.
 func (t *Tracer) Ended(job string) { t.ended.Put(job) }
 
-// endFor is how long sending the last traces may take.
-const endFor = 3 * time.Second
+// shutdownTimeout is how long sending the last traces may take.
+const shutdownTimeout = 3 * time.Second
 
 // Run sends the traces of the jobs that have ended, until ctx ends.
 func (t *Tracer) Run(ctx context.Context) error {
 	sending, cancel := context.WithCancel(context.WithoutCancel(ctx))
 	defer cancel()
-	defer context.AfterFunc(ctx, func() { time.AfterFunc(endFor, cancel) })()
+	defer context.AfterFunc(ctx, func() { time.AfterFunc(shutdownTimeout, cancel) })()
 	for {
 		jobs := t.ended.Wait(ctx)
 		if len(jobs) == 0 {

@@ -152,7 +152,7 @@ func TestSilentCollector(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(2 * endFor):
+	case <-time.After(2 * shutdownTimeout):
 		t.Error("the tracer waits for the collector")
 	}
 }

@@ -25,7 +25,7 @@ type Worker struct {
 	ID          string
 	Incarnation string
 	Masters     []string           // addresses
-	Credentials *trust.Credentials // as whom it connects; nil if the cluster has no secret
+	Credentials *trust.Credentials // nil if the cluster has no secret
 	Slots       int
 	Address     string // of its HTTP server, which is optional
 	// Attempt runs an attempt and returns its end, or nil to leave it running until it is stopped. It is called on the worker's receiving

@@ -82,7 +82,7 @@ func (h *history) run(ctx context.Context, number int, r *rand.Rand) {
 	for _, m := range h.masters {
 		addresses = append(addresses, m.address)
 	}
-	cluster, err := client.New(client.Config{Masters: addresses, Timeout: patience})
+	cluster, err := client.New(client.Config{Masters: addresses, Timeout: testTimeout})
 	if err != nil {
 		h.t.Error(err)
 		return
@@ -110,7 +110,7 @@ func (h *history) run(ctx context.Context, number int, r *rand.Rand) {
 
 // write changes something as users do: the client repeats the call until there is an answer. Some clients give up early.
 func (h *history) write(number int, r *rand.Rand, c call, do func(ctx context.Context, id string) error) {
-	limit := patience
+	limit := testTimeout
 	if r.IntN(8) == 0 {
 		limit = time.Duration(r.IntN(100)) * time.Millisecond
 	}

@@ -21,13 +21,13 @@ import (
 )
 
 const (
-	patience = time.Minute     // for everything that has to happen
-	round    = 4 * time.Second // each round is checked separately, because checking a long history takes much longer
-	clients  = 8
-	tasks    = 8 // of a job
+	testTimeout = time.Minute     // for everything that has to happen
+	round       = 4 * time.Second // each round is checked separately, because checking a long history takes much longer
+	clients     = 8
+	tasks       = 8 // of a job
 )
 
-// TestHistory disturbs the masters while clients submit, cancel, get and list jobs.
+// TestHistory injects faults into the masters while clients submit, cancel, get and list jobs.
 func TestHistory(t *testing.T) {
 	masters := startMasters(t, 3)
 	runWorker(t, masters)
@@ -41,7 +41,7 @@ func TestHistory(t *testing.T) {
 			own := rand.New(rand.NewPCG(r.Uint64(), r.Uint64()))
 			calls.Go(func() { h.run(ctx, i, own) })
 		}
-		faults := disturb(ctx, masters, r, h)
+		faults := injectFaults(ctx, masters, r, h)
 		calls.Wait()
 		stop()
 		h.check()
@@ -87,8 +87,8 @@ type event struct {
 	at   int64 // in the history's clock
 }
 
-// disturb repeatedly does something to the masters until ctx ends, and then restores them.
-func disturb(ctx context.Context, masters []*process, r *rand.Rand, h *history) (faults []event) {
+// injectFaults kills, pauses and stops masters until ctx ends, and then restores them.
+func injectFaults(ctx context.Context, masters []*process, r *rand.Rand, h *history) (faults []event) {
 	wait := func(most time.Duration) {
 		select {
 		case <-time.After(time.Duration(r.Int64N(int64(most)))):
@@ -149,7 +149,7 @@ func leader(ctx context.Context, masters []*process) *process {
 // check fails the test if no single master could have given these answers.
 func (h *history) check() {
 	h.t.Helper()
-	result, info := porcupine.CheckOperationsVerbose(model, h.operations, patience)
+	result, info := porcupine.CheckOperationsVerbose(model, h.operations, testTimeout)
 	unknown := 0
 	for _, o := range h.operations {
 		if o.Output == nil {

@@ -8,9 +8,9 @@ import (
 
 // answer is the right result of a job.
 type answer struct {
-	nodes   []content // by node: the records that come to it
-	sampled []bool    // by node: it depends on a sample, so there is more than one right answer
-	aside   content   // what is set aside because functions fail on it
+	nodes       []content // by node: the records that come to it
+	sampled     []bool    // by node: it depends on a sample, so there is more than one right answer
+	quarantined content   // what is quarantined because functions fail on it
 }
 
 // solve runs a job in the simplest way. A record on which a function fails is left out everywhere downstream of its source.
@@ -32,8 +32,8 @@ func solve(j *job) *answer {
 		a.nodes[i] = contentOf(out[i])
 		if read := functions[i]; len(read) > 0 {
 			var failed []record
-			out[i], failed = j.sift(read, out[i])
-			a.aside.join(contentOf(failed))
+			out[i], failed = j.filterFailed(read, out[i])
+			a.quarantined.join(contentOf(failed))
 		}
 	}
 	return a
@@ -57,8 +57,8 @@ func functionsOf(j *job) map[int][]int {
 	return functions
 }
 
-// sift removes the records on which one of the functions fails.
-func (j *job) sift(functions []int, records []record) (whole, failed []record) {
+// filterFailed removes the records on which one of the functions fails.
+func (j *job) filterFailed(functions []int, records []record) (whole, failed []record) {
 	for _, r := range records {
 		if slices.ContainsFunc(functions, func(node int) bool { return j.fails(node, r) }) {
 			failed = append(failed, r)

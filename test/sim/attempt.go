@@ -42,7 +42,7 @@ type written struct {
 	epoch       uint64          // in which it was ordered
 	blocks      map[int]*blocks // by exchange
 	parts       []part
-	failed      []record // on which functions fail, and that were not set aside before
+	failed      []record // on which functions fail, and that were not quarantined before
 	reads       *reads
 	flaw        string // why it must not count
 }
@@ -66,13 +66,13 @@ func (a *agent) begin(m *api.StartOrder) {
 		return
 	}
 	if a.leaving.begun && !a.leaving.pauses {
-		a.world.mishaps.declined(name)
+		a.world.plannedFailures.declined(name)
 		a.conclude(nil, &api.AttemptEnded{Attempt: name, Epoch: a.epoch, Error: errLeaving})
 		return
 	}
 	t := &attempt{agent: a, job: j, order: m, name: name, id: id, epoch: a.epoch, reads: map[int][]*written{}}
 	a.attempts = append(a.attempts, t)
-	a.world.atWork.begun(t)
+	a.world.attemptChecker.begun(t)
 	if j.loaded == 0 {
 		j.loaded = a.world.now + a.world.skewed(5*time.Millisecond, time.Second)
 	}
@@ -112,14 +112,14 @@ func (t *attempt) work() {
 	if t.over {
 		return
 	}
-	if a.world.mishaps.hangs(t) {
+	if a.world.plannedFailures.hangs(t) {
 		return
 	}
-	if class, fails := a.world.mishaps.failure(t); fails {
+	if class, fails := a.world.plannedFailures.failure(t); fails {
 		t.fail(class, "bad luck")
 		return
 	}
-	if a.world.unmounted == a.worker && a.world.mishaps.mayFail(t) {
+	if a.world.unmounted == a.worker && a.world.plannedFailures.mayFail(t) {
 		t.finish(&api.AttemptEnded{Error: &api.Error{Class: uint32(fault.Retryable), Message: "a mount is missing", OfMachine: true}})
 		return
 	}
@@ -128,13 +128,13 @@ func (t *attempt) work() {
 		t.fail(fault.Permanent, err.Error())
 		return
 	}
-	aside, err := api.PlanRecords(t.order.GetOmit())
+	quarantined, err := api.PlanRecords(t.order.GetOmit())
 	if err != nil {
 		t.fail(fault.Permanent, err.Error())
 		return
 	}
 	omit := map[plan.RecordID]int{}
-	for _, id := range aside {
+	for _, id := range quarantined {
 		omit[id]++
 	}
 	w := &written{
@@ -158,14 +158,14 @@ func (t *attempt) store(w *written) (*plan.Result, error) {
 	r := &plan.Result{}
 	parts := w.parts
 	if len(w.failed) > 0 {
-		// What is set aside is published with the job's first output.
+		// What is quarantined is published with the job's first output.
 		sink := slices.IndexFunc(t.job.graph.Nodes, func(n plan.Node) bool { return n.Kind == plan.Sink })
-		aside := part{Part: plan.Part{Sink: sink, Name: w.name + "-quarantine", Rows: int64(len(w.failed))}, content: contentOf(w.failed)}
-		r.Quarantine = &plan.Quarantine{First: "a function fails", Part: aside.Part}
+		quarantined := part{Part: plan.Part{Sink: sink, Name: w.name + "-quarantine", Rows: int64(len(w.failed))}, content: contentOf(w.failed)}
+		r.Quarantine = &plan.Quarantine{First: "a function fails", Part: quarantined.Part}
 		for _, rec := range w.failed {
 			r.Quarantine.Records = append(r.Quarantine.Records, idOf(rec))
 		}
-		parts = append(slices.Clone(parts), aside)
+		parts = append(slices.Clone(parts), quarantined)
 	}
 	for _, p := range parts {
 		if err := t.agent.world.storage.output(outputID(t.id.Job, p.Sink)).create(p.Name, p.content); err != nil {

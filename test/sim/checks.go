@@ -50,7 +50,7 @@ func (c *checks) applied(command state.Command, before []*state.Job) {
 		c.letGo(lose)
 	}
 	if fail, isFail := command.(state.Fail); isFail {
-		c.world.atWork.decided(fail.Attempt)
+		c.world.attemptChecker.decided(fail.Attempt)
 	}
 	for _, was := range before {
 		if j := c.world.raft.truth.Job(was.ID); j != was {
@@ -161,7 +161,7 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 		w.violated(noFault, "%s was let go, and %s has to run again", lose.Worker, t.Winner)
 	}
 	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 {
-		return // it has read a record that a later stage has set aside
+		return // it has read a record that a later stage has quarantined
 	}
 	of, _ := w.raft.truth.Worker(t.Holder.Worker)
 	if of.Epoch != t.Holder.Epoch && c.needed(j, t.Stage) {
@@ -185,7 +185,7 @@ func (c *checks) needed(j *state.Job, stage int) bool {
 // failed checks that a failure which counts against a task was the task's own, and from a valid epoch.
 func (c *checks) failed(command state.Command, f state.Failure) {
 	w := c.world
-	if !w.mishaps.meant[f.Attempt.String()] {
+	if !w.plannedFailures.meant[f.Attempt.String()] {
 		w.violated(noFault, "%s counts as failed on %s, which nothing was wrong with: %s: %s", f.Attempt, f.Worker, f.Class, f.Message)
 	}
 	if fail, isFail := command.(state.Fail); isFail {
@@ -210,7 +210,7 @@ func (c *checks) ended(j *state.Job) {
 	case j.Status == state.Cancelled && !own.cancelled:
 		w.violated(jobKept, "job %s was cancelled by nobody", j.ID)
 	}
-	aside := own.answer.aside // it is in the first output
+	quarantined := own.answer.quarantined // it is in the first output
 	for i := range j.Graph.Nodes {
 		if own.graph.Nodes[i].Sink == nil {
 			continue
@@ -224,10 +224,10 @@ func (c *checks) ended(j *state.Job) {
 			w.violated(rightAnswer, "sink %d of job %s was published %d times", i, j.ID, o.times)
 		case j.Status == state.Succeeded && o.content != want:
 			w.violated(rightAnswer, "sink %d of job %s has %d records (%x), not %d (%x)", i, j.ID, o.content.count, o.content.sum, want.count, want.sum)
-		case j.Status == state.Succeeded && o.aside != aside:
-			w.violated(rightAnswer, "sink %d of job %s was published with %d records set aside, not %d", i, j.ID, o.aside.count, aside.count)
+		case j.Status == state.Succeeded && o.quarantined != quarantined:
+			w.violated(rightAnswer, "sink %d of job %s was published with %d records quarantined, not %d", i, j.ID, o.quarantined.count, quarantined.count)
 		}
-		aside = content{}
+		quarantined = content{}
 	}
 }
 

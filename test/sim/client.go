@@ -26,11 +26,11 @@ func (c *client) ask(command func(now time.Time) state.Command, then func(error)
 	done := false
 	w.network.call(c.process, pick(w, w.masters).name, func(served any, answer func(any)) {
 		m := served.(*master)
-		if m.reign == nil {
+		if m.leaderTerm == nil {
 			return // it says so, and the client asks another master
 		}
-		m.reign.do(func() {
-			m.reign.Propose(command(m.clock()), func(_ time.Time, _ state.Outcome, err error) { answer(reply{err}) })
+		m.leaderTerm.do(func() {
+			m.leaderTerm.Propose(command(m.clock()), func(_ time.Time, _ state.Outcome, err error) { answer(reply{err}) })
 		})
 	}, func(got any, err error) {
 		if err == nil && !done {

@@ -10,24 +10,24 @@ import (
 
 // connection is the leader's end of a worker's stream.
 type connection struct {
-	reign *reign
-	end   *end
-	known *lead.Connection // nil before the worker's Hello
-	ended bool
+	leaderTerm *leaderTerm
+	end        *end
+	known      *lead.Connection // nil before the worker's Hello
+	ended      bool
 }
 
 // knows reports whether the leader has ordered an attempt or has been told about it.
-func (r *reign) knows(t *attempt) bool { return t.id.Term == r.term || r.told[t.agent] }
+func (r *leaderTerm) knows(t *attempt) bool { return t.id.Term == r.term || r.told[t.agent] }
 
 // accept accepts a worker's connection.
 func (m *master) accept(e *end) {
-	if m.reign == nil {
+	if m.leaderTerm == nil {
 		e.close(errNotLeader)
 		return
 	}
-	c := &connection{reign: m.reign, end: e}
-	m.reign.connections = append(m.reign.connections, c)
-	e.receive = func(message any) { m.reign.do(func() { c.take(message.(*api.WorkerMessage)) }) }
+	c := &connection{leaderTerm: m.leaderTerm, end: e}
+	m.leaderTerm.connections = append(m.leaderTerm.connections, c)
+	e.receive = func(message any) { m.leaderTerm.do(func() { c.take(message.(*api.WorkerMessage)) }) }
 	e.closed = func(why error) { c.disconnect(why) }
 	m.process.every(lead.Heartbeat, func() bool {
 		e.send(&api.MasterMessage{})
@@ -37,23 +37,23 @@ func (m *master) accept(e *end) {
 
 // take passes a worker's message to the leader.
 func (c *connection) take(m *api.WorkerMessage) {
-	now := c.reign.clock()
+	now := c.leaderTerm.clock()
 	if hello := m.GetHello(); hello != nil {
-		c.reign.told[c.reign.world.byName[hello.GetId()].agent] = true
-		c.known = c.reign.leader.Connect(now, c, hello, func(err error) {
+		c.leaderTerm.told[c.leaderTerm.world.byName[hello.GetId()].agent] = true
+		c.known = c.leaderTerm.leader.Connect(now, c, hello, func(err error) {
 			if err != nil {
-				c.reign.world.violated(noFault, "worker %s is refused: %v", hello.GetId(), err)
+				c.leaderTerm.world.violated(noFault, "worker %s is refused: %v", hello.GetId(), err)
 			}
 		})
 		return
 	}
-	c.reign.leader.Heartbeat(now, c.known, m.GetHeartbeat())
+	c.leaderTerm.leader.Heartbeat(now, c.known, m.GetHeartbeat())
 }
 
 // Send implements lead.Stream.
 func (c *connection) Send(m *api.MasterMessage) {
 	if start := m.GetStart(); start != nil {
-		c.reign.world.atWork.ordered(c.reign, start.GetAttempt())
+		c.leaderTerm.world.attemptChecker.ordered(c.leaderTerm, start.GetAttempt())
 	}
 	c.end.send(m)
 }
@@ -61,7 +61,7 @@ func (c *connection) Send(m *api.MasterMessage) {
 // Close implements lead.Stream.
 func (c *connection) Close(why error) {
 	c.end.close(why)
-	c.reign.process.after(time.Microsecond, func() { c.disconnect(why) })
+	c.leaderTerm.process.after(time.Microsecond, func() { c.disconnect(why) })
 }
 
 // disconnect tells the leader that the stream has ended.
@@ -70,8 +70,8 @@ func (c *connection) disconnect(why error) {
 		return
 	}
 	c.ended = true
-	c.reign.connections = slices.DeleteFunc(c.reign.connections, func(o *connection) bool { return o == c })
+	c.leaderTerm.connections = slices.DeleteFunc(c.leaderTerm.connections, func(o *connection) bool { return o == c })
 	if c.known != nil {
-		c.reign.do(func() { c.reign.leader.Disconnect(c.reign.clock(), c.known, why) })
+		c.leaderTerm.do(func() { c.leaderTerm.leader.Disconnect(c.leaderTerm.clock(), c.known, why) })
 	}
 }

@@ -11,7 +11,7 @@
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
 //	worker     an agent; link: its connection to the leader; leaving; attempt: what it runs
 //	job        a random graph; its answer     records, operators: what attempts do with data
-//	checks     the invariants; atwork: those about attempts; journals: that about journals; mishaps: planned failures
+//	checks     the invariants, with attempt_checker and journals; planned_failures: the failures that are no bugs
 //
 // Most worlds are small, because a small one shows the same bugs as a large one, but sooner. Every thousandth seed has thousands of
 // workers.

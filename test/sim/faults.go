@@ -100,8 +100,8 @@ func (w *world) drainWorker() {
 		return
 	}
 	within := w.lasts()
-	if l := w.raft.leader; l != nil && l.reign != nil && w.chance(1, 2) {
-		if _, err := l.reign.leader.Drain(o.id, within); err != nil {
+	if l := w.raft.leader; l != nil && l.leaderTerm != nil && w.chance(1, 2) {
+		if _, err := l.leaderTerm.leader.Drain(o.id, within); err != nil {
 			return // it is not connected
 		}
 	} else {
@@ -110,7 +110,7 @@ func (w *world) drainWorker() {
 	o.comeBack(within)
 }
 
-// pauseWorker ends a worker's process normally, as for a restart or for good.
+// pauseWorker ends a worker's process normally, as for a restart or permanently.
 func (w *world) pauseWorker() {
 	o := pick(w, w.workers)
 	if o.agent == nil || o.agent.process.stopped || o.agent.leaving.pauses {
@@ -129,7 +129,7 @@ func (w *world) killExecutor() {
 	j := pick(w, a.attempts).job
 	w.happened(a.id, "loses", "the executor of "+j.id)
 	for _, t := range slices.Clone(a.attempts) {
-		if t.job == j && w.mishaps.mayFail(t) {
+		if t.job == j && w.plannedFailures.mayFail(t) {
 			t.fail(fault.Interrupted, "its executor was killed")
 		}
 	}
@@ -217,8 +217,8 @@ func (w *world) isolate() {
 }
 
 func (w *world) tearConnection() {
-	if m := pick(w, w.masters); m.reign != nil && len(m.reign.connections) > 0 {
-		c := pick(w, m.reign.connections)
+	if m := pick(w, w.masters); m.leaderTerm != nil && len(m.leaderTerm.connections) > 0 {
+		c := pick(w, m.leaderTerm.connections)
 		w.happened(m.name, "connection", "breaks to "+c.end.peer.process.name)
 		c.end.tear()
 	}

@@ -17,8 +17,8 @@ type holder struct {
 
 // Readers are patient with a worker that does not answer, unless they hear that its epoch has ended.
 const (
-	patience   = 30 * time.Second
-	tryTimeout = 10 * time.Second
+	fetchTimeout = 30 * time.Second
+	tryTimeout   = 10 * time.Second
 )
 
 // fetch reads from the next holder. After the last one the attempt does its work.
@@ -86,7 +86,7 @@ func (t *attempt) failed(try int) {
 	if t.trouble == 0 {
 		t.trouble = w.now
 	}
-	if w.now-t.trouble > patience {
+	if w.now-t.trouble > fetchTimeout {
 		t.lose(t.holders[t.at].attempts, "their worker does not answer")
 		return
 	}

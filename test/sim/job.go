@@ -32,7 +32,7 @@ const mostLost = 50
 
 // newJob makes a random job.
 func newJob(w *world, id string) *job {
-	d := &drawer{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4)}
+	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4)}
 	d.draw()
 	j := &job{
 		world: w, id: id, graph: d.graph, salt: w.rand.Uint64(), perItem: 1 + w.rand.IntN(3), bytes: 1 << w.rand.IntN(23),
@@ -88,20 +88,20 @@ func (j *job) records(source int, s *plan.Split) []record {
 	return records
 }
 
-// drawer makes a random graph.
-type drawer struct {
+// graphGenerator makes a random graph.
+type graphGenerator struct {
 	world  *world
 	graph  *plan.Graph
-	poison bool  // functions fail on some records, which are set aside
+	poison bool  // functions fail on some records, which are quarantined
 	usable []int // nodes whose records may be used
 }
 
-func (d *drawer) draw() {
+func (d *graphGenerator) draw() {
 	for range 1 + d.world.rand.IntN(2) {
 		d.source()
 	}
 	for range d.world.rand.IntN(d.world.scale.operators + 1) {
-		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.meet, d.join, d.broadcast, d.sort})()
+		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.join, d.lookupJoin, d.broadcast, d.sort})()
 	}
 	d.sink(d.usable[len(d.usable)-1])
 	if d.world.chance(1, 3) {
@@ -110,7 +110,7 @@ func (d *drawer) draw() {
 }
 
 // add adds a node. Its records may be used, unless it is part of another one.
-func (d *drawer) add(n plan.Node, usable bool) (id int) {
+func (d *graphGenerator) add(n plan.Node, usable bool) (id int) {
 	n.ID, n.Op = len(d.graph.Nodes), "Op"
 	d.graph.Nodes = append(d.graph.Nodes, n)
 	if usable {
@@ -120,7 +120,7 @@ func (d *drawer) add(n plan.Node, usable bool) (id int) {
 }
 
 // inputs chooses one or two datasets, mostly the latest.
-func (d *drawer) inputs() []int {
+func (d *graphGenerator) inputs() []int {
 	last := d.usable[len(d.usable)-1]
 	if other := pick(d.world, d.usable); other != last && d.world.chance(1, 3) {
 		return []int{other, last}
@@ -128,7 +128,7 @@ func (d *drawer) inputs() []int {
 	return []int{last}
 }
 
-func (d *drawer) source() {
+func (d *graphGenerator) source() {
 	in := &plan.Input{Items: int64(d.world.rand.IntN(d.world.scale.items + 1))}
 	if d.world.chance(1, 3) {
 		in.ItemBytes = 1 << 19
@@ -136,16 +136,16 @@ func (d *drawer) source() {
 	d.add(plan.Node{Kind: plan.Source, Source: in}, true)
 }
 
-func (d *drawer) narrow() { d.add(plan.Node{Kind: plan.Narrow, Inputs: d.inputs()}, true) }
+func (d *graphGenerator) narrow() { d.add(plan.Node{Kind: plan.Narrow, Inputs: d.inputs()}, true) }
 
 // shuffle moves records by key. The result may have an order that does not depend on the input's, as with a count by key.
-func (d *drawer) shuffle() {
+func (d *graphGenerator) shuffle() {
 	order := pick(d.world, []plan.Order{plan.KeepsOrder, plan.LosesOrder, plan.MakesOrder})
 	d.add(plan.Node{Kind: plan.Exchange, Order: order, Inputs: d.inputs(), Exchange: &plan.Shuffle{}}, true)
 }
 
 // deal distributes records over the partitions in turn.
-func (d *drawer) deal() {
+func (d *graphGenerator) deal() {
 	order := plan.UsesOrder
 	if d.world.chance(1, 4) {
 		order = plan.Rounds
@@ -153,31 +153,31 @@ func (d *drawer) deal() {
 	d.add(plan.Node{Kind: plan.Exchange, Order: order, Inputs: d.inputs(), Exchange: &plan.Shuffle{Partitioning: plan.ByRow}}, true)
 }
 
-// meet joins two datasets by key.
-func (d *drawer) meet() { d.together(nil) }
+// join joins two datasets by key.
+func (d *graphGenerator) join() { d.addJoin(nil) }
 
-// join is a meet whose second dataset may be looked up. Records are then only set aside before the join. Otherwise they are only set aside
+// lookupJoin is a join whose second dataset may be looked up. Records are then only quarantined before the join. Otherwise they are only quarantined
 // after it. There would be two right answers if both happened.
-func (d *drawer) join() {
+func (d *graphGenerator) lookupJoin() {
 	if !d.poison {
-		d.together([]int{1})
+		d.addJoin([]int{1})
 	}
 }
 
-func (d *drawer) together(lookup []int) {
+func (d *graphGenerator) addJoin(lookup []int) {
 	a := d.add(plan.Node{Kind: plan.Exchange, Inputs: d.inputs(), Exchange: &plan.Shuffle{}}, false)
 	b := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{pick(d.world, d.usable)}, Exchange: &plan.Shuffle{}}, false)
 	d.add(plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Inputs: []int{a, b}, Lookup: lookup}, true)
 }
 
 // broadcast makes every task read a dataset completely.
-func (d *drawer) broadcast() {
+func (d *graphGenerator) broadcast() {
 	side := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{pick(d.world, d.usable)}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}}, false)
 	d.add(plan.Node{Kind: plan.Narrow, Inputs: d.inputs(), Sides: []int{side}}, true)
 }
 
 // sort cuts the records into ranges, whose bounds come from a sample.
-func (d *drawer) sort() {
+func (d *graphGenerator) sort() {
 	in := d.inputs()
 	sample := &plan.Shuffle{Partitioning: plan.ByNothing, Thin: true}
 	bounds := d.add(plan.Node{Kind: plan.Exchange, Order: plan.UsesOrder, Inputs: in, Exchange: sample}, false)
@@ -185,7 +185,7 @@ func (d *drawer) sort() {
 	d.add(plan.Node{Kind: plan.Exchange, Inputs: in, Sides: []int{bounds}, Exchange: ranges}, true)
 }
 
-func (d *drawer) sink(in int) {
+func (d *graphGenerator) sink(in int) {
 	location := &plan.Location{Path: fmt.Sprintf("out/%d", len(d.graph.Nodes))}
 	d.add(plan.Node{Kind: plan.Sink, Inputs: []int{in}, Sink: location}, false)
 }

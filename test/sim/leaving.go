@@ -37,7 +37,7 @@ func (a *agent) bid(within time.Duration) {
 	a.leaving.begun, a.leaving.by = true, by
 	for _, t := range slices.Clone(a.attempts) {
 		if !t.begun && !a.leaving.pauses {
-			a.world.mishaps.declined(t.name)
+			a.world.plannedFailures.declined(t.name)
 			t.finish(&api.AttemptEnded{Error: errLeaving})
 		}
 	}
@@ -86,7 +86,7 @@ func (a *agent) lookAtPause() {
 		l.frozen = true
 		for _, t := range a.attempts {
 			t.over = true
-			w.atWork.forgotten(t)
+			w.attemptChecker.forgotten(t)
 		}
 		a.attempts = nil
 		a.process.after(w.skewed(time.Millisecond, 5*time.Second), func() {

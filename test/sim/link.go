@@ -10,11 +10,11 @@ import (
 
 // link maintains an agent's stream to the leader. It keeps looking for the leader among the masters.
 type link struct {
-	agent    *agent
-	wait     time.Duration // before the next try
-	patience time.Duration // with a master that has not welcomed the worker yet
-	searches int           // number of searches; a new one, or a connection, ends the one before
-	looking  bool          // the latest search is still running
+	agent          *agent
+	wait           time.Duration // before the next try
+	welcomeTimeout time.Duration // with a master that has not welcomed the worker yet
+	searches       int           // number of searches; a new one, or a connection, ends the one before
+	looking        bool          // the latest search is still running
 
 	session  int  // number of connections
 	end      *end // nil while there is no connection
@@ -37,7 +37,7 @@ const (
 
 var errSilent = errors.New("the master is silent")
 
-func newLink(a *agent) *link { return &link{agent: a, wait: firstBackoff, patience: welcomeWait} }
+func newLink(a *agent) *link { return &link{agent: a, wait: firstBackoff, welcomeTimeout: welcomeWait} }
 
 // find repeatedly asks all masters except the current one which of them leads, and connects to the first that says that it does.
 func (l *link) find() {
@@ -79,7 +79,7 @@ func (l *link) open(master string) {
 	a := l.agent
 	l.session++
 	session := l.session
-	l.looking, l.address, l.heard, l.late, l.silence = false, master, a.world.now, lateWelcome, l.patience
+	l.looking, l.address, l.heard, l.late, l.silence = false, master, a.world.now, lateWelcome, l.welcomeTimeout
 	l.watch(lateWelcome)
 	a.world.network.connect(a.process, master, func(e *end, err error) {
 		switch {
@@ -105,7 +105,7 @@ func (l *link) watch(every time.Duration) {
 		case session != l.session:
 			return false
 		case quiet >= l.silence:
-			l.patience *= 2
+			l.welcomeTimeout *= 2
 			l.lose(errSilent)
 			return false
 		case quiet >= l.late && !l.looking:
@@ -132,7 +132,7 @@ func (l *link) take(m *api.MasterMessage) {
 		return
 	}
 	a.world.happened(a.id, "connected", fmt.Sprintf("%s, term %d, epoch %d", l.address, welcome.GetTerm(), welcome.GetEpoch()))
-	l.welcomed, l.looking, l.heard, l.wait, l.patience = true, false, a.world.now, firstBackoff, welcomeWait
+	l.welcomed, l.looking, l.heard, l.wait, l.welcomeTimeout = true, false, a.world.now, firstBackoff, welcomeWait
 	l.every = time.Duration(welcome.GetHeartbeatMillis()) * time.Millisecond
 	l.late, l.silence = l.every*3/2, time.Duration(welcome.GetSilenceMillis())*time.Millisecond
 	session := l.session

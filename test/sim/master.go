@@ -16,13 +16,13 @@ import (
 
 // master is one master: a replica of the state and, in the terms in which it leads, the real lead.Coordinator.
 type master struct {
-	world   *world
-	name    string // also its address
-	host    *host
-	process *process
-	skew    time.Duration // of its clock
-	replica *replica
-	reign   *reign // nil if it does not lead, as far as it knows
+	world      *world
+	name       string // also its address
+	host       *host
+	process    *process
+	skew       time.Duration // of its clock
+	replica    *replica
+	leaderTerm *leaderTerm // nil if it does not lead, as far as it knows
 }
 
 func newMaster(w *world, name string) *master {
@@ -40,8 +40,8 @@ func (m *master) begin() {
 
 // kill ends the master's process.
 func (m *master) kill(machine bool) {
-	if m.reign != nil {
-		m.reign.over, m.reign = true, nil
+	if m.leaderTerm != nil {
+		m.leaderTerm.over, m.leaderTerm = true, nil
 	}
 	m.world.raft.left(m)
 	m.world.network.leave(m.name, machine)
@@ -64,13 +64,13 @@ var beginning = time.Date(2030, 1, 1, 0, 0, 0, 0, time.UTC)
 // leads reports whether the master leads and a quorum agrees.
 func (m *master) leads() bool {
 	r := m.world.raft
-	return m.reign != nil && r.leader == m && r.term == m.reign.term && r.quorum(m)
+	return m.leaderTerm != nil && r.leader == m && r.term == m.leaderTerm.term && r.quorum(m)
 }
 
 var errNotLeader = &api.NotLeader{}
 
-// reign is a term in which a master leads. It is what package master builds around a lead.Coordinator, without goroutines.
-type reign struct {
+// leaderTerm is a term in which a master leads. It is what package master builds around a lead.Coordinator, without goroutines.
+type leaderTerm struct {
 	*master
 	term        uint64
 	began       time.Duration
@@ -91,15 +91,15 @@ type proposal struct {
 
 // lead begins a term.
 func (m *master) lead(term uint64) {
-	r := &reign{master: m, term: term, began: m.world.now, told: map[*agent]bool{}}
-	m.reign = r
+	r := &leaderTerm{master: m, term: term, began: m.world.now, told: map[*agent]bool{}}
+	m.leaderTerm = r
 	m.world.stats.Terms++
 	m.world.happened(m.name, "leads", fmt.Sprintf("term %d", term))
 	r.leader = lead.New(lead.Config{
 		Master: m.name, Cluster: "sim", Term: term, LostAfter: lostAfter, Log: slog.New(logTo{m.world, m.name}), Ended: func(string) {}, JobEnded: func(state.Status) {},
 	}, r, m.clock())
 	r.step()
-	m.process.every(lead.TickEvery, func() bool {
+	m.process.every(lead.TickInterval, func() bool {
 		r.do(func() { r.leader.Tick(m.clock()) })
 		return !r.over
 	})
@@ -109,16 +109,16 @@ func (m *master) lead(term uint64) {
 const lostAfter = 10 * time.Second
 
 // end ends the term on this master, and with it the workers' streams.
-func (r *reign) end(why string) {
+func (r *leaderTerm) end(why string) {
 	r.world.happened(r.name, "leads no more", why)
-	r.over, r.reign = true, nil
+	r.over, r.leaderTerm = true, nil
 	for _, c := range slices.Clone(r.connections) {
 		c.end.close(errNotLeader)
 	}
 }
 
 // do calls f for the leader, which then examines its jobs.
-func (r *reign) do(f func()) {
+func (r *leaderTerm) do(f func()) {
 	if !r.over {
 		f()
 		r.soon()
@@ -126,10 +126,10 @@ func (r *reign) do(f func()) {
 }
 
 // later calls do after a time.
-func (r *reign) later(d time.Duration, f func()) { r.process.after(d, func() { r.do(f) }) }
+func (r *leaderTerm) later(d time.Duration, f func()) { r.process.after(d, func() { r.do(f) }) }
 
 // soon makes the leader examine its jobs once, after everything that arrives until then.
-func (r *reign) soon() {
+func (r *leaderTerm) soon() {
 	if r.stepping {
 		return
 	}
@@ -141,7 +141,7 @@ func (r *reign) soon() {
 	})
 }
 
-func (r *reign) step() {
+func (r *leaderTerm) step() {
 	wake := r.leader.Step(r.clock())
 	r.flush()
 	r.wakes++
@@ -155,15 +155,15 @@ func (r *reign) step() {
 }
 
 // Read implements lead.Host.
-func (r *reign) Read(f func(*state.Machine)) { f(r.replica.machine) }
+func (r *leaderTerm) Read(f func(*state.Machine)) { f(r.replica.machine) }
 
 // Propose implements lead.Host.
-func (r *reign) Propose(c state.Command, then lead.Then) {
+func (r *leaderTerm) Propose(c state.Command, then lead.Then) {
 	r.queue = append(r.queue, proposal{c, then})
 }
 
 // flush proposes the waiting commands, one batch at a time.
-func (r *reign) flush() {
+func (r *leaderTerm) flush() {
 	if r.applying || len(r.queue) == 0 {
 		return
 	}
@@ -183,7 +183,7 @@ func (r *reign) flush() {
 }
 
 // land passes on the outcome of a batch, and proposes again what is undecided.
-func (r *reign) land(batch []proposal, outcomes []outcome) {
+func (r *leaderTerm) land(batch []proposal, outcomes []outcome) {
 	r.applying = false
 	if outcomes[0].unknown {
 		r.queue = append(batch, r.queue...)
@@ -194,8 +194,8 @@ func (r *reign) land(batch []proposal, outcomes []outcome) {
 	}
 }
 
-// Perform implements lead.Host.
-func (r *reign) Perform(j *state.Job, then func(time.Time, state.Command)) {
+// RunStep implements lead.Host.
+func (r *leaderTerm) RunStep(j *state.Job, then func(time.Time, state.Command)) {
 	takes := r.world.skewed(time.Millisecond, r.world.luck.duty)
 	outcome := r.plan
 	switch {
@@ -211,13 +211,13 @@ func (r *reign) Perform(j *state.Job, then func(time.Time, state.Command)) {
 }
 
 // plan plans the next stages of a job.
-func (r *reign) plan(j *state.Job) state.Command { return j.PlanNext(r.clock()) }
+func (r *leaderTerm) plan(j *state.Job) state.Command { return j.PlanNext(r.clock()) }
 
 // publish publishes the outputs of a job.
-func (r *reign) publish(j *state.Job) state.Command { return r.publishSome(j, len(j.Graph.Nodes)) }
+func (r *leaderTerm) publish(j *state.Job) state.Command { return r.publishSome(j, len(j.Graph.Nodes)) }
 
 // publishSome publishes the first outputs of a job, up to a number.
-func (r *reign) publishSome(j *state.Job, most int) state.Command {
+func (r *leaderTerm) publishSome(j *state.Job, most int) state.Command {
 	parts, quarantine := j.Parts(), j.QuarantineParts()
 	sinks := slices.Sorted(maps.Keys(parts))
 	for _, sink := range sinks[:min(len(sinks), most)] {
@@ -229,7 +229,7 @@ func (r *reign) publishSome(j *state.Job, most int) state.Command {
 }
 
 // Abandon implements lead.Host.
-func (r *reign) Abandon(j *state.Job) {
+func (r *leaderTerm) Abandon(j *state.Job) {
 	sinks := r.sinks(j)
 	r.process.after(r.world.skewed(time.Millisecond, r.world.luck.duty), func() {
 		for _, o := range sinks {
@@ -239,7 +239,7 @@ func (r *reign) Abandon(j *state.Job) {
 }
 
 // sinks returns the outputs of a job.
-func (r *reign) sinks(j *state.Job) (outputs []*output) {
+func (r *leaderTerm) sinks(j *state.Job) (outputs []*output) {
 	for i := range j.Graph.Nodes {
 		if j.Graph.Nodes[i].Kind == plan.Sink {
 			outputs = append(outputs, r.world.storage.output(outputID(j.ID, i)))
@@ -249,7 +249,7 @@ func (r *reign) sinks(j *state.Job) (outputs []*output) {
 }
 
 // Probe implements lead.Host.
-func (r *reign) Probe(address string, then func(time.Time, bool)) {
+func (r *leaderTerm) Probe(address string, then func(time.Time, bool)) {
 	answered := false
 	answer := func(refused bool) {
 		r.do(func() {

@@ -15,7 +15,7 @@ type run struct {
 	stage *plan.Stage
 	task  *plan.Task
 	reads map[int][]*written    // by exchange: the producers in the order of their blocks
-	omit  map[plan.RecordID]int // how often each record that was set aside before is left out
+	omit  map[plan.RecordID]int // how often each record that was quarantined before is left out
 	out   *written
 
 	at     [][]record     // by node: what it emits of the current partition
@@ -51,7 +51,7 @@ func (r *run) readSides() {
 	for _, side := range r.stage.Sides {
 		all, order := whole(r.reads[side], side)
 		r.bounds[side] = order
-		// If records are set aside, a later stage may find some that have come this far. Then this one runs again.
+		// If records are quarantined, a later stage may find some that have come this far. Then this one runs again.
 		if want := r.job.answer.nodes[side]; all != want && !r.job.answer.sampled[side] && r.job.settings.MaxFailedRecords == 0 {
 			r.out.flaw = "it has read a side of " + strconv.Itoa(all.count) + " records, and there are " + strconv.Itoa(want.count)
 		}
@@ -65,7 +65,7 @@ func (r *run) pass(p int) {
 		n := &r.job.graph.Nodes[id]
 		var in []record
 		if id == r.stage.Root {
-			in = r.sift(r.root(n, p))
+			in = r.filterFailed(r.root(n, p))
 		} else {
 			for _, from := range taken(n) {
 				in = append(in, r.at[from]...)
@@ -113,14 +113,14 @@ func (r *run) root(n *plan.Node, p int) (in []record) {
 	}
 }
 
-// sift leaves out what was set aside, and sets aside the records on which a function of the stage fails.
-func (r *run) sift(in []record) []record {
+// filterFailed leaves out what was quarantined, and quarantines the records on which a function of the stage fails.
+func (r *run) filterFailed(in []record) []record {
 	in = slices.DeleteFunc(in, func(rec record) bool {
 		id := idOf(rec)
 		r.omit[id]--
 		return r.omit[id] >= 0
 	})
-	in, failed := r.job.sift(r.stage.Nodes, in)
+	in, failed := r.job.filterFailed(r.stage.Nodes, in)
 	if !r.stage.Sampled {
 		r.out.failed = append(r.out.failed, failed...)
 	}

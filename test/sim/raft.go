@@ -100,10 +100,10 @@ func (r *raft) follow(m *master) {
 	hears := r.leader != nil && !r.leader.process.ended && !r.leader.process.stopped && w.network.passes(r.leader.host, m.host)
 	switch {
 	case m.process.ended || m.process.stopped || m == r.leader:
-	case m.reign != nil:
+	case m.leaderTerm != nil:
 		// A leader of an earlier term learns of a later one, or has missed its quorum for too long.
 		if hears && w.chance(1, 3) || w.chance(1, 10) {
-			m.reign.end("it learns of another term")
+			m.leaderTerm.end("it learns of another term")
 		}
 	case hears && w.chance(2, 3):
 		m.replica.catchUp(r.log)
@@ -127,8 +127,8 @@ func (r *raft) begin(m *master) {
 	r.term += 1 + uint64(w.rand.IntN(2))
 	r.leader, r.pending, r.missing = m, nil, 0
 	w.happened(m.name, "elected", fmt.Sprintf("term %d", r.term))
-	if m.reign != nil {
-		m.reign.end("it leads another term")
+	if m.leaderTerm != nil {
+		m.leaderTerm.end("it leads another term")
 	}
 	term := r.term
 	m.process.after(w.skewed(time.Millisecond, 100*time.Millisecond), func() {

@@ -115,8 +115,8 @@ func newWorld(config Config) *world {
 		w.scale = large
 	}
 	w.network, w.checks = newNetwork(w), &checks{world: w, winners: map[stageAttempt]state.AttemptID{}}
-	w.atWork = &atWork{world: w, known: map[stageAttempt][]*attempt{}}
-	w.mishaps = &mishaps{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
+	w.attemptChecker = &attemptChecker{world: w, known: map[stageAttempt][]*attempt{}}
+	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
 	w.drawLuck()
 	for i := range pick(w, []int{1, 3, 3, 3, 5}) {
 		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
@@ -141,8 +141,8 @@ func newWorld(config Config) *world {
 func (w *world) waits() (what string) {
 	for _, m := range w.masters {
 		for _, j := range w.jobs {
-			if m.reign != nil && !j.ended {
-				what += fmt.Sprintf("%s on %s: %s; ", j.id, m.name, m.reign.leader.Waits(j.id))
+			if m.leaderTerm != nil && !j.ended {
+				what += fmt.Sprintf("%s on %s: %s; ", j.id, m.name, m.leaderTerm.leader.Waits(j.id))
 			}
 		}
 	}

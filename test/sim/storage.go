@@ -17,12 +17,12 @@ type storage struct {
 
 // output is one sink of one job.
 type output struct {
-	staged    bool
-	parts     map[string]content // written by attempts, by name, while it is staged
-	published []plan.Part        // nil before
-	content   content            // of what was published
-	aside     content            // of the quarantine that was published with it
-	times     int                // how often it has appeared
+	staged      bool
+	parts       map[string]content // written by attempts, by name, while it is staged
+	published   []plan.Part        // nil before
+	content     content            // of what was published
+	quarantined content            // of the quarantine that was published with it
+	times       int                // how often it has appeared
 }
 
 func newStorage() *storage { return &storage{outputs: map[string]*output{}} }
@@ -69,7 +69,7 @@ func (o *output) publish(parts, quarantine []plan.Part) error {
 		case i < len(parts):
 			o.content.join(c)
 		default:
-			o.aside.join(c)
+			o.quarantined.join(c)
 		}
 	}
 	o.published = all

@@ -96,10 +96,10 @@ func (w *worker) kill(machine bool) {
 	w.world.network.leave(w.address, machine)
 	a.process.end(machine)
 	for _, t := range a.attempts {
-		w.world.atWork.forgotten(t)
+		w.world.attemptChecker.forgotten(t)
 	}
 	for _, o := range a.outcomes {
-		w.world.atWork.forgotten(o.attempt)
+		w.world.attemptChecker.forgotten(o.attempt)
 	}
 }
 
@@ -136,7 +136,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 			a.endJob(j.id)
 		}
 		for _, o := range a.outcomes[len(ended):] {
-			a.world.atWork.forgotten(o.attempt)
+			a.world.attemptChecker.forgotten(o.attempt)
 		}
 		a.outcomes = ended
 	}
@@ -191,7 +191,7 @@ func (a *agent) over(epoch uint64) bool {
 	return epoch <= a.epochs.GetLatest() && !slices.Contains(a.epochs.GetStanding(), epoch)
 }
 
-// stop takes the order to stop an attempt. An attempt that is not here has ended for good.
+// stop takes the order to stop an attempt. An attempt that is not here has ended permanently.
 func (a *agent) stop(m *api.StopOrder) {
 	switch t := a.attempt(m.GetAttempt()); {
 	case t != nil && !t.stopping:
@@ -209,7 +209,7 @@ func (a *agent) done(m *api.Done) {
 	a.outcomes = slices.DeleteFunc(a.outcomes, func(o *ending) bool {
 		acknowledged := slices.Contains(m.GetAttempts(), o.ended.GetAttempt())
 		if acknowledged {
-			a.world.atWork.forgotten(o.attempt)
+			a.world.attemptChecker.forgotten(o.attempt)
 		}
 		return acknowledged
 	})

@@ -22,22 +22,22 @@ type world struct {
 
 	unmounted *worker // whose machine currently lacks the jobs' files; nil if none does
 
-	network  *network
-	storage  *storage
-	raft     *raft
-	masters  []*master
-	workers  []*worker
-	byName   map[string]*worker
-	jobs     []*job
-	byID     map[string]*job
-	open     int                 // jobs that have not ended
-	progress time.Duration       // when a task was last committed or a job ended
-	written  map[string]*written // by attempt: everything that was ever written
-	reads    map[readsID]*reads
-	checks   *checks
-	atWork   *atWork
-	mishaps  *mishaps
-	stats    Stats
+	network         *network
+	storage         *storage
+	raft            *raft
+	masters         []*master
+	workers         []*worker
+	byName          map[string]*worker
+	jobs            []*job
+	byID            map[string]*job
+	open            int                 // jobs that have not ended
+	progress        time.Duration       // when a task was last committed or a job ended
+	written         map[string]*written // by attempt: everything that was ever written
+	reads           map[readsID]*reads
+	checks          *checks
+	attemptChecker  *attemptChecker
+	plannedFailures *plannedFailures
+	stats           Stats
 }
 
 func (w *world) job(id string) *job { return w.byID[id] }

@@ -40,20 +40,20 @@ func (l *Coordinator) jobsAtOnce() int {
 func (l *Coordinator) holdBack(active []*state.Job) {
 	running, limit := 0, l.jobsAtOnce()
 	for _, s := range active {
-		if j := l.jobs[s.ID]; j.performing || s.Status != state.Waiting && l.whyNoWorker(j) == "" {
+		if j := l.jobs[s.ID]; j.stepRunning || s.Status != state.Waiting && l.whyNoWorker(j) == "" {
 			running++
 		}
 	}
 	for _, s := range active {
 		j := l.jobs[s.ID]
-		j.heldBack = s.Status == state.Waiting && !j.performing && running >= limit
-		if s.Status == state.Waiting && !j.performing && !j.heldBack {
+		j.heldBack = s.Status == state.Waiting && !j.stepRunning && running >= limit
+		if s.Status == state.Waiting && !j.stepRunning && !j.heldBack {
 			running++
 		}
 	}
 }
 
-// whyHeldBack says what a job waits for that may not start yet.
+// whyHeldBack explains why a job may not start yet.
 func (l *Coordinator) whyHeldBack() string {
 	return fmt.Sprintf("the workers have memory for %s at a time: it starts when another job has ended (give the workers more with --memory)", count(l.jobsAtOnce(), "job"))
 }

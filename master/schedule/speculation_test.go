@@ -12,7 +12,7 @@ import (
 type slowCluster struct {
 	t       *testing.T
 	m       *state.Machine
-	b       *Board
+	b       *Scheduler
 	now     time.Time
 	next    uint64
 	running []Start
@@ -26,7 +26,7 @@ func newSlowCluster(t *testing.T, splits int, settings state.Settings, workers .
 // newSlowChain adds a shuffle for each number of partitions to the job.
 func newSlowChain(t *testing.T, partitions []int, splits int, settings state.Settings, workers ...string) *slowCluster {
 	t.Helper()
-	c := &slowCluster{t: t, m: state.New(), b: NewBoard(), now: time.Unix(1000, 0)}
+	c := &slowCluster{t: t, m: state.New(), b: New(), now: time.Unix(1000, 0)}
 	submit(t, c.m, "a", addChain(nil, partitions...), splits, settings)
 	for _, w := range workers {
 		c.b.Put(Worker{ID: w, Slots: 2})
@@ -37,7 +37,7 @@ func newSlowChain(t *testing.T, partitions []int, splits int, settings state.Set
 
 // assign returns the attempts that are started and stopped now.
 func (c *slowCluster) assign() Decision {
-	d := c.b.Assign(c.m.Active(), Turn{Now: c.now, Term: 1, Next: c.next})
+	d := c.b.Assign(c.m.Active(), Round{Now: c.now, Term: 1, Next: c.next})
 	c.next += uint64(len(d.Starts))
 	c.running = append(c.running, d.Starts...)
 	return d
@@ -78,7 +78,7 @@ func TestSlowTasksGetASecondAttempt(t *testing.T) {
 	}
 	commit(t, c.m, second.Attempt, c.now)
 	c.b.End(second.Attempt)
-	c.now = c.now.Add(slowEvery)
+	c.now = c.now.Add(speculationInterval)
 	d = c.assign()
 	if len(d.Stops) != 1 || d.Stops[0].Attempt != first.Attempt {
 		t.Errorf("stopped %+v, want the loser %v", d.Stops, first.Attempt)

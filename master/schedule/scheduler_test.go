@@ -13,10 +13,10 @@ import (
 	"fletch/master/state"
 )
 
-// cluster drives a board with random events, and keeps a simple record of what the board was told.
+// cluster drives a scheduler with random events, and keeps a simple record of what the scheduler was told.
 type cluster struct {
 	m       *state.Machine
-	b       *Board
+	b       *Scheduler
 	now     time.Time
 	next    uint64
 	jobs    int
@@ -25,12 +25,12 @@ type cluster struct {
 	gone    []state.AttemptID                   // their worker left without reporting them: they may be reported again, and end
 }
 
-// TestBoardDecidesAsAfresh checks that a board which follows events decides like a board that is told everything at
+// TestIncrementalDecisions checks that a scheduler which follows events decides like a scheduler that is told everything at
 // once.
-func TestBoardDecidesAsAfresh(t *testing.T) {
+func TestIncrementalDecisions(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		c := &cluster{
-			m: state.New(), b: NewBoard(), now: time.Unix(1000, 0), next: 1,
+			m: state.New(), b: New(), now: time.Unix(1000, 0), next: 1,
 			slots: make(map[string]int), running: make(map[string]map[state.AttemptID]bool),
 		}
 		for range rapid.IntRange(1, 100).Draw(t, "steps") {
@@ -133,27 +133,27 @@ func (c *cluster) worker(id string) Worker {
 	return Worker{ID: id, Slots: c.slots[id], Running: slices.Collect(maps.Keys(c.running[id]))}
 }
 
-// decide compares the board's decision with a fresh one and carries it out.
+// decide compares the scheduler's decision with a fresh one and carries it out.
 func (c *cluster) decide(t *rapid.T) {
 	var workers []Worker
 	for id := range c.slots {
 		workers = append(workers, c.worker(id))
 	}
-	turn := Turn{Now: c.now, Term: 1, Next: c.next, Unfit: map[string]map[string]bool{}}
+	round := Round{Now: c.now, Term: 1, Next: c.next, Excluded: map[string]map[string]bool{}}
 	for _, j := range c.m.Active() {
-		if worker := rapid.SampledFrom([]string{"", "", "", "w0", "w1"}).Draw(t, "unfit"); worker != "" {
-			turn.Unfit[j.ID] = map[string]bool{worker: true}
+		if worker := rapid.SampledFrom([]string{"", "", "", "w0", "w1"}).Draw(t, "excluded"); worker != "" {
+			round.Excluded[j.ID] = map[string]bool{worker: true}
 		}
 	}
-	want := Assign(c.m.Active(), workers, turn)
+	want := Assign(c.m.Active(), workers, round)
 	want.Stops = slices.DeleteFunc(want.Stops, func(s Stop) bool { return c.running[s.Worker][s.Attempt] })
-	have := c.b.Assign(c.m.Active(), turn)
+	have := c.b.Assign(c.m.Active(), round)
 	if show(have) != show(want) {
-		t.Fatalf("the board decides\n%swant\n%s", show(have), show(want))
+		t.Fatalf("the scheduler decides\n%swant\n%s", show(have), show(want))
 	}
 	for _, s := range have.Starts {
-		if turn.Unfit[s.Attempt.Job][s.Worker] {
-			t.Fatalf("%s starts %s, for which it is unfit", s.Worker, s.Attempt)
+		if round.Excluded[s.Attempt.Job][s.Worker] {
+			t.Fatalf("%s starts %s, for which it is excluded", s.Worker, s.Attempt)
 		}
 		c.running[s.Worker][s.Attempt] = false
 	}
@@ -167,16 +167,16 @@ func (c *cluster) decide(t *rapid.T) {
 func TestBoardWaitsForTheLatestFailure(t *testing.T) {
 	m, now := state.New(), time.Unix(1000, 0)
 	addJob(t, m, "a", 1)
-	b := NewBoard()
+	b := New()
 	b.Put(Worker{ID: "w1", Slots: 1})
-	first := b.Assign(m.Active(), Turn{Now: now, Term: 2}).Starts[0].Attempt
+	first := b.Assign(m.Active(), Round{Now: now, Term: 2}).Starts[0].Attempt
 	other := first
 	other.Term = 1
 	for i, id := range []state.AttemptID{first, other} {
 		mustApply(t, m, state.Fail{Attempt: id, At: now})
 		b.End(id)
 		want := now.Add(100 * time.Millisecond << i)
-		if d := b.Assign(m.Active(), Turn{Now: now, Term: 2, Next: 1}); !d.Wake.Equal(want) || len(d.Starts) > 0 {
+		if d := b.Assign(m.Active(), Round{Now: now, Term: 2, Next: 1}); !d.Wake.Equal(want) || len(d.Starts) > 0 {
 			t.Errorf("failure %d: %+v, want to wake at %s", i, d, want)
 		}
 	}
@@ -186,34 +186,34 @@ func TestBoardWaitsForTheLatestFailure(t *testing.T) {
 func TestBoardForgets(t *testing.T) {
 	m := state.New()
 	addJob(t, m, "a", 100, 3)
-	b := NewBoard()
+	b := New()
 	b.Put(Worker{ID: "w1", Slots: 5})
 	b.Put(Worker{ID: "w2", Slots: 50})
-	d := b.Assign(m.Active(), Turn{Term: 1})
+	d := b.Assign(m.Active(), Round{Term: 1})
 	mustApply(t, m, state.Cancel{Job: "a"})
-	if d := b.Assign(m.Active(), Turn{Term: 1, Next: 100}); len(d.Stops) != 55 || len(d.Starts) > 0 {
+	if d := b.Assign(m.Active(), Round{Term: 1, Next: 100}); len(d.Stops) != 55 || len(d.Starts) > 0 {
 		t.Errorf("%d stops, %d starts", len(d.Stops), len(d.Starts))
 	}
 	b.Remove("w1")
 	for _, s := range d.Starts {
 		b.End(s.Attempt)
 	}
-	b.Assign(m.Active(), Turn{Term: 1, Next: 100})
+	b.Assign(m.Active(), Round{Term: 1, Next: 100})
 	b.Remove("w2")
-	if n := len(b.attempts) + len(b.queues) + len(b.workers) + len(b.came) + len(b.left) + b.free.Len(); n > 0 {
+	if n := len(b.attempts) + len(b.queues) + len(b.workers) + len(b.added) + len(b.removed) + b.free.Len(); n > 0 {
 		t.Errorf("%d things stay: %+v", n, b)
 	}
 }
 
 // TestBoardWaitsForNoWrongClock checks that a failure recorded by a master whose clock was a day ahead delays nothing.
 func TestBoardWaitsForNoWrongClock(t *testing.T) {
-	m, b, now := state.New(), NewBoard(), time.Unix(1000, 0)
+	m, b, now := state.New(), New(), time.Unix(1000, 0)
 	addJob(t, m, "j", 1, 1, 1)
 	b.Put(Worker{ID: "w", Slots: 1})
-	first := b.Assign(m.Active(), Turn{Now: now, Term: 1, Next: 1}).Starts[0].Attempt
+	first := b.Assign(m.Active(), Round{Now: now, Term: 1, Next: 1}).Starts[0].Attempt
 	mustApply(t, m, state.Fail{Attempt: first, Class: fault.Retryable, At: now.Add(24 * time.Hour)})
 	b.End(first)
-	if d := b.Assign(m.Active(), Turn{Now: now, Term: 2, Next: 1}); len(d.Starts) != 1 {
+	if d := b.Assign(m.Active(), Round{Now: now, Term: 2, Next: 1}); len(d.Starts) != 1 {
 		t.Errorf("%+v, want the task to be tried again", d)
 	}
 }

@@ -14,11 +14,11 @@ import (
 type queue struct {
 	job      *state.Job // the latest snapshot; nil before the first, and once the job has ended
 	rank     int        // in the order of submission
-	turn     uint64     // the last decision in which the job had not ended
+	round    uint64     // the last decision in which the job had not ended
 	running  int        // attempts that count
 	attempts map[taskID]*attempt
-	lanes    []lane // by stage
-	paces    []pace // by stage
+	stages   []stageQueue // by stage
+	rates    []rates      // by stage
 
 	stage int  // where the current decision looks: later stages have nothing to start
 	open  bool // the decision has found that the stage can be started
@@ -31,13 +31,13 @@ func (q *queue) update(j *state.Job, d *Decision) {
 	was := q.job
 	q.job = j
 	if was == nil {
-		q.lanes, q.paces = make([]lane, len(j.Stages)), make([]pace, len(j.Stages))
+		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
 	}
 	for i, s := range j.Stages {
 		if was == nil || was == j {
 			break
 		}
-		// If the stage was not planned before, its lane has not looked at any task yet.
+		// If the stage was not planned before, its stage queue has not looked at any task yet.
 		if s != was.Stages[i] && was.Stages[i].Len() > 0 {
 			for t := range s.Changed(was.Stages[i]) {
 				q.changed(t, d)
@@ -47,7 +47,7 @@ func (q *queue) update(j *state.Job, d *Decision) {
 	q.stage, q.open = len(j.Stages), false
 }
 
-// changed looks at a task that is not what it was.
+// changed looks at a task that has changed.
 func (q *queue) changed(t *state.Task, d *Decision) {
 	for a := q.attempts[taskID{t.Stage, t.Index}]; a != nil; a = a.next {
 		if !a.counts {
@@ -65,7 +65,7 @@ func (q *queue) end(d *Decision) {
 	if q.job == nil {
 		return
 	}
-	q.job, q.lanes, q.paces = nil, nil, nil
+	q.job, q.stages, q.rates = nil, nil, nil
 	for _, a := range q.attempts {
 		for ; a != nil; a = a.next {
 			if a.counts {
@@ -75,8 +75,8 @@ func (q *queue) end(d *Decision) {
 	}
 }
 
-// judge holds an attempt that has come against the state.
-func (q *queue) judge(a *attempt, d *Decision) {
+// admit counts a reported attempt, or stops it if the state has fenced it.
+func (q *queue) admit(a *attempt, d *Decision) {
 	if err := q.fence(a); err != nil {
 		q.stop(a, err, d)
 		return
@@ -84,7 +84,7 @@ func (q *queue) judge(a *attempt, d *Decision) {
 	q.count(a)
 }
 
-// fence returns why an attempt runs in vain, nil if it does not.
+// fence returns why an attempt can't win any more, or nil.
 func (q *queue) fence(a *attempt) error {
 	if q.job == nil {
 		return fault.WithClass(fault.Fenced, fmt.Errorf("attempt %s runs in vain: its job has ended", a.id))
@@ -126,7 +126,7 @@ func (q *queue) remove(a *attempt) {
 	}
 }
 
-// runs tells whether the task has a running attempt that may win.
+// runs reports whether the task has a running attempt that may win.
 func (q *queue) runs(stage, index int) bool {
 	a := q.attempts[taskID{stage, index}]
 	for a != nil && !a.counts {
@@ -135,13 +135,13 @@ func (q *queue) runs(stage, index int) bool {
 	return a != nil
 }
 
-// offer puts a task back into its lane if it can be started, perhaps later.
+// offer puts a task back into its stage queue if it can be started, perhaps later.
 func (q *queue) offer(stage, index int) {
-	if q.job == nil || stage < 0 || stage >= len(q.lanes) || index < 0 || index >= q.lanes[stage].next {
-		return // the lane has yet to look at it, or there is no such task
+	if q.job == nil || stage < 0 || stage >= len(q.stages) || index < 0 || index >= q.stages[stage].next {
+		return // the stage queue has yet to look at it, or there is no such task
 	}
 	if !q.job.Stages[stage].Task(index).Committed && !q.runs(stage, index) {
-		heap.Push(&q.lanes[stage].retry, index)
+		heap.Push(&q.stages[stage].retry, index)
 	}
 }
 
@@ -149,7 +149,7 @@ func (q *queue) offer(stage, index int) {
 func (q *queue) take(now time.Time) *state.Task {
 	for {
 		if q.open {
-			if t := q.lanes[q.stage].take(q, q.job.Stages[q.stage], now); t != nil {
+			if t := q.stages[q.stage].take(q, q.job.Stages[q.stage], now); t != nil {
 				return t
 			}
 		}
@@ -162,7 +162,7 @@ func (q *queue) take(now time.Time) *state.Task {
 	}
 }
 
-// startable tells whether pending tasks of a stage may be started.
+// startable reports whether pending tasks of a stage may be started.
 func (q *queue) startable(stage int) bool {
 	s := q.job.Stages[stage]
 	return s.Committed < s.Len() && q.job.Runnable(stage)
@@ -171,8 +171,8 @@ func (q *queue) startable(stage int) bool {
 // wake returns when the first waiting task may be tried, or zero if none waits.
 func (q *queue) wake() (at time.Time) {
 	for i, s := range q.job.Stages {
-		if len(q.lanes[i].waiting) > 0 && q.startable(i) {
-			at = earlier(at, q.lanes[i].wake(q, s))
+		if len(q.stages[i].waiting) > 0 && q.startable(i) {
+			at = earlier(at, q.stages[i].wake(q, s))
 		}
 	}
 	return at

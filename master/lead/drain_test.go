@@ -26,7 +26,7 @@ func TestPausing(t *testing.T) {
 			}
 			w.refuse["w1:1"] = true
 			one.leave()
-			w.pass(lostAfter - TickEvery)
+			w.pass(lostAfter - TickInterval)
 			if worker, _ := w.machine.Worker("w1"); worker.Lost {
 				t.Fatal("its next process had no time to come")
 			}
@@ -34,7 +34,7 @@ func TestPausing(t *testing.T) {
 				again := w.connect(&api.Hello{Id: "w1", Slots: 2, Epoch: one.epoch})
 				w.finishAll(again, two)
 			} else {
-				w.pass(2 * TickEvery)
+				w.pass(2 * TickInterval)
 				w.finishAll(two)
 			}
 			w.wantSucceeded("a")

@@ -20,16 +20,16 @@ import (
 	"fletch/serve"
 )
 
-// identify returns whom the token in the headers of a call names, or the zero value if there is none.
+// identify returns the identity of the token in the headers of a call, or the zero value if there is none.
 func (m *Master) identify(ctx context.Context) (who trust.Identity, err error) {
 	if shown, ok := api.TokenOf(ctx); ok {
-		return m.holderOf(shown)
+		return m.tokenIdentity(shown)
 	}
 	return who, nil
 }
 
-// holderOf returns whom a token names.
-func (m *Master) holderOf(shown trust.Token) (who trust.Identity, err error) {
+// tokenIdentity verifies a token and returns its identity.
+func (m *Master) tokenIdentity(shown trust.Token) (who trust.Identity, err error) {
 	var known state.Token
 	m.replica.Read(func(s *state.Machine) {
 		tokens := s.Tokens()
@@ -48,18 +48,18 @@ func (m *Master) holderOf(shown trust.Token) (who trust.Identity, err error) {
 	return trust.Identity{Role: trust.Role(known.Role), Name: known.Name}, nil
 }
 
-// recheckEvery is how often a call that goes on looks whether its token has ended.
-const recheckEvery = time.Second
+// recheckInterval is how often a long call checks whether its token has expired or was revoked.
+const recheckInterval = time.Second
 
-// whileValid calls f with a context that ends with a token. A call may follow a job's log for days.
+// whileValid calls f with a context that ends when the token becomes invalid. A call may follow a job's log for days.
 func (m *Master) whileValid(ctx context.Context, shown trust.Token, f func(context.Context) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	var watching sync.WaitGroup
 	defer watching.Wait()
 	defer cancel(nil)
 	watching.Go(func() {
-		for backoff.Sleep(ctx, recheckEvery) == nil {
-			if _, err := m.holderOf(shown); err != nil {
+		for backoff.Sleep(ctx, recheckInterval) == nil {
+			if _, err := m.tokenIdentity(shown); err != nil {
 				cancel(err)
 			}
 		}
@@ -67,24 +67,24 @@ func (m *Master) whileValid(ctx context.Context, shown trust.Token, f func(conte
 	return f(ctx)
 }
 
-// rechecking returns an option for the server of guests, whose streams end with their tokens.
+// rechecking returns an option for the token-authenticated server: a stream ends when its token becomes invalid.
 func (m *Master) rechecking() grpc.ServerOption {
 	return grpc.ChainStreamInterceptor(func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
 		shown, _ := api.TokenOf(stream.Context()) // without one, the call was refused
-		return m.whileValid(stream.Context(), shown, func(ctx context.Context) error { return handle(server, streamWithin{stream, ctx}) })
+		return m.whileValid(stream.Context(), shown, func(ctx context.Context) error { return handle(server, contextStream{stream, ctx}) })
 	})
 }
 
-// streamWithin is a stream with another context.
-type streamWithin struct {
+// contextStream is a stream with another context.
+type contextStream struct {
 	grpc.ServerStream
 	ctx context.Context
 }
 
-func (s streamWithin) Context() context.Context { return s.ctx }
+func (s contextStream) Context() context.Context { return s.ctx }
 
-// whileWelcome is whileValid for an HTTP request of a visitor, who may have shown no token.
-func (m *Master) whileWelcome(ctx context.Context, r *http.Request, f func(context.Context) error) error {
+// whileAuthorized is whileValid for an HTTP request, which may carry no token.
+func (m *Master) whileAuthorized(ctx context.Context, r *http.Request, f func(context.Context) error) error {
 	shown, ok := trust.ParseToken(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
 	if !ok || api.Caller(ctx).Role == trust.Anyone {
 		return f(ctx)
@@ -92,8 +92,8 @@ func (m *Master) whileWelcome(ctx context.Context, r *http.Request, f func(conte
 	return m.whileValid(ctx, shown, f)
 }
 
-// visitor returns who has made an HTTP request: a member of the cluster, or whoever shows a token or a key for the page.
-func (m *Master) visitor(r *http.Request) (who trust.Identity, err error) {
+// authenticate returns the sender of an HTTP request, identified by a certificate, a token or a page key.
+func (m *Master) authenticate(r *http.Request) (who trust.Identity, err error) {
 	peer := serve.PeerIn(r.Context())
 	text, shown := strings.CutPrefix(r.Header.Get("Authorization"), "Bearer ")
 	if peer.Role == trust.Anyone || peer.Role != "" && !shown {
@@ -107,7 +107,7 @@ func (m *Master) visitor(r *http.Request) (who trust.Identity, err error) {
 	case !peer.Encrypted && !peer.Near:
 		return who, errors.New("this token was sent without encryption, so others may know it: revoke it, and send another one to https")
 	case isToken:
-		who, err = m.holderOf(token)
+		who, err = m.tokenIdentity(token)
 	case !isKey:
 		return who, errors.New("this is not a token, or it has ended")
 	}
@@ -117,10 +117,10 @@ func (m *Master) visitor(r *http.Request) (who trust.Identity, err error) {
 	return who, err
 }
 
-// forReaders refuses requests of those who may not read the cluster's metrics.
-func (m *Master) forReaders(next http.Handler) http.Handler {
+// requireAuth refuses unauthenticated requests for the metrics.
+func (m *Master) requireAuth(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		_, err := m.visitor(r)
+		_, err := m.authenticate(r)
 		if errors.Is(err, api.ErrUnproven) {
 			err = errors.New("only members of the cluster and users with tokens may read this: send one as \"Authorization: Bearer TOKEN\" to https, or read --metrics-listen")
 		}

@@ -15,9 +15,9 @@ import (
 // task may read them. Then it is declared lost, which costs no work, and told that it may end. If its time is up
 // earlier, the rest of its work runs elsewhere.
 //
-// A worker that pauses does the same until its time is up or it runs nothing any more. Then its process ends, and the
-// next process continues with its blocks, in the same epoch. Until that process connects, no other worker repeats its
-// finished work. But it has no more time than a silent worker.
+// A worker that restarts gracefully does the same until its time is up or it is idle. Then its process ends, and the next
+// process continues with its blocks, in the same epoch. Until that process connects, no other worker repeats its finished
+// work. The new process must connect within Config.LostAfter.
 
 // Drain asks a worker to leave within a time. It returns whether the worker is leaving already. If the connection ends,
 // the request may be lost.
@@ -30,7 +30,7 @@ func (l *Coordinator) Drain(id string, within time.Duration) (leaving bool, err 
 	return w.leaving, nil
 }
 
-// Knows tells whether a worker belongs to the cluster, connected or not.
+// Knows reports whether a worker belongs to the cluster, connected or not.
 func (l *Coordinator) Knows(id string) bool { return l.workers[id] != nil }
 
 // watchLeaving lets a leaving worker go once it is not needed any more or its time is up.
@@ -43,9 +43,9 @@ func (l *Coordinator) watchLeaving(now time.Time, w *worker) {
 	}
 }
 
-// pause lets the process of a worker end. Its unfinished attempts run elsewhere.
-func (l *Coordinator) pause(w *worker) {
-	w.pausing = true
+// releaseForRestart lets the process of a worker end. Its unfinished attempts run elsewhere.
+func (l *Coordinator) releaseForRestart(w *worker) {
+	w.restarting = true
 	for _, a := range w.running {
 		if !a.deciding {
 			l.forget(a)
@@ -54,7 +54,7 @@ func (l *Coordinator) pause(w *worker) {
 	w.connection.send(&api.MasterMessage{Message: &api.MasterMessage_Released{Released: &api.Released{}}})
 }
 
-// needed tells whether any task may still read what a worker holds.
+// needed reports whether any task may still read what a worker holds.
 func (l *Coordinator) needed(w *worker) (needed bool) {
 	l.host.Read(func(s *state.Machine) { needed = s.Needed(state.Holder{Worker: w.id, Epoch: w.epoch}) })
 	return needed
@@ -72,7 +72,7 @@ var errReleased = fault.WithClass(fault.Cancelled, errors.New("the worker has le
 // closeReleased closes the streams of workers that were released a while ago.
 func (l *Coordinator) closeReleased(now time.Time) {
 	l.released = slices.DeleteFunc(l.released, func(c *Connection) bool {
-		over := c.ended != nil || now.Sub(c.heard) > silence
+		over := c.ended != nil || now.Sub(c.heard) > silenceTimeout
 		if over {
 			c.stream.Close(errReleased)
 		}

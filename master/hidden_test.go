@@ -11,7 +11,7 @@ import (
 )
 
 // A job that appends to a directory sees its files in the staging directory. So it may not append to one that has hidden files.
-func TestOutputsAreNotPrivate(t *testing.T) {
+func TestOutputsAvoidHiddenFiles(t *testing.T) {
 	dir := t.TempDir()
 	for _, err := range []error{
 		os.Mkdir(dir+"/keys", 0o700), os.WriteFile(dir+"/keys/secret", nil, 0o600), os.Symlink(".", dir+"/link"), os.Mkdir(dir+"/counts", 0o700),

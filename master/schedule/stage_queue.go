@@ -8,18 +8,18 @@ import (
 	"fletch/master/state"
 )
 
-// lane is the order in which the tasks of one stage are started. Invariant: every pending task before next that is not
-// running is in again or in waiting. Both may hold other tasks as well, and some twice. So each task is checked when it
+// stageQueue is the order in which the tasks of one stage are started. Invariant: every pending task before next that is not
+// running is in retry or in waiting. Both may hold other tasks as well, and some twice. So each task is checked when it
 // is taken out.
-type lane struct {
+type stageQueue struct {
 	next    int     // the first task that was not looked at yet
 	retry   indexes // earlier tasks that failed, lost their output, or whose attempt has gone
 	waiting waits   // earlier tasks that must wait after a failure
 }
 
 // take returns the next task to start, or nil.
-func (l *lane) take(q *queue, s *state.Stage, now time.Time) *state.Task {
-	for len(l.waiting) > 0 && !early(l.waiting[0].until, now) {
+func (l *stageQueue) take(q *queue, s *state.Stage, now time.Time) *state.Task {
+	for len(l.waiting) > 0 && !mustWait(l.waiting[0].until, now) {
 		heap.Push(&l.retry, heap.Pop(&l.waiting).(wait).index)
 	}
 	for {
@@ -28,7 +28,7 @@ func (l *lane) take(q *queue, s *state.Stage, now time.Time) *state.Task {
 		case t == nil:
 			return nil
 		case t.Committed || q.runs(t.Stage, t.Index):
-		case early(t.RetryAt, now):
+		case mustWait(t.RetryAt, now):
 			heap.Push(&l.waiting, wait{t.RetryAt, t.Index})
 		default:
 			return t
@@ -36,13 +36,13 @@ func (l *lane) take(q *queue, s *state.Stage, now time.Time) *state.Task {
 	}
 }
 
-// early tells whether a task has to wait until a time. If the time is further ahead than the longest pause, this clock
+// mustWait reports whether a task has to wait until a time. If the time is further ahead than the longest pause, this clock
 // is wrong, or that of the master which recorded the failure. Then the task does not wait.
-func early(until, now time.Time) bool {
+func mustWait(until, now time.Time) bool {
 	return until.After(now) && until.Sub(now) <= state.LongestPause
 }
 
-func (l *lane) pop(s *state.Stage) *state.Task {
+func (l *stageQueue) pop(s *state.Stage) *state.Task {
 	if len(l.retry) > 0 {
 		return s.Task(heap.Pop(&l.retry).(int))
 	}
@@ -54,7 +54,7 @@ func (l *lane) pop(s *state.Stage) *state.Task {
 }
 
 // wake returns when the first waiting task may be tried.
-func (l *lane) wake(q *queue, s *state.Stage) time.Time {
+func (l *stageQueue) wake(q *queue, s *state.Stage) time.Time {
 	for ; len(l.waiting) > 0; heap.Pop(&l.waiting) {
 		w := l.waiting[0]
 		if t := s.Task(w.index); !t.Committed && !q.runs(t.Stage, t.Index) && t.RetryAt.Equal(w.until) {

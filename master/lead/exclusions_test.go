@@ -39,11 +39,11 @@ func TestMachineLacksSomething(t *testing.T) {
 	w := newWorld(t)
 	one, two := w.connect(&api.Hello{Id: "w1", Slots: 2}), w.connect(&api.Hello{Id: "w2", Slots: 2})
 	told := 0
-	w.leader.config.Unable = func(*state.Job) { told++ }
+	w.leader.config.MachineFault = func(*state.Job) { told++ }
 	w.submit("a", 12, state.Settings{})
 	one.finish(2, unmounted)
 	if len(one.started) > 0 || w.failures("a") > 0 || told != 1 {
-		t.Errorf("w1 runs %d attempts, %d failures count, Unable was called %d times", len(one.started), w.failures("a"), told)
+		t.Errorf("w1 runs %d attempts, %d failures count, MachineFault was called %d times", len(one.started), w.failures("a"), told)
 	}
 	if d := w.describe("w1"); d.GetState() != "aside" || !strings.Contains(d.GetReason(), "job a: the staging directory is not visible") {
 		t.Errorf("w1 is %s: %s", d.GetState(), d.GetReason())
@@ -52,9 +52,9 @@ func TestMachineLacksSomething(t *testing.T) {
 		t.Errorf("w2 is %s: %s", d.GetState(), d.GetReason())
 	}
 
-	w.pass(unableFor + TickEvery) // it may try again
+	w.pass(exclusionPeriod + TickInterval) // it may try again
 	if len(one.started) != 2 {
-		t.Fatalf("w1 runs %d attempts after %v", len(one.started), unableFor)
+		t.Fatalf("w1 runs %d attempts after %v", len(one.started), exclusionPeriod)
 	}
 	one.finish(2, unmounted)
 	if w.failures("a") != 1 || len(one.started) > 0 { // the failure of the other attempt is part of that
@@ -114,7 +114,7 @@ func TestTriesInVain(t *testing.T) {
 	one, two := w.connect(&api.Hello{Id: "w1", Slots: 1}), w.connect(&api.Hello{Id: "w2", Slots: 1})
 	w.submit("a", 4, state.Settings{})
 	one.finish(1, forbidden)
-	w.pass(unableFor + TickEvery)
+	w.pass(exclusionPeriod + TickInterval)
 	one.finish(1, forbidden)
 	if w.failures("a") != 1 {
 		t.Errorf("%d failures count the second time", w.failures("a"))
@@ -132,7 +132,7 @@ func TestTriesInVain(t *testing.T) {
 }
 
 // TestOthersMayReturn loses the worker that reaches the output, while the other one does not. The job waits for it, but
-// not for ever.
+// not forever.
 func TestOthersMayReturn(t *testing.T) {
 	for _, returns := range []bool{true, false} {
 		w := newWorld(t)
@@ -140,9 +140,9 @@ func TestOthersMayReturn(t *testing.T) {
 		w.submit("a", 2, state.Settings{})
 		w.refuse["w2:1"] = true
 		two.leave()
-		w.pass(2 * refusedFor)
+		w.pass(2 * refusalPeriod)
 		one.finish(1, unmounted)
-		w.pass(returnsWithin / 2)
+		w.pass(restartGrace / 2)
 		if w.failures("a") > 0 || !strings.Contains(w.leader.Waits("a"), "no connected worker can run it: w1: the staging directory") {
 			t.Fatalf("%d failures count; the job waits for %q", w.failures("a"), w.leader.Waits("a"))
 		}
@@ -151,7 +151,7 @@ func TestOthersMayReturn(t *testing.T) {
 			w.wantSucceeded("a")
 			continue
 		}
-		for range 2 * int(returnsWithin/time.Second) {
+		for range 2 * int(restartGrace/time.Second) {
 			w.pass(time.Second)
 			if len(one.started) > 0 {
 				one.finish(1, unmounted)
@@ -190,7 +190,7 @@ func TestRestartOfTheOnlyAbleWorker(t *testing.T) {
 // however many they are.
 func TestBuilds(t *testing.T) {
 	w := newWorld(t)
-	w.leader.config.Misfit = func(_, build string, _ bool) string {
+	w.leader.config.Incompatibility = func(_, build string, _ bool) string {
 		if build == "old" {
 			return "the plugin was built for another fletch"
 		}
@@ -201,7 +201,7 @@ func TestBuilds(t *testing.T) {
 		old = append(old, w.connect(&api.Hello{Id: id, Slots: 8, Build: []byte("old")}))
 	}
 	const none = "no connected worker can run it: w1, w2, w3: the plugin was built for another fletch"
-	if why := w.leader.NoneOpens(w.now, state.Code{Plugin: "x"}); why != none {
+	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}); why != none {
 		t.Errorf("a plugin that no worker can open: %q", why)
 	}
 	w.submit("a", 4, state.Settings{})
@@ -210,7 +210,7 @@ func TestBuilds(t *testing.T) {
 		t.Errorf("the job waits for %q", waits)
 	}
 	fits := w.connect(&api.Hello{Id: "w4", Slots: 1, Build: []byte("new")})
-	if why := w.leader.NoneOpens(w.now, state.Code{Plugin: "x"}); why != "" {
+	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}); why != "" {
 		t.Errorf("a plugin that w4 can open: %q", why)
 	}
 	w.finishAll(fits)
@@ -228,11 +228,11 @@ func TestBuilds(t *testing.T) {
 // TestProgram submits jobs that name their program. Workers of all builds run them, except those that are too old for what the program
 // says, and those that open plugins themselves and can't open this one.
 func TestProgram(t *testing.T) {
-	const misfit = "the plugin was built for another fletch"
+	const incompatible = "the plugin was built for another fletch"
 	w := newWorld(t)
-	w.leader.config.Misfit = func(_, build string, own bool) string {
+	w.leader.config.Incompatibility = func(_, build string, own bool) string {
 		if own || build == "arm64" {
-			return misfit
+			return incompatible
 		}
 		return ""
 	}
@@ -243,14 +243,14 @@ func TestProgram(t *testing.T) {
 	}{
 		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 2}, ""},
 		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Protocol: 2}, ""},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 2, Build: []byte("arm64")}, misfit},
+		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 2, Build: []byte("arm64")}, incompatible},
 		{state.Code{Plugin: "x", Program: "y", Protocol: 3}, &api.Hello{Protocol: 2}, "upgrade the worker"},
-		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Build: []byte("old")}, misfit},
+		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Build: []byte("old")}, incompatible},
 		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{}, "upgrade the worker"}, // commit 70b1589, which tells no build
-		{state.Code{Plugin: "x"}, &api.Hello{Protocol: 2}, misfit},
+		{state.Code{Plugin: "x"}, &api.Hello{Protocol: 2}, incompatible},
 	}
 	for _, test := range tests {
-		if why := w.leader.cannotOpen(test.code, test.hello); (why == "") != (test.why == "") || !strings.Contains(why, test.why) {
+		if why := w.leader.incompatibilityOf(test.code, test.hello); (why == "") != (test.why == "") || !strings.Contains(why, test.why) {
 			t.Errorf("%+v on %v: %q, want %q", test.code, test.hello, why, test.why)
 		}
 	}
@@ -260,7 +260,7 @@ func TestProgram(t *testing.T) {
 // machine. The second worker could not fetch what the first one writes.
 func TestScattered(t *testing.T) {
 	w := newWorld(t)
-	w.leader.config.Machine = func(address string) (own, other bool) { return address == "127.0.0.1:1", address == "10.0.0.2:1" }
+	w.leader.config.Machine = func(address string) (loopback, remote bool) { return address == "127.0.0.1:1", address == "10.0.0.2:1" }
 	near := w.connect(&api.Hello{Id: "w1", Slots: 1, Address: "127.0.0.1:1"})
 	w.submit("a", 4, state.Settings{})
 	near.finish(1, nil)

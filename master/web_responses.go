@@ -9,17 +9,17 @@ import (
 	"fletch/report"
 )
 
-// The answers of the API, in JSON. What commands print with --json has the same names in it: test/cluster compares them.
+// The JSON responses of the API. The --json output of commands uses the same names: test/cluster compares them.
 type (
-	// jobAnswer is a job.
-	jobAnswer struct {
+	// jobResponse is a job.
+	jobResponse struct {
 		report.Job
 		User      string    `json:"user"`
 		Submitted time.Time `json:"submitted"`
 		Progress  float64   `json:"progress"` // the finished share
 	}
-	// attemptAnswer is an attempt that is at work.
-	attemptAnswer struct {
+	// attemptResponse is a running attempt.
+	attemptResponse struct {
 		Stage  int    `json:"stage"`
 		Task   int    `json:"task"`
 		Worker string `json:"worker"`
@@ -27,30 +27,30 @@ type (
 		Rows   int64  `json:"rows"`
 		Bytes  int64  `json:"bytes"`
 	}
-	// logAnswer is a line that a job has logged.
-	logAnswer struct {
+	// logResponse is a line that a job has logged.
+	logResponse struct {
 		Worker  string    `json:"worker"`
 		Attempt string    `json:"attempt"`
 		Time    time.Time `json:"time"`
 		Level   string    `json:"level"`
 		Text    string    `json:"text"`
 	}
-	clusterAnswer struct {
-		Cluster   string         `json:"cluster"`
-		Version   string         `json:"version"`
-		Leader    string         `json:"leader"`
-		Masters   []masterAnswer `json:"masters"`
-		Workers   []workerAnswer `json:"workers"`
-		Decisions []decision     `json:"decisions"` // the latest last
+	clusterResponse struct {
+		Cluster   string           `json:"cluster"`
+		Version   string           `json:"version"`
+		Leader    string           `json:"leader"`
+		Masters   []masterResponse `json:"masters"`
+		Workers   []workerResponse `json:"workers"`
+		Decisions []decision       `json:"decisions"` // the latest last
 	}
-	masterAnswer struct {
+	masterResponse struct {
 		ID        string `json:"id"`
 		Address   string `json:"address"`
 		PID       int64  `json:"pid"`
 		Leader    bool   `json:"leader"`
 		Reachable bool   `json:"reachable"`
 	}
-	workerAnswer struct {
+	workerResponse struct {
 		ID            string  `json:"id"`
 		Address       string  `json:"address"`
 		PID           int64   `json:"pid"`
@@ -72,25 +72,25 @@ type (
 	}
 )
 
-// maxRunning is how many attempts at work are listed.
+// maxRunning is how many running attempts are listed.
 const maxRunning = 2000
 
-// answerOf describes a job with its running attempts, and what it waits for.
-func answerOf(s *state.Job, running []view.Attempt, waits string) jobAnswer {
+// jobResponseOf describes a job with its running attempts, and what it waits for.
+func jobResponseOf(s *state.Job, running []view.Attempt, waits string) jobResponse {
 	j := view.Job(s, running, time.Now())
 	j.Waits = waits
-	return jobAnswer{j.WithLists(), s.User, s.Submitted, view.Done(s)}
+	return jobResponse{j.WithLists(), s.User, s.Submitted, view.Done(s)}
 }
 
-func clusterOf(m *api.StatusReply, decisions []decision) clusterAnswer {
-	out := clusterAnswer{
-		Cluster: m.GetCluster(), Version: m.GetVersion(), Leader: m.GetLeader(), Masters: []masterAnswer{}, Workers: []workerAnswer{}, Decisions: decisions,
+func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {
+	out := clusterResponse{
+		Cluster: m.GetCluster(), Version: m.GetVersion(), Leader: m.GetLeader(), Masters: []masterResponse{}, Workers: []workerResponse{}, Decisions: decisions,
 	}
 	for _, x := range m.GetMasters() {
-		out.Masters = append(out.Masters, masterAnswer{x.GetId(), x.GetAddress(), x.GetPid(), x.GetLeader(), x.GetReachable()})
+		out.Masters = append(out.Masters, masterResponse{x.GetId(), x.GetAddress(), x.GetPid(), x.GetLeader(), x.GetReachable()})
 	}
 	for _, w := range m.GetWorkers() {
-		out.Workers = append(out.Workers, workerAnswer{
+		out.Workers = append(out.Workers, workerResponse{
 			w.GetId(), w.GetAddress(), w.GetPid(), w.GetEpoch(), w.GetSlots(), w.GetRunning(), w.GetMemoryBytes(), w.GetVersion(), w.GetHeardSeconds(), w.GetState(),
 			w.GetBuild(), w.GetReason(), w.GetConfined(), w.GetUnconfined(), w.GetLimited(), w.GetResidentBytes(), w.GetDiskBytes(), w.GetDiskFreeBytes(),
 		})

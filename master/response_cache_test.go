@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// TestAnswers shares an answer for a moment, and then forgets it: it may be large.
-func TestAnswers(t *testing.T) {
+// TestResponseCache shares an answer for a moment, and then forgets it: it may be large.
+func TestResponseCache(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		var a answers
+		var a responseCache
 		made := 0
 		get := func(key string) {
 			text, err := a.get(key, func() ([]byte, error) { made++; return []byte(key), nil })
@@ -25,7 +25,7 @@ func TestAnswers(t *testing.T) {
 		if made != 100 {
 			t.Errorf("100 answers were made %d times", made)
 		}
-		time.Sleep(answerFor)
+		time.Sleep(cacheTTL)
 		get("later")
 		if len(a.known) != 1 {
 			t.Errorf("%d answers are kept", len(a.known))

@@ -8,51 +8,51 @@ import (
 	"fletch/master/state"
 )
 
-// A slow task gets a second attempt on another worker, and the first commit wins. A task is slow compared with the
+// A slow task gets a speculative second attempt on another worker, and the first commit wins. A task is slow compared with the
 // finished tasks of its stage, by the time for each byte that they read. So a large task is not slow because of its
 // size.
 const (
 	// slowFactor is how many times the median a task must take to be slow.
 	slowFactor = 1.5
-	// leastSlow is how long a task must run before it can be slow. A second attempt costs about as much.
-	leastSlow = time.Second
-	// slowEvery is how often Assign looks for slow tasks.
-	slowEvery = 250 * time.Millisecond
-	// secondShare limits second attempts to one slot in this many, so that a new job finds room.
-	secondShare = 4
+	// minSlowTime is how long a task must run before it can be slow. A second attempt costs about as much.
+	minSlowTime = time.Second
+	// speculationInterval is how often Assign looks for slow tasks.
+	speculationInterval = 250 * time.Millisecond
+	// speculationShare limits second attempts to one slot in this many, so that a new job finds room.
+	speculationShare = 4
 	// overheadBytes is the fixed cost of a task, in bytes of input.
 	overheadBytes = 4 << 20
-	// maxPaces is how many of the latest winners are remembered for each stage.
-	maxPaces = 100
+	// maxRates is how many of the latest winners are remembered for each stage.
+	maxRates = 100
 )
 
-// pace is how fast the winners of a stage were, in seconds for each byte.
-type pace struct {
+// rates holds how fast the latest winners of a stage were, in seconds for each byte.
+type rates struct {
 	latest []float64 // a ring
 	next   int
 }
 
-func (p *pace) add(secondsPerByte float64) {
-	if len(p.latest) < maxPaces {
+func (p *rates) add(secondsPerByte float64) {
+	if len(p.latest) < maxRates {
 		p.latest = append(p.latest, secondsPerByte)
 		return
 	}
 	p.latest[p.next] = secondsPerByte
-	p.next = (p.next + 1) % maxPaces
+	p.next = (p.next + 1) % maxRates
 }
 
-func (p *pace) median() float64 {
+func (p *rates) median() float64 {
 	sorted := slices.Sorted(slices.Values(p.latest))
 	return sorted[len(sorted)/2]
 }
 
-// learn records the time of an ended attempt if it has won.
-func (q *queue) learn(a *attempt, now time.Time) {
+// recordRate records the time of an ended attempt if it has won.
+func (q *queue) recordRate(a *attempt, now time.Time) {
 	if q.job == nil || a.reported || a.id.Stage >= len(q.job.Stages) || a.id.Task >= q.job.Stages[a.id.Stage].Len() {
 		return
 	}
 	if t := q.job.Stages[a.id.Stage].Task(a.id.Task); t.Committed && t.Winner == a.id {
-		q.paces[a.id.Stage].add(now.Sub(a.started).Seconds() / q.weight(t))
+		q.rates[a.id.Stage].add(now.Sub(a.started).Seconds() / q.weight(t))
 	}
 }
 
@@ -69,35 +69,37 @@ type slowTask struct {
 	factor  float64 // its time divided by the time that it should take
 }
 
-// startSecondAttempts gives free slots to second attempts, the slowest task first.
-func (b *Board) startSecondAttempts(jobs []*state.Job, turn Turn, d *Decision) {
-	if turn.Now.Sub(b.slow) < slowEvery {
+// speculate gives free slots to second attempts, the slowest task first.
+func (s *Scheduler) speculate(jobs []*state.Job, round Round, d *Decision) {
+	if round.Now.Sub(s.slow) < speculationInterval {
 		return
 	}
-	b.slow = turn.Now
+	s.slow = round.Now
 	var slow []slowTask
 	for _, j := range jobs {
 		if !j.Settings.SingleAttempts {
-			slow = b.queues[j.ID].slowTasks(turn.Now, slow)
+			slow = s.queues[j.ID].slowTasks(round.Now, slow)
 		}
 	}
 	slices.SortFunc(slow, func(x, y slowTask) int {
 		return cmp.Or(cmp.Compare(y.factor, x.factor), x.attempt.id.Compare(y.attempt.id))
 	})
 	slots := 0
-	for _, w := range b.workers {
+	for _, w := range s.workers {
 		slots += w.slots
 	}
-	for _, s := range slow {
-		if b.secondAttempts >= max(slots/secondShare, 1) {
+	for _, slowest := range slow {
+		if s.speculative >= max(slots/speculationShare, 1) {
 			return
 		}
-		unfit := turn.Unfit[s.queue.job.ID]
-		w := b.free.first(func(w *worker) bool { return w != s.attempt.worker && !unfit[w.id] && !s.task.Avoids(w.id) })
+		excluded := round.Excluded[slowest.queue.job.ID]
+		w := s.free.first(func(w *worker) bool {
+			return w != slowest.attempt.worker && !excluded[w.id] && !slowest.task.Avoids(w.id)
+		})
 		if w != nil {
-			b.start(s.queue, s.task, w, turn, d).second = true
-			d.Starts[len(d.Starts)-1].Slow = s.attempt.worker.id
-			b.secondAttempts++
+			s.start(slowest.queue, slowest.task, w, round, d).second = true
+			d.Starts[len(d.Starts)-1].Slow = slowest.attempt.worker.id
+			s.speculative++
 		}
 	}
 }
@@ -108,20 +110,20 @@ func (q *queue) slowTasks(now time.Time, slow []slowTask) []slowTask {
 	medians := make(map[int]float64)
 	for id, a := range q.attempts {
 		elapsed := now.Sub(a.started)
-		if !a.counts || a.next != nil || elapsed < leastSlow {
+		if !a.counts || a.next != nil || elapsed < minSlowTime {
 			continue
 		}
 		s := q.job.Stages[id.stage]
-		if 2*s.Committed < s.Len() || len(q.paces[id.stage].latest) == 0 || !q.job.Runnable(id.stage) {
+		if 2*s.Committed < s.Len() || len(q.rates[id.stage].latest) == 0 || !q.job.Runnable(id.stage) {
 			continue
 		}
 		median, known := medians[id.stage]
 		if !known {
-			median = q.paces[id.stage].median()
+			median = q.rates[id.stage].median()
 			medians[id.stage] = median
 		}
 		t := s.Task(id.index)
-		if t.Committed { // the board has yet to hear that the attempt has ended
+		if t.Committed { // the Scheduler has yet to hear that the attempt has ended
 			continue
 		}
 		if factor := elapsed.Seconds() / (median * q.weight(t)); factor > slowFactor {

@@ -9,8 +9,8 @@ import (
 	"fletch/master/state"
 )
 
-// sees reports whether somebody may see a job. Who may only submit sees the own ones.
-func sees(ctx context.Context, j *state.Job) bool { return maySee(api.Caller(ctx), j) }
+// canSee reports whether the caller may see a job. Users with the submit role see only their own jobs.
+func canSee(ctx context.Context, j *state.Job) bool { return maySee(api.Caller(ctx), j) }
 
 func maySee(who trust.Identity, j *state.Job) bool {
 	if who.Role != trust.Submitter {
@@ -20,18 +20,18 @@ func maySee(who trust.Identity, j *state.Job) bool {
 	return end > 0 && j.User[:end] == who.Name
 }
 
-// visible returns an error if there is no such job, or if the caller may not know. Only a master that is sure to lead says so: a
-// successor may have the job.
+// visible returns an error if there is no such job, or if the caller may not see it. Only a confirmed leader returns NotFound, because
+// a successor may have the job.
 func (m *Master) visible(ctx context.Context, id string) error {
 	known := func() bool {
 		var j *state.Job
 		m.replica.Read(func(s *state.Machine) { j = s.Job(id) })
-		return j != nil && sees(ctx, j)
+		return j != nil && canSee(ctx, j)
 	}
 	if known() {
 		return nil
 	}
-	if _, err := m.current(ctx); err != nil || known() {
+	if _, err := m.confirmedLeader(ctx); err != nil || known() {
 		return err
 	}
 	return &api.NotFound{What: "job " + id}

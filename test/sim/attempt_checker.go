@@ -7,15 +7,15 @@ import (
 	"fletch/master/state"
 )
 
-// atWork has the attempts that the workers know, to check what leaders order.
-type atWork struct {
+// attemptChecker has the attempts that the workers know, to check what leaders order.
+type attemptChecker struct {
 	world   *world
 	known   map[stageAttempt][]*attempt // by task: those that a worker runs, or whose end it still has to report
 	doubled []stageAttempt              // those of which two attempts were known at the same time
 }
 
 // begun checks an attempt whose order a worker has accepted.
-func (x *atWork) begun(t *attempt) {
+func (x *attemptChecker) begun(t *attempt) {
 	w, a := x.world, t.agent
 	w.stats.Attempts++
 	w.happened(a.id, "begins", t.name)
@@ -31,9 +31,9 @@ func (x *atWork) begun(t *attempt) {
 
 // ordered checks an attempt that a leader orders. At the beginning of its term, a leader waits until the workers have said what they run.
 // So it repeats nothing that is still running, unless that is slow.
-func (x *atWork) ordered(r *reign, name string) {
+func (x *attemptChecker) ordered(r *leaderTerm, name string) {
 	id, err := state.ParseAttemptID(name)
-	if err != nil || x.world.now-r.began >= settleTime {
+	if err != nil || x.world.now-r.began >= maxGracePeriod {
 		return
 	}
 	for _, t := range x.known[stageAttemptOf(id)] {
@@ -43,11 +43,11 @@ func (x *atWork) ordered(r *reign, name string) {
 	}
 }
 
-// settleTime is how long package lead waits at most for the workers to connect to a new leader.
-const settleTime = 2 * time.Second
+// maxGracePeriod is how long package lead waits at most for the workers to connect to a new leader.
+const maxGracePeriod = 2 * time.Second
 
 // countSeconds checks how many tasks have two running attempts that the same leader has ordered.
-func (x *atWork) countSeconds(latest *attempt) {
+func (x *attemptChecker) countSeconds(latest *attempt) {
 	w := x.world
 	doubled, slots := 0, 0
 	if id := stageAttemptOf(latest.id); !slices.Contains(x.doubled, id) {
@@ -78,7 +78,7 @@ func (x *atWork) countSeconds(latest *attempt) {
 }
 
 // forgotten records that a worker no longer knows an attempt: the leader has heard of its end, or the worker has ended.
-func (x *atWork) forgotten(t *attempt) {
+func (x *attemptChecker) forgotten(t *attempt) {
 	if t == nil {
 		return
 	}
@@ -89,7 +89,7 @@ func (x *atWork) forgotten(t *attempt) {
 }
 
 // decided records that the state has learned of an attempt's failure.
-func (x *atWork) decided(id state.AttemptID) {
+func (x *attemptChecker) decided(id state.AttemptID) {
 	for _, t := range x.known[stageAttemptOf(id)] {
 		t.decided = t.decided || t.id == id
 	}

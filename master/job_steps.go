@@ -19,16 +19,16 @@ import (
 // The decision to publish is final, so publishing is tried again, with growing pauses. A job that has done all its work
 // must not fail because of a file system that comes back.
 const (
-	publishFor = time.Hour
-	// goneFor limits the tries if all masters can be reached and none finds the staged files: perhaps somebody removed
+	publishTimeout = time.Hour
+	// missingFilesTimeout limits the tries if all masters can be reached and none finds the staged files: perhaps somebody removed
 	// them.
-	goneFor = 2 * time.Minute
+	missingFilesTimeout = 2 * time.Minute
 )
 
-// stageFor is how long a job waits for a file system whose server is down.
-const stageFor = 2 * time.Minute
+// stageTimeout is how long a job waits for a file system whose server is down.
+const stageTimeout = 2 * time.Minute
 
-// serverIsDown tells whether network file systems return this error while their server is down.
+// serverIsDown reports whether network file systems return this error while their server is down.
 func serverIsDown(err error) bool {
 	return slices.ContainsFunc([]error{errHangs, unix.EIO, unix.ESTALE, unix.ENOTCONN, unix.ETIMEDOUT, unix.EHOSTDOWN}, func(away error) bool {
 		return errors.Is(err, away)
@@ -39,7 +39,7 @@ func serverIsDown(err error) bool {
 func (l *leader) planStages(j *state.Job) state.Command {
 	if j.Status == state.Waiting {
 		stage := l.outputs(stageOutputs, j)
-		err := l.retry(stageFor, func() (final bool, err error) {
+		err := l.retry(stageTimeout, func() (final bool, err error) {
 			_, err = stage.do(l.ctx)
 			return !serverIsDown(err), err
 		})
@@ -56,12 +56,12 @@ func (l *leader) planStages(j *state.Job) state.Command {
 func (l *leader) publishJob(j *state.Job) state.Command {
 	failpoint.Pass(failpoint.MasterPublishing)
 	publish := l.outputs(publishOutputs, j)
-	told := false
+	noted := false
 	var gone time.Time // since when no master finds the staged files; zero while one may
-	err := l.retry(publishFor, func() (final bool, err error) {
+	err := l.retry(publishTimeout, func() (final bool, err error) {
 		_, err = publish.do(l.ctx)
-		if err != nil && !told && retryable(err) && l.ctx.Err() == nil {
-			told = true
+		if err != nil && !noted && retryable(err) && l.ctx.Err() == nil {
+			noted = true
 			l.post(func() {
 				text := fmt.Sprintf("the outputs can't be published yet, trying again: %v", err)
 				l.Propose(state.Note{Job: j.ID, Text: text, At: time.Now()}, func(time.Time, state.Outcome, error) {})
@@ -73,7 +73,7 @@ func (l *leader) publishJob(j *state.Job) state.Command {
 		case gone.IsZero():
 			gone = time.Now()
 		}
-		return !gone.IsZero() && time.Since(gone) > goneFor, err
+		return !gone.IsZero() && time.Since(gone) > missingFilesTimeout, err
 	})
 	if err != nil {
 		return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
@@ -82,36 +82,36 @@ func (l *leader) publishJob(j *state.Job) state.Command {
 	return state.Published{Job: j.ID, At: time.Now()}
 }
 
-// retry calls f until it succeeds, fails for good, or most has passed. f returns final if its error is permanent.
-func (l *leader) retry(most time.Duration, f func() (final bool, err error)) error {
+// retry calls f until it succeeds, fails permanently, or the timeout has passed. f returns final if its error is permanent.
+func (l *leader) retry(timeout time.Duration, f func() (final bool, err error)) error {
 	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
 	for began := time.Now(); ; {
 		final, err := f()
-		if err == nil || final || !retryable(err) || time.Since(began) > most || pauses.Wait(l.ctx) != nil {
+		if err == nil || final || !retryable(err) || time.Since(began) > timeout || pauses.Wait(l.ctx) != nil {
 			return err
 		}
 	}
 }
 
-// retryable tells whether an error is worth another try.
+// retryable reports whether an error is worth another try.
 func retryable(err error) bool {
 	return fault.ClassOf(err) == fault.Retryable || fault.IsOfMachine(err)
 }
 
-// abandonFor is how long a master tries to remove the staged files of a job.
-const abandonFor = 2 * time.Minute
+// abandonTimeout is how long a master tries to remove the staged files of a job.
+const abandonTimeout = 2 * time.Minute
 
-// abandonLately limits how long after a job's end a new leader asks the other masters to remove its staged files. The
+// abandonWindow limits how long after a job's end a new leader asks the other masters to remove its staged files. The
 // new leader itself does so for all jobs that it knows.
-const abandonLately = time.Hour
+const abandonWindow = time.Hour
 
 // Abandon implements lead.Host. Attempts that are still stopping may write meanwhile, so it tries for a while and then
 // logs what is left.
 func (l *leader) Abandon(j *state.Job) {
-	lately := time.Since(j.Finished) < abandonLately
+	recent := time.Since(j.Finished) < abandonWindow
 	l.work.Go(func() error {
 		remove := l.outputs(removeOutputs, j)
-		err := l.retry(abandonFor, func() (final bool, err error) {
+		err := l.retry(abandonTimeout, func() (final bool, err error) {
 			_, err = remove.do(l.ctx)
 			return false, err
 		})
@@ -120,16 +120,16 @@ func (l *leader) Abandon(j *state.Job) {
 		}
 		// Another master may have staged them, for this leader or an earlier one, in a file system that this master
 		// lacks.
-		if lately {
+		if recent {
 			l.onOthers(removeOutputs, j)
 		}
 		return nil
 	})
 }
 
-// unable asks all masters to stage the outputs of a job that a worker can't reach. If this master lacks their file
+// stageOnOthers asks all masters to stage the outputs of a job that a worker can't reach. If this master lacks their file
 // system, it has staged them in an empty directory, where no worker sees them.
-func (l *leader) unable(j *state.Job) {
+func (l *leader) stageOnOthers(j *state.Job) {
 	l.work.Go(func() error {
 		l.onOthers(stageOutputs, j)
 		return nil

@@ -1,0 +1,38 @@
+package master
+
+import (
+	"log/slog"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+)
+
+// decisionLog holds the master's latest log lines, which the dashboard shows as the leader's decisions.
+type decisionLog struct {
+	mu        sync.Mutex
+	decisions []decision
+}
+
+type decision struct {
+	Time  time.Time `json:"time"`
+	Level string    `json:"level"`
+	Text  string    `json:"text"`
+}
+
+// maxDecisions is how many decisions are remembered.
+const maxDecisions = 200
+
+func (d *decisionLog) add(at time.Time, level slog.Level, text string) {
+	text = strings.TrimSuffix(text, " error=<nil>") // the line about a job that succeeded ends with this
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.decisions = append(d.decisions[max(0, len(d.decisions)+1-maxDecisions):], decision{at.UTC(), level.String(), text})
+}
+
+// all returns the decisions, the latest last.
+func (d *decisionLog) all() []decision {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Clone(d.decisions)
+}

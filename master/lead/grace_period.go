@@ -1,0 +1,23 @@
+package lead
+
+import "time"
+
+// maxGracePeriod limits how long the jobs wait if a worker was lost together with the previous leader.
+const maxGracePeriod = 2 * time.Second
+
+// gracePeriod is the beginning of a term, in which the leader starts no attempts and waits for the workers to report what
+// they run. Running attempts are not replicated, so a task that seems idle may be running on a worker that has not
+// connected to this leader yet. If the leader started it elsewhere, it would run twice.
+type gracePeriod struct {
+	awaited map[string]bool // the workers that have not connected and are not lost, by ID
+	until   time.Time
+}
+
+func newGracePeriod(now time.Time) gracePeriod {
+	return gracePeriod{awaited: map[string]bool{}, until: now.Add(maxGracePeriod)}
+}
+
+// graceOver reports whether attempts may be started.
+func (g *gracePeriod) graceOver(now time.Time) bool {
+	return len(g.awaited) == 0 || !now.Before(g.until)
+}

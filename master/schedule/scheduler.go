@@ -1,0 +1,241 @@
+package schedule
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+	"time"
+
+	"fletch/master/state"
+)
+
+// Scheduler holds the workers and what they run, and for each job the tasks that can be started. Its owner reports workers
+// (Put, Remove) and attempts that have ended (End), and asks it for decisions. It is not safe for concurrent use.
+type Scheduler struct {
+	workers     map[string]*worker
+	free        freeWorkers
+	attempts    map[state.AttemptID]*attempt
+	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
+	rounds      uint64            // decisions so far
+	slow        time.Time         // when it last looked for slow tasks
+	speculative int               // running attempts that were started beside another one
+
+	// What was reported since the last decision: attempts that were added, and attempts that were removed.
+	// The next decision compares them with the jobs.
+	added, removed []*attempt
+}
+
+// attempt fills a slot.
+type attempt struct {
+	id     state.AttemptID
+	worker *worker
+	next   *attempt // another attempt at the same task
+	// counts says that the attempt may still win, or has won. The first decision after its arrival sets it.
+	counts bool
+	// started is when it was started here, or, if it was only reported, the time of the first decision after that.
+	started  time.Time
+	reported bool // it was reported, not started here
+	second   bool // it was started beside another one
+}
+
+// New returns a Scheduler without workers.
+func New() *Scheduler {
+	return &Scheduler{workers: make(map[string]*worker), attempts: make(map[state.AttemptID]*attempt), queues: make(map[string]*queue)}
+}
+
+// Put replaces all that is known about a worker. A worker that can't take orders for a while has no slots.
+func (s *Scheduler) Put(w Worker) {
+	s.Remove(w.ID)
+	known := &worker{id: w.ID, slots: w.Slots, index: notInHeap}
+	s.workers[w.ID] = known
+	for _, id := range w.Running {
+		if s.attempts[id] == nil {
+			a := s.add(id, known)
+			a.reported = true
+			s.added = append(s.added, a)
+		}
+	}
+	s.free.update(known)
+}
+
+// SetSlots changes how many attempts a worker may run at once. Attempts beyond the new limit continue.
+func (s *Scheduler) SetSlots(id string, slots int) {
+	if w := s.workers[id]; w != nil && w.slots != slots {
+		w.slots = slots
+		s.free.update(w)
+	}
+}
+
+// Remove forgets a worker and its attempts.
+func (s *Scheduler) Remove(id string) {
+	w := s.workers[id]
+	if w == nil {
+		return
+	}
+	for _, a := range s.attempts {
+		if a.worker == w {
+			s.drop(a)
+		}
+	}
+	w.slots = 0
+	s.free.update(w)
+	delete(s.workers, id)
+}
+
+// End frees the slot of an attempt. It does nothing for an attempt that it does not know.
+func (s *Scheduler) End(id state.AttemptID) {
+	if a := s.attempts[id]; a != nil {
+		s.drop(a)
+		s.free.update(a.worker)
+	}
+}
+
+func (s *Scheduler) add(id state.AttemptID, w *worker) *attempt {
+	q := s.queue(id.Job)
+	task := taskID{id.Stage, id.Task}
+	a := &attempt{id: id, worker: w, next: q.attempts[task]}
+	q.attempts[task], s.attempts[id] = a, a
+	w.running++
+	return a
+}
+
+func (s *Scheduler) drop(a *attempt) {
+	delete(s.attempts, a.id)
+	a.worker.running--
+	if a.second {
+		s.speculative--
+	}
+	s.queues[a.id.Job].remove(a)
+	s.removed = append(s.removed, a)
+}
+
+func (s *Scheduler) queue(job string) *queue {
+	q := s.queues[job]
+	if q == nil {
+		q = &queue{attempts: make(map[taskID]*attempt)}
+		s.queues[job] = q
+	}
+	return q
+}
+
+// Assign gives free slots to pending tasks, in this order:
+//
+//   - The job with the fewest running attempts comes first, then the job that was submitted first.
+//   - Within a job the latest stage comes first, because it frees what the earlier ones wrote.
+//   - Within a stage the lowest index comes first.
+//
+// The worker with the most free slots gets the task. A worker that the task avoids, because it failed there, gets it
+// only if the task avoids all workers: a broken worker always has free slots, while the others are busy. A running task
+// is not started again, unless it is slow and nothing else needs the slot. If all free workers are excluded from a job, the
+// job waits.
+//
+// The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
+// attempts that Assign starts count as running from then on.
+func (s *Scheduler) Assign(jobs []*state.Job, round Round) Decision {
+	var d Decision
+	order := s.update(jobs, round.Now, &d)
+	var retry []func() // put back tasks that avoid all workers with a free slot
+	for s.free.Len() > 0 && order.Len() > 0 {
+		q := order[0]
+		excluded := round.Excluded[q.job.ID]
+		if !s.hasFree(excluded) {
+			heap.Pop(&order)
+			continue
+		}
+		t := q.take(round.Now)
+		if t == nil {
+			heap.Pop(&order)
+			continue
+		}
+		w := s.pick(t, excluded)
+		if w == nil {
+			retry = append(retry, func() { q.offer(t.Stage, t.Index) })
+			continue
+		}
+		s.start(q, t, w, round, &d)
+		heap.Fix(&order, 0)
+	}
+	for _, offer := range retry {
+		offer()
+	}
+	if s.free.Len() > 0 {
+		s.speculate(jobs, round, &d)
+		for _, j := range jobs {
+			if s.hasFree(round.Excluded[j.ID]) {
+				d.Wake = earlier(d.Wake, s.queues[j.ID].wake())
+			}
+		}
+	}
+	return d
+}
+
+// hasFree reports whether there is a free worker that is not excluded.
+func (s *Scheduler) hasFree(excluded map[string]bool) bool {
+	return s.free.Len() > 0 && (len(excluded) == 0 || slices.ContainsFunc(s.free, func(w *worker) bool { return !excluded[w.id] }))
+}
+
+// pick returns the free worker that should get a task, or nil if the task should wait for another one. At least one
+// free worker must not be excluded.
+func (s *Scheduler) pick(t *state.Task, excluded map[string]bool) *worker {
+	if w := s.free.first(func(w *worker) bool { return !excluded[w.id] && !t.Avoids(w.id) }); w != nil {
+		return w
+	}
+	for _, w := range s.workers {
+		if w.slots > 0 && !excluded[w.id] && !t.Avoids(w.id) {
+			return nil
+		}
+	}
+	return s.free.first(func(w *worker) bool { return !excluded[w.id] })
+}
+
+// start starts a task on a worker with a free slot.
+func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *Decision) *attempt {
+	a := s.add(state.AttemptID{
+		Job: q.job.ID, Stage: t.Stage, StageAttempt: t.StageAttempt, Task: t.Index,
+		Term: round.Term, Number: round.Next + uint64(len(d.Starts)),
+	}, w)
+	a.started = round.Now
+	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: t.Task})
+	q.count(a)
+	s.free.update(w)
+	return a
+}
+
+// update updates the queues to the jobs' snapshots, stops attempts that can't win any more, and returns the queues in the
+// order in which they get slots.
+func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues {
+	s.rounds++
+	order := make(queues, len(jobs))
+	for i, j := range jobs {
+		q := s.queue(j.ID)
+		q.rank, q.round = i, s.rounds
+		q.update(j, d)
+		order[i] = q
+	}
+	for id, q := range s.queues {
+		if q.round != s.rounds {
+			q.end(d)
+			if len(q.attempts) == 0 {
+				delete(s.queues, id)
+			}
+		}
+	}
+	for _, a := range s.added {
+		a.started = now
+		if q := s.queues[a.id.Job]; q != nil && s.attempts[a.id] == a {
+			q.admit(a, d)
+		}
+	}
+	for _, a := range s.removed {
+		if q := s.queues[a.id.Job]; q != nil {
+			q.recordRate(a, now)
+			q.offer(a.id.Stage, a.id.Task)
+		}
+	}
+	s.added, s.removed = nil, nil
+	slices.SortFunc(d.Stops, func(x, y Stop) int {
+		return cmp.Or(cmp.Compare(x.Worker, y.Worker), x.Attempt.Compare(y.Attempt))
+	})
+	heap.Init(&order)
+	return order
+}
