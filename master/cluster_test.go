@@ -25,7 +25,8 @@ import (
 // testTimeout ends a test that hangs. It is far longer than any wait takes, even on an overloaded machine.
 const testTimeout = 2 * time.Minute
 
-// cluster is a group of masters in this process, each with its own directory and loopback port.
+// cluster is a group of masters in this process, each with its own directory and loopback port. Tests with several masters mostly wait
+// for elections, so they run in parallel.
 type cluster struct {
 	t       *testing.T
 	masters []*member

@@ -44,6 +44,7 @@ func (c *cluster) interceptPings(m *Master, before func(context.Context) error) 
 // A page asks for a job that is not submitted yet, so the leader needs a quorum to confirm that there is none. If the answers are slow,
 // the leader must wait for them, and not claim that no master leads.
 func TestSlowConfirmation(t *testing.T) {
+	t.Parallel()
 	const latency = 5 * time.Second // simulated: a Ping with less time than this times out at once
 	c := newCluster(t, 3)
 	eventually(t, "a request begins and ends in the same term", func() bool {
@@ -68,6 +69,7 @@ func TestSlowConfirmation(t *testing.T) {
 
 // A leader that is cut off stops waiting for a confirmation when its term ends.
 func TestConfirmationEndsWithTheTerm(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	c.interceptPings(leader.master, func(ctx context.Context) error {

@@ -31,6 +31,7 @@ func (c *cluster) depose() *member {
 
 // A master that has a successor without knowing it answers no request from its old state.
 func TestDeposedLeaderAnswersNothing(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
 	old := c.depose()
@@ -82,6 +83,7 @@ func TestDeposedLeaderAnswersNothing(t *testing.T) {
 // A client submits a job, and the answer is lost with the leader. The client submits it again to the next leader. That
 // succeeds, although the job's input is gone by now and its output exists. The job does not run again.
 func TestSubmitAgainAfterFailover(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	var tasks atomic.Int32
 	c.worker(&fakeworker.Worker{ID: "w1", Slots: 2, Attempt: func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
@@ -113,6 +115,7 @@ func TestSubmitAgainAfterFailover(t *testing.T) {
 // The leader stops while a job runs, or all masters stop and come back. The job continues: neither finished tasks nor
 // healthy attempts run again.
 func TestMastersGoInMidJob(t *testing.T) {
+	t.Parallel()
 	for name, restart := range map[string]func(*cluster){
 		"leader": func(c *cluster) { c.leader().stop() },
 		"all": func(c *cluster) {
@@ -127,6 +130,7 @@ func TestMastersGoInMidJob(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
+			t.Parallel()
 			c := newCluster(t, 3)
 			release := make(chan struct{})
 			var maps, reduces atomic.Int32

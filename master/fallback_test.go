@@ -16,6 +16,7 @@ import (
 
 // TestFallback lets the leader's own file systems fail a job, or hang. Another master stages its output.
 func TestFallback(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	l := c.leader().master.leading.Load()
 	c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
@@ -55,6 +56,7 @@ func TestFallback(t *testing.T) {
 // TestFallbackFindsSomething puts a file where an output should be. Other masters may lack that file system, so none is
 // asked.
 func TestFallbackFindsSomething(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	here := storage.Vacant(plan.Location{Path: t.TempDir()})
 	e := fallback[int]{
@@ -69,6 +71,7 @@ func TestFallbackFindsSomething(t *testing.T) {
 
 // TestFallbackWithoutAll stops a master that may have the file system which the others lack.
 func TestFallbackWithoutAll(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	e := fallback[int]{
 		master: c.leader().master,
@@ -109,6 +112,7 @@ func TestFallbackTakesTime(t *testing.T) {
 
 // TestFallbackOthersHang lets this master finish while another master that it asked hangs.
 func TestFallbackOthersHang(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 	defer cancel()
@@ -129,6 +133,7 @@ func TestFallbackOthersHang(t *testing.T) {
 
 // TestInputsOnAnotherMaster lets another master list the inputs that this one does not find.
 func TestInputsOnAnotherMaster(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	l := c.leader().master.leading.Load()
 	e := fallback[int]{

@@ -19,6 +19,7 @@ import (
 
 // TestUnknownJobs starts one of three masters alone. It can't apply its log, and must not take the journals of all jobs for those of old ones.
 func TestUnknownJobs(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.leader()
 	known := func(m *member) bool { return m.master.archiveConfig().Known() != nil }
@@ -39,6 +40,7 @@ func TestUnknownJobs(t *testing.T) {
 // TestGapIsFilled has the leader miss commands. While somebody looks at the job as it ends, the other masters may not have written its end yet. The leader
 // asks them later.
 func TestGapIsFilled(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.submit(&api.SubmitRequest{Id: "gap", Graph: twoStages(t.TempDir()+"/out", 4)})
 	leader := c.leader().master
@@ -58,6 +60,7 @@ func TestGapIsFilled(t *testing.T) {
 
 // TestPageOfAFollower cancels a job on the page of a master that does not lead, with a browser that only says from which page the request comes.
 func TestPageOfAFollower(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.submit(&api.SubmitRequest{Id: "life", Graph: twoStages(t.TempDir()+"/out", 4)})
 	leader := c.leader()
@@ -96,6 +99,7 @@ func answerCode(t *testing.T, transport http.RoundTripper, r *http.Request) (cod
 
 // TestFollowerPassesOnWhoAsks asks a master that does not lead, over connections that prove who asks. The leader believes it.
 func TestFollowerPassesOnWhoAsks(t *testing.T) {
+	t.Parallel()
 	secret, err := trust.New()
 	if err != nil {
 		t.Fatal(err)

@@ -206,6 +206,7 @@ func TestLostWorkersTasksRunElsewhere(t *testing.T) {
 }
 
 func TestFollowerNamesTheLeader(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	for _, m := range c.masters {
@@ -271,6 +272,7 @@ func TestIdleWorkersHearOfTheirLeader(t *testing.T) {
 // TestPluginIsOnAQuorum checks that an acknowledged plugin is on the disks of a majority, and that masters fetch
 // missing plugins from each other.
 func TestPluginIsOnAQuorum(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	down := c.masters[0]
 	if c.leader() == down {
@@ -313,6 +315,7 @@ func TestPluginIsOnAQuorum(t *testing.T) {
 
 // TestPluginWithoutAQuorum checks that a plugin is not acknowledged if only a minority can store it.
 func TestPluginWithoutAQuorum(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	for _, m := range c.masters {
@@ -359,6 +362,7 @@ func TestRemovedDirectory(t *testing.T) {
 
 // TestDamagedPluginIsRefused checks that no master stores a plugin whose SHA-256 is wrong.
 func TestDamagedPluginIsRefused(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	for _, size := range []int64{100, maxRelayed + 1} {
 		stream, err := c.client().PutPlugin(t.Context())
@@ -383,6 +387,7 @@ func TestDamagedPluginIsRefused(t *testing.T) {
 // TestPluginOnThisMachine leaves plugins for the leader, as clients on its machine do. All masters link to the same file, after each has
 // checked it.
 func TestPluginOnThisMachine(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	const text = "a plugin"
 	path := filepath.Join(t.TempDir(), "job.so")

@@ -18,6 +18,7 @@ import (
 
 // TestHistorySurvivesRestarts stops all masters and starts them again.
 func TestHistorySurvivesRestarts(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	c.worker(&fakeworker.Worker{ID: "w1", Slots: 4, Attempt: succeed})
 	output := filepath.Join(t.TempDir(), "out")
@@ -45,6 +46,7 @@ func TestHistorySurvivesRestarts(t *testing.T) {
 
 // TestMembers removes a master that is gone and adds another one.
 func TestMembers(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	gone := c.masters[0]
@@ -98,6 +100,7 @@ func (l *logCounter) Write(line []byte) (int, error) {
 
 // TestRemovedMasterSaysSo removes a running master, and one that is down and comes back.
 func TestRemovedMasterSaysSo(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 4)
 	leader := c.leader()
 	followers := slices.DeleteFunc(slices.Clone(c.masters), func(m *member) bool { return m == leader })
@@ -138,6 +141,7 @@ func TestMovedAlone(t *testing.T) {
 // TestMovedMasterSaysSo starts a master at another address, with its data. It logs that the others don't know the new
 // address, and a user can tell them.
 func TestMovedMasterSaysSo(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	i := slices.IndexFunc(c.masters, func(m *member) bool { return m != leader })
@@ -169,6 +173,7 @@ func TestMemberOfAnotherCluster(t *testing.T) {
 
 // TestEndsAreRepeated ends attempts while no master leads. The workers report them to the next leader.
 func TestEndsAreRepeated(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	var maps, reduces, ended atomic.Int32
 	release := make(chan struct{})

@@ -88,6 +88,7 @@ func TestProgramIsNotLinked(t *testing.T) {
 
 // TestPlansOfMixedVersions has a leader that knows of a master before version 1.2. It must not use commands that this master does not know.
 func TestPlansOfMixedVersions(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader().master
 	if have := leader.negotiateFeatures(t.Context()); have != (missingFeatures{}) {

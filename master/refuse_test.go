@@ -14,6 +14,7 @@ import (
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/master/state"
 	"fletch/test/fakeworker"
 )
 
@@ -64,8 +65,9 @@ func TestSubmitAgainAfterTheEnd(t *testing.T) {
 	}})
 	large := func(output string) *api.Graph {
 		graph := twoStages(output, 10)
-		for range 1000 {
+		for range 40 {
 			n := proto.CloneOf(graph.GetNodes()[2])
+			n.Site = strings.Repeat("s", 4000)
 			n.Id = int32(len(graph.GetNodes()))
 			n.Sink.Path = fmt.Appendf(n.Sink.Path, "-%d", n.GetId())
 			graph.Nodes = append(graph.Nodes, n)
@@ -76,6 +78,11 @@ func TestSubmitAgainAfterTheEnd(t *testing.T) {
 	r := &api.SubmitRequest{Id: "job-1", Graph: large(output)}
 	c.submit(r)
 	c.wait("job-1")
+	c.leader().master.replica.Read(func(s *state.Machine) {
+		if s.Job("job-1").Graph.Nodes[0].Site != "" {
+			t.Error("the graph is so small that all of it is kept")
+		}
+	})
 	if _, err := c.client().Submit(t.Context(), r); err != nil {
 		t.Errorf("the same job: %v", err)
 	}
@@ -87,6 +94,7 @@ func TestSubmitAgainAfterTheEnd(t *testing.T) {
 
 // TestSubmitSpreadsThePlugin submits with a plugin that only the leader has.
 func TestSubmitSpreadsThePlugin(t *testing.T) {
+	t.Parallel()
 	c := newCluster(t, 3)
 	leader := c.leader()
 	const text = "a plugin"

@@ -106,6 +106,9 @@ func (c *cluster) open(id string, config Config) *Replica {
 	}
 	config.ID, config.Address, config.Dir, config.Cluster = m.ID, m.Address, m.dir, "test"
 	config.ElectionTimeout = 300 * time.Millisecond
+	if c.tcp && len(c.masters) == 1 {
+		config.ElectionTimeout = minElectionTimeout // a single master is its own quorum, so it can't time out as leader
+	}
 	if os.Getenv("FLETCH_TEST_LOG") != "" {
 		config.Log = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("master", id)
 	}

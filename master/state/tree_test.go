@@ -1,7 +1,7 @@
 package state
 
 import (
-	"fmt"
+	"reflect"
 	"slices"
 	"testing"
 
@@ -20,7 +20,7 @@ func TestTree(t *testing.T) {
 		}
 		old := newTree(n, func(i int) *Task { return model[i] })
 		now := old
-		before := fmt.Sprint(list(old))
+		before := list(old)
 		changed := append([]*Task(nil), model...)
 		for range rapid.IntRange(0, 100).Draw(t, "changes") {
 			i := rapid.IntRange(0, n-1).Draw(t, "index")
@@ -50,7 +50,7 @@ func TestTree(t *testing.T) {
 		if all := slices.Collect((&Stage{tasks: now}).Changed(&Stage{})); !slices.Equal(all, changed) {
 			t.Fatalf("%d tasks have changed since there were none, want %d", len(all), len(changed))
 		}
-		if fmt.Sprint(list(old)) != before {
+		if !reflect.DeepEqual(list(old), before) {
 			t.Fatal("an older tree has changed")
 		}
 	})

@@ -126,6 +126,7 @@ func TestManyAttempts(t *testing.T) {
 
 // TestSilentCollector ends while a collector does not answer. The trace has more spans than are sent at once.
 func TestSilentCollector(t *testing.T) {
+	t.Setenv("OTEL_EXPORTER_OTLP_TIMEOUT", "3600000") // in ms: only the tracer can end the request
 	asked, end := make(chan bool, 100), make(chan bool)
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
 		asked <- true
@@ -152,7 +153,7 @@ func TestSilentCollector(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(2 * shutdownTimeout):
+	case <-time.After(2 * time.Minute):
 		t.Error("the tracer waits for the collector")
 	}
 }

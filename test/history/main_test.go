@@ -10,12 +10,11 @@ import (
 	"flag"
 	"os"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 )
 
-var duration = flag.Duration("duration", 12*time.Second, "how long to inject faults into the masters")
+var duration = flag.Duration("duration", 2*round, "how long to inject faults into the masters")
 
 func TestMain(m *testing.M) {
 	if config := os.Getenv(masterVariable); config != "" {
