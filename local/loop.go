@@ -27,14 +27,14 @@ import (
 // and handles their ends.
 type loop struct {
 	*prepared
-	machine    *state.Machine
-	board      *schedule.Board
-	outputs    map[int]storage.Output
-	scheduler  *coro.Scheduler
-	attempts   *attempt.Job
-	watch      func(report.Job)
-	started    time.Time
-	startedCPU time.Duration
+	machine       *state.Machine
+	taskScheduler *schedule.Scheduler
+	outputs       map[int]storage.Output
+	scheduler     *coro.Scheduler
+	attempts      *attempt.Job
+	watch         func(report.Job)
+	started       time.Time
+	startedCPU    time.Duration
 
 	number  uint64 // of the next attempt
 	running map[state.AttemptID]*attempt.Running
@@ -146,8 +146,8 @@ func (l *loop) performStep() error {
 // waits.
 func (l *loop) assign(ctx context.Context) <-chan time.Time {
 	now := time.Now()
-	l.board.SetSlots(worker, l.slots+min(int(l.storing.Load()), maxStoring))
-	d := l.board.Assign(l.machine.Active(), schedule.Turn{Now: now, Term: 1, Next: l.number})
+	l.taskScheduler.SetSlots(worker, l.slots+min(int(l.storing.Load()), maxStoring))
+	d := l.taskScheduler.Assign(l.machine.Active(), schedule.Round{Now: now, Term: 1, Next: l.number})
 	for _, s := range d.Starts {
 		l.start(ctx, s)
 	}
@@ -194,7 +194,7 @@ func (l *loop) end(e ended) error {
 	spec := l.reads[e.id]
 	delete(l.running, e.id)
 	delete(l.reads, e.id)
-	l.board.End(e.id)
+	l.taskScheduler.End(e.id)
 	if e.err != nil {
 		e.err = l.temporary(e.err)
 		l.causes[e.id] = e.err

@@ -128,10 +128,10 @@ func (p *prepared) run(ctx context.Context, watch func(report.Job)) (out report.
 	pool := attempt.PoolBytes(p.config.MemoryBytes)
 	seats := budget.Seats(pool, p.config.Parallelism, p.config.Parallelism)
 	slots := 2 * seats
-	board := schedule.NewBoard()
-	board.Put(schedule.Worker{ID: worker, Slots: slots})
+	taskScheduler := schedule.New()
+	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots})
 	l := &loop{
-		prepared: p, machine: state.New(), board: board, outputs: outputs, scheduler: scheduler, watch: watch, started: started,
+		prepared: p, machine: state.New(), taskScheduler: taskScheduler, outputs: outputs, scheduler: scheduler, watch: watch, started: started,
 		startedCPU: machine.CPUTime(),
 		attempts: &attempt.Job{
 			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),

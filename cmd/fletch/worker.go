@@ -81,7 +81,7 @@ func (s *workerSettings) readMasterSection(c *cli.Context) error {
 		{Name: "dir", Value: config.Text(&dir)}, secretSetting(&secret), {Name: "insecure", Value: config.Switch(&insecure)},
 	}})
 	if filepath.IsAbs(dir) { // the master may have another working directory
-		s.hide = append(s.hide, master.Private(dir)...)
+		s.hide = append(s.hide, master.StateDirs(dir)...)
 	}
 	if secret != "" {
 		s.hide = append(s.hide, secretPaths(secret)...)

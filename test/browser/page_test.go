@@ -86,7 +86,7 @@ func TestWidths(t *testing.T) {
 		lines = append(lines, attempt{task: i, time: 1000 * (i + 1), spill: 500}.line())
 	}
 	job := openReport(t, append(lines, `{"event":"end","at":3000000,"job":{"state":"failed","seconds":3,"counters":{"odd lines":1234},"failed_records":1,"quarantine":"/`+strings.Repeat("long", 30)+`"}}`))
-	job.sees("bad luck", `odd lines\s+1,234`, `set aside\s+1 record`, `1 task did not finish: 3\.`)
+	job.sees("bad luck", `odd lines\s+1,234`, `quarantined\s+1 record`, `1 task did not finish: 3\.`)
 	for _, width := range []int64{360, 720, 900, 1100} {
 		for _, b := range []*tab{list, job} {
 			b.do(chromedp.EmulateViewport(width, 800))

@@ -160,7 +160,7 @@ var quick = []file{
 	{"master/replica/directory.go", []safeguard{
 		{"fsync of a new directory's name", `errors.Join(sealed.Write(name, want), «sealed.SyncDir(filepath.Dir(d.path))»)`, "nil", "TestIdentityIsSynced"},
 		{"another cluster's directory", `case «have.Cluster != want.Cluster»:`, "false", "TestOpenRefuses"},
-		{"another process's directory", `err = «unix.Flock(int(f.Fd()), unix.LOCK_EX|unix.LOCK_NB)»`, "nil", "TestOpenRefuses"},
+		{"another process's directory", `if err == nil && «!locked» {`, "locked && false", "TestOpenRefuses"},
 	}},
 	{"master/replica/node.go", []safeguard{
 		{"a log whose snapshot is gone", `if «first > covered+1» {`, "false", "TestMissingSnapshot"},
@@ -174,7 +174,7 @@ var quick = []file{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
 	{"master/outputs.go", []safeguard{
-		{"an output with hidden files", `err = «m.checkPrivate(location)»`, "nil", "TestOutputsAreNotPrivate"},
+		{"an output with hidden files", `err = «m.checkHidden(location)»`, "nil", "TestOutputsAvoidHiddenFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `if err := «unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)»; err != nil {`, "nil", "TestDirectory"},
