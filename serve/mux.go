@@ -101,7 +101,10 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 			return nil //nolint:nilerr // ctx has ended, which closed the listener
 		case isPassing(err):
 			<-peeking
-			pause(ctx, acceptPause)
+			select {
+			case <-time.After(acceptPause):
+			case <-ctx.Done():
+			}
 		default:
 			return fmt.Errorf("accept connections: %w", err)
 		}
@@ -116,15 +119,6 @@ func isPassing(err error) bool {
 		}
 	}
 	return false
-}
-
-func pause(ctx context.Context, d time.Duration) {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-	select {
-	case <-timer.C:
-	case <-ctx.Done():
-	}
 }
 
 // dispatch finds out the protocol of a connection and passes it on.

@@ -78,7 +78,7 @@ type waits struct {
 	shrink  time.Duration // for an executor to adapt to a smaller share
 	send    time.Duration // for the reader of a log to take a piece
 	search  time.Duration // for a leader to be found before a warning is logged
-	backoff time.Duration // the longest pause between two questions to a master, approximately
+	backoff time.Duration // the longest pause between two questions to a master
 	release time.Duration // for the leader to release a worker whose time to leave is up
 	late    time.Duration // for a master to welcome the worker before other masters are asked whether they lead
 	keep    time.Duration // for the disk to store what a pausing worker holds, beyond the time to leave
@@ -96,7 +96,7 @@ var defaultWaits = waits{
 	shrink:  5 * time.Second,
 	send:    30 * time.Second,
 	search:  5 * time.Second,
-	backoff: 200 * time.Millisecond,
+	backoff: 250 * time.Millisecond,
 	release: 2 * time.Second,
 	late:    500 * time.Millisecond,
 	keep:    8 * time.Second,

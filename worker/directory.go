@@ -10,8 +10,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"golang.org/x/sys/unix"
-
+	"fletch/internal/flock"
 	"fletch/internal/machine"
 	"fletch/internal/sealed"
 )
@@ -67,11 +66,11 @@ func (d *directory) open(id, cluster string) error {
 	if d.lock, err = os.OpenFile(filepath.Join(d.path, "lock"), os.O_RDWR|os.O_CREATE, 0o600); err != nil {
 		return err
 	}
-	if err := unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB); err != nil {
-		if errors.Is(err, unix.EWOULDBLOCK) {
-			return fmt.Errorf("another worker uses %s: stop it, or choose another data directory", d.path)
-		}
-		return fmt.Errorf("lock %s: %w: choose a data directory on a file system that supports locks, such as a local disk", d.path, err)
+	switch locked, err := flock.Try(d.lock); {
+	case err != nil:
+		return fmt.Errorf("%w: choose a data directory on a file system that supports locks, such as a local disk", err)
+	case !locked:
+		return fmt.Errorf("another worker uses %s: stop it, or choose another data directory", d.path)
 	}
 	if machine.NoExec(d.path) {
 		return fmt.Errorf("%s is mounted noexec, so no job's plugin can run there: choose another data directory", d.path)

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math/rand/v2"
 	"os"
 	"sync/atomic"
 	"time"
@@ -15,6 +14,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/machine"
 )
 
@@ -43,7 +43,7 @@ const firstBackoff = 20 * time.Millisecond
 // run returns when ctx ends, or with an error that another try can't fix.
 func (l *link) run(ctx context.Context) error {
 	waits := &l.agent.config.waits
-	wait, first := firstBackoff, limits{waits.late, waits.welcome}
+	pauses, first := backoff.Backoff{First: firstBackoff, Max: waits.backoff}, limits{waits.late, waits.welcome}
 	known, address := false, "" // whether a master has accepted this worker; the leader's address, if it is known
 	refusal := ""               // the latest since then
 	for {
@@ -61,7 +61,8 @@ func (l *link) run(ctx context.Context) error {
 		switch { // give a slow master more time after each failure, or its Welcome would always come too late
 		case welcomed:
 			l.agent.config.Log.Warn("lost the leader, attempts continue", "master", address, "error", err)
-			wait, first, known, refusal = firstBackoff, limits{waits.late, waits.welcome}, true, ""
+			pauses.Reset()
+			first, known, refusal = limits{waits.late, waits.welcome}, true, ""
 		case fault.ClassOf(err) == fault.Permanent && !known:
 			return fmt.Errorf("master %s refuses this worker: %w", address, err)
 		case fault.ClassOf(err) == fault.Permanent && err.Error() != refusal:
@@ -76,27 +77,15 @@ func (l *link) run(ctx context.Context) error {
 		address = ""
 		if hasMoved {
 			address = moved.to
-		} else if err := sleep(ctx, wait/2+rand.N(wait)); err != nil {
+		} else if err := pauses.Wait(ctx); err != nil {
 			return nil //nolint:nilerr // the end of ctx is not a failure
 		}
-		wait = min(2*wait, waits.backoff)
 	}
 }
 
 // complain logs that no leader was found.
 func (l *link) complain(answers []string) {
 	l.agent.config.Log.Warn("no master leads yet: is --master right, and is a majority of the masters running?", "answers", answers)
-}
-
-func sleep(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }
 
 // session runs one stream and returns after its end. welcomed says whether the master has accepted the worker. first

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -12,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/internal/backoff"
 	"fletch/internal/trust"
 )
 
@@ -60,7 +60,7 @@ func (m *masters) learn(ctx context.Context, leader *grpc.ClientConn) error {
 		if status, err := api.NewClusterClient(leader).Status(ctx, &api.StatusRequest{Masters: true}); err == nil {
 			m.set(status)
 		}
-		if err := sleep(ctx, learnEvery); err != nil {
+		if err := backoff.Sleep(ctx, learnEvery); err != nil {
 			m.endTerm()
 			return err
 		}
@@ -92,7 +92,7 @@ type opinion struct {
 type leaderSearch struct {
 	creds   *trust.Credentials // this worker
 	but     string             // a master to leave out
-	longest time.Duration      // the longest pause between two questions to one master, approximately
+	longest time.Duration      // the longest pause between two questions to one master
 	// complain is called with the masters' answers while no leader is found: first after patience, then after twice as
 	// long, and so on. It may be nil.
 	complain func(answers []string)
@@ -157,7 +157,7 @@ func consult(ctx context.Context, creds *trust.Credentials, master string, longe
 		return // the address is invalid
 	}
 	defer conn.Close()
-	for wait := firstBackoff; ; wait = min(2*wait, longest) {
+	for pauses := (backoff.Backoff{First: firstBackoff, Max: longest}); ; {
 		conn.ResetConnectBackoff() // this loop makes the pauses
 		leader, err := whoLeads(ctx, conn, master)
 		select {
@@ -165,7 +165,7 @@ func consult(ctx context.Context, creds *trust.Credentials, master string, longe
 		case <-ctx.Done():
 			return
 		}
-		if err := sleep(ctx, wait/2+rand.N(wait)); err != nil {
+		if err := pauses.Wait(ctx); err != nil {
 			return
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/internal/failpoint"
+	"fletch/worker/confine"
 )
 
 // process is an executor's operating system process with everything that it starts: they share a process group.
@@ -43,8 +44,6 @@ const (
 	// drainWait is how long the agent waits for output after the process has ended, if something else still holds its
 	// pipes.
 	drainWait = time.Second
-	// busyWait is the longest pause before an executable that is still open for writing is tried again.
-	busyWait = time.Second
 )
 
 // command returns the command that runs the executable in dir.
@@ -80,18 +79,14 @@ func (ps *process) start(s *spawner, executable, dir string, prepare func(*exec.
 		return errors.Join(err, ps.pipes[0].Close())
 	}
 	defer stderr.Close()
-	for pause := time.Millisecond; ; pause *= 2 {
+	err = confine.RetryBusy(func() error {
 		ps.cmd = ps.command(executable, dir, inherited)
 		ps.cmd.Stdout, ps.cmd.Stderr = stdout, stderr
-		if err = prepare(ps.cmd); err != nil {
-			break
+		if err := prepare(ps.cmd); err != nil {
+			return err
 		}
-		// A process that was started while the executable was being written holds that file open for a moment.
-		if err = s.start(ps.cmd); !errors.Is(err, unix.ETXTBSY) || pause > busyWait {
-			break
-		}
-		time.Sleep(pause)
-	}
+		return s.start(ps.cmd)
+	})
 	if err != nil {
 		ps.cmd = nil
 		return errors.Join(fmt.Errorf("start an executor: %w", err), ps.pipes[0].Close(), ps.pipes[1].Close())

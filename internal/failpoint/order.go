@@ -1,6 +1,7 @@
 package failpoint
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -11,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/flock"
 )
 
 // Action is what happens at a point.
@@ -74,8 +75,8 @@ func take(dir string, p Point) (*Order, error) {
 		return nil, err
 	}
 	defer f.Close() // releases the lock
-	if err := unix.Flock(int(f.Fd()), unix.LOCK_EX); err != nil {
-		return nil, fmt.Errorf("lock %s: %w", f.Name(), err)
+	if err := flock.Wait(context.Background(), f); err != nil {
+		return nil, err
 	}
 	text, err := io.ReadAll(f)
 	if err != nil || len(text) == 0 { // empty: the order was executed

@@ -10,6 +10,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/backoff"
 )
 
 // The confining process stays the first one of the namespace. A program would be a bad first process: all of them would have the number 1, which some use
@@ -60,14 +62,24 @@ func (o *order) run() error {
 	}
 }
 
-func start(path string, args []string, files []*os.File) (*os.Process, error) {
-	for pause := time.Millisecond; ; pause *= 2 {
-		p, err := os.StartProcess(path, args, &os.ProcAttr{Files: files})
-		// A process that was started while the program was being written holds that file open for a moment.
-		if !errors.Is(err, unix.ETXTBSY) || pause > time.Second {
-			return p, err
+func start(path string, args []string, files []*os.File) (p *os.Process, err error) {
+	err = RetryBusy(func() error {
+		p, err = os.StartProcess(path, args, &os.ProcAttr{Files: files})
+		return err
+	})
+	return p, err
+}
+
+// RetryBusy calls start again while it fails with ETXTBSY, for one to two seconds. A process that was forked while an executable was
+// being written holds that file open for a moment.
+func RetryBusy(start func() error) error {
+	const retries = 12
+	pauses := backoff.Backoff{First: time.Millisecond, Max: 512 * time.Millisecond}
+	for try := 0; ; try++ {
+		if err := start(); !errors.Is(err, unix.ETXTBSY) || try == retries {
+			return err
 		}
-		time.Sleep(pause)
+		time.Sleep(pauses.Next())
 	}
 }
 
