@@ -29,8 +29,8 @@ func newBranch(address net.Addr) *branch {
 	return b
 }
 
-// hand passes a connection to the goroutine that accepts, and returns whether the branch has taken it.
-func (b *branch) hand(conn net.Conn) bool {
+// deliver passes a connection to the goroutine that accepts, and returns whether the branch has taken it.
+func (b *branch) deliver(conn net.Conn) bool {
 	select {
 	case <-b.done:
 		return false
@@ -94,19 +94,19 @@ type peeked struct {
 
 	peer      trust.Identity
 	encrypted bool
-	stranger  *stranger // nil if the connection itself proves who the peer is
+	slot      *slot // nil if the handshake has authenticated the peer
 }
 
-// Vouch says that a request on the connection has proved something. So it stays open however many strangers connect.
-func (c *peeked) Vouch() { c.stranger.leave() }
+// MarkAuthenticated exempts the connection from the limit of unauthenticated ones, after a request with a valid token or ticket.
+func (c *peeked) MarkAuthenticated() { c.slot.release() }
 
 // Close implements net.Conn.
 func (c *peeked) Close() error {
-	c.stranger.leave()
+	c.slot.release()
 	return c.Conn.Close()
 }
 
-// Peer returns who is at the other end: the zero value if that has proved nothing.
+// Peer returns the identity of the other end: the zero value if it is unauthenticated.
 func (c *peeked) Peer() trust.Identity { return c.peer }
 
 func (c *peeked) Read(p []byte) (int, error) {

@@ -19,7 +19,7 @@ func NewRegistry() *prometheus.Registry {
 
 // Health serves pages about a daemon's health: /livez says whether its process should continue, /readyz whether it can
 // do its work now. Both answer 503 with the reason if they can't say yes. /metrics has the metrics in the format of
-// Prometheus, for those whom guard lets pass. live and ready are called for each request, at any time, and must not block.
+// Prometheus, for requests that guard admits. live and ready are called for each request, at any time, and must not block.
 func Health(live, ready func() error, guard func(http.Handler) http.Handler, registry *prometheus.Registry) http.Handler {
 	mux := http.NewServeMux()
 	mux.Handle("GET /livez", check(live))
@@ -32,7 +32,7 @@ func Health(live, ready func() error, guard func(http.Handler) http.Handler, reg
 	return mux
 }
 
-// Open is a guard for Health that lets everybody pass.
+// Open is a guard for Health that admits every request.
 func Open(next http.Handler) http.Handler { return next }
 
 func check(is func() error) http.HandlerFunc {

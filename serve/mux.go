@@ -25,20 +25,20 @@ const (
 
 // Mux shares a port between gRPC, Raft and HTTP/1. It passes each connection, with its first bytes, to the listener of
 // its protocol. Connections with another protocol, and silent ones, are closed and counted. It decrypts the connections that are
-// encrypted. PeerOf says who is at the other end.
+// encrypted. PeerOf identifies the other end.
 type Mux struct {
-	listener         net.Listener
-	creds            *trust.Credentials
-	raft, grpc, http *branch
-	guests           *branch // gRPC of callers who have proved nothing yet
-	strangers        strangers
-	refused          atomic.Int64
+	listener            net.Listener
+	creds               *trust.Credentials
+	raft, grpc, http    *branch
+	unauthenticatedGRPC *branch
+	limiter             limiter
+	refused             atomic.Int64
 }
 
-// NewMux returns a Mux for the connections that l accepts. It accepts nothing before Run, which closes l. party is this process; nil if its
+// NewMux returns a Mux for the connections that l accepts. It accepts nothing before Run, which closes l. creds is nil if the
 // cluster has no secret.
 func NewMux(l net.Listener, creds *trust.Credentials) *Mux {
-	return &Mux{listener: l, creds: creds, raft: newBranch(l.Addr()), grpc: newBranch(l.Addr()), http: newBranch(l.Addr()), guests: newBranch(l.Addr())}
+	return &Mux{listener: l, creds: creds, raft: newBranch(l.Addr()), grpc: newBranch(l.Addr()), http: newBranch(l.Addr()), unauthenticatedGRPC: newBranch(l.Addr())}
 }
 
 // Raft returns the listener for connections that start with FLETCH-RAFT/.
@@ -47,8 +47,8 @@ func (m *Mux) Raft() net.Listener { return m.raft }
 // GRPC returns the listener for connections that start like HTTP/2 with prior knowledge.
 func (m *Mux) GRPC() net.Listener { return m.grpc }
 
-// Guests is GRPC for callers who have not proved who they are with their connection.
-func (m *Mux) Guests() net.Listener { return m.guests }
+// UnauthenticatedGRPC returns the listener for gRPC connections without a client certificate.
+func (m *Mux) UnauthenticatedGRPC() net.Listener { return m.unauthenticatedGRPC }
 
 // HTTP returns the listener for connections that start with a method of HTTP/1.
 func (m *Mux) HTTP() net.Listener { return m.http }
@@ -57,7 +57,7 @@ func (m *Mux) HTTP() net.Listener { return m.http }
 // accepted.
 func (m *Mux) Refused() int64 { return m.refused.Load() }
 
-// Run serves until ctx ends or the listener fails. Then it closes the listener, its own three listeners, and every
+// Run serves until ctx ends or the listener fails. Then it closes the listener, the listeners of the protocols, and every
 // connection that was not accepted from these. The end of ctx is not an error.
 func (m *Mux) Run(ctx context.Context) error {
 	g, ctx := errgroup.WithContext(ctx)
@@ -72,7 +72,7 @@ func (m *Mux) Run(ctx context.Context) error {
 func (m *Mux) close() error {
 	m.raft.shut()
 	m.grpc.shut()
-	m.guests.shut()
+	m.unauthenticatedGRPC.shut()
 	m.http.shut()
 	if err := m.listener.Close(); !errors.Is(err, net.ErrClosed) {
 		return err
@@ -99,7 +99,7 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 			})
 		case ctx.Err() != nil:
 			return nil //nolint:nilerr // ctx has ended, which closed the listener
-		case isPassing(err):
+		case isTransient(err):
 			<-peeking
 			select {
 			case <-time.After(acceptPause):
@@ -111,8 +111,8 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 	}
 }
 
-// isPassing tells whether a failure to accept may be temporary.
-func isPassing(err error) bool {
+// isTransient tells whether a failure to accept may be temporary.
+func isTransient(err error) bool {
 	for _, e := range []error{unix.ECONNABORTED, unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM} {
 		if errors.Is(err, e) {
 			return true
@@ -123,12 +123,12 @@ func isPassing(err error) bool {
 
 // dispatch finds out the protocol of a connection and passes it on.
 func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
-	raw, peer := conn, m.creds.Accepts()
+	raw, peer := conn, m.creds.PlaintextPeer()
 	first, p, err := m.peek(ctx, conn)
 	sealed := p == encrypted && err == nil
 	if sealed {
 		if m.creds == nil {
-			err = errForeign
+			err = errUnknownProtocol
 		} else {
 			conn, peer, err = m.decrypt(ctx, &peeked{Conn: conn, first: first})
 		}
@@ -138,15 +138,15 @@ func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
 	}
 	out := &peeked{Conn: conn, first: first, peer: peer, encrypted: sealed}
 	if err == nil && peer.Role == "" {
-		out.stranger = m.strangers.admit(raw)
+		out.slot = m.limiter.admit(raw)
 	}
-	if err != nil || !m.branch(p, peer).hand(out) {
+	if err != nil || !m.branch(p, peer).deliver(out) {
 		m.refused.Add(1)
 		out.Close() //nolint:errcheck // nothing was written to it
 	}
 }
 
-// decrypt shakes hands with an encrypted client.
+// decrypt runs the server's side of a TLS handshake.
 func (m *Mux) decrypt(ctx context.Context, raw net.Conn) (net.Conn, trust.Identity, error) {
 	ctx, cancel := context.WithTimeout(ctx, peekTime)
 	defer cancel()
@@ -160,7 +160,7 @@ func (m *Mux) branch(p protocol, peer trust.Identity) *branch {
 		return m.raft
 	case grpcProtocol:
 		if peer.Role == "" {
-			return m.guests
+			return m.unauthenticatedGRPC
 		}
 		return m.grpc
 	default:
@@ -181,13 +181,13 @@ func (m *Mux) peek(ctx context.Context, conn net.Conn) (first []byte, p protocol
 		n += read
 		p, known := protocolOf(buf[:n])
 		switch {
-		case known && p != foreign:
+		case known && p != unknownProtocol:
 			if !stop() {
 				return nil, 0, ctx.Err()
 			}
 			return buf[:n], p, conn.SetReadDeadline(time.Time{})
 		case known:
-			return nil, 0, errForeign
+			return nil, 0, errUnknownProtocol
 		case err != nil:
 			return nil, 0, err
 		}

@@ -149,7 +149,7 @@ func TestMuxTakesBytesOneByOne(t *testing.T) {
 	}
 }
 
-func TestMuxRefusesForeigners(t *testing.T) {
+func TestMuxRefusesUnknownProtocols(t *testing.T) {
 	for _, text := range []string{
 		"\x16\x03\x01\x02\x00\x01", "SSH-2.0-x\r\n", "\x00", "FLETCH-RAFT1", "get / ", "PRI * HTTP/1.1", "GETX", "PUTT ", "CONNECT a:1 HTTP/1.1\r\n", "\n",
 	} {
@@ -282,7 +282,7 @@ func TestMuxRefusesWhatHasNoServerLeft(t *testing.T) {
 	})
 }
 
-func TestMuxOutlivesPassingFailures(t *testing.T) {
+func TestMuxSurvivesTransientFailures(t *testing.T) {
 	muxed(t, func(t *testing.T, l *memory, m *Mux, _ func() error) {
 		for range 3 {
 			l.accepts <- func() (net.Conn, error) { return nil, fmt.Errorf("accept: %w", unix.EMFILE) }
@@ -347,7 +347,7 @@ func FuzzProtocol(f *testing.F) {
 		defer m.raft.shut()
 		defer m.grpc.shut()
 		defer m.http.shut()
-		if refused := whole == foreign || whole == encrypted; refused != (m.Refused() == 1) {
+		if refused := whole == unknownProtocol || whole == encrypted; refused != (m.Refused() == 1) {
 			t.Fatalf("%q: %d refused", text, m.Refused())
 		} else if refused {
 			return

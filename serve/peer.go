@@ -7,19 +7,19 @@ import (
 	"fletch/internal/trust"
 )
 
-// Peer is who is at the other end of a connection that a Mux has passed on.
+// Peer describes the other end of a connection that a Mux has passed on.
 type Peer struct {
 	trust.Identity
-	// Near says that both ends are on this machine. What they exchange passes through its kernel alone.
-	Near bool
-	// Encrypted says that nobody between them can read or change what they exchange.
+	// SameHost means that both ends are on this machine, so that their data never leaves its kernel.
+	SameHost bool
+	// Encrypted means that the connection uses TLS.
 	Encrypted bool
 
-	stranger *stranger
+	slot *slot
 }
 
-// Vouch says that a request has proved something with a token or a ticket. So its connection stays open however many strangers connect.
-func (p Peer) Vouch() { p.stranger.leave() }
+// MarkAuthenticated exempts the connection from the limit of unauthenticated ones, after a request with a valid token or ticket.
+func (p Peer) MarkAuthenticated() { p.slot.release() }
 
 type peerKey struct{}
 
@@ -27,17 +27,17 @@ func withPeer(ctx context.Context, conn net.Conn) context.Context {
 	return context.WithValue(ctx, peerKey{}, PeerOf(conn))
 }
 
-// PeerIn returns who has made an HTTP request, from its context.
+// PeerIn returns the sender of an HTTP request, from its context.
 func PeerIn(ctx context.Context) Peer {
 	p, _ := ctx.Value(peerKey{}).(Peer)
 	return p
 }
 
-// PeerOf returns who is at the other end of a connection. Somebody who has proved nothing has no role.
+// PeerOf returns the other end of a connection. An unauthenticated peer has no role.
 func PeerOf(conn net.Conn) Peer {
-	p := Peer{Near: trust.Near(conn)}
+	p := Peer{SameHost: trust.SameHost(conn)}
 	if c, ok := conn.(*peeked); ok {
-		p.Identity, p.Encrypted, p.stranger = c.peer, c.encrypted, c.stranger
+		p.Identity, p.Encrypted, p.slot = c.peer, c.encrypted, c.slot
 	}
 	return p
 }

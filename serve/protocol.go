@@ -9,14 +9,14 @@ import (
 type protocol int
 
 const (
-	foreign protocol = iota
+	unknownProtocol protocol = iota
 	raftProtocol
 	grpcProtocol
 	httpProtocol
 	encrypted
 )
 
-var errForeign = errors.New("not a protocol of this port")
+var errUnknownProtocol = errors.New("not a protocol of this port")
 
 // prefixes are the first bytes of each protocol. None is a prefix of another.
 var prefixes = []struct {
@@ -48,5 +48,5 @@ func protocolOf(first []byte) (p protocol, known bool) {
 			known = false
 		}
 	}
-	return foreign, known
+	return unknownProtocol, known
 }

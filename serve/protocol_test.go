@@ -19,10 +19,10 @@ func TestProtocolsByRole(t *testing.T) {
 	}
 	servers := map[protocol]struct{ members, others func(*Mux) net.Listener }{
 		raftProtocol: {(*Mux).Raft, (*Mux).Raft},
-		grpcProtocol: {(*Mux).GRPC, (*Mux).Guests},
+		grpcProtocol: {(*Mux).GRPC, (*Mux).UnauthenticatedGRPC},
 		httpProtocol: {(*Mux).HTTP, (*Mux).HTTP},
 	}
-	clients := map[*trust.Credentials]trust.Role{nil: "", trust.Guest(secret.ServerName()): ""}
+	clients := map[*trust.Credentials]trust.Role{nil: "", trust.Anonymous(secret.ServerName()): ""}
 	for _, role := range []trust.Role{trust.Reader, trust.Submitter, trust.Admin, trust.Master, trust.Worker, trust.Owner} {
 		clients[creds(role)] = role
 	}

@@ -63,8 +63,8 @@ var errOldTicket = errors.New("the key of the cluster's secret with which this j
 func (a *agent) ofJob(next http.Handler) http.Handler {
 	members := forMembers(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if a.config.Credentials.Admits(r.PathValue("job"), r.Header.Values(transfer.TicketHeader)) {
-			serve.PeerIn(r.Context()).Vouch()
+		if a.config.Credentials.VerifyTickets(r.PathValue("job"), r.Header.Values(transfer.TicketHeader)) {
+			serve.PeerIn(r.Context()).MarkAuthenticated()
 			next.ServeHTTP(w, r)
 			return
 		}

@@ -45,7 +45,7 @@ func TestPagesByRole(t *testing.T) {
 	creds := func(role trust.Role) *trust.Credentials {
 		return trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, func() *trust.Secret { return secret })
 	}
-	b := newBench(t, func(c *Config) { c.Credentials = creds(trust.Worker).Mixed() }) // as the test's master has no secret
+	b := newBench(t, func(c *Config) { c.Credentials = creds(trust.Worker).AllowPlaintext() }) // as the test's master has no secret
 	for role, allowed := range map[trust.Role]bool{
 		trust.Master: true, trust.Worker: true, trust.Owner: true, trust.Reader: false, trust.Submitter: false, trust.Admin: false,
 	} {

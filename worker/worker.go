@@ -127,7 +127,7 @@ func (w *Worker) Run(ctx context.Context) error {
 	g.Go(func() error { return a.link.run(ctx) })
 	if w.monitors != nil {
 		g.Go(func() error {
-			return serve.HTTP(ctx, serve.ForStrangers(w.monitors), serve.Health(a.isLive, a.isReady, serve.Open, a.meter.registry))
+			return serve.HTTP(ctx, serve.LimitUnauthenticated(w.monitors), serve.Health(a.isLive, a.isReady, serve.Open, a.meter.registry))
 		})
 	}
 	g.Go(func() error {
@@ -138,7 +138,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		// The workers serve HTTP alone.
 		mux := serve.NewMux(w.listener, w.config.Credentials)
 		g.Go(func() error { return mux.Run(ctx) })
-		if err := errors.Join(mux.GRPC().Close(), mux.Guests().Close(), mux.Raft().Close()); err != nil {
+		if err := errors.Join(mux.GRPC().Close(), mux.UnauthenticatedGRPC().Close(), mux.Raft().Close()); err != nil {
 			return err
 		}
 		return serve.HTTP(ctx, mux.HTTP(), a.handler())

@@ -20,7 +20,7 @@ import (
 	"unicode/utf8"
 )
 
-// Role is what a process is in its cluster.
+// Role is the function of a process or user in a cluster.
 type Role string
 
 // The roles.
@@ -31,13 +31,13 @@ const (
 	Reader    Role = "read"
 	Submitter Role = "submit"
 	Admin     Role = "admin"
-	// Owner is a command of whoever has the cluster's secret.
+	// Owner is a command that is run with the cluster's secret.
 	Owner Role = "owner"
-	// Anyone is whoever reaches a process of a cluster without a secret. There, everybody may do everything.
+	// Anyone is the role of every peer in a cluster without a secret. It may do everything.
 	Anyone Role = "anyone"
 )
 
-// Identity is who is at the other end of a connection. The zero value is somebody who has proved nothing.
+// Identity is the role and name of a peer. The zero value is an unauthenticated peer.
 type Identity struct {
 	Role Role
 	Name string // of the process, or of the user who has started the command
@@ -45,7 +45,7 @@ type Identity struct {
 
 func (i Identity) String() string { return fmt.Sprintf("%s %s", i.Role, i.Name) }
 
-// Certificates are made by each process when it needs one. They are valid for a while before and after, as clocks differ.
+// Each process issues its certificates on demand. They are backdated and renewed early, to tolerate clock skew.
 const (
 	validBefore = 25 * time.Hour
 	validAfter  = 49 * time.Hour
@@ -54,7 +54,7 @@ const (
 
 var authorityName = pkix.Name{CommonName: "Fletch cluster"}
 
-// forever is the end of an authority. It ends with its key.
+// forever is the expiry date of an authority, which is valid until its key is removed.
 var forever = time.Date(9999, 12, 31, 23, 59, 59, 0, time.UTC)
 
 // newAuthority returns the authority's certificate.
@@ -72,8 +72,7 @@ func newAuthority(signer ed25519.PrivateKey) (*x509.Certificate, error) {
 
 const suffix = ".fletch" // of the names of authorities
 
-// serverName returns the name by which clients ask for a certificate of an authority, and by which they know it. It tells nothing about the
-// secret.
+// serverName returns the TLS server name that identifies an authority. It reveals nothing about the secret.
 func serverName(authority *x509.Certificate) string {
 	sum := sha256.Sum256(authority.RawSubjectPublicKeyInfo)
 	return hex.EncodeToString(sum[:16]) + suffix
@@ -111,18 +110,18 @@ func (k *key) certificate(who Identity, now time.Time) (*tls.Certificate, error)
 // errForeign says that a certificate comes from another cluster.
 var errForeign = errors.New("it does not belong to this cluster, or has another secret")
 
-// identify returns whom the first certificate names. The last one is its authority, whose name must be among those that are known.
-func identify(chain []*x509.Certificate, known func(server string) bool, usage x509.ExtKeyUsage, now time.Time) (Identity, error) {
-	if len(chain) < 2 || !known(serverName(chain[len(chain)-1])) {
+// identify verifies a chain and returns the identity in its first certificate. The last one is the authority, which must be trusted.
+func identify(chain []*x509.Certificate, trusts func(server string) bool, usage x509.ExtKeyUsage, now time.Time) (Identity, error) {
+	if len(chain) < 2 || !trusts(serverName(chain[len(chain)-1])) {
 		return Identity{}, errForeign
 	}
-	roots, between := x509.NewCertPool(), x509.NewCertPool()
+	roots, intermediates := x509.NewCertPool(), x509.NewCertPool()
 	roots.AddCert(chain[len(chain)-1])
 	for _, certificate := range chain[1 : len(chain)-1] {
-		between.AddCert(certificate)
+		intermediates.AddCert(certificate)
 	}
 	leaf := chain[0]
-	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: between, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
+	_, err := leaf.Verify(x509.VerifyOptions{Roots: roots, Intermediates: intermediates, CurrentTime: now, KeyUsages: []x509.ExtKeyUsage{usage}})
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
 		return Identity{}, fmt.Errorf("its certificate is valid from %s to %s, but this machine's clock says %s: set the clock, or renew the certificate",
 			leaf.NotBefore.Format(time.RFC3339), leaf.NotAfter.Format(time.RFC3339), now.UTC().Format(time.RFC3339))
@@ -133,7 +132,7 @@ func identify(chain []*x509.Certificate, known func(server string) bool, usage x
 	return identityOf(leaf)
 }
 
-// identityOf returns whom a certificate names.
+// identityOf returns the identity in a certificate.
 func identityOf(leaf *x509.Certificate) (Identity, error) {
 	for _, u := range leaf.URIs {
 		role, name := Role(u.Host), strings.TrimPrefix(u.Path, "/")

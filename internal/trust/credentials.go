@@ -15,82 +15,79 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Credentials is a process, as it shows itself to others. Connections are encrypted with TLS 1.3. It is safe for concurrent use. A nil Credentials is a
-// process of a cluster without a secret, whose connections are neither encrypted nor authenticated.
+// Credentials identify this process to its peers, and verify theirs. Connections are encrypted with TLS 1.3. Credentials are safe for concurrent use.
+// A nil *Credentials stands for a cluster without a secret, whose connections are neither encrypted nor authenticated.
 type Credentials struct {
-	who    Identity
-	secret func() *Secret // nil or no secret: it proves nothing
-	known  func(server string) bool
-	asks   func() string // the name of the authority that a client asks for
-
-	token string // goes with each call; empty if the party has none
-
-	plain *plain // nil: every connection is encrypted
-	// unnamed says that it has its user's own secret only because no other was named. So an open cluster with another secret is no mistake.
-	unnamed bool
-
-	foreign sync.Map // error, by address: why the last handshake with a server has failed for good
+	identity        Identity
+	secret          func() *Secret           // nil for an anonymous client
+	trusts          func(server string) bool // whether certificates of the authority with this name are accepted
+	wantedAuthority func() string            // the name of the authority that a client asks for
+	token           string                   // sent with each call; empty if there is none
+	fallback        *plaintextFallback       // nil if every connection must be encrypted
+	// implicit means that the secret is the user's default one, because none was named. An open cluster with another secret is then no error.
+	implicit   bool
+	mismatches sync.Map // error, by address: why the last handshake with a server failed permanently
 
 	mu    sync.Mutex
 	certs map[string]*tls.Certificate // by the name of the authority
 }
 
-// NewCredentials returns a process that has the cluster's secret. secret is called for each connection, as the secret may change.
+// NewCredentials returns the credentials of a process that has the cluster's secret. secret is called for each connection, as it may change.
 func NewCredentials(who Identity, secret func() *Secret) *Credentials {
 	return &Credentials{
-		who: who, secret: secret, certs: map[string]*tls.Certificate{},
-		asks:  func() string { return secret().ServerName() },
-		known: func(server string) bool { return secret().accepts(server) },
+		identity: who, secret: secret, certs: map[string]*tls.Certificate{},
+		wantedAuthority: func() string { return secret().ServerName() },
+		trusts:          func(server string) bool { return secret().accepts(server) },
 	}
 }
 
-// Mixed lets the process also use connections without encryption, with everybody who can't encrypt. So a cluster gets a secret one process after
-// the other.
-func (p *Credentials) Mixed() *Credentials {
-	p.plain = &plain{}
-	return p
+// AllowPlaintext also permits unencrypted connections with peers that can't encrypt, so that a running cluster can get a secret one process at a
+// time. It returns c.
+func (c *Credentials) AllowPlaintext() *Credentials {
+	c.fallback = &plaintextFallback{}
+	return c
 }
 
-// Guest returns a process that has no secret, but knows the names of the cluster's authorities. It can only be a client.
-func Guest(servers ...string) *Credentials {
-	return &Credentials{asks: func() string { return servers[0] }, known: func(s string) bool { return slices.Contains(servers, s) }}
+// Anonymous returns the credentials of a client without a secret. It verifies servers by the names of the cluster's authorities.
+func Anonymous(servers ...string) *Credentials {
+	return &Credentials{wantedAuthority: func() string { return servers[0] }, trusts: func(s string) bool { return slices.Contains(servers, s) }}
 }
 
-func (p *Credentials) with(t Token) *Credentials {
-	p.token = t.Text()
-	return p
+func (c *Credentials) with(t Token) *Credentials {
+	c.token = t.Text()
+	return c
 }
 
-// Token returns the text of the token that goes with each call, or an empty string.
-func (p *Credentials) Token() string {
-	if p == nil {
+// Token returns the token that is sent with each call, or an empty string.
+func (c *Credentials) Token() string {
+	if c == nil {
 		return ""
 	}
-	return p.token
+	return c.token
 }
 
-// Conn is a connection whose ends know each other.
+// Conn is a connection with the identity of its peer.
 type Conn struct {
 	net.Conn
-	peer   Identity
-	proven func() bool // whether what the peer has proved still counts; nil if that does not change
+	peer         Identity
+	stillTrusted func() bool // whether the peer's authority is still accepted; nil if that can't change
 }
 
-// Read implements net.Conn. It fails once the peer's key was removed: otherwise whoever has stolen it could stay connected for ever.
+// Read implements net.Conn. It fails once the peer's key was removed, so that a stolen key does not keep a connection open.
 func (c *Conn) Read(p []byte) (int, error) {
 	n, err := c.Conn.Read(p)
-	if err == nil && c.proven != nil && !c.proven() {
+	if err == nil && c.stillTrusted != nil && !c.stillTrusted() {
 		return 0, errForeign
 	}
 	return n, err
 }
 
-// Peer returns who is at the other end: the zero value if that has proved nothing.
+// Peer returns the identity of the other end: the zero value if it is unauthenticated.
 func (c *Conn) Peer() Identity { return c.peer }
 
-// Accepts returns who is at the other end of a connection without encryption: Anyone if the cluster has no secret yet, or else the zero value.
-func (p *Credentials) Accepts() Identity {
-	if p == nil || p.plain != nil {
+// PlaintextPeer returns the identity that an unencrypted connection gets: Anyone if plaintext is allowed, and otherwise the zero value.
+func (c *Credentials) PlaintextPeer() Identity {
+	if c == nil || c.fallback != nil {
 		return Identity{Role: Anyone}
 	}
 	return Identity{}
@@ -99,22 +96,22 @@ func (p *Credentials) Accepts() Identity {
 // openProtocol is what a server chooses in the handshake (ALPN) if it also accepts connections without encryption.
 const openProtocol = "fletch-open"
 
-// Server waits until the client has proved who it is, or has said that it won't.
-func (p *Credentials) Server(ctx context.Context, conn net.Conn) (*Conn, error) {
+// Server runs the server's side of the handshake. A client that sends no certificate is accepted as unauthenticated.
+func (c *Credentials) Server(ctx context.Context, conn net.Conn) (*Conn, error) {
 	out := new(Conn)
 	config := &tls.Config{
 		MinVersion: tls.VersionTLS13, SessionTicketsDisabled: true, ClientAuth: tls.RequestClientCert,
-		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) { return p.certificate(hello.ServerName) },
+		GetCertificate: func(hello *tls.ClientHelloInfo) (*tls.Certificate, error) { return c.certificate(hello.ServerName) },
 		VerifyConnection: func(state tls.ConnectionState) (err error) {
 			if len(state.PeerCertificates) > 0 {
-				out.peer, err = identify(state.PeerCertificates, p.known, x509.ExtKeyUsageClientAuth, time.Now())
+				out.peer, err = identify(state.PeerCertificates, c.trusts, x509.ExtKeyUsageClientAuth, time.Now())
 				authority := serverName(state.PeerCertificates[len(state.PeerCertificates)-1])
-				out.proven = func() bool { return p.known(authority) }
+				out.stillTrusted = func() bool { return c.trusts(authority) }
 			}
 			return err
 		},
 	}
-	if p.plain != nil {
+	if c.fallback != nil {
 		open := config.Clone()
 		open.NextProtos = []string{openProtocol}
 		config.GetConfigForClient = func(hello *tls.ClientHelloInfo) (*tls.Config, error) {
@@ -129,126 +126,126 @@ func (p *Credentials) Server(ctx context.Context, conn net.Conn) (*Conn, error) 
 	return out, encrypted.HandshakeContext(ctx)
 }
 
-// Client proves who this process is, and checks the server. The connection's Peer is the server.
-func (p *Credentials) Client(ctx context.Context, conn net.Conn) (*Conn, error) {
-	if p == nil || p.plain.talksTo(conn) {
+// Client runs the client's side of the handshake, and verifies the server. The connection's Peer is the server.
+func (c *Credentials) Client(ctx context.Context, conn net.Conn) (*Conn, error) {
+	if c == nil || c.fallback.applies(conn) {
 		return &Conn{Conn: conn, peer: Identity{Role: Anyone}}, nil
 	}
 	out := new(Conn)
 	config := &tls.Config{
-		MinVersion: tls.VersionTLS13, ServerName: p.asks(),
+		MinVersion: tls.VersionTLS13, ServerName: c.wantedAuthority(),
 		InsecureSkipVerify: true, //nolint:gosec // VerifyConnection does it, for a name that is that of the authority
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
-			if p.secret == nil {
+			if c.secret == nil {
 				return new(tls.Certificate), nil
 			}
-			return p.certificate("")
+			return c.certificate("")
 		},
 		VerifyConnection: func(state tls.ConnectionState) (err error) {
-			out.peer, err = identify(state.PeerCertificates, p.known, x509.ExtKeyUsageServerAuth, time.Now())
+			out.peer, err = identify(state.PeerCertificates, c.trusts, x509.ExtKeyUsageServerAuth, time.Now())
 			if errors.Is(err, errForeign) && state.NegotiatedProtocol == openProtocol {
-				p.plain.note(conn, true)
+				c.fallback.recordFailure(conn, true)
 				return errors.New("it has another secret, but is open to everybody")
 			}
-			if err == nil && out.peer.Role != Master && out.peer.Role != Worker { // a company's certificates are valid for servers, too
-				err = fmt.Errorf("%v is no server", out.peer)
+			if err == nil && out.peer.Role != Master && out.peer.Role != Worker { // an external CA's certificates for users are valid for servers, too
+				err = fmt.Errorf("%v is not a server", out.peer)
 			}
 			return err
 		},
 	}
-	if p.unnamed && p.plain != nil {
+	if c.implicit && c.fallback != nil {
 		config.NextProtos = []string{openProtocol}
 	}
 	encrypted := tls.Client(conn, config)
 	out.Conn = encrypted
 	err := encrypted.HandshakeContext(ctx)
 	if address := conn.RemoteAddr().String(); errors.Is(err, errForeign) {
-		p.foreign.Store(address, err)
+		c.mismatches.Store(address, err)
 	} else {
-		p.foreign.Delete(address)
+		c.mismatches.Delete(address)
 	}
 	if err == nil {
-		p.plain.forget(conn)
+		c.fallback.forget(conn)
 	}
 	_, text := errors.AsType[tls.RecordHeaderError](err)
 	if text || errors.Is(err, io.EOF) || errors.Is(err, unix.ECONNRESET) {
-		p.plain.note(conn, text)
+		c.fallback.recordFailure(conn, text)
 		err = fmt.Errorf("%s does not encrypt its connections: it belongs to no cluster, or to one without a secret, whose masters and workers all need "+
 			"insecure and whose users name no secret: %w", conn.RemoteAddr(), err)
 	}
 	return out, err
 }
 
-// certificate returns this process's certificate by the authority of that name, or by its first one.
-func (p *Credentials) certificate(server string) (*tls.Certificate, error) {
-	secret := p.secret()
+// certificate returns this process's certificate, issued by the named authority, or by the first one if that is unknown.
+func (c *Credentials) certificate(server string) (*tls.Certificate, error) {
+	secret := c.secret()
 	k := secret.key(server)
-	if secret.company.own != nil && (k == nil || k.state != old) {
-		return secret.company.own, nil
+	if secret.ca.leaf != nil && (k == nil || k.state != old) {
+		return secret.ca.leaf, nil
 	}
 	if k == nil {
 		k = secret.keys[0]
 	}
-	p.mu.Lock()
-	defer p.mu.Unlock()
+	c.mu.Lock()
+	defer c.mu.Unlock()
 	now := time.Now()
-	if c := p.certs[k.server]; c != nil && now.Sub(c.Leaf.NotBefore.Add(validBefore)).Abs() < renewAfter {
-		return c, nil
+	if cert := c.certs[k.server]; cert != nil && now.Sub(cert.Leaf.NotBefore.Add(validBefore)).Abs() < renewAfter {
+		return cert, nil
 	}
-	c, err := k.certificate(p.who, now)
+	cert, err := k.certificate(c.identity, now)
 	if err == nil {
-		p.certs[k.server] = c
+		c.certs[k.server] = cert
 	}
-	return c, err
+	return cert, err
 }
 
-// Foreign returns why a server can't be this party's, or nil if that is not known.
-func (p *Credentials) Foreign(address string) error {
-	if p == nil {
+// Foreign returns an error if the last handshake showed that the server at address belongs to another cluster.
+func (c *Credentials) Foreign(address string) error {
+	if c == nil {
 		return nil
 	}
-	err, _ := p.foreign.Load(address)
+	err, _ := c.mismatches.Load(address)
 	why, _ := err.(error)
 	return why
 }
 
-// Dialer returns a function for http.Transport, whose connections prove who this process is.
-func (p *Credentials) Dialer(within time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
+// Dialer returns a dial function for http.Transport, whose connections are authenticated with c.
+func (c *Credentials) Dialer(within time.Duration) func(ctx context.Context, network, address string) (net.Conn, error) {
 	return func(ctx context.Context, network, address string) (net.Conn, error) {
 		ctx, cancel := context.WithTimeout(ctx, within)
 		defer cancel()
-		conn, err := p.dial(ctx, network, address)
-		for tries := 0; err != nil && p != nil && p.plain != nil && tries < plainAfter; tries++ { // it may not encrypt
-			conn, err = p.dial(ctx, network, address)
+		conn, err := c.dial(ctx, network, address)
+		for tries := 0; err != nil && c != nil && c.fallback != nil && tries < fallbackAfter; tries++ { // it may not encrypt
+			conn, err = c.dial(ctx, network, address)
 		}
 		return conn, err
 	}
 }
 
-func (p *Credentials) dial(ctx context.Context, network, address string) (net.Conn, error) {
+func (c *Credentials) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	raw, err := new(net.Dialer).DialContext(ctx, network, address)
 	if err != nil {
 		return nil, err
 	}
-	conn, err := p.Client(ctx, raw)
+	conn, err := c.Client(ctx, raw)
 	if err != nil {
 		return nil, errors.Join(err, raw.Close())
 	}
 	return conn, nil
 }
 
-// Near reports whether both ends of a connection are on this machine: only there they can have the same address. What they exchange passes through
-// its kernel alone.
-func Near(conn net.Conn) bool {
+// SameHost reports whether both ends of a connection are on this machine, so that its data never leaves the kernel. Only then can they have the same
+// IP address.
+func SameHost(conn net.Conn) bool {
 	here, ok := conn.LocalAddr().(*net.TCPAddr)
 	there, also := conn.RemoteAddr().(*net.TCPAddr)
 	return ok && also && (here.IP.Equal(there.IP) || here.IP.IsLoopback() && there.IP.IsLoopback())
 }
 
 // Protect encrypts a connection unless both ends are processes of this user on this machine.
-func (p *Credentials) Protect(ctx context.Context, conn net.Conn) (net.Conn, error) {
-	if Near(conn) && isOwn(conn) {
+func (c *Credentials) Protect(ctx context.Context, conn net.Conn) (net.Conn, error) {
+	if SameHost(conn) && listenerIsSameUser(conn) {
 		return conn, nil
 	}
-	return p.Client(ctx, conn)
+	return c.Client(ctx, conn)
 }

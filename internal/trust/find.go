@@ -9,8 +9,8 @@ import (
 	"strings"
 )
 
-// ForCommand returns who this user is for a cluster. path names the file with the cluster's secret or the user's token. If it is empty, the user's own one counts, and a
-// cluster without encryption is accepted. Without any secret, the user is nobody in particular.
+// ForCommand returns the credentials of a command. path names the file with the cluster's secret or the user's token. If it is empty, the user's
+// default secret is used and plaintext is allowed. If there is no secret at all, the credentials are nil.
 func ForCommand(path string) (*Credentials, error) {
 	who := Identity{Owner, "unknown"}
 	if u, err := user.Current(); err == nil {
@@ -22,7 +22,7 @@ func ForCommand(path string) (*Credentials, error) {
 			return nil, err
 		}
 		if token, ok := ParseToken(string(text)); ok {
-			return Guest(token.server).with(token), nil
+			return Anonymous(token.server).with(token), nil
 		}
 		if strings.Contains(string(text), tokenPrefix) {
 			return nil, fmt.Errorf("the token in %s is incomplete or damaged: the file must have the line that fletch token create has printed, and nothing else", path)
@@ -44,32 +44,32 @@ func ForCommand(path string) (*Credentials, error) {
 	if err != nil {
 		return nil, err
 	}
-	creds := NewCredentials(who, source.Secret).Mixed()
-	creds.unnamed = true
+	creds := NewCredentials(who, source.Secret).AllowPlaintext()
+	creds.implicit = true
 	return creds, nil
 }
 
-// ForDaemon returns who a master or worker is. path names the file with the cluster's secret. If it is empty, a process that only this machine
-// reaches has the secret of its user, and others are open to everybody: insecure has to permit that. complain is told when a file that has changed can't
-// be read.
-func ForDaemon(role Role, name, path string, reachable, insecure bool, complain func(error)) (*Credentials, error) {
+// ForDaemon returns the credentials of a master or worker. path names the file with the cluster's secret. If it is empty, a daemon that is not
+// reachable from other machines uses its user's default secret, and one that is gets nil, which requires insecure. warn is called when the file has
+// changed and can't be read.
+func ForDaemon(role Role, name, path string, reachable, insecure bool, warn func(error)) (*Credentials, error) {
 	var source *Source
 	var err error
 	switch {
 	case path != "":
-		source, err = Open(path, complain)
+		source, err = Open(path, warn)
 	case reachable:
 		return nil, nil // serve.Listen wants insecure for that
 	default:
-		source, err = Own(complain)
+		source, err = Own(warn)
 	}
 	if err != nil {
 		return nil, err
 	}
 	creds := NewCredentials(Identity{role, name}, source.Secret)
-	creds.unnamed = path == ""
+	creds.implicit = path == ""
 	if insecure {
-		creds.Mixed()
+		creds.AllowPlaintext()
 	}
 	return creds, nil
 }

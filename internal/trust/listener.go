@@ -11,9 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// isOwn tells whether the process that listens at the other end of a connection on this machine belongs to this user. Otherwise another user may have taken
-// the port of a process that has ended. If the kernel does not say, the answer is no.
-func isOwn(conn net.Conn) bool {
+// listenerIsSameUser reports whether the server of a connection on this machine belongs to this user. Another user may have taken the port of a
+// process that has ended. It returns false if the kernel does not provide that information.
+func listenerIsSameUser(conn net.Conn) bool {
 	server, ok := conn.RemoteAddr().(*net.TCPAddr)
 	if !ok || os.Geteuid() == unmapped {
 		return false

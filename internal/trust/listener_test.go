@@ -21,7 +21,7 @@ func TestProtect(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer conn.Close()
-	if plain, err := Guest("none").Protect(t.Context(), conn); err != nil || plain != conn {
+	if plain, err := Anonymous("none").Protect(t.Context(), conn); err != nil || plain != conn {
 		t.Errorf("%v, %v", plain, err)
 	}
 	if users, err := listeners(unix.AF_INET, l.Addr().(*net.TCPAddr).Port); err != nil || !slices.Equal(users, []int{os.Geteuid()}) {
@@ -30,7 +30,7 @@ func TestProtect(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if isOwn(conn) {
+	if listenerIsSameUser(conn) {
 		t.Error("nobody listens there")
 	}
 }

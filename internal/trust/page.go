@@ -13,14 +13,14 @@ import (
 
 const pagePrefix = "fletch-page-1-"
 
-// PageKey returns a key that opens the cluster's page in a browser until a time, for somebody whom a party with the secret knows. Masters know it without
-// having been told. It is empty if the party has no secret.
-func (p *Credentials) PageKey(who Identity, until time.Time) string {
-	if p == nil || p.secret == nil {
+// PageKey returns a key with which a browser can open the dashboard as who, until it expires. Masters verify it with the secret, and store nothing.
+// It is empty if c has no secret.
+func (c *Credentials) PageKey(who Identity, until time.Time) string {
+	if c == nil || c.secret == nil {
 		return ""
 	}
 	text := fmt.Sprintf("%d.%s.%s", until.Unix(), who.Role, base64.RawURLEncoding.EncodeToString([]byte(who.Name)))
-	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(p.secret().keys[0].page(text))
+	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(c.secret().keys[0].page(text))
 }
 
 func (k *key) page(text string) []byte {
@@ -29,11 +29,11 @@ func (k *key) page(text string) []byte {
 	return mac.Sum(nil)
 }
 
-// OpenedBy returns who has a key of PageKey.
-func (p *Credentials) OpenedBy(pageKey string, now time.Time) (who Identity, ok bool) {
+// VerifyPageKey returns the identity in a key from PageKey, if the key is valid.
+func (c *Credentials) VerifyPageKey(pageKey string, now time.Time) (who Identity, ok bool) {
 	text, ok := strings.CutPrefix(pageKey, pagePrefix)
 	parts := strings.Split(text, ".")
-	if !ok || len(parts) != 4 || p == nil || p.secret == nil {
+	if !ok || len(parts) != 4 || c == nil || c.secret == nil {
 		return who, false
 	}
 	until, err := strconv.ParseInt(parts[0], 10, 64)
@@ -43,7 +43,7 @@ func (p *Credentials) OpenedBy(pageKey string, now time.Time) (who Identity, ok 
 		return who, false
 	}
 	signed := strings.Join(parts[:3], ".")
-	if !slices.ContainsFunc(p.secret().keys, func(k *key) bool { return hmac.Equal(sum, k.page(signed)) }) {
+	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool { return hmac.Equal(sum, k.page(signed)) }) {
 		return who, false
 	}
 	return Identity{Role: Role(parts[1]), Name: string(name)}, true

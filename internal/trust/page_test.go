@@ -17,7 +17,7 @@ func TestPageKey(t *testing.T) {
 	own, other := creds(), creds()
 	now := time.Now()
 	key := own.PageKey(Identity{Role: Owner, Name: "ann@home"}, now.Add(time.Hour))
-	if who, ok := own.OpenedBy(key, now); !ok || who != (Identity{Role: Owner, Name: "ann@home"}) {
+	if who, ok := own.VerifyPageKey(key, now); !ok || who != (Identity{Role: Owner, Name: "ann@home"}) {
 		t.Errorf("%q opens the page for %v, %t", key, who, ok)
 	}
 	parts := strings.Split(key, ".")
@@ -31,11 +31,11 @@ func TestPageKey(t *testing.T) {
 		"a ticket for a job": strings.Join([]string{parts[0], parts[1], parts[2], first(own.Tickets("x"))}, "."),
 		"nothing":            "",
 	} {
-		if who, ok := own.OpenedBy(wrong, now); ok {
+		if who, ok := own.VerifyPageKey(wrong, now); ok {
 			t.Errorf("%s opens the page for %v", what, who)
 		}
 	}
-	if (*Credentials)(nil).PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" || Guest("x").PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" {
+	if (*Credentials)(nil).PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" || Anonymous("x").PageKey(Identity{Role: Owner, Name: "ann"}, now) != "" {
 		t.Error("somebody without a secret makes keys")
 	}
 }

@@ -1,9 +1,9 @@
-// Package trust lets the processes of a cluster prove who they are. They share a secret, from which each derives the same certificate
-// authority, and makes its own certificate with its role and name. So there is one file to copy, and no authority to run. A company that has an
-// authority can use its certificates instead.
+// Package trust authenticates the processes of a cluster to each other. They share a secret, from which each derives the same certificate authority
+// (CA) and issues itself a certificate with its role and name. So there is one file to copy, and no CA to run. Certificates of an external CA can be
+// used instead.
 //
-// What has no secret proves itself in another way, inside a connection that is encrypted to a known server: people with tokens, and the code
-// of jobs with tickets. This package knows neither what a role may do nor how requests look.
+// Clients without the secret authenticate inside a connection that is encrypted to a verified server: users with tokens, and the code of jobs with
+// tickets. This package knows neither what a role may do nor how requests look.
 package trust
 
 import (
@@ -26,11 +26,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Secret is what the processes of a cluster share. It has one or more keys. The first one proves, and all of them are accepted. If there are
-// certificates of a company, these prove instead of keys.
+// Secret is what the processes of a cluster share. It has one or more keys. The first one signs, and all of them are accepted. A certificate from an
+// external CA takes the place of the keys.
 type Secret struct {
-	keys    []*key
-	company company
+	keys []*key
+	ca   externalCA
 }
 
 // key is one key with what is derived from it.
@@ -43,12 +43,12 @@ type key struct {
 	server    string // the name by which clients ask for a certificate of this authority
 }
 
-// keyState says what a change of keys does with a key.
+// keyState is a key's position in a rotation.
 type keyState string
 
 const (
-	next keyState = "next" // it will prove
-	old  keyState = "old"  // it will be removed; until then it is accepted even if a company's certificates prove
+	next keyState = "next" // it will sign after the next step
+	old  keyState = "old"  // it will be removed; until then it is accepted even beside an external CA
 )
 
 const (
@@ -93,7 +93,7 @@ func newKey(seed []byte) (*key, error) {
 	return k, nil
 }
 
-// String returns nothing secret, so that a log never does.
+// String omits the keys, so that they never reach a log.
 func (s *Secret) String() string { return fmt.Sprintf("a secret with %d keys", len(s.keys)) }
 
 // GoString is String.
@@ -106,7 +106,7 @@ func (s *Secret) Encode() []byte {
 	for _, k := range s.keys {
 		text.WriteString(strings.TrimSpace(prefix+base64.RawURLEncoding.EncodeToString(k.seed)+" "+string(k.state)) + "\n")
 	}
-	text.Write(s.company.text)
+	text.Write(s.ca.text)
 	return []byte(text.String())
 }
 
@@ -127,7 +127,7 @@ func Parse(text []byte) (*Secret, error) {
 		}
 		k, err := parseKey(line)
 		if err != nil {
-			return nil, fmt.Errorf("line %d is no key of a cluster: %w", n, err)
+			return nil, fmt.Errorf("line %d is not a key of a cluster: %w", n, err)
 		}
 		s.keys = append(s.keys, k)
 	}
@@ -135,7 +135,7 @@ func Parse(text []byte) (*Secret, error) {
 		return nil, errors.New("it has no key: fletch secret create makes one")
 	}
 	var err error
-	s.company, err = parseCompany(text)
+	s.ca, err = parseExternalCA(text)
 	return s, err
 }
 
@@ -147,7 +147,7 @@ func parseKey(line string) (*key, error) {
 	encoded, ok := strings.CutPrefix(text, prefix)
 	seed, err := base64.RawURLEncoding.DecodeString(encoded)
 	if !ok || err != nil || len(seed) != seedBytes {
-		return nil, errors.New("it has another form")
+		return nil, errors.New("its format is invalid")
 	}
 	k, err := newKey(seed)
 	if err != nil {
@@ -155,7 +155,7 @@ func parseKey(line string) (*key, error) {
 	}
 	k.state = keyState(strings.TrimSpace(state))
 	if !slices.Contains([]keyState{"", next, old}, k.state) {
-		return nil, errors.New("what follows it means nothing") // it may be another key, so the error doesn't show it
+		return nil, errors.New("the text after the key is invalid") // it may be another key, so the error doesn't show it
 	}
 	return k, nil
 }
@@ -199,7 +199,7 @@ func readPrivate(path string) ([]byte, error) {
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if len(text) > maxFile {
-		return nil, fmt.Errorf("%s is no secret of a cluster: it has more than %d bytes", path, maxFile)
+		return nil, fmt.Errorf("%s is not the secret of a cluster: it has more than %d bytes", path, maxFile)
 	}
 	return text, err
 }
@@ -222,26 +222,26 @@ func (s *Secret) key(server string) *key {
 	return nil
 }
 
-// accepts tells whether certificates of an authority prove anything.
+// accepts reports whether certificates of an authority are trusted.
 func (s *Secret) accepts(server string) bool {
-	if s.company.authorities[server] != nil {
+	if s.ca.authorities[server] != nil {
 		return true
 	}
 	k := s.key(server)
-	return k != nil && (s.company.own == nil || k.state == old)
+	return k != nil && (s.ca.leaf == nil || k.state == old)
 }
 
-// ServerName returns the name of the authority whose certificate this process has, by which a Guest knows its servers.
+// ServerName returns the name of the authority whose certificate this process has, by which anonymous clients verify servers.
 func (s *Secret) ServerName() string {
-	if s.company.own != nil {
-		return s.company.server
+	if s.ca.leaf != nil {
+		return s.ca.server
 	}
 	return s.keys[0].server
 }
 
-// servers returns the names of all authorities whose certificates prove something, beginning with ServerName.
+// servers returns the names of all trusted authorities, beginning with ServerName.
 func (s *Secret) servers() []string {
-	names := slices.Sorted(maps.Keys(s.company.authorities))
+	names := slices.Sorted(maps.Keys(s.ca.authorities))
 	for _, k := range s.keys {
 		names = append(names, k.server)
 	}
@@ -251,8 +251,8 @@ func (s *Secret) servers() []string {
 
 // Authority returns the certificate of that authority.
 func (s *Secret) Authority() *x509.Certificate {
-	if s.company.own != nil {
-		return s.company.authorities[s.company.server]
+	if s.ca.leaf != nil {
+		return s.ca.authorities[s.ca.server]
 	}
 	return s.keys[0].authority
 }

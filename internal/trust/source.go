@@ -13,27 +13,27 @@ import (
 	"fletch/internal/sealed"
 )
 
-// Source is the file with a secret. Processes that run for long notice when it changes.
+// Source is the file with a secret. It reloads the file when that changes.
 type Source struct {
-	path     string
-	complain func(error) // is told once when the file can't be read any more; may be nil
+	path string
+	warn func(error) // is called once when the file can't be read any more; may be nil
 
-	mu     sync.Mutex
-	secret *Secret
-	info   fs.FileInfo // of the file when it was read
-	looked time.Time
-	failed error // why the file could not be read since then; nil if it could
+	mu      sync.Mutex
+	secret  *Secret
+	info    fs.FileInfo // of the file when it was read
+	checked time.Time
+	failed  error // why the file could not be read since then; nil if it could
 }
 
-// lookEvery is how often a Source looks whether its file has changed, at most.
-const lookEvery = time.Second
+// checkEvery is how often a Source checks whether its file has changed, at most.
+const checkEvery = time.Second
 
-// Open reads the secret in a file. complain is told once when the file can't be read any more; it may be nil.
-func Open(path string, complain func(error)) (*Source, error) {
+// Open reads the secret in a file. complain is called once when the file can't be read any more; it may be nil.
+func Open(path string, warn func(error)) (*Source, error) {
 	if err := checkPath(path); err != nil {
 		return nil, err
 	}
-	s := &Source{path: path, complain: complain}
+	s := &Source{path: path, warn: warn}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s, s.read()
@@ -53,19 +53,19 @@ func (s *Source) read() error {
 
 // Secret returns the file's secret. If the file has become unreadable, it is the last one.
 func (s *Source) Secret() *Secret {
-	secret, failed := s.look()
-	if failed != nil && s.complain != nil {
-		s.complain(failed)
+	secret, failed := s.refresh()
+	if failed != nil && s.warn != nil {
+		s.warn(failed)
 	}
 	return secret
 }
 
-// look returns the secret, and why the file can't be read if that is new.
-func (s *Source) look() (secret *Secret, failed error) {
+// refresh returns the secret, and why the file can't be read if that is new.
+func (s *Source) refresh() (secret *Secret, failed error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if now := time.Now(); now.Sub(s.looked) > lookEvery {
-		s.looked = now
+	if now := time.Now(); now.Sub(s.checked) > checkEvery {
+		s.checked = now
 		info, err := os.Stat(s.path)
 		if err == nil && (!os.SameFile(info, s.info) || info.ModTime() != s.info.ModTime() || info.Size() != s.info.Size()) {
 			err = s.read()
@@ -78,7 +78,7 @@ func (s *Source) look() (secret *Secret, failed error) {
 	return s.secret, failed
 }
 
-// OwnPath returns where this user's secret is. The clusters that the user starts on this machine have it, and all commands find it.
+// OwnPath returns the path of this user's default secret. Commands, and clusters that the user starts on this machine, use it.
 func OwnPath() (string, error) {
 	dir := os.Getenv("XDG_STATE_HOME")
 	if dir == "" {
@@ -91,8 +91,8 @@ func OwnPath() (string, error) {
 	return filepath.Join(dir, "fletch", "secret"), nil
 }
 
-// Own returns this user's secret. If there is none, it makes one.
-func Own(complain func(error)) (*Source, error) {
+// Own returns this user's default secret. If there is none, it makes one.
+func Own(warn func(error)) (*Source, error) {
 	path, err := OwnPath()
 	if err != nil {
 		return nil, err
@@ -106,13 +106,13 @@ func Own(complain func(error)) (*Source, error) {
 			return nil, fmt.Errorf("make your secret: %w: name that of the cluster with --secret, or set XDG_STATE_HOME to a directory that this user may write to", err)
 		}
 	}
-	return Open(path, complain)
+	return Open(path, warn)
 }
 
 // Create writes a secret to a new file, which appears whole or not at all. It makes the directory.
 func Create(path string, secret *Secret) error { return write(path, secret, os.Link) }
 
-// Replace writes a secret to a file that has another one. The same users may read it, and a link to it stays one.
+// Replace overwrites the file of a secret atomically. It preserves owner and mode, and follows symbolic links.
 func Replace(path string, secret *Secret) error {
 	path, err := filepath.EvalSymlinks(path)
 	if err != nil {
@@ -134,7 +134,7 @@ func Replace(path string, secret *Secret) error {
 	})
 }
 
-func write(path string, secret *Secret, appear func(from, to string) error) error {
+func write(path string, secret *Secret, publish func(from, to string) error) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
 	}
@@ -147,7 +147,7 @@ func write(path string, secret *Secret, appear func(from, to string) error) erro
 		err = f.Sync()
 	}
 	if err = errors.Join(err, f.Close()); err == nil {
-		err = appear(f.Name(), path)
+		err = publish(f.Name(), path)
 	}
 	if left := os.Remove(f.Name()); !errors.Is(left, fs.ErrNotExist) { // it may have been renamed
 		err = errors.Join(err, left)

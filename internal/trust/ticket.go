@@ -7,19 +7,18 @@ import (
 	"slices"
 )
 
-// Tickets prove that the code of a job may have what belongs to the job. Its executors get them from their worker, with the names of the authorities
-// that they know servers by. Whoever has them can't make one for another job. There is one for each key, as the job may run until another key
-// proves. Both are empty if the cluster has no secret. There are no servers while it is open: executors encrypt if they have some, and other workers may not
-// be able to yet.
-func (p *Credentials) Tickets(job string) (tickets, servers []string) {
-	if p == nil {
+// Tickets returns the tickets that authorize a job's executors to read that job's data, and the names of the authorities by which they verify
+// servers. A ticket can't be turned into one for another job. There is one for each key, because the job may outlast a rotation. Both lists are empty
+// if the cluster has no secret. servers is empty while plaintext is allowed: it makes executors encrypt, which other workers may not support yet.
+func (c *Credentials) Tickets(job string) (tickets, servers []string) {
+	if c == nil {
 		return nil, nil
 	}
-	secret := p.secret()
+	secret := c.secret()
 	for _, k := range secret.keys {
 		tickets = append(tickets, base64.RawURLEncoding.EncodeToString(k.ticket(job)))
 	}
-	if p.plain != nil {
+	if c.fallback != nil {
 		return tickets, nil
 	}
 	return tickets, secret.servers()
@@ -31,12 +30,12 @@ func (k *key) ticket(job string) []byte {
 	return mac.Sum(nil)
 }
 
-// Admits reports whether one of the tickets is that of a job.
-func (p *Credentials) Admits(job string, tickets []string) bool {
-	if p == nil {
+// VerifyTickets reports whether one of the tickets is that of a job.
+func (c *Credentials) VerifyTickets(job string, tickets []string) bool {
+	if c == nil {
 		return false
 	}
-	keys := p.secret().keys
+	keys := c.secret().keys
 	return slices.ContainsFunc(tickets[:min(len(tickets), maxTickets)], func(ticket string) bool {
 		sum, err := base64.RawURLEncoding.DecodeString(ticket)
 		return err == nil && slices.ContainsFunc(keys, func(k *key) bool { return hmac.Equal(sum, k.ticket(job)) })

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// Token is what a person or program shows to masters. It names the cluster's authority, so that its user can tell the masters from others.
+// Token is a bearer token of a user or program. It names the cluster's authority, so that its holder can verify the masters.
 type Token struct {
 	ID     string
 	server string
@@ -19,24 +19,24 @@ type Token struct {
 
 const tokenPrefix = "fletch-token-1-"
 
-// NewToken returns a new token for the cluster that a party belongs to.
-func (p *Credentials) NewToken() (Token, error) {
-	if p == nil {
+// NewToken returns a new token for the cluster that c belongs to.
+func (c *Credentials) NewToken() (Token, error) {
+	if c == nil {
 		return Token{}, errors.New("this cluster has no secret, so everybody may use it: give it one first (fletch secret create)")
 	}
 	random := make([]byte, 6+32)
 	_, err := rand.Read(random)
-	return Token{ID: hex.EncodeToString(random[:6]), server: p.asks(), secret: random[6:]}, err
+	return Token{ID: hex.EncodeToString(random[:6]), server: c.wantedAuthority(), secret: random[6:]}, err
 }
 
-// Hash is what masters know of the token. The secret is random and long, so its plain hash tells nothing.
+// Hash returns what masters store of the token. The secret is random and long, so an unsalted hash is enough.
 func (t Token) Hash() []byte {
 	sum := sha256.Sum256(t.secret)
 	return sum[:]
 }
 
-// Proves reports whether the token's secret has a hash.
-func (t Token) Proves(hash []byte) bool { return subtle.ConstantTimeCompare(t.Hash(), hash) == 1 }
+// MatchesHash reports whether hash is the token's Hash.
+func (t Token) MatchesHash(hash []byte) bool { return subtle.ConstantTimeCompare(t.Hash(), hash) == 1 }
 
 // Text returns the whole token. It must not be logged.
 func (t Token) Text() string {

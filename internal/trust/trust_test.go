@@ -30,7 +30,7 @@ func newSecret(t *testing.T) *Secret {
 
 func has(s *Secret) func() *Secret { return func() *Secret { return s } }
 
-// connect lets two parties shake hands, and returns whom each of them sees.
+// connect runs a handshake, and returns the identity that each side sees.
 func connect(t *testing.T, client, server *Credentials) (seen [2]Identity, err error) {
 	t.Helper()
 	a, b := net.Pipe()
@@ -55,7 +55,7 @@ func connect(t *testing.T, client, server *Credentials) (seen [2]Identity, err e
 	return seen, errors.Join(err, <-served)
 }
 
-func TestParties(t *testing.T) {
+func TestHandshakes(t *testing.T) {
 	first, other := newSecret(t), newSecret(t)
 	master, worker := Identity{Master, "m1"}, Identity{Worker, "w 1/ä"}
 	rotating := []*Secret{first}
@@ -78,15 +78,15 @@ func TestParties(t *testing.T) {
 		tickets, servers := NewCredentials(worker, has(secret)).Tickets("job")
 		for k, later := range rotating[1+i:] {
 			to := NewCredentials(worker, has(later))
-			if _, err := connect(t, Guest(servers...), to); err != nil || !to.Admits("job", tickets) {
+			if _, err := connect(t, Anonymous(servers...), to); err != nil || !to.VerifyTickets("job", tickets) {
 				t.Errorf("a job of step %d gets nothing at step %d: %v", 1+i, 1+i+k, err)
 			}
 		}
 	}
-	if seen, err := connect(t, Guest(first.ServerName()), NewCredentials(master, has(rotating[2]))); err != nil || seen != [2]Identity{{}, master} {
-		t.Errorf("a guest: %v, %v", seen, err)
+	if seen, err := connect(t, Anonymous(first.ServerName()), NewCredentials(master, has(rotating[2]))); err != nil || seen != [2]Identity{{}, master} {
+		t.Errorf("an anonymous client: %v, %v", seen, err)
 	}
-	for name, client := range map[string]*Credentials{"another secret": NewCredentials(worker, has(other)), "a guest of another cluster": Guest(other.ServerName())} {
+	for name, client := range map[string]*Credentials{"another secret": NewCredentials(worker, has(other)), "an anonymous client of another cluster": Anonymous(other.ServerName())} {
 		if _, err := connect(t, client, NewCredentials(master, has(first))); !errors.Is(err, errForeign) {
 			t.Errorf("%s: %v", name, err)
 		}
@@ -299,7 +299,7 @@ func TestReplaceLinked(t *testing.T) {
 	}
 }
 
-// TestRenewal uses a party for a month.
+// TestRenewal uses the same credentials for a month.
 func TestRenewal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		secret := newSecret(t)
@@ -331,8 +331,8 @@ func TestSecretFile(t *testing.T) {
 		{string(s.Encode()), 0o600, ""},
 		{string(s.Encode()), 0o644, "chmod 600"},
 		{"# nothing\n", 0o600, "it has no key"},
-		{"\n" + prefix + "abc\n", 0o600, "line 2 is no key"},
-		{string(s.Encode()[:100]), 0o600, "line 2 is no key"},
+		{"\n" + prefix + "abc\n", 0o600, "line 2 is not a key"},
+		{string(s.Encode()[:100]), 0o600, "line 2 is not a key"},
 	} {
 		if err := errors.Join(os.WriteFile(path, []byte(c.text), 0o600), os.Chmod(path, c.mode)); err != nil {
 			t.Fatal(err)
@@ -363,7 +363,7 @@ func TestTickets(t *testing.T) {
 		{creds(first), "a", of, true}, {creds(second), "a", of, true},
 		{creds(first), "b", tickets, false}, {creds(first), "a", nil, false}, {creds(first), "a", []string{"", "?"}, false}, {nil, "a", tickets, false},
 	} {
-		if got := c.creds.Admits(c.job, c.tickets); got != c.want {
+		if got := c.creds.VerifyTickets(c.job, c.tickets); got != c.want {
 			t.Errorf("job %s, tickets %q: %v", c.job, c.tickets, got)
 		}
 	}

@@ -47,7 +47,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	}
 	access := transfer.Access{Tickets: d.tickets}
 	if len(d.servers) > 0 {
-		access.Protect = trust.Guest(d.servers...).Protect
+		access.Protect = trust.Anonymous(d.servers...).Protect
 	}
 	fetch := transfer.NewClient(d.id, access)
 	store, err := shuffle.NewStore(shuffle.Config{

@@ -10,16 +10,16 @@ import (
 	"strings"
 )
 
-// company is what a company's own authority has signed, and the authority. It is empty if the cluster has only keys.
-type company struct {
+// externalCA holds the certificates of a certificate authority that the operator runs. It is empty if the cluster has only keys.
+type externalCA struct {
 	text        []byte                       // in PEM
-	authorities map[string]*x509.Certificate // by their names as servers; all of them are accepted
-	own         *tls.Certificate             // of this process, with those between it and its authority; nil if the first key proves
+	authorities map[string]*x509.Certificate // by serverName; all of them are accepted
+	leaf        *tls.Certificate             // of this process, with its chain; nil if the first key issues that
 	server      string                       // the name of its authority
 }
 
-// parseCompany reads the certificates and the private key in a file. The certificate of the private key is this process's.
-func parseCompany(text []byte) (c company, err error) {
+// parseExternalCA reads the certificates and the private key in a file. The certificate of the private key is this process's.
+func parseExternalCA(text []byte) (c externalCA, err error) {
 	var private []byte
 	var certificates []*x509.Certificate
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
@@ -38,11 +38,11 @@ func parseCompany(text []byte) (c company, err error) {
 			return c, fmt.Errorf("it has a block %q too many", block.Type)
 		}
 	}
-	if begin := []byte("-----BEGIN "); bytes.Count(c.text, begin) != bytes.Count(text, begin) { // without it, the key would prove again
+	if begin := []byte("-----BEGIN "); bytes.Count(c.text, begin) != bytes.Count(text, begin) { // ignoring it would make the shared key valid again
 		return c, errors.New("a certificate or private key in it is damaged, or its lines are indented")
 	}
 	c.authorities = map[string]*x509.Certificate{}
-	var between []*x509.Certificate
+	var intermediates []*x509.Certificate
 	var leaf *x509.Certificate
 	for _, certificate := range certificates {
 		switch {
@@ -51,7 +51,7 @@ func parseCompany(text []byte) (c company, err error) {
 		case bytes.Equal(certificate.RawIssuer, certificate.RawSubject):
 			c.authorities[serverName(certificate)] = certificate
 		default:
-			between = append(between, certificate)
+			intermediates = append(intermediates, certificate)
 		}
 	}
 	if len(certificates) > 0 && len(c.authorities) == 0 {
@@ -63,16 +63,16 @@ func parseCompany(text []byte) (c company, err error) {
 	if leaf == nil {
 		return c, nil
 	}
-	return c, c.prove(leaf, between, private)
+	return c, c.setLeaf(leaf, intermediates, private)
 }
 
-// prove makes a certificate that of this process.
-func (c *company) prove(leaf *x509.Certificate, between []*x509.Certificate, private []byte) error {
+// setLeaf verifies a certificate and makes it this process's.
+func (c *externalCA) setLeaf(leaf *x509.Certificate, intermediates []*x509.Certificate, private []byte) error {
 	if _, err := identityOf(leaf); err != nil {
 		return err
 	}
 	pool := x509.NewCertPool()
-	for _, certificate := range between {
+	for _, certificate := range intermediates {
 		pool.AddCert(certificate)
 	}
 	roots := x509.NewCertPool()
@@ -91,6 +91,6 @@ func (c *company) prove(leaf *x509.Certificate, between []*x509.Certificate, pri
 	if err != nil {
 		return fmt.Errorf("the certificate of this process: %w", err)
 	}
-	c.own, c.server = &own, serverName(chains[0][len(chains[0])-1])
+	c.leaf, c.server = &own, serverName(chains[0][len(chains[0])-1])
 	return nil
 }

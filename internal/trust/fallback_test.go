@@ -10,15 +10,15 @@ import (
 	"time"
 )
 
-// TestMixedClientAfterCrash connects to a server with a secret that was just killed during a handshake. Its successor refuses whoever does not encrypt.
-func TestMixedClientAfterCrash(t *testing.T) {
+// TestNoFallbackAfterCrash connects to a server with a secret that was just killed during a handshake. Its successor refuses whoever does not encrypt.
+func TestNoFallbackAfterCrash(t *testing.T) {
 	secret := newSecret(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer l.Close()
-	client := NewCredentials(Identity{Owner, "ann"}, has(secret)).Mixed()
+	client := NewCredentials(Identity{Owner, "ann"}, has(secret)).AllowPlaintext()
 	dial := func(serve func(net.Conn)) (*Conn, error) {
 		t.Helper()
 		served := make(chan struct{})
@@ -65,12 +65,12 @@ func TestMixedClientAfterCrash(t *testing.T) {
 	}
 }
 
-// TestMixedDialer reads a page of a process without a secret, such as the log of an old worker, at its first try.
-func TestMixedDialer(t *testing.T) {
+// TestDialerFallsBack reads a page of a process without a secret, such as the log of an old worker, at its first try.
+func TestDialerFallsBack(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	defer server.Close()
 	client := &http.Client{Transport: &http.Transport{
-		DisableKeepAlives: true, DialContext: NewCredentials(Identity{Master, "m1"}, has(newSecret(t))).Mixed().Dialer(time.Minute),
+		DisableKeepAlives: true, DialContext: NewCredentials(Identity{Master, "m1"}, has(newSecret(t))).AllowPlaintext().Dialer(time.Minute),
 	}}
 	reply, err := client.Get(server.URL)
 	if err != nil {
@@ -92,7 +92,7 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 	}{{"", true, true}, {"", false, false}, {own.path, true, false}} {
 		server := NewCredentials(Identity{Master, "m1"}, has(newSecret(t)))
 		if c.open {
-			server.Mixed()
+			server.AllowPlaintext()
 		}
 		command, err := ForCommand(c.named)
 		if err != nil {
@@ -105,8 +105,8 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 		pipe, _ := net.Pipe() // all of them have the same address
 		for _, client := range []*Credentials{command, daemon} {
 			_, err = connect(t, client, server)
-			if client.plain.talksTo(pipe) != c.want || errors.Is(err, errForeign) == c.want {
-				t.Errorf("%v with secret %q, open %v: %v", client.who, c.named, c.open, err)
+			if client.fallback.applies(pipe) != c.want || errors.Is(err, errForeign) == c.want {
+				t.Errorf("%v with secret %q, open %v: %v", client.identity, c.named, c.open, err)
 			}
 		}
 	}
@@ -115,8 +115,8 @@ func TestOpenWithAnotherSecret(t *testing.T) {
 // TestTicketsWhileOpen starts a job on the first worker that has got a secret. It has to read the blocks of workers that can't encrypt.
 func TestTicketsWhileOpen(t *testing.T) {
 	secret := newSecret(t)
-	tickets, servers := NewCredentials(Identity{Worker, "w1"}, has(secret)).Mixed().Tickets("job")
-	if len(servers) > 0 || !NewCredentials(Identity{Worker, "w2"}, has(secret)).Admits("job", tickets) {
+	tickets, servers := NewCredentials(Identity{Worker, "w1"}, has(secret)).AllowPlaintext().Tickets("job")
+	if len(servers) > 0 || !NewCredentials(Identity{Worker, "w2"}, has(secret)).VerifyTickets("job", tickets) {
 		t.Errorf("the job encrypts for %q, or a worker that is closed already refuses it", servers)
 	}
 }

@@ -9,8 +9,8 @@ import (
 	"fletch/internal/trust"
 )
 
-// TestStrangers keeps more connections open than a port has room for. The oldest stranger goes, but not whoever has proved something.
-func TestStrangers(t *testing.T) {
+// TestUnauthenticatedLimit keeps more connections open than a port allows. The oldest unauthenticated one is closed.
+func TestUnauthenticatedLimit(t *testing.T) {
 	secret, err := trust.New()
 	must(t, err)
 	creds := trust.NewCredentials(trust.Identity{Role: trust.Master, Name: "m1"}, func() *trust.Secret { return secret })
@@ -20,7 +20,7 @@ func TestStrangers(t *testing.T) {
 			run(t, m.Run)
 			return m.HTTP()
 		},
-		"an open port": func(_ *testing.T, l net.Listener) net.Listener { return ForStrangers(l) },
+		"an open port": func(_ *testing.T, l net.Listener) net.Listener { return LimitUnauthenticated(l) },
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			l := newMemory()
@@ -45,21 +45,21 @@ func TestStrangers(t *testing.T) {
 				return err == nil
 			}
 			known, knownServer := connect()
-			PeerOf(knownServer).Vouch()
+			PeerOf(knownServer).MarkAuthenticated()
 			oldest, oldestServer := connect()
-			for range 2 * maxStrangers { // those that have left take no room
+			for range 2 * maxUnauthenticated { // closed ones do not count
 				_, server := connect()
 				must(t, server.Close())
 			}
-			for range maxStrangers - 1 {
+			for range maxUnauthenticated - 1 {
 				connect()
 			}
 			if !isOpen(oldest, oldestServer) {
-				t.Errorf("%s: a stranger was closed though there is room", name)
+				t.Errorf("%s: a connection was closed below the limit", name)
 			}
 			connect()
 			if isOpen(oldest, oldestServer) || !isOpen(known, knownServer) {
-				t.Errorf("%s: the oldest stranger stays, or somebody else has gone", name)
+				t.Errorf("%s: the oldest unauthenticated connection is open, or the authenticated one is closed", name)
 			}
 		})
 	}

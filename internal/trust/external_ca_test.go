@@ -17,7 +17,7 @@ import (
 	"time"
 )
 
-// authority is one of a company.
+// authority is an external CA, or a certificate that it has issued.
 type authority struct {
 	t           *testing.T
 	certificate *x509.Certificate
@@ -67,8 +67,8 @@ func (a *authority) key() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "PRIVATE KEY", Bytes: der}))
 }
 
-// TestCompany closes a cluster with a company's certificates, which has used a key before.
-func TestCompany(t *testing.T) {
+// TestExternalCA moves a cluster from a shared key to an external CA.
+func TestExternalCA(t *testing.T) {
 	root := (*authority)(nil).sign(t, "Example", "", time.Hour)
 	team := root.sign(t, "Team", "", time.Hour)
 	shared := string(newSecret(t).Encode())
@@ -101,7 +101,7 @@ func TestCompany(t *testing.T) {
 			}
 			from, to := creds(Worker, "w1", steps[i][1]), creds(Worker, "w2", steps[k][1])
 			tickets, servers := from.Tickets("job")
-			if _, err := connect(t, Guest(servers...), to); err != nil || !to.Admits("job", tickets) {
+			if _, err := connect(t, Anonymous(servers...), to); err != nil || !to.VerifyTickets("job", tickets) {
 				t.Errorf("the code of a job at step %d gets nothing at step %d: %v", i, k, err)
 			}
 		}
@@ -112,7 +112,7 @@ func TestCompany(t *testing.T) {
 
 	for _, role := range []Role{Reader, Submitter, Admin, Owner} {
 		server := creds(role, "ann", certified(shared, "fletch://"+string(role)+"/ann"))
-		if _, err := connect(t, creds(Worker, "w1", steps[3][1]), server); err == nil || !strings.Contains(err.Error(), "is no server") {
+		if _, err := connect(t, creds(Worker, "w1", steps[3][1]), server); err == nil || !strings.Contains(err.Error(), "is not a server") {
 			t.Errorf("%s ann serves: %v", role, err)
 		}
 	}
