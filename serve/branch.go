@@ -71,7 +71,7 @@ func (b *branch) Accept() (net.Conn, error) {
 	}
 }
 
-// muxEnded tells whether err, from accepting on l, only means that l's Mux has ended. A server may see this error
+// muxEnded reports whether err, from accepting on l, only means that l's Mux has ended. A server may see this error
 // before its own context ends, or after. Only the Mux knows the reason.
 func muxEnded(l net.Listener, err error) bool {
 	_, ours := l.(*branch)

@@ -111,7 +111,7 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 	}
 }
 
-// isTransient tells whether a failure to accept may be temporary.
+// isTransient reports whether a failure to accept may be temporary.
 func isTransient(err error) bool {
 	for _, e := range []error{unix.ECONNABORTED, unix.EMFILE, unix.ENFILE, unix.ENOBUFS, unix.ENOMEM} {
 		if errors.Is(err, e) {

@@ -21,13 +21,13 @@ import (
 // otherwise.
 type agent struct {
 	*Worker
-	ctx   context.Context // of the actors
-	group *errgroup.Group // of the actors
-	inbox chan func()     // functions for the loop to call; unbuffered, never closed
-	ready chan struct{}   // closed when the loop has adopted what the previous process left
-	gone  chan struct{}   // closed when the loop has ended
-	link  *link
-	meter *meter
+	ctx     context.Context // of the actors
+	group   *errgroup.Group // of the actors
+	inbox   chan func()     // functions for the loop to call; unbuffered, never closed
+	ready   chan struct{}   // closed when the loop has applied the restart state
+	gone    chan struct{}   // closed when the loop has ended
+	link    *link
+	metrics *metrics
 
 	term     uint64      // the highest that a leader has named
 	epoch    uint64      // of the latest Welcome; zero before the first
@@ -56,14 +56,14 @@ func newAgent(ctx context.Context, w *Worker, g *errgroup.Group) *agent {
 		fetching: map[file]bool{}, children: map[*child]bool{}, staging: map[string][]string{},
 	}
 	a.link = newLink(a)
-	a.meter = newMeter(a)
+	a.metrics = newMetrics(a)
 	return a
 }
 
 // loop serves until the actors' context ends, the worker has left, or its data directory is gone.
 func (a *agent) loop() error {
 	defer close(a.gone)
-	if err := a.adopt(a.dir.kept); err != nil {
+	if err := a.adopt(a.dir.restart); err != nil {
 		return err
 	}
 	close(a.ready)
@@ -79,8 +79,8 @@ func (a *agent) loop() error {
 				return err
 			}
 			a.tick(time.Now())
-		case within := <-a.pauseWithin:
-			a.pause(within)
+		case within := <-a.shutdownWithin:
+			a.beginShutdown(within)
 		case <-a.ctx.Done():
 			return nil
 		}
@@ -88,13 +88,13 @@ func (a *agent) loop() error {
 	return errLeft
 }
 
-// heldUp is the time without a tick after which the agent must have been stopped, for example by SIGSTOP or with its
+// suspendedAfter is the time without a tick after which the agent must have been suspended, for example by SIGSTOP or with its
 // machine.
-const heldUp = 2 * time.Second
+const suspendedAfter = 2 * time.Second
 
 // tick checks deadlines.
 func (a *agent) tick(now time.Time) {
-	if missed := now.Sub(a.ticked); !a.ticked.IsZero() && missed > heldUp {
+	if missed := now.Sub(a.ticked); !a.ticked.IsZero() && missed > suspendedAfter {
 		a.extendDeadlines(missed)
 	}
 	a.ticked = now
@@ -105,12 +105,12 @@ func (a *agent) tick(now time.Time) {
 	a.keepSpare()
 }
 
-// extendDeadlines extends the deadlines of executors and attempts by the time in which the agent did not hear them. They may have
-// been stopped together with the agent.
+// extendDeadlines extends the deadlines of executors and attempts by the time in which the agent was suspended. They may have
+// been suspended together with the agent.
 func (a *agent) extendDeadlines(missed time.Duration) {
-	a.config.Log.Warn("this worker was stopped for a while", "for", missed)
+	a.config.Log.Warn("this worker was suspended", "for", missed)
 	for _, t := range a.attempts {
-		t.grew = t.grew.Add(missed)
+		t.progressAt = t.progressAt.Add(missed)
 		if !t.stopBy.IsZero() {
 			t.stopBy = t.stopBy.Add(missed)
 		}
@@ -147,10 +147,10 @@ func ask[T any](a *agent, f func() T) (result T, ok bool) {
 func (a *agent) close() error {
 	var errs []error
 	for _, j := range a.jobs {
-		if a.leaving.kept.IsZero() {
+		if a.leaving.savedAt.IsZero() {
 			errs = append(errs, j.outputs.end()())
 		} else {
-			errs = append(errs, j.outputs.leave())
+			errs = append(errs, j.outputs.detach())
 		}
 		errs = append(errs, j.log.end())
 	}
@@ -162,7 +162,7 @@ func (a *agent) hello() *api.Hello {
 	h := &api.Hello{
 		Id: a.ID(), Incarnation: a.incarnation, Cluster: cmp.Or(a.dir.identity.Cluster, a.config.Cluster), Address: a.address, Version: a.config.Version,
 		Pid: pid, Slots: int32(a.config.Slots), MemoryBytes: a.config.MemoryBytes, Epoch: a.epoch,
-		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.open, Limited: a.groups != nil,
+		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
 	}
 	for name := range a.attempts {
 		h.Running = append(h.Running, name)
@@ -192,7 +192,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	}
 	a.epoch = m.GetEpoch()
 	a.staged, a.staging = a.staging, map[string][]string{} // jobs may have ended meanwhile, and the leader names the others next
-	a.outcomes.again()
+	a.outcomes.resendAll()
 	return nil
 }
 
@@ -207,8 +207,8 @@ func (a *agent) dropJobs() {
 	a.outcomes = ended
 }
 
-// obey carries out an order of the leader.
-func (a *agent) obey(m *api.MasterMessage) {
+// handle carries out an order of the leader.
+func (a *agent) handle(m *api.MasterMessage) {
 	if a.leaving.frozen && m.GetReleased() == nil {
 		return
 	}
@@ -243,7 +243,7 @@ func (a *agent) setEpochs(m *api.Epochs) {
 	a.epochs = m
 	for c := range a.children {
 		if c.loaded {
-			c.say(epochsMessage(m))
+			c.send(epochsMessage(m))
 		}
 	}
 }

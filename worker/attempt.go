@@ -12,17 +12,17 @@ import (
 
 // attempt was ordered and has not ended.
 type attempt struct {
-	name   string
-	epoch  uint64 // in which it was ordered
-	order  *api.StartOrder
-	job    *job
-	sent   bool // to the executor
-	rows   int64
-	bytes  int64
-	grew   time.Time // when it last made progress, or was sent
-	stopBy time.Time // when it must have ended; zero unless it was stopped
-	stuck  bool      // it was stopped because it finished no record
-	reason string    // why it was stopped
+	name       string
+	epoch      uint64 // in which it was ordered
+	order      *api.StartOrder
+	job        *job
+	sent       bool // to the executor
+	rows       int64
+	bytes      int64
+	progressAt time.Time // when it last made progress, or was sent
+	stopBy     time.Time // when it must have ended; zero unless it was stopped
+	stuck      bool      // it was stopped because it finished no record
+	reason     string    // why it was stopped
 }
 
 // start handles the order to start an attempt.
@@ -31,8 +31,8 @@ func (a *agent) start(m *api.StartOrder) {
 	if a.attempts[name] != nil || a.outcomes.has(name) || a.held[name] != nil {
 		return // a repeated order
 	}
-	a.meter.started.Inc()
-	if a.leaving.begun() && !a.leaving.pauses {
+	a.metrics.started.Inc()
+	if a.leaving.begun() && !a.leaving.shutdown {
 		a.conclude(a.epoch, &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(errLeaving)})
 		return
 	}
@@ -69,7 +69,7 @@ func (a *agent) halt(t *attempt, reason string) {
 		return
 	}
 	t.stopBy = time.Now().Add(a.config.waits.stop)
-	t.job.child.say(&api.AgentMessage{Message: &api.AgentMessage_Stop{Stop: &api.StopAttempt{Attempt: t.name, Reason: reason}}})
+	t.job.child.send(&api.AgentMessage{Message: &api.AgentMessage_Stop{Stop: &api.StopAttempt{Attempt: t.name, Reason: reason}}})
 }
 
 // stopped returns the error of an attempt that was stopped.
@@ -80,9 +80,9 @@ func (t *attempt) stopped() error {
 	return fault.WithClass(fault.Cancelled, fmt.Errorf("stopped: %s", t.reason))
 }
 
-// disobeyed returns the error of an attempt that was stopped but did not end. frames show what the job's code was
+// ignoredStop returns the error of an attempt that was stopped but did not end. frames show what the job's code was
 // doing.
-func (t *attempt) disobeyed(frames string) error {
+func (t *attempt) ignoredStop(frames string) error {
 	if t.stuck {
 		return fault.WithClass(fault.User, &deathError{text: t.reason, frames: frames})
 	}
@@ -97,7 +97,7 @@ func (a *agent) progressed(c *child, m *api.ProgressReport) {
 		if t == nil || t.job.child != c {
 			continue
 		}
-		t.rows, t.bytes, t.grew = max(t.rows, p.GetRows()), max(t.bytes, p.GetBytes()), time.Now()
+		t.rows, t.bytes, t.progressAt = max(t.rows, p.GetRows()), max(t.bytes, p.GetBytes()), time.Now()
 	}
 }
 
@@ -153,7 +153,7 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 // ordered.
 func (a *agent) conclude(epoch uint64, m *api.AttemptEnded) {
 	m.Epoch = epoch
-	a.meter.conclude(m)
+	a.metrics.conclude(m)
 	a.outcomes.add(m)
 	a.link.wake()
 }
@@ -168,7 +168,7 @@ type beat struct {
 // again.
 func (a *agent) heartbeat(repeat time.Duration) beat {
 	ended, more := a.outcomes.take(time.Now(), repeat)
-	m := &api.Heartbeat{Ended: ended, ResidentBytes: a.residentBytes(), Leaving: a.leaving.begun(), Ending: a.leaving.ending, Kept: !a.leaving.kept.IsZero()}
+	m := &api.Heartbeat{Ended: ended, ResidentBytes: a.residentBytes(), Leaving: a.leaving.begun(), Ending: a.leaving.ending, Kept: !a.leaving.savedAt.IsZero()}
 	for name, t := range a.attempts {
 		if t.sent {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes})

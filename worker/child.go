@@ -19,38 +19,38 @@ import (
 
 // child is an executor process as the agent sees it. An actor runs it. Messages for it wait in out until it reads them.
 type child struct {
-	dir     string // its working and temporary directory
-	mounts  string // of the machine when it was started, if it does not see others
-	data    string // where it sees its job's directory; empty if it is not confined, and so sees all directories
-	program string // SHA-256 of the program that it runs; empty for this one
-	out     *queue.Queue[*api.AgentMessage]
-	printed printed
-	process process
-	spoke   chan struct{} // closed after its Hello
-	hungUp  chan struct{} // closed when its stream has ended
-	ending  chan struct{} // closed by end
-	endOnce sync.Once
-	outputs atomic.Pointer[jobOutputs] // of its job; nil for a spare
-	hiding  *queue.Queue[[]string]     // directories to hide from it
-	hidden  chan struct{}              // closed when the first of these lists is hidden
+	dir       string // its working and temporary directory
+	mounts    string // privateMounts when it was started
+	data      string // where it sees its job's directory; empty if it is not confined, and so sees all directories
+	program   string // SHA-256 of the program that it runs; empty for this one
+	out       *queue.Queue[*api.AgentMessage]
+	printed   printed
+	process   process
+	connected chan struct{} // closed after its Hello
+	hungUp    chan struct{} // closed when its stream has ended
+	ending    chan struct{} // closed by end
+	endOnce   sync.Once
+	outputs   atomic.Pointer[jobOutputs] // of its job; nil for a spare
+	hiding    *queue.Queue[[]string]     // directories to hide from it
+	hidden    chan struct{}              // closed when the first of these lists is hidden
 
 	// The loop owns the fields below.
 
-	job      *job      // nil for a spare
-	loaded   bool      // it has loaded its job
-	loadBy   time.Time // the deadline for loading; zero unless it is loading
-	granted  int64     // its memory limit when it loaded its job
-	limit    int64     // its current memory limit
-	lowered  time.Time // when limit was last lowered
-	resident int64     // bytes, at the last check
-	inner    int       // the ID of the process that runs the job's code, if that is not the one that was started; zero before it is known
-	verdict  *verdict  // why the loop has killed it; nil otherwise
+	job        *job        // nil for a spare
+	loaded     bool        // it has loaded its job
+	loadBy     time.Time   // the deadline for loading; zero unless it is loading
+	granted    int64       // its memory limit when it loaded its job
+	limit      int64       // its current memory limit
+	lowered    time.Time   // when limit was last lowered
+	resident   int64       // bytes, at the last check
+	inner      int         // the ID of the process that runs the job's code, if that is not the one that was started; zero before it is known
+	killReason *killReason // why the loop has killed it; nil otherwise
 }
 
 func newChild(dir, data, program string) *child {
 	c := &child{
 		dir: dir, data: data, program: program, out: queue.New[*api.AgentMessage](),
-		spoke: make(chan struct{}), hungUp: make(chan struct{}), ending: make(chan struct{}),
+		connected: make(chan struct{}), hungUp: make(chan struct{}), ending: make(chan struct{}),
 		hiding: queue.New[[]string](), hidden: make(chan struct{}),
 	}
 	if data != "" {
@@ -59,13 +59,13 @@ func newChild(dir, data, program string) *child {
 	return c
 }
 
-// say sends a message, in order.
-func (c *child) say(m *api.AgentMessage) { c.out.Put(m) }
+// send queues a message for the executor.
+func (c *child) send(m *api.AgentMessage) { c.out.Put(m) }
 
-// hasSpoken tells whether the program has run as far as its Hello.
-func (c *child) hasSpoken() bool {
+// hasConnected reports whether the program has sent its Hello.
+func (c *child) hasConnected() bool {
 	select {
-	case <-c.spoke:
+	case <-c.connected:
 		return true
 	default:
 		return false
@@ -77,9 +77,9 @@ func (c *child) pid() int {
 	if c.data == "" {
 		return c.process.pid()
 	}
-	if c.inner == 0 && c.hasSpoken() {
+	if c.inner == 0 && c.hasConnected() {
 		if c.inner = confine.Program(c.process.pid()); c.inner != 0 {
-			restrain(c.inner)
+			limitCrashDamage(c.inner)
 		}
 	}
 	return c.inner
@@ -95,15 +95,15 @@ func (c *child) end() {
 
 // exit says how an executor ended.
 type exit struct {
-	status syscall.WaitStatus
-	err    error  // why there was no process, or why its actor killed it
-	dump   string // of the Go runtime, if there is one
-	last   string // what it printed last
-	idle   bool   // it had no job
-	ranOut bool   // the kernel has killed it because the executors' memory was used up
+	status    syscall.WaitStatus
+	err       error  // why there was no process, or why its actor killed it
+	dump      string // of the Go runtime, if there is one
+	last      string // what it printed last
+	idle      bool   // it had no job
+	oomKilled bool   // the kernel has killed it because the executors' memory was used up
 	// noThread says that the Go runtime has given up because the kernel refused a thread.
-	noThread bool
-	mute     bool // it ended before its Hello, so it has not run a job's code
+	noThread    bool
+	beforeHello bool // it ended before its Hello, so it has not run a job's code
 }
 
 // run starts the process and serves it. It returns after the process, and all that it has started, have ended. When ctx
@@ -113,7 +113,7 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 		return exit{err: err}
 	}
 	defer func() {
-		c.tellOfFiles()
+		c.warnOfLeftFiles()
 		if err := os.RemoveAll(c.dir); err != nil {
 			w.config.Log.Warn("could not remove an executor's directory", "dir", c.dir, "error", err)
 		}
@@ -123,12 +123,12 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 		return exit{err: fmt.Errorf("limit an executor: %w", err)}
 	}
 	defer func() {
-		x.ranOut = limits.RanOut()
+		x.oomKilled = limits.OOMKilled()
 		if err := limits.Close(); err != nil {
 			w.config.Log.Warn("could not remove an executor's control group", "error", err)
 		}
 	}()
-	curtain, stopHiding, err := c.startHiding(w)
+	masker, stopHiding, err := c.startHiding(w)
 	if err != nil {
 		return exit{err: fmt.Errorf("confine an executor: %w", err)}
 	}
@@ -137,7 +137,7 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	if err != nil {
 		return exit{err: err}
 	}
-	if err := c.process.start(w.spawner, w.executable(c.program), c.dir, w.confined(c, limits, curtain), socks.theirs, &c.printed); err != nil {
+	if err := c.process.start(w.spawner, w.executable(c.program), c.dir, w.prepareCommand(c, limits, masker), socks.theirs, &c.printed); err != nil {
 		c.process.kill()
 		if c.process.cmd != nil {
 			_, e := c.process.wait()
@@ -167,14 +167,14 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	if err := errors.Join(group.Wait(), socks.close()); err != nil {
 		w.config.Log.Warn("an executor's end was not clean", "error", err)
 	}
-	x.err, x.dump, x.last, x.mute = reason, c.printed.dump(), c.printed.last(), !c.hasSpoken()
+	x.err, x.dump, x.last, x.beforeHello = reason, c.printed.dump(), c.printed.last(), !c.hasConnected()
 	x.noThread = c.printed.lackedThread()
 	return x
 }
 
-// tellOfFiles adds a line to the job's log if its functions have left files in their working directory. That directory
+// warnOfLeftFiles adds a line to the job's log if its functions have left files in their working directory. That directory
 // is deleted, and they may have meant the files to stay.
-func (c *child) tellOfFiles() {
+func (c *child) warnOfLeftFiles() {
 	log := c.printed.log()
 	entries, err := os.ReadDir(c.dir)
 	if log == nil || err != nil || len(entries) == 0 {
@@ -192,20 +192,20 @@ var errHungUp = errors.New("it closed its connection to the agent without exitin
 // why. There is no error if the loop or the process itself wanted the end.
 func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}) (reason error) {
 	waits := &w.config.waits
-	speaks := time.NewTimer(waits.hello)
-	defer speaks.Stop()
+	helloTimer := time.NewTimer(waits.hello)
+	defer helloTimer.Stop()
 	late := time.NewTimer(0)
 	defer late.Stop()
 	<-late.C
-	spoke, hungUp, ending, done := c.spoke, c.hungUp, c.ending, ctx.Done()
+	connected, hungUp, ending, done := c.connected, c.hungUp, c.ending, ctx.Done()
 	for {
 		select {
 		case <-exited:
 			return reason
-		case <-spoke:
-			spoke = nil
-			speaks.Stop()
-		case <-speaks.C:
+		case <-connected:
+			connected = nil
+			helloTimer.Stop()
+		case <-helloTimer.C:
 			reason = fmt.Errorf("the executor did not connect within %v", waits.hello)
 			c.process.kill()
 		case <-hungUp:

@@ -30,12 +30,11 @@ type Config struct {
 	Advertise string
 	// Insecure permits a Listen beyond loopback.
 	Insecure bool
-	// Metrics is one more address, where everybody may read /livez, /readyz and /metrics, but nothing else. Default: none.
+	// Metrics is one more address, which serves only /livez, /readyz and /metrics, without authentication. Default: none.
 	Metrics string
-	// Credentials is this worker, as it shows itself to others; nil if the cluster has no secret.
+	// Credentials authenticate this worker and its peers; nil if the cluster has no secret.
 	Credentials *trust.Credentials
-	// Unconfined lets the code of jobs reach all that the worker reaches. Otherwise Dir and Hide are hidden from it, except for what belongs to
-	// the job, as far as this machine can do that.
+	// Unconfined runs jobs without a sandbox. Otherwise Dir and Hide are hidden from a job, except for its own files, if this machine supports that.
 	Unconfined bool
 	// Hide are more directories and files that jobs must not see.
 	Hide []string
@@ -81,7 +80,7 @@ type waits struct {
 	backoff time.Duration // the longest pause between two questions to a master
 	release time.Duration // for the leader to release a worker whose time to leave is up
 	late    time.Duration // for a master to welcome the worker before other masters are asked whether they lead
-	keep    time.Duration // for the disk to store what a pausing worker holds, beyond the time to leave
+	save    time.Duration // for the disk to store the outputs at a shutdown, beyond the time to leave
 }
 
 var defaultWaits = waits{
@@ -99,7 +98,7 @@ var defaultWaits = waits{
 	backoff: 250 * time.Millisecond,
 	release: 2 * time.Second,
 	late:    500 * time.Millisecond,
-	keep:    8 * time.Second,
+	save:    8 * time.Second,
 }
 
 const (
@@ -159,7 +158,7 @@ func (c Config) withDefaults() (Config, error) {
 // maxName is the length of the longest name of a job or worker, so that a file name has room for more.
 const maxName = 100
 
-// validName tells whether s can be the name of a job or worker, and so part of a file name.
+// validName reports whether s can be the name of a job or worker, and so part of a file name.
 func validName(s string) bool {
 	if s == "" || len(s) > maxName || s[0] == '.' || s[0] == '-' {
 		return false

@@ -21,14 +21,14 @@ import (
 //	worker.json   identity: format, the worker's ID, its cluster's ID
 //	plugins/      of jobs, by their SHA-256
 //	logs/         of jobs
-//	work/         intermediate data and scratch directories; deleted when a worker starts and ends, except for what it keeps
+//	work/         intermediate data and scratch directories; deleted when a worker starts and ends, except after a graceful shutdown
 type directory struct {
-	path     string
-	lock     *os.File
-	identity identity
-	claimed  bool  // it belongs to this worker
-	kept     *kept // what the previous process has left; nil if there is nothing
-	doubt    error // why that can't be used
+	path       string
+	lock       *os.File
+	identity   identity
+	claimed    bool          // it belongs to this worker
+	restart    *restartState // from the previous process; nil if there is none
+	restartErr error         // why the restart state can't be used
 }
 
 // identity is what identifies a worker across restarts.
@@ -51,7 +51,7 @@ func openDirectory(path, id, cluster string) (*directory, error) {
 	if err := os.MkdirAll(path, 0o700); err != nil {
 		return nil, fmt.Errorf("create the worker's data directory: %w", err)
 	}
-	if path, err = filepath.EvalSymlinks(path); err != nil { // package confine wants it so
+	if path, err = filepath.EvalSymlinks(path); err != nil { // package confine requires real paths
 		return nil, err
 	}
 	d := &directory{path: path}
@@ -90,8 +90,8 @@ func (d *directory) open(id, cluster string) error {
 			return err
 		}
 	}
-	if d.kept, d.doubt = readKept(d.work()); d.kept != nil {
-		return d.kept.sweep(d.work())
+	if d.restart, d.restartErr = readRestartState(d.work()); d.restart != nil {
+		return d.restart.sweep(d.work())
 	}
 	return d.forget()
 }
@@ -99,7 +99,7 @@ func (d *directory) open(id, cluster string) error {
 // forget drops what an earlier process has left. This process has another incarnation, so no reader will ask it for
 // that.
 func (d *directory) forget() error {
-	d.kept = nil
+	d.restart = nil
 	if err := sweep(d.work()); err != nil {
 		return fmt.Errorf("sweep intermediate data: %w", err)
 	}
@@ -188,13 +188,13 @@ func sweep(dir string) (err error) {
 	return err
 }
 
-// close releases the lock, and removes intermediate data that is not kept.
+// close releases the lock, and removes intermediate data unless there is a restart state.
 func (d *directory) close() error {
 	if d.lock == nil {
 		return nil
 	}
 	var err error
-	if _, missing := os.Stat(keptFile(d.work())); d.claimed && missing != nil {
+	if _, missing := os.Stat(restartFile(d.work())); d.claimed && missing != nil {
 		err = os.RemoveAll(d.work())
 	}
 	return errors.Join(err, d.lock.Close())

@@ -21,7 +21,7 @@
 //     older one ran and held is dropped.
 //  3. An executor process belongs to one job for life. When it ends, its process group is killed and it is reaped. It does not outlive the
 //     agent, however the agent ends.
-//  4. A committed output is served until the leader drops it or ends its job, whatever happens to the executor. A worker that shuts down in
-//     order leaves its outputs to its next process: see kept.go.
+//  4. A committed output is served until the leader drops it or ends its job, whatever happens to the executor. A graceful shutdown
+//     leaves the outputs to the next process: see restart_state.go.
 //  5. No decision depends on the time of day.
 package worker

@@ -17,8 +17,8 @@ import (
 
 // executorHost is what executors ask the agent for.
 type executorHost interface {
-	// heard handles a message from an executor's stream. The messages of one executor arrive in order.
-	heard(c *child, m *api.ExecutorMessage)
+	// received handles a message from an executor's stream. The messages of one executor arrive in order.
+	received(c *child, m *api.ExecutorMessage)
 	// reserve returns a memory file for the output of an attempt, or nil if the output must go to a disk file.
 	reserve(c *child, attempt string, bytes int64) (*os.File, error)
 	// openOutput returns the file of an output, or nil.
@@ -87,7 +87,7 @@ func (s *executorServer) Connect(stream grpc.BidiStreamingServer[api.ExecutorMes
 	if m.GetHello().GetProtocol() > api.Protocol {
 		return errors.New("this worker does not understand the program: upgrade the worker") // the program prints it
 	}
-	close(s.child.spoke)
+	close(s.child.connected)
 	ctx, cancel := context.WithCancel(stream.Context())
 	s.receivers.Go(func() {
 		defer cancel()
@@ -96,7 +96,7 @@ func (s *executorServer) Connect(stream grpc.BidiStreamingServer[api.ExecutorMes
 			if err != nil {
 				return // the child's actor notices the end
 			}
-			s.host.heard(s.child, m)
+			s.host.received(s.child, m)
 		}
 	})
 	for {
@@ -125,7 +125,7 @@ func (s *executorServer) Reserve(_ context.Context, q *api.ReserveRequest) (*api
 	if err != nil {
 		return nil, err
 	}
-	if err := s.hand(q.GetAttempt(), f); err != nil {
+	if err := s.sendFile(q.GetAttempt(), f); err != nil {
 		return nil, err
 	}
 	return &api.ReserveReply{Granted: f != nil}, nil
@@ -137,14 +137,14 @@ func (s *executorServer) OpenOutput(_ context.Context, q *api.OpenOutputRequest)
 	if err != nil {
 		return nil, err
 	}
-	if err := s.hand(q.GetAttempt(), f); err != nil {
+	if err := s.sendFile(q.GetAttempt(), f); err != nil {
 		return nil, err
 	}
 	return &api.OpenOutputReply{Found: f != nil}, nil
 }
 
-// hand sends f to the executor and closes it. It does nothing if f is nil.
-func (s *executorServer) hand(attempt string, f *os.File) error {
+// sendFile sends f to the executor and closes it. It does nothing if f is nil.
+func (s *executorServer) sendFile(attempt string, f *os.File) error {
 	if f == nil {
 		return nil
 	}

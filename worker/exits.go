@@ -26,7 +26,7 @@ func (e *deathError) Frames() string { return e.frames }
 
 const maxCause = 1 << 10 // bytes of a panic's message
 
-// cause returns why an executor ended that was not told to, and the class that says who is to blame.
+// cause returns why an executor ended unexpectedly, and the class of that failure.
 func (x *exit) cause() (what, frames string, class fault.Class) {
 	printed := ""
 	if x.last != "" {
@@ -35,13 +35,13 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 	switch {
 	case x.err != nil:
 		return x.err.Error(), "", fault.Retryable
-	case x.ranOut:
+	case x.oomKilled:
 		return "the kernel killed it because the jobs of this worker have used up its memory: let functions keep less in memory, or give the worker more with --memory", "", fault.Interrupted
-	case x.noThread && x.mute:
+	case x.noThread && x.beforeHello:
 		return "start an executor: this machine has no thread left for it", "", fault.Retryable
 	case x.noThread:
 		return fmt.Sprintf("it could not start a thread: a job may have %d processes and threads on a worker, if the machine allows that many", confine.MaxProcesses), "", fault.User
-	case x.mute && x.status.Exited():
+	case x.beforeHello && x.status.Exited():
 		return fmt.Sprintf("start an executor: it exited with code %d%s", x.status.ExitStatus(), printed), "", fault.Retryable
 	case x.status.Exited() && x.status.ExitStatus() != exitDump || x.status.Exited() && x.dump == "":
 		guess := "does the job call os.Exit or log.Fatal? Return an error instead"
@@ -49,7 +49,7 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 			guess = "was the worker stopped for a while?"
 		}
 		return fmt.Sprintf("it exited with code %d: %s%s", x.status.ExitStatus(), guess, printed), "", fault.User
-	case x.status.Signaled() && slices.Contains(foreign, x.status.Signal()):
+	case x.status.Signaled() && slices.Contains(externalSignals, x.status.Signal()):
 		return fmt.Sprintf("it was killed from outside, by signal %d (%v): by hand, or by the kernel because memory ran out",
 			x.status.Signal(), x.status.Signal()), "", fault.Interrupted
 	case x.dump == "":
@@ -63,16 +63,16 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 	return d.cause, frames, fault.User
 }
 
-// ranNothing tells whether the kernel or the program itself refused to run. An executor that was late or was killed may do better next time.
-func (x *exit) ranNothing() bool {
+// failedToExec reports whether the kernel or the program itself refused to run. An executor that was late or was killed may do better next time.
+func (x *exit) failedToExec() bool {
 	return errors.Is(x.err, unix.ENOEXEC) || x.err == nil && x.status.Exited()
 }
 
 // exitDump is the exit code of the Go runtime after a panic or a fatal error, unless it ends with SIGABRT.
 const exitDump = 2
 
-// foreign are the signals that come from outside, unless user code sends them to itself.
-var foreign = []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP}
+// externalSignals are the signals that come from outside, unless user code sends them to itself.
+var externalSignals = []syscall.Signal{syscall.SIGKILL, syscall.SIGTERM, syscall.SIGINT, syscall.SIGHUP}
 
 // dump is what the Go runtime printed when it ended the process.
 type dump struct {
@@ -123,8 +123,8 @@ func (d *dump) culprit() goroutine {
 	return d.goroutines[0]
 }
 
-// atWork returns the frames of the job's code that the engine has called, for some goroutines.
-func (d *dump) atWork() string {
+// userFrames returns the frames of the job's code that the engine has called, for some goroutines.
+func (d *dump) userFrames() string {
 	var found []string
 	for _, g := range d.goroutines {
 		if g.called && g.frames != "" && !slices.Contains(found, g.frames) && len(found) < maxStacks {

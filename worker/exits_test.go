@@ -78,11 +78,11 @@ func TestCauseInTheEngine(t *testing.T) {
 	}
 }
 
-// TestAtWork finds the function that never returns, whether it computes or waits.
-func TestAtWork(t *testing.T) {
+// TestUserFrames finds the function that never returns, whether it computes or waits.
+func TestUserFrames(t *testing.T) {
 	for name, want := range map[string]string{"loop": "example.com/words.Loop\n", "wait": "example.com/words.Wait\n"} {
 		d := parseDump(readDump(t, name))
-		if have := d.atWork(); !strings.HasPrefix(have, "  "+want) || strings.Count(have, "\n") > 4 {
+		if have := d.userFrames(); !strings.HasPrefix(have, "  "+want) || strings.Count(have, "\n") > 4 {
 			t.Errorf("%s:\n%s", name, have)
 		}
 	}
@@ -111,7 +111,7 @@ func FuzzParseDump(f *testing.F) {
 	f.Add("goroutine 1\n\t\ngoroutine ")
 	f.Fuzz(func(t *testing.T, text string) {
 		d := parseDump(text)
-		if n := len(d.atWork()) + len(d.culprit().frames); n > 2*len(text)+100 {
+		if n := len(d.userFrames()) + len(d.culprit().frames); n > 2*len(text)+100 {
 			t.Errorf("%d bytes of frames from %d", n, len(text))
 		}
 	})

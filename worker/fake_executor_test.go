@@ -70,7 +70,7 @@ func runFakeExecutor() error {
 			}
 			return nil
 		}
-		x.obey(m)
+		x.handle(m)
 	}
 }
 
@@ -80,7 +80,7 @@ func (x *fakeExecutor) send(m *api.ExecutorMessage) {
 	_ = x.stream.Send(m)
 }
 
-func (x *fakeExecutor) obey(m *api.AgentMessage) {
+func (x *fakeExecutor) handle(m *api.AgentMessage) {
 	switch m := m.Message.(type) {
 	case *api.AgentMessage_Load:
 		x.load = m.Load

@@ -21,8 +21,8 @@ import (
 // pluginText is what stands for a plugin.
 const pluginText = "a plugin\nof two lines\n"
 
-// patience is how long a test waits for something that must happen.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for something that must happen.
+const testTimeout = 20 * time.Second
 
 // fakeMaster leads, or sends workers to another master.
 type fakeMaster struct {
@@ -208,7 +208,7 @@ func receive[T any](t testing.TB, c <-chan T, what string) T {
 	select {
 	case x := <-c:
 		return x
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		t.Fatalf("waited in vain for %s", what)
 		panic("not reached")
 	}

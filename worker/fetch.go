@@ -126,7 +126,7 @@ func (a *agent) take(ctx context.Context, master api.ClusterClient, sha256 strin
 		return err
 	}
 	if !reply.GetHave() || reply.GetFile() == "" {
-		return errElsewhere
+		return errNotLocal
 	}
 	f, err := os.Open(reply.GetFile())
 	if err != nil {
@@ -147,5 +147,5 @@ func (a *agent) take(ctx context.Context, master api.ClusterClient, sha256 strin
 	return a.plugins.Take(ctx, place, sha256, info.Size())
 }
 
-// errElsewhere means that a master is on another machine, or does not have the file yet.
-var errElsewhere = errors.New("the file is not on this machine")
+// errNotLocal means that a master is on another machine, or does not have the file yet.
+var errNotLocal = errors.New("the file is not on this machine")

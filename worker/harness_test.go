@@ -113,7 +113,7 @@ func (b *bench) run(dir string, change func(*Config)) {
 // get requests a page of the worker.
 func (b *bench) get(path string) (status int, body string) {
 	b.t.Helper()
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testTimeout}
 	r, err := client.Get("http://" + b.worker.Address() + path)
 	if err != nil {
 		b.t.Fatal(err)
@@ -176,7 +176,7 @@ func succeeded(t testing.TB, e *api.AttemptEnded) {
 	}
 }
 
-// alive tells whether a process is running.
+// alive reports whether a process is running.
 func alive(pid int) bool {
 	b, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	return err == nil && !strings.Contains(string(b), ") Z ")
@@ -198,7 +198,7 @@ func workFiles(t testing.TB, b *bench) (names []string) {
 // eventually polls for something that has no event.
 func eventually(t testing.TB, what string, is func() bool, state func() string) {
 	t.Helper()
-	for end := time.Now().Add(patience); !is(); time.Sleep(5 * time.Millisecond) {
+	for end := time.Now().Add(testTimeout); !is(); time.Sleep(5 * time.Millisecond) {
 		if time.Now().After(end) {
 			t.Fatalf("never: %s; %s", what, state())
 		}

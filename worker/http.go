@@ -32,20 +32,19 @@ func (a *agent) isReady() error {
 func (a *agent) handler() http.Handler {
 	mux := http.NewServeMux()
 	blocks := transfer.NewHandler(a.outputs.registry)
-	a.meter.sends(blocks.SentBytes)
+	a.metrics.sends(blocks.SentBytes)
 	mux.Handle("/v1/jobs/{job}/shuffle/", a.ofJob(blocks))
 	mux.Handle("GET /v1/jobs/{job}/logs", forMembers(http.HandlerFunc(a.serveLogs)))
-	mux.Handle("/", serve.Health(a.isLive, a.isReady, forRoles(trust.Reader, trust.Submitter, trust.Admin), a.meter.registry))
+	mux.Handle("/", serve.Health(a.isLive, a.isReady, forRoles(trust.Reader, trust.Submitter, trust.Admin), a.metrics.registry))
 	return mux
 }
 
-// forMembers refuses callers that have not proved that they belong to the cluster. People with certificates of their own get logs from masters, which
-// know whose job it is.
+// forMembers refuses callers that are not authenticated as members of the cluster. Users get logs from the masters, which know each job's owner.
 var forMembers = forRoles()
 
-// forRoles is forMembers, but also lets people with these roles pass.
-func forRoles(people ...trust.Role) func(http.Handler) http.Handler {
-	may := append([]trust.Role{trust.Master, trust.Worker, trust.Owner, trust.Anyone}, people...)
+// forRoles is forMembers, but also admits users with these roles.
+func forRoles(users ...trust.Role) func(http.Handler) http.Handler {
+	may := append([]trust.Role{trust.Master, trust.Worker, trust.Owner, trust.Anyone}, users...)
 	return func(next http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if !slices.Contains(may, serve.PeerIn(r.Context()).Role) {

@@ -53,7 +53,7 @@ func TestPagesByRole(t *testing.T) {
 		if allowed {
 			refused = http.StatusNotFound // there is no such job
 		}
-		client := &http.Client{Timeout: patience, Transport: &http.Transport{DisableKeepAlives: true, DialContext: creds(role).Dialer(patience)}}
+		client := &http.Client{Timeout: testTimeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: creds(role).Dialer(testTimeout)}}
 		for path, want := range map[string]int{
 			"/metrics": http.StatusOK, "/v1/jobs/none/logs": refused, "/v1/jobs/none/shuffle/0/0-1?attempts=x": refused,
 		} {

@@ -78,7 +78,7 @@ func (a *agent) setProducers(m *api.ProducersOrder) {
 	}
 	j.producers[p.GetStage()] = p
 	if c := j.child; c != nil && c.loaded {
-		c.say(producersMessage(p))
+		c.send(producersMessage(p))
 	}
 }
 
@@ -133,11 +133,11 @@ func (a *agent) advance(j *job) {
 		} else {
 			a.prepare(j)
 		}
-	case !c.loaded || c.verdict != nil:
+	case !c.loaded || c.killReason != nil:
 	default:
 		for _, t := range j.waiting {
-			t.sent, t.grew = true, time.Now()
-			c.say(&api.AgentMessage{Message: &api.AgentMessage_Start{Start: &api.StartAttempt{
+			t.sent, t.progressAt = true, time.Now()
+			c.send(&api.AgentMessage{Message: &api.AgentMessage_Start{Start: &api.StartAttempt{
 				Attempt: t.name, Task: t.order.GetTask(), Producers: t.order.GetProducers(), Omit: t.order.GetOmit(),
 			}}})
 		}
@@ -157,7 +157,7 @@ func (a *agent) giveExecutor(j *job, path string) {
 	c.loadBy = time.Now().Add(a.config.waits.load)
 	o := j.order
 	tickets, servers := a.config.Credentials.Tickets(o.GetJob())
-	c.say(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
+	c.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: o.GetStages(), Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
 		Limits: &api.SetLimits{MemoryBytes: c.limit}, MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
@@ -171,7 +171,7 @@ func (a *agent) loaded(c *child, m *api.Loaded) {
 	c.loadBy = time.Time{}
 	j := c.job
 	if err := m.GetError().Err(); err != nil {
-		c.verdict = &verdict{}
+		c.killReason = &killReason{}
 		c.end()
 		a.failWaiting(j, fmt.Errorf("load the job: %w", err))
 		return
@@ -179,10 +179,10 @@ func (a *agent) loaded(c *child, m *api.Loaded) {
 	c.loaded = true
 	a.hideFromOthers(j.order.GetJob()) // if the leader lacks the file system, another master has staged here later
 	if a.epochs != nil {
-		c.say(epochsMessage(a.epochs))
+		c.send(epochsMessage(a.epochs))
 	}
 	for _, p := range j.producers {
-		c.say(producersMessage(p))
+		c.send(producersMessage(p))
 	}
 	a.advance(j)
 }
@@ -205,7 +205,7 @@ func (a *agent) endJob(id string) {
 	}
 	a.remove(j.outputs.end())
 	if c := j.child; c != nil {
-		c.verdict = &verdict{}
+		c.killReason = &killReason{}
 		c.end()
 		a.share()
 		return

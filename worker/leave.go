@@ -7,7 +7,7 @@ import (
 	"fletch/fault"
 )
 
-// leaving says how far a worker is with leaving its cluster. It takes no more attempts, finishes those that run, and
+// leaving is the state of a worker that leaves its cluster. It takes no more attempts, finishes those that run, and
 // serves its outputs until the leader says that they are not needed any more. Its time is limited: unfinished work is
 // then done elsewhere.
 type leaving struct {
@@ -15,9 +15,9 @@ type leaving struct {
 	ending bool      // the time is up, and the leader must know before the worker ends
 	over   bool      // the worker ends now
 
-	pauses bool      // its next process will continue with what it holds
-	frozen bool      // that is recorded, or being recorded
-	kept   time.Time // when that was recorded; zero before
+	shutdown bool      // it is a graceful shutdown: the next process continues with the outputs
+	frozen   bool      // the restart state is saved, or being saved
+	savedAt  time.Time // when it was saved; zero before
 }
 
 func (l *leaving) begun() bool { return !l.by.IsZero() }
@@ -37,7 +37,7 @@ func (a *agent) leave(within time.Duration) {
 	}
 	a.config.Log.Info("leaving the cluster", "within", within, "attempts", len(a.attempts), "outputs", len(a.held))
 	a.leaving.by = by
-	if !a.leaving.pauses {
+	if !a.leaving.shutdown {
 		for _, j := range a.jobs {
 			a.failWaiting(j, errLeaving)
 		}
@@ -49,8 +49,8 @@ func (a *agent) leave(within time.Duration) {
 // elsewhere at once. If there is no leader, a worker that holds nothing does not wait.
 func (a *agent) checkLeaving(now time.Time) {
 	l := &a.leaving
-	if l.pauses {
-		a.checkPause(now)
+	if l.shutdown {
+		a.checkShutdown(now)
 		return
 	}
 	late := now.Sub(l.by)
@@ -65,7 +65,7 @@ func (a *agent) checkLeaving(now time.Time) {
 	}
 }
 
-// empty tells whether the worker has nothing that others may need.
+// empty reports whether the worker has nothing that others may need.
 func (a *agent) empty() bool {
 	return len(a.attempts) == 0 && len(a.held) == 0 && len(a.outcomes.list) == 0
 }

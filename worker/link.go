@@ -22,18 +22,18 @@ import (
 type link struct {
 	agent   *agent
 	masters masters
-	news    chan struct{}          // capacity 1: there are ends of attempts to report
+	wakeup  chan struct{}          // capacity 1: there are ends of attempts to report
 	leader  atomic.Pointer[string] // the leader's address while its stream is up
 }
 
 func newLink(a *agent) *link {
-	return &link{agent: a, masters: masters{configured: a.config.Masters}, news: make(chan struct{}, 1)}
+	return &link{agent: a, masters: masters{configured: a.config.Masters}, wakeup: make(chan struct{}, 1)}
 }
 
 // wake makes the link report the ends of attempts at once.
 func (l *link) wake() {
 	select {
-	case l.news <- struct{}{}:
+	case l.wakeup <- struct{}{}:
 	default:
 	}
 }
@@ -43,12 +43,12 @@ const firstBackoff = 20 * time.Millisecond
 // run returns when ctx ends, or with an error that another try can't fix.
 func (l *link) run(ctx context.Context) error {
 	waits := &l.agent.config.waits
-	pauses, first := backoff.Backoff{First: firstBackoff, Max: waits.backoff}, limits{waits.late, waits.welcome}
+	pauses, first := backoff.Backoff{First: firstBackoff, Max: waits.backoff}, timeouts{waits.late, waits.welcome}
 	known, address := false, "" // whether a master has accepted this worker; the leader's address, if it is known
 	refusal := ""               // the latest since then
 	for {
 		if address == "" {
-			address = leaderSearch{creds: l.agent.config.Credentials, longest: waits.backoff, complain: l.complain, patience: waits.search}.find(ctx, l.masters.all())
+			address = leaderSearch{creds: l.agent.config.Credentials, maxBackoff: waits.backoff, warn: l.warn, warnAfter: waits.search}.find(ctx, l.masters.all())
 		}
 		if address == "" {
 			return nil
@@ -62,7 +62,7 @@ func (l *link) run(ctx context.Context) error {
 		case welcomed:
 			l.agent.config.Log.Warn("lost the leader, attempts continue", "master", address, "error", err)
 			pauses.Reset()
-			first, known, refusal = limits{waits.late, waits.welcome}, true, ""
+			first, known, refusal = timeouts{waits.late, waits.welcome}, true, ""
 		case fault.ClassOf(err) == fault.Permanent && !known:
 			return fmt.Errorf("master %s refuses this worker: %w", address, err)
 		case fault.ClassOf(err) == fault.Permanent && err.Error() != refusal:
@@ -83,22 +83,22 @@ func (l *link) run(ctx context.Context) error {
 	}
 }
 
-// complain logs that no leader was found.
-func (l *link) complain(answers []string) {
+// warn logs that no leader was found.
+func (l *link) warn(answers []string) {
 	l.agent.config.Log.Warn("no master leads yet: is --master right, and is a majority of the masters running?", "answers", answers)
 }
 
 // session runs one stream and returns after its end. welcomed says whether the master has accepted the worker. first
 // limits how long the master may take for that.
-func (l *link) session(ctx context.Context, address string, first limits) (welcomed bool, err error) {
+func (l *link) session(ctx context.Context, address string, first timeouts) (welcomed bool, err error) {
 	conn, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(l.agent.config.Credentials)...)
 	if err != nil {
 		return false, err
 	}
 	defer conn.Close()
 	g, ctx := errgroup.WithContext(ctx)
-	heard := make(chan limits, 1) // a message has arrived; the value says when the next one is due
-	g.Go(func() error { return l.watch(ctx, address, first, heard) })
+	received := make(chan timeouts, 1) // a message has arrived; the value says when the next one is due
+	g.Go(func() error { return l.watch(ctx, address, first, received) })
 	g.Go(func() error {
 		stream, welcome, err := l.greet(ctx, conn)
 		if err != nil {
@@ -110,8 +110,8 @@ func (l *link) session(ctx context.Context, address string, first limits) (welco
 		defer l.leader.Store(nil)
 		heartbeat := time.Duration(welcome.GetHeartbeatMillis()) * time.Millisecond
 		g.Go(func() error { return l.masters.learn(ctx, conn) })
-		g.Go(func() error { return l.tell(ctx, stream, heartbeat) })
-		return l.listen(stream, limits{heartbeat * 3 / 2, time.Duration(welcome.GetSilenceMillis()) * time.Millisecond}, heard)
+		g.Go(func() error { return l.sendHeartbeats(ctx, stream, heartbeat) })
+		return l.receiveOrders(stream, timeouts{heartbeat * 3 / 2, time.Duration(welcome.GetSilenceMillis()) * time.Millisecond}, received)
 	})
 	err = g.Wait()
 	return welcomed, err
@@ -151,25 +151,25 @@ func (l *link) greet(ctx context.Context, conn *grpc.ClientConn) (workerStream, 
 	return stream, welcome, refused
 }
 
-// listen passes the master's messages after the Welcome to the agent, until the stream ends.
-func (l *link) listen(stream workerStream, next limits, heard chan<- limits) error {
+// receiveOrders passes the master's messages after the Welcome to the agent, until the stream ends.
+func (l *link) receiveOrders(stream workerStream, next timeouts, received chan<- timeouts) error {
 	for {
 		select {
-		case heard <- next:
+		case received <- next:
 		default:
 		}
 		m, err := stream.Recv()
 		if err != nil {
 			return err
 		}
-		if !l.agent.post(func() { l.agent.obey(m) }) {
+		if !l.agent.post(func() { l.agent.handle(m) }) {
 			return context.Canceled
 		}
 	}
 }
 
-// tell sends heartbeats, and news as soon as there are any.
-func (l *link) tell(ctx context.Context, stream workerStream, every time.Duration) error {
+// sendHeartbeats sends heartbeats, and an extra one as soon as an attempt ends.
+func (l *link) sendHeartbeats(ctx context.Context, stream workerStream, every time.Duration) error {
 	ticks := time.NewTicker(every)
 	defer ticks.Stop()
 	for {
@@ -188,7 +188,7 @@ func (l *link) tell(ctx context.Context, stream workerStream, every time.Duratio
 		}
 		select {
 		case <-ticks.C:
-		case <-l.news:
+		case <-l.wakeup:
 		case <-ctx.Done():
 			return ctx.Err()
 		}

@@ -138,8 +138,8 @@ func TestEpoch(t *testing.T) {
 	}
 }
 
-// TestStandingEpochs tells executors the current epochs, including executors that load a job later.
-func TestStandingEpochs(t *testing.T) {
+// TestCurrentEpochs tells executors the current epochs, including executors that load a job later.
+func TestCurrentEpochs(t *testing.T) {
 	b := newBench(t, nil)
 	s := b.master.session()
 	epochs := func(latest uint64, standing ...uint64) {
@@ -259,7 +259,7 @@ func TestNoLeader(t *testing.T) {
 	}
 }
 
-// TestRefused ends a worker that a master refuses for good.
+// TestRefused ends a worker that a master refuses permanently.
 func TestRefused(t *testing.T) {
 	m := newFakeMaster(t)
 	m.refuse = fault.WithClass(fault.Permanent, errors.New("this is cluster other"))
@@ -267,7 +267,7 @@ func TestRefused(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if err := w.Run(ctx); err == nil || !strings.Contains(err.Error(), "refuses this worker: this is cluster other") {
 		t.Errorf("Run returned %v", err)
@@ -299,7 +299,7 @@ func TestOtherCluster(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), testTimeout)
 	defer cancel()
 	if err := w.Run(ctx); err == nil || !strings.Contains(err.Error(), "of cluster test, but this worker belongs to mine") {
 		t.Errorf("Run returned %v", err)

@@ -54,7 +54,7 @@ func (m *masters) others(address string) (others []string, leader string) {
 // learnEvery is how often the leader is asked for the members. Over time every known master may be replaced.
 const learnEvery = time.Minute
 
-// learn asks a leader for the members, again and again, until ctx ends.
+// learn asks a leader for the members, periodically, until ctx ends.
 func (m *masters) learn(ctx context.Context, leader *grpc.ClientConn) error {
 	for {
 		if status, err := api.NewClusterClient(leader).Status(ctx, &api.StatusRequest{Masters: true}); err == nil {
@@ -82,24 +82,24 @@ func (m *masters) endTerm() {
 	m.mu.leader = ""
 }
 
-// opinion is a master's answer to the question who leads.
-type opinion struct {
+// leaderReply is a master's answer when it is asked for the leader.
+type leaderReply struct {
 	master, leader string // addresses; leader is empty if the master knows none
 	err            error  // why the master does not lead
 }
 
 // leaderSearch configures the search for the leader.
 type leaderSearch struct {
-	creds   *trust.Credentials // this worker
-	but     string             // a master to leave out
-	longest time.Duration      // the longest pause between two questions to one master
-	// complain is called with the masters' answers while no leader is found: first after patience, then after twice as
+	creds      *trust.Credentials // of this worker
+	exclude    string             // a master to leave out
+	maxBackoff time.Duration      // the longest pause between two questions to one master
+	// warn is called with the masters' answers while no leader is found: first after warnAfter, then after twice as
 	// long, and so on. It may be nil.
-	complain func(answers []string)
-	patience time.Duration // see complain
+	warn      func(answers []string)
+	warnAfter time.Duration // see warn
 }
 
-// find asks the masters, and those that they name, who leads. It returns the first one that says so about itself,
+// find asks the masters, and those that they name, for the leader. It returns the first one that claims to lead,
 // because what others say may be out of date. It asks each master separately and repeatedly, so none delays the others.
 // If ctx ends first, the address is empty.
 func (s leaderSearch) find(ctx context.Context, masters []string) string {
@@ -107,22 +107,22 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 	var asking sync.WaitGroup
 	defer asking.Wait()
 	defer cancel()
-	opinions := make(chan opinion) // never closed
-	asked, answers := map[string]bool{"": true, s.but: true}, map[string]string{}
+	replies := make(chan leaderReply) // never closed
+	asked, answers := map[string]bool{"": true, s.exclude: true}, map[string]string{}
 	ask := func(address string) {
 		if !asked[address] {
 			asked[address], answers[address] = true, "no answer"
-			asking.Go(func() { consult(ctx, s.creds, address, s.longest, opinions) })
+			asking.Go(func() { pollMaster(ctx, s.creds, address, s.maxBackoff, replies) })
 		}
 	}
 	for _, address := range masters {
 		ask(address)
 	}
-	wait, late := s.patience, time.NewTimer(s.patience)
+	wait, late := s.warnAfter, time.NewTimer(s.warnAfter)
 	defer late.Stop()
 	for {
 		select {
-		case o := <-opinions:
+		case o := <-replies:
 			if o.leader == o.master {
 				return o.leader
 			}
@@ -131,8 +131,8 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 			}
 			ask(o.leader)
 		case <-late.C:
-			if s.complain != nil {
-				s.complain(answered(answers))
+			if s.warn != nil {
+				s.warn(formatAnswers(answers))
 				wait *= 2
 				late.Reset(wait)
 			}
@@ -142,26 +142,26 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 	}
 }
 
-// answered lists the masters' answers.
-func answered(answers map[string]string) (list []string) {
+// formatAnswers lists the masters' answers.
+func formatAnswers(answers map[string]string) (list []string) {
 	for _, master := range slices.Sorted(maps.Keys(answers)) {
 		list = append(list, master+": "+answers[master])
 	}
 	return list
 }
 
-// consult asks one master who leads, again and again until ctx ends. The pauses grow up to the longest.
-func consult(ctx context.Context, creds *trust.Credentials, master string, longest time.Duration, opinions chan<- opinion) {
+// pollMaster asks one master for the leader, with backoff, until ctx ends.
+func pollMaster(ctx context.Context, creds *trust.Credentials, master string, maxBackoff time.Duration, replies chan<- leaderReply) {
 	conn, err := grpc.NewClient("passthrough:///"+master, api.DialOptions(creds)...)
 	if err != nil {
 		return // the address is invalid
 	}
 	defer conn.Close()
-	for pauses := (backoff.Backoff{First: firstBackoff, Max: longest}); ; {
+	for pauses := (backoff.Backoff{First: firstBackoff, Max: maxBackoff}); ; {
 		conn.ResetConnectBackoff() // this loop makes the pauses
-		leader, err := whoLeads(ctx, conn, master)
+		leader, err := askLeader(ctx, conn, master)
 		select {
-		case opinions <- opinion{master, leader, err}:
+		case replies <- leaderReply{master, leader, err}:
 		case <-ctx.Done():
 			return
 		}
@@ -171,9 +171,9 @@ func consult(ctx context.Context, creds *trust.Credentials, master string, longe
 	}
 }
 
-// whoLeads asks a master for something that only the leader answers, and that costs it almost nothing. Status names the
+// askLeader asks a master for something that only the leader answers, and that costs it almost nothing. Status names the
 // leader as well, but by its advertised address, which may differ from the one that was asked.
-func whoLeads(ctx context.Context, conn *grpc.ClientConn, master string) (leader string, err error) {
+func askLeader(ctx context.Context, conn *grpc.ClientConn, master string) (leader string, err error) {
 	_, err = api.NewClusterClient(conn).ListJobs(ctx, &api.ListJobsRequest{Limit: 1, Active: true})
 	if err == nil {
 		return master, nil

@@ -24,12 +24,12 @@ func TestFind(t *testing.T) {
 	gone.server.Stop()
 	follower.leader = leader.address
 	all := []string{hung.Addr().String(), gone.address, follower.address}
-	if found := (leaderSearch{longest: time.Second}).find(t.Context(), all); found != leader.address {
+	if found := (leaderSearch{maxBackoff: time.Second}).find(t.Context(), all); found != leader.address {
 		t.Errorf("found %q, want %q", found, leader.address)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
 	time.AfterFunc(100*time.Millisecond, cancel)
-	if found := (leaderSearch{but: leader.address, longest: time.Second}).find(ctx, all); found != "" {
+	if found := (leaderSearch{exclude: leader.address, maxBackoff: time.Second}).find(ctx, all); found != "" {
 		t.Errorf("found %q where none leads but the one that is left out", found)
 	}
 }
@@ -56,7 +56,7 @@ func TestLearn(t *testing.T) {
 		t.Error(err)
 	}
 	first.server.Stop()
-	if found := (leaderSearch{longest: time.Second}).find(t.Context(), m.all()); found != second.address {
+	if found := (leaderSearch{maxBackoff: time.Second}).find(t.Context(), m.all()); found != second.address {
 		t.Errorf("found %q, want %q", found, second.address)
 	}
 }

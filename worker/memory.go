@@ -23,7 +23,7 @@ func (c *Config) blockBytes() int64 { return c.MemoryBytes / blockShare }
 func (a *agent) shareBytes() int64 {
 	busy := int64(0)
 	for c := range a.children {
-		if c.job != nil && c.verdict == nil {
+		if c.job != nil && c.killReason == nil {
 			busy++
 		}
 	}
@@ -34,14 +34,14 @@ func (a *agent) shareBytes() int64 {
 func (a *agent) share() {
 	limit := a.shareBytes()
 	for c := range a.children {
-		if c.job == nil || c.verdict != nil || c.limit == limit {
+		if c.job == nil || c.killReason != nil || c.limit == limit {
 			continue
 		}
 		if limit < c.limit {
 			c.lowered = time.Now()
 		}
 		c.limit = limit
-		c.say(&api.AgentMessage{Message: &api.AgentMessage_Limits{Limits: &api.SetLimits{MemoryBytes: limit}}})
+		c.send(&api.AgentMessage{Message: &api.AgentMessage_Limits{Limits: &api.SetLimits{MemoryBytes: limit}}})
 	}
 }
 
@@ -72,7 +72,7 @@ func (a *agent) checkMemory(now time.Time) {
 	var worst *child
 	excess := int64(0)
 	for c := range a.children {
-		if c.job == nil || c.verdict != nil || !urgent && now.Sub(c.lowered) < a.config.waits.shrink {
+		if c.job == nil || c.killReason != nil || !urgent && now.Sub(c.lowered) < a.config.waits.shrink {
 			continue
 		}
 		if e := c.resident - c.limit - slack(c.limit); e > excess {
@@ -88,10 +88,10 @@ func (a *agent) checkMemory(now time.Time) {
 	}
 	what := fmt.Sprintf("the job used %d MiB on this worker, but its share is %d MiB: let its functions keep less in memory (%s), "+
 		"or give the worker more with --memory, or run fewer jobs at once",
-		worst.resident>>20, worst.limit>>20, some(worst.job.operators(stages)))
+		worst.resident>>20, worst.limit>>20, abbreviate(worst.job.operators(stages)))
 	class := fault.User
 	if worst.limit < worst.granted { // the job may have fitted when it started; its next executor starts with the current share
 		class = fault.Interrupted
 	}
-	a.condemn(worst, &verdict{what: what, class: class})
+	a.killExecutor(worst, &killReason{what: what, class: class})
 }

@@ -44,8 +44,8 @@ func (o *outcomes) acknowledge(attempts []string) {
 	o.list = slices.DeleteFunc(o.list, func(x *outcome) bool { return acknowledged[x] })
 }
 
-// again makes all outcomes be sent on a new stream.
-func (o *outcomes) again() {
+// resendAll makes all outcomes be sent on a new stream.
+func (o *outcomes) resendAll() {
 	for _, x := range o.list {
 		x.sent = time.Time{}
 	}

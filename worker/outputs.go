@@ -281,9 +281,9 @@ func (j *jobOutputs) path(attempt string) string {
 	return filepath.Join(*j.dir.Load(), shuffle.FileName(attempt))
 }
 
-// keep also writes the outputs in memory to disk. It returns the lengths of all outputs, by attempt. None may be added
+// persist writes the outputs in memory to disk. It returns the lengths of all outputs, by attempt. None may be added
 // or dropped meanwhile.
-func (j *jobOutputs) keep(ctx context.Context) (lengths map[string]int64, err error) {
+func (j *jobOutputs) persist(ctx context.Context) (lengths map[string]int64, err error) {
 	j.mu.Lock()
 	committed := maps.Clone(j.mu.committed)
 	j.mu.Unlock()
@@ -332,8 +332,8 @@ func (j *jobOutputs) write(ctx context.Context, attempt string) error {
 	return errors.Join(err, to.Close())
 }
 
-// leave frees the outputs in memory, and leaves the files on disk to the next process.
-func (j *jobOutputs) leave() (err error) {
+// detach frees the outputs in memory, and leaves the files on disk to the next process.
+func (j *jobOutputs) detach() (err error) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.mu.ended = true

@@ -196,7 +196,7 @@ func TestLinks(t *testing.T) {
 	must(f.Close())
 	must(j.commit("memory"))
 	must(os.Symlink(hidden, j.path("memory")))
-	_, err = j.keep(t.Context())
+	_, err = j.persist(t.Context())
 	must(err)
 	if text, err := os.ReadFile(hidden); string(text) != "hidden" {
 		t.Errorf("the hidden file has %q, %v", text, err)

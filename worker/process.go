@@ -94,7 +94,7 @@ func (ps *process) start(s *spawner, executable, dir string, prepare func(*exec.
 	ps.begin()
 	ps.readers.Go(func() { p.read(ps.pipes[0], "stdout") })
 	ps.readers.Go(func() { p.read(ps.pipes[1], "stderr") })
-	restrain(ps.cmd.Process.Pid)
+	limitCrashDamage(ps.cmd.Process.Pid)
 	return nil
 }
 
@@ -113,9 +113,9 @@ func (ps *process) pipe(i int) (theirs *os.File, err error) {
 	return theirs, err
 }
 
-// restrain limits what the process may cost others when it fails. It ignores errors, because the kernel refuses to
-// loosen a stricter limit: no core dumps at all, or a higher score for the whole container.
-func restrain(pid int) {
+// limitCrashDamage disables core dumps and makes the process the first victim of the OOM killer. It ignores errors, because
+// the kernel refuses to loosen a stricter limit: no core dumps at all, or a higher score for the whole container.
+func limitCrashDamage(pid int) {
 	// A limit of 1 keeps the kernel from piping the memory to a collector of core dumps. A limit of 0 would not.
 	_ = unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{Cur: 1, Max: 1}, nil)                      //nolint:errcheck // see above
 	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid), []byte(strconv.Itoa(oomScore)), 0) //nolint:errcheck // see above

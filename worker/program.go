@@ -23,13 +23,13 @@ func (j *job) files() []file {
 	return []file{{sha256: j.order.GetPlugin(), opensHere: true}}
 }
 
-// isThisProgram tells whether a file is the worker's own program. It may be called from anywhere.
+// isThisProgram reports whether a file is the worker's own program. It may be called from anywhere.
 func (a *agent) isThisProgram(sha256 string) bool {
 	own, err := plugins.ThisSum()
 	return err == nil && own == sha256 // otherwise a master has it
 }
 
-// has tells whether a file is here and checked.
+// has reports whether a file is here and checked.
 func (a *agent) has(f file) bool {
 	if !a.checked[f] {
 		return false
@@ -38,12 +38,12 @@ func (a *agent) has(f file) bool {
 	return here || a.isThisProgram(f.sha256)
 }
 
-// hasFiles tells whether all files of a job are here and checked.
+// hasFiles reports whether all files of a job are here and checked.
 func (a *agent) hasFiles(j *job) bool {
 	return !slices.ContainsFunc(j.files(), func(f file) bool { return !a.has(f) })
 }
 
-// programOf returns the SHA-256 of the program that runs a job, or an empty text if that is this program.
+// programOf returns the SHA-256 of the program that runs a job, or an empty string if that is this program.
 func (a *agent) programOf(j *job) string {
 	if program := j.order.GetProgram(); program != "" && !a.isThisProgram(program) {
 		return program
@@ -55,11 +55,11 @@ func (a *agent) programOf(j *job) string {
 func (a *agent) executorFor(j *job) *child {
 	c, program := a.spare, a.programOf(j)
 	a.spare, a.program = nil, program
-	if c != nil && c.program == program && c.moveIn(j) {
+	if c != nil && c.program == program && c.assignDataDir(j) {
 		return c
 	}
 	if c != nil {
-		c.verdict = &verdict{}
+		c.killReason = &killReason{}
 		c.end()
 	}
 	data := ""

@@ -15,7 +15,7 @@ import (
 
 const releasedJob, releasedIncarnation = "digits-817925293f", "dmwxjzntnyqoc"
 
-// released unpacks the data directories of workers of earlier versions that have ended in order. Their jobs' plugins are left out.
+// released unpacks the data directories of workers of earlier versions that were shut down gracefully. Their jobs' plugins are left out.
 //
 //   - 70b1589 has the logs of four jobs. That version kept no outputs.
 //   - dd2625e has four outputs of a running job, with the inode and the start of the machine where they were written.
@@ -62,11 +62,11 @@ func TestReleasedCopy(t *testing.T) {
 // TestReleasedOutputs opens the outputs as if their worker had ended on this machine a moment ago, at a free port.
 func TestReleasedOutputs(t *testing.T) {
 	dir := released(t, "dd2625e")
-	file, k := keptFile(filepath.Join(dir, "work")), &kept{}
+	file, k := restartFile(filepath.Join(dir, "work")), &restartState{}
 	if err := sealed.Read(file, k); err != nil {
 		t.Fatal(err)
 	}
-	here, err := placeOf(filepath.Dir(file))
+	here, err := fingerprintOf(filepath.Dir(file))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -74,7 +74,7 @@ func TestReleasedOutputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	k.Place, k.Address, k.Listen = here, l.Addr().String(), l.Addr().String()
+	k.Fingerprint, k.Address, k.Listen = here, l.Addr().String(), l.Addr().String()
 	if err := errors.Join(l.Close(), sealed.Write(file, k)); err != nil {
 		t.Fatal(err)
 	}

@@ -51,33 +51,33 @@ func (a *agent) hideStaging(c *child) {
 const hideWait = 2 * time.Second
 
 // startHiding hides what the loop asks for, until stop is called. The curtain is nil if the executor is not confined.
-func (c *child) startHiding(w *Worker) (curtain *confine.Curtain, stop func(), err error) {
+func (c *child) startHiding(w *Worker) (masker *confine.Masker, stop func(), err error) {
 	if c.data != "" {
-		if curtain, err = confine.NewCurtain(); err != nil {
+		if masker, err = confine.NewMasker(); err != nil {
 			return nil, nil, err
 		}
 	}
 	ctx, cancel := context.WithCancel(context.Background())
 	var hiding sync.WaitGroup
-	hiding.Go(func() { c.hide(ctx, w, curtain) })
-	return curtain, func() {
+	hiding.Go(func() { c.hide(ctx, w, masker) })
+	return masker, func() {
 		cancel()
-		if curtain != nil {
-			curtain.Close() //nolint:errcheck // it only carries orders, and their receiver has ended
+		if masker != nil {
+			masker.Close() //nolint:errcheck // it only carries orders, and their receiver has ended
 		}
 		hiding.Wait()
 	}, nil
 }
 
-func (c *child) hide(ctx context.Context, w *Worker, curtain *confine.Curtain) {
+func (c *child) hide(ctx context.Context, w *Worker, masker *confine.Masker) {
 	for first := true; ; {
 		lists := c.hiding.Wait(ctx)
 		if len(lists) == 0 {
 			return
 		}
 		for _, dirs := range lists {
-			if curtain != nil && len(dirs) > 0 {
-				if err := curtain.Hide(dirs, hideWait); err != nil && ctx.Err() == nil {
+			if masker != nil && len(dirs) > 0 {
+				if err := masker.Hide(dirs, hideWait); err != nil && ctx.Err() == nil {
 					w.config.Log.Warn("a job may see what another one has staged", "error", err)
 				}
 			}

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	dumpBytes    = 1 << 20  // of a dump that are kept: the cause and the guilty goroutine come first
+	dumpBytes    = 1 << 20  // of a dump that are kept: the cause and the failing goroutine come first
 	dumpLogBytes = 64 << 10 // of a dump that go to the log
 	lastBytes    = 4 << 10  // of the latest output that are kept
 	lineBytes    = 64 << 10 // of a line, before it is split
@@ -115,7 +115,7 @@ func (p *printed) dump() string {
 	return string(p.mu.dump)
 }
 
-// lackedThread tells whether the runtime has said that it can't start a thread.
+// lackedThread reports whether the runtime has said that it can't start a thread.
 func (p *printed) lackedThread() bool {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -11,9 +11,9 @@ import (
 	"fletch/fault"
 )
 
-// verdict says why the loop ends an executor before its job has ended. Attempts that were stopped have their own
+// killReason is why the loop ends an executor before its job has ended. Attempts that were stopped have their own
 // reason.
-type verdict struct {
+type killReason struct {
 	what  string
 	class fault.Class // for attempts that were not stopped
 }
@@ -33,10 +33,10 @@ func (a *agent) keepSpare() {
 	}
 }
 
-// loading tells whether an executor is loading a job. Starting another executor at the same time would delay the job.
+// loading reports whether an executor is loading a job. Starting another executor at the same time would delay the job.
 func (a *agent) loading() bool {
 	for c := range a.children {
-		if !c.loadBy.IsZero() && c.verdict == nil {
+		if !c.loadBy.IsZero() && c.killReason == nil {
 			return true
 		}
 	}
@@ -50,7 +50,7 @@ func (a *agent) spawn(program, data string) *child {
 		c.mounts = privateMounts()
 	}
 	a.children[c] = true
-	a.meter.executors.Inc()
+	a.metrics.executors.Inc()
 	a.group.Go(func() error {
 		x := c.run(a.ctx, a.Worker, a)
 		a.post(func() { a.exited(c, x) })
@@ -59,8 +59,8 @@ func (a *agent) spawn(program, data string) *child {
 	return c
 }
 
-// heard implements executorHost. The executor's receiver calls it.
-func (a *agent) heard(c *child, m *api.ExecutorMessage) {
+// received implements executorHost. The executor's receiver calls it.
+func (a *agent) received(c *child, m *api.ExecutorMessage) {
 	switch m := m.GetMessage().(type) {
 	case *api.ExecutorMessage_Log:
 		if log := c.printed.log(); log != nil {
@@ -70,7 +70,7 @@ func (a *agent) heard(c *child, m *api.ExecutorMessage) {
 		}
 	case *api.ExecutorMessage_Loaded:
 		a.post(func() {
-			if c.verdict == nil {
+			if c.killReason == nil {
 				a.loaded(c, m.Loaded)
 			}
 		})
@@ -121,7 +121,7 @@ func (a *agent) exited(c *child, x exit) {
 		a.clear(j)
 		return
 	}
-	if c.program != "" && !c.hasSpoken() && x.ranNothing() {
+	if c.program != "" && !c.hasConnected() && x.failedToExec() {
 		what, _, _ := x.cause()
 		err := fmt.Errorf("this machine can't run the job's program, which may need another architecture or a newer C library: %s", what)
 		a.failWaiting(j, fault.OfMachine(fault.WithClass(fault.User, err)))
@@ -148,7 +148,7 @@ func (a *agent) sweep(j *job) {
 
 // blame ends the attempts that died with an executor.
 func (a *agent) blame(c *child, x exit) {
-	j, v := c.job, c.verdict
+	j, v := c.job, c.killReason
 	var victims []*attempt
 	for _, t := range j.attempts {
 		if t.sent || !c.loaded && (v == nil || v.what != "") {
@@ -158,12 +158,12 @@ func (a *agent) blame(c *child, x exit) {
 	slices.SortFunc(victims, func(s, t *attempt) int { return strings.Compare(s.name, t.name) })
 	death := &deathError{}
 	if v == nil {
-		v = &verdict{}
+		v = &killReason{}
 		v.what, death.frames, v.class = x.cause()
 		v.what = fmt.Sprintf("the executor died %s: %s", j.whatRan(victims), v.what)
 	} else {
 		d := parseDump(x.dump)
-		death.frames = d.atWork()
+		death.frames = d.userFrames()
 	}
 	death.text = v.what
 	if v.what != "" {
@@ -173,7 +173,7 @@ func (a *agent) blame(c *child, x exit) {
 	for _, t := range victims {
 		err := fault.WithClass(v.class, death)
 		if !t.stopBy.IsZero() {
-			err = t.disobeyed(death.frames)
+			err = t.ignoredStop(death.frames)
 		}
 		a.fail(t, err)
 	}
@@ -196,7 +196,7 @@ func (j *job) whatRan(victims []*attempt) string {
 		names[i] = t.name
 		stages[t.order.GetTask().GetStage()] = true
 	}
-	return fmt.Sprintf("while it ran %s (%s)", some(names), some(j.operators(stages)))
+	return fmt.Sprintf("while it ran %s (%s)", abbreviate(names), abbreviate(j.operators(stages)))
 }
 
 // operators names the operators of stages, with the source lines that made them.
@@ -216,24 +216,24 @@ func (j *job) operators(stages map[int32]bool) []string {
 	return names
 }
 
-func some(names []string) string {
+func abbreviate(names []string) string {
 	if more := len(names) - maxNamed; more > 0 {
 		return fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), more)
 	}
 	return strings.Join(names, ", ")
 }
 
-// condemn kills an executor after it has printed its stacks.
-func (a *agent) condemn(c *child, v *verdict) {
-	c.verdict = v
+// killExecutor kills an executor after it has printed its stacks.
+func (a *agent) killExecutor(c *child, v *killReason) {
+	c.killReason = v
 	c.dumpAndKill(a.config.waits.dump)
 }
 
 // checkLoading kills executors that take too long to load their job.
 func (a *agent) checkLoading(now time.Time) {
 	for c := range a.children {
-		if c.verdict == nil && !c.loadBy.IsZero() && now.After(c.loadBy) {
-			a.condemn(c, &verdict{
+		if c.killReason == nil && !c.loadBy.IsZero() && now.After(c.loadBy) {
+			a.killExecutor(c, &killReason{
 				what:  fmt.Sprintf("the job did not load within %v: does an init function or the function Job hang?", a.config.waits.load),
 				class: fault.User,
 			})
@@ -248,13 +248,13 @@ func (a *agent) checkAttempts(now time.Time) {
 	for _, t := range a.attempts {
 		c := t.job.child
 		switch {
-		case !t.sent || c.verdict != nil:
-		case t.stopBy.IsZero() && now.Sub(t.grew) > a.config.StuckAfter:
+		case !t.sent || c.killReason != nil:
+		case t.stopBy.IsZero() && now.Sub(t.progressAt) > a.config.StuckAfter:
 			t.stuck = true
-			operators := some(t.job.operators(map[int32]bool{t.order.GetTask().GetStage(): true}))
+			operators := abbreviate(t.job.operators(map[int32]bool{t.order.GetTask().GetStage(): true}))
 			a.halt(t, fmt.Sprintf("the attempt finished no record for %v: does the function ever return? It is one of %s", a.config.StuckAfter, operators))
-		case !t.stopBy.IsZero() && now.After(t.stopBy) && (!t.job.busy() || now.Sub(t.grew) > a.config.StuckAfter):
-			a.condemn(c, &verdict{
+		case !t.stopBy.IsZero() && now.After(t.stopBy) && (!t.job.busy() || now.Sub(t.progressAt) > a.config.StuckAfter):
+			a.killExecutor(c, &killReason{
 				what:  fmt.Sprintf("the executor was killed because its attempt %s did not stop: %s", t.name, t.reason),
 				class: fault.Interrupted,
 			})
@@ -262,7 +262,7 @@ func (a *agent) checkAttempts(now time.Time) {
 	}
 }
 
-// busy tells whether the job's executor has attempts that were not stopped.
+// busy reports whether the job's executor has attempts that were not stopped.
 func (j *job) busy() bool {
 	for _, t := range j.attempts {
 		if t.sent && t.stopBy.IsZero() {

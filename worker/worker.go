@@ -17,21 +17,21 @@ import (
 
 // Worker is the agent of one machine.
 type Worker struct {
-	config      Config
-	id          string
-	dir         *directory
-	incarnation string
-	listener    net.Listener
-	monitors    net.Listener // of Config.Metrics; nil if there is none
-	address     string       // where others reach it
-	spawner     *spawner
-	plugins     *plugins.Store // and programs
-	logs        *logs
-	outputs     *outputs
-	pauseWithin chan time.Duration // the time within which to pause; capacity 1, never closed
-	hidden      []string           // from jobs; nil if they are not confined
-	open        string             // why they are not
-	groups      *confine.Groups    // with the limits of executors; nil if there are none
+	config           Config
+	id               string
+	dir              *directory
+	incarnation      string
+	listener         net.Listener
+	metricsListener  net.Listener // of Config.Metrics; nil if there is none
+	address          string       // where others reach it
+	spawner          *spawner
+	plugins          *plugins.Store // and programs
+	logs             *logs
+	outputs          *outputs
+	shutdownWithin   chan time.Duration // the argument of Shutdown; capacity 1, never closed
+	hidden           []string           // the paths that jobs must not see; nil if jobs are unconfined
+	unconfinedReason string             // why jobs run without a sandbox; empty if they have one
+	groups           *confine.Groups    // with the limits of executors; nil if there are none
 }
 
 // New opens the data directory and listens. It starts nothing. Run must be called once.
@@ -44,7 +44,7 @@ func New(config Config) (*Worker, error) {
 	if err != nil {
 		return nil, err
 	}
-	w := &Worker{config: config, id: dir.identity.ID, dir: dir, spawner: newSpawner(), pauseWithin: make(chan time.Duration, 1)}
+	w := &Worker{config: config, id: dir.identity.ID, dir: dir, spawner: newSpawner(), shutdownWithin: make(chan time.Duration, 1)}
 	w.confine()
 	if err := w.prepare(); err != nil {
 		return nil, errors.Join(err, dir.close())
@@ -70,21 +70,21 @@ func (w *Worker) prepare() (err error) {
 		return errors.Join(fmt.Errorf("other machines can't reach this worker at %s: set --advertise", w.address), w.listener.Close())
 	}
 	w.incarnation = lowerText()
-	switch k := w.dir.kept; {
-	case k == nil:
-	case k.Address == w.address:
-		w.incarnation = k.Incarnation
+	switch state := w.dir.restart; {
+	case state == nil:
+	case state.Address == w.address:
+		w.incarnation = state.Incarnation
 	default:
-		w.dir.doubt = fmt.Errorf("its address was %s, which others know, and is %s now", k.Address, w.address)
+		w.dir.restartErr = fmt.Errorf("its address was %s, which others know, and is %s now", state.Address, w.address)
 		if err := w.dir.forget(); err != nil {
 			return errors.Join(err, w.listener.Close())
 		}
 	}
-	if w.dir.doubt != nil {
-		w.config.Log.Warn("can't use the outputs of the previous process, so its work is done again", "reason", w.dir.doubt)
+	if w.dir.restartErr != nil {
+		w.config.Log.Warn("can't use the outputs of the previous process, so its work is done again", "reason", w.dir.restartErr)
 	}
 	if w.config.Metrics != "" {
-		if w.monitors, err = serve.Listen(w.config.Metrics, true); err != nil {
+		if w.metricsListener, err = serve.Listen(w.config.Metrics, true); err != nil {
 			return errors.Join(err, w.listener.Close())
 		}
 	}
@@ -94,8 +94,8 @@ func (w *Worker) prepare() (err error) {
 // listen listens on the configured address. If that has no fixed port, it uses the port of the previous process, unless
 // the port is taken.
 func (w *Worker) listen() (net.Listener, error) {
-	if host, port, err := net.SplitHostPort(w.config.Listen); err == nil && port == "0" && w.dir.kept != nil {
-		_, port, _ = net.SplitHostPort(w.dir.kept.Listen) //nolint:errcheck // a listener had that address
+	if host, port, err := net.SplitHostPort(w.config.Listen); err == nil && port == "0" && w.dir.restart != nil {
+		_, port, _ = net.SplitHostPort(w.dir.restart.Listen) //nolint:errcheck // a listener had that address
 		if l, err := serve.Listen(net.JoinHostPort(host, port), w.config.Insecure || w.config.Credentials != nil); err == nil {
 			return l, nil
 		}
@@ -125,9 +125,9 @@ func (w *Worker) Run(ctx context.Context) error {
 		return nil
 	})
 	g.Go(func() error { return a.link.run(ctx) })
-	if w.monitors != nil {
+	if w.metricsListener != nil {
 		g.Go(func() error {
-			return serve.HTTP(ctx, serve.LimitUnauthenticated(w.monitors), serve.Health(a.isLive, a.isReady, serve.Open, a.meter.registry))
+			return serve.HTTP(ctx, serve.LimitUnauthenticated(w.metricsListener), serve.Health(a.isLive, a.isReady, serve.Open, a.metrics.registry))
 		})
 	}
 	g.Go(func() error {
@@ -135,7 +135,7 @@ func (w *Worker) Run(ctx context.Context) error {
 		case <-a.ready:
 		case <-ctx.Done():
 		}
-		// The workers serve HTTP alone.
+		// Workers serve only HTTP.
 		mux := serve.NewMux(w.listener, w.config.Credentials)
 		g.Go(func() error { return mux.Run(ctx) })
 		if err := errors.Join(mux.GRPC().Close(), mux.UnauthenticatedGRPC().Close(), mux.Raft().Close()); err != nil {

@@ -15,7 +15,7 @@ import (
 // calls on its own goroutine.
 func Refusing(t *testing.T, errno unix.Errno, calls []uint32, f func()) {
 	t.Helper()
-	if err := watch(calls, func(question) (reply, error) { return refuse(errno), nil }, f); err != nil {
+	if err := watch(calls, func(notification) (reply, error) { return refuse(errno), nil }, f); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -24,13 +24,13 @@ func Refusing(t *testing.T, errno unix.Errno, calls []uint32, f func()) {
 // directory.
 func WithoutDirSync(t *testing.T, errno unix.Errno, f func()) {
 	t.Helper()
-	err := watch(fsyncs, func(q question) (reply, error) {
+	err := watch(fsyncs, func(q notification) (reply, error) {
 		path, err := pathOf(q.args[0])
 		if err != nil {
 			return reply{}, err
 		}
 		if info, err := os.Stat(path); err != nil || !info.IsDir() {
-			return goOn, err
+			return proceed, err
 		}
 		return refuse(errno), nil
 	}, f)
@@ -46,17 +46,17 @@ const silly = ".nfs"
 // files on its own goroutine.
 func OnNFS(t *testing.T, f func()) {
 	t.Helper()
-	err := watch([]uint32{unix.SYS_UNLINKAT}, func(q question) (reply, error) {
+	err := watch([]uint32{unix.SYS_UNLINKAT}, func(q notification) (reply, error) {
 		path, err := removed(q)
 		if err != nil {
 			return reply{}, err
 		}
 		if q.args[2]&unix.AT_REMOVEDIR != 0 {
-			return goOn, forget(path)
+			return proceed, forget(path)
 		}
 		switch open, err := isOpen(path); {
 		case err != nil || !open:
-			return goOn, err
+			return proceed, err
 		case strings.HasPrefix(filepath.Base(path), silly):
 			return refuse(unix.EBUSY), nil
 		}
@@ -68,7 +68,7 @@ func OnNFS(t *testing.T, f func()) {
 }
 
 // removed returns the path in a call of unlinkat.
-func removed(q question) (string, error) {
+func removed(q notification) (string, error) {
 	memory, err := os.Open("/proc/self/mem")
 	if err != nil {
 		return "", err

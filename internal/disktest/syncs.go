@@ -34,7 +34,7 @@ var fsyncs = []uint32{unix.SYS_FSYNC, unix.SYS_FDATASYNC}
 func run(t *testing.T, write func(dir string) error, broken int) (synced []string, err error) {
 	t.Helper()
 	dir := t.TempDir()
-	watching := watch(fsyncs, func(q question) (reply, error) {
+	watching := watch(fsyncs, func(q notification) (reply, error) {
 		path, err := pathOf(q.args[0])
 		if err != nil {
 			return reply{}, err
@@ -44,13 +44,13 @@ func run(t *testing.T, write func(dir string) error, broken int) (synced []strin
 			return reply{}, err
 		}
 		if !filepath.IsLocal(name) {
-			return goOn, nil
+			return proceed, nil
 		}
 		synced = append(synced, name)
 		if len(synced) == broken+1 {
 			return refuse(unix.EIO), nil
 		}
-		return goOn, nil
+		return proceed, nil
 	}, func() { err = write(dir) })
 	if watching != nil {
 		t.Fatal(watching)

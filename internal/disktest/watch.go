@@ -18,7 +18,7 @@ import (
 //
 // A filter for system calls (seccomp) blocks each call of one thread until there is an answer. A thread can't remove
 // its filter, so f runs on a separate thread, which ends with it.
-func watch(calls []uint32, answer func(question) (reply, error), f func()) error {
+func watch(calls []uint32, answer func(notification) (reply, error), f func()) error {
 	ended, end, err := os.Pipe() // end is closed when f returns
 	if err != nil {
 		return err
@@ -67,8 +67,8 @@ func filter(calls []uint32) (listener int, err error) {
 	return int(fd), nil
 }
 
-// question is the kernel's struct seccomp_notif.
-type question struct {
+// notification is the kernel's struct seccomp_notif.
+type notification struct {
 	id         uint64
 	pid, flags uint32
 	call       int32
@@ -85,13 +85,13 @@ type reply struct {
 	flags uint32
 }
 
-// goOn lets the kernel make the call normally (SECCOMP_USER_NOTIF_FLAG_CONTINUE).
-var goOn = reply{flags: 1}
+// proceed lets the kernel make the call normally (SECCOMP_USER_NOTIF_FLAG_CONTINUE).
+var proceed = reply{flags: 1}
 
 func refuse(errno unix.Errno) reply { return reply{errno: -int32(errno)} }
 
 // serve answers the listener's questions until the other end of the pipe ended is closed.
-func serve(listener, ended int, answer func(question) (reply, error)) error {
+func serve(listener, ended int, answer func(notification) (reply, error)) error {
 	var r reply
 	repeated := false // a signal interrupted the call before the answer, so the kernel asks again
 	for {
@@ -105,7 +105,7 @@ func serve(listener, ended int, answer func(question) (reply, error)) error {
 			}
 			continue
 		}
-		var q question
+		var q notification
 		if err := ioctl(listener, unix.SECCOMP_IOCTL_NOTIF_RECV, unsafe.Pointer(&q)); err != nil {
 			if errors.Is(err, unix.ENOENT) || errors.Is(err, unix.EINTR) { // a signal interrupted the call before the question was read
 				continue

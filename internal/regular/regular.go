@@ -1,5 +1,5 @@
 // Package regular opens files in directories that the code of a job can write to. Masters and agents see more than that code does, so they
-// must not follow a link that it has left there, nor wait at a pipe.
+// must not follow a link that it has left there, nor block on a named pipe.
 package regular
 
 import (
@@ -26,14 +26,14 @@ func Open(path string) (*os.File, error) {
 	return f, nil
 }
 
-// Read returns the beginning of a regular file: all of it, or most bytes.
-func Read(path string, most int64) ([]byte, error) {
+// Read returns the contents of a regular file, up to limit bytes.
+func Read(path string, limit int64) ([]byte, error) {
 	f, err := Open(path)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	return io.ReadAll(io.LimitReader(f, most))
+	return io.ReadAll(io.LimitReader(f, limit))
 }
 
 // OpenDir opens a directory. It fails if the last element of the path is a link.
@@ -41,5 +41,5 @@ func OpenDir(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_DIRECTORY, 0)
 }
 
-// PathOf returns a name for an open directory, which means the same one whatever takes its place.
+// PathOf returns a path that refers to an open directory, even after that was renamed or replaced.
 func PathOf(dir *os.File) string { return fmt.Sprintf("/proc/self/fd/%d", dir.Fd()) }

@@ -36,7 +36,7 @@ func Strays(environ, known []string) []Stray {
 	return strays
 }
 
-// Similar returns the known name that needs the fewest changed letters, or an empty text if it needs too many.
+// Similar returns the known name that needs the fewest changed letters, or an empty string if it needs too many.
 func Similar(name string, known []string) (found string) {
 	least := 1 + (len(strings.TrimPrefix(name, prefix))+1)/3 // of four letters one may be wrong, of six two
 	for _, k := range known {

@@ -1,4 +1,4 @@
-// Package terminal keeps texts of users from steering a terminal: from moving the cursor, changing colours or reordering a line.
+// Package terminal sanitizes untrusted text, so that it can't move a terminal's cursor, change its colours or reorder a line.
 package terminal
 
 import (
@@ -9,26 +9,26 @@ import (
 	"unicode/utf8"
 )
 
-func steers(r rune) bool {
+func isControl(r rune) bool {
 	return unicode.IsControl(r) || unicode.In(r, unicode.Zl, unicode.Zp, unicode.Bidi_Control)
 }
 
-// Line replaces each character that would steer a terminal by a question mark.
+// Line replaces each control character by a question mark.
 func Line(text string) string { return replace(text, "") }
 
 // Lines is Line for a text of several lines, such as an error with a stack.
 func Lines(text string) string { return replace(text, "\n\t") }
 
-func replace(text, but string) string {
+func replace(text, allowed string) string {
 	return strings.Map(func(r rune) rune {
-		if steers(r) && !strings.ContainsRune(but, r) {
+		if isControl(r) && !strings.ContainsRune(allowed, r) {
 			return '?'
 		}
 		return r
 	}, text)
 }
 
-// JSON returns the writer for a json.Encoder. It escapes the characters that steer a terminal and that the encoder leaves as they are.
+// JSON returns the writer for a json.Encoder. It escapes the control characters that the encoder leaves as they are.
 func JSON(to io.Writer) io.Writer { return jsonWriter{to} }
 
 type jsonWriter struct{ to io.Writer }
@@ -37,7 +37,7 @@ type jsonWriter struct{ to io.Writer }
 func (w jsonWriter) Write(p []byte) (int, error) {
 	escaped := make([]byte, 0, len(p))
 	for _, r := range string(p) {
-		if r > '~' && steers(r) {
+		if r > '~' && isControl(r) {
 			escaped = fmt.Appendf(escaped, `\u%04x`, r)
 		} else {
 			escaped = utf8.AppendRune(escaped, r)

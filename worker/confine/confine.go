@@ -1,9 +1,4 @@
-// Package confine runs a program that can't reach what others have left to it by mistake: directories that are hidden from it, and the memory,
-// files and signals of processes outside. It needs no privileges, but user namespaces.
-//
-// The program runs in namespaces of its own. Prepare makes a command start there, but first with the confining program itself, whose Enter hides
-// the directories, gives up its capabilities and starts the program. A Curtain hides more while it runs. Package worker starts
-// executors in this way.
+// Prepare changes a command so that it starts in a sandbox. self is the command line of the init process, which gets the argument of Enter appended.
 package confine
 
 import (
@@ -21,22 +16,22 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Room says what a program sees. All paths are absolute and without symbolic links.
-type Room struct {
+// Sandbox describes the mounts that a program sees. All paths are absolute and without symbolic links.
+type Sandbox struct {
 	Hide []string `json:"hide"`           // directories and files that disappear; those that don't exist are ignored
 	Keep []string `json:"keep,omitempty"` // directories below them that stay
 	Read []string `json:"read,omitempty"` // the same, but the program can't change them
 
-	Curtain *Curtain `json:"-"` // hides more directories later; may be nil
+	Masker *Masker `json:"-"` // hides more directories later; may be nil
 }
 
-// order is what Enter has to do.
-type order struct {
-	Room
-	Program string   `json:"program,omitempty"` // empty: only try whether this machine can do it
+// spec is the argument of Enter, which Prepare passes as JSON.
+type spec struct {
+	Sandbox
+	Program string   `json:"program,omitempty"` // empty: only check whether this machine can do it
 	Args    []string `json:"args,omitempty"`
 	Files   int      `json:"files,omitempty"` // how many descriptors it inherits
-	Later   bool     `json:"later,omitempty"` // the next descriptor is that of a Curtain
+	Later   bool     `json:"later,omitempty"` // the next descriptor is that of a Masker
 }
 
 // capabilities are those that Enter needs in the program's namespaces.
@@ -45,14 +40,14 @@ var capabilities = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP}
 // Command is the command of fletch that calls Enter.
 var Command = []string{"/proc/self/exe", "executor", "confine"}
 
-// Prepare changes a command so that it starts in a room. self is the command line of the program whose Enter gets one more argument.
-func Prepare(cmd *exec.Cmd, r Room, self ...string) error {
-	text, err := json.Marshal(order{r, cmd.Path, cmd.Args, 3 + len(cmd.ExtraFiles), r.Curtain != nil})
+// Prepare changes a command so that it starts in a sandbox. self is the command line of the program whose Enter gets one more argument.
+func Prepare(cmd *exec.Cmd, r Sandbox, self ...string) error {
+	text, err := json.Marshal(spec{r, cmd.Path, cmd.Args, 3 + len(cmd.ExtraFiles), r.Masker != nil})
 	if err != nil {
 		return err
 	}
-	if r.Curtain != nil {
-		cmd.ExtraFiles = append(slices.Clone(cmd.ExtraFiles), r.Curtain.theirs)
+	if r.Masker != nil {
+		cmd.ExtraFiles = append(slices.Clone(cmd.ExtraFiles), r.Masker.theirs)
 	}
 	cmd.Path, cmd.Args = self[0], append(slices.Clone(self), string(text))
 	if cmd.SysProcAttr == nil {
@@ -90,27 +85,27 @@ func mappings(kind string, own int) (same []syscall.SysProcIDMap, err error) {
 	return same, nil
 }
 
-// Possible returns why programs can't be confined to such a room here, or nil. It starts a process, with the same self as Prepare.
-func Possible(r Room, self ...string) error {
+// Possible returns why programs can't be confined to such a sandbox here, or nil. It starts a process, with the same self as Prepare.
+func Possible(r Sandbox, self ...string) error {
 	cmd := exec.Command("") //nolint:noctx // it does nothing that waits
 	cmd.Dir = "/"           // this process may be in a directory that is hidden
 	if err := Prepare(cmd, r, self...); err != nil {
 		return err
 	}
-	said, err := cmd.CombinedOutput()
-	if text := strings.TrimSpace(string(said)); err != nil && text != "" {
+	output, err := cmd.CombinedOutput()
+	if text := strings.TrimSpace(string(output)); err != nil && text != "" {
 		return fmt.Errorf("%w: %s", err, text)
 	}
 	return err
 }
 
-// Enter confines this process, runs the program, and ends this process as the program has ended. It returns only an error, or nil if there was nothing to run.
+// Enter sets up the sandbox, runs the program, and exits with the program's status. It returns only on failure, or with nil if there is no program.
 func Enter(text string) error {
 	if os.Getpid() != 1 { // it would change the machine
 		return errors.New("only Fletch itself confines programs, in namespaces that it has made")
 	}
 	runtime.LockOSThread() // capabilities belong to a thread
-	var o order
+	var o spec
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		return fmt.Errorf("confine a program: %w", err)
 	}
@@ -123,7 +118,7 @@ func Enter(text string) error {
 	return o.run()
 }
 
-func (o *order) enter() error {
+func (o *spec) enter() error {
 	here, err := os.Getwd()
 	if err != nil {
 		return err
@@ -132,7 +127,7 @@ func (o *order) enter() error {
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
 		return fmt.Errorf("mount: %w", err)
 	}
-	// With the program's own numbers of processes. A container may refuse that, and then the program sees the numbers outside.
+	// Show the PIDs of the new namespace. A container may refuse that, and then the program sees those of the host.
 	_ = unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "") //nolint:errcheck // see above
 	// The control groups that limit the program belong to its user. With them it could lift its limits, and end the processes outside.
 	err = unix.MountSetattr(unix.AT_FDCWD, groupsRoot, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
@@ -142,7 +137,7 @@ func (o *order) enter() error {
 	if err := o.hide(); err != nil {
 		return err
 	}
-	// The working directory still is the one below what hides it now, and its parents would be those.
+	// The working directory still refers to the mount beneath the mask, so ".." would lead to hidden directories.
 	if err := os.Chdir(here); err != nil {
 		return err
 	}
@@ -154,15 +149,15 @@ func (o *order) enter() error {
 	return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)
 }
 
-// view is a directory that stays visible.
-type view struct {
+// bindMount is a directory that stays visible.
+type bindMount struct {
 	path string
 	tree int // a detached copy of its mount
 }
 
-// hide covers what is hidden, and puts back what stays.
-func (r *Room) hide() error {
-	var views []view
+// hide masks the hidden paths, and mounts the visible directories over the masks.
+func (r *Sandbox) hide() error {
+	var binds []bindMount
 	for i, path := range slices.Concat(r.Keep, r.Read) {
 		tree, err := unix.OpenTree(unix.AT_FDCWD, path, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
 		if err == nil && i >= len(r.Keep) {
@@ -171,16 +166,16 @@ func (r *Room) hide() error {
 		if err != nil {
 			return &os.PathError{Op: "keep", Path: path, Err: err}
 		}
-		views = append(views, view{path, tree})
+		binds = append(binds, bindMount{path, tree})
 	}
-	covered := func(path string) bool {
+	masked := func(path string) bool {
 		return slices.ContainsFunc(r.Hide, func(h string) bool { return h != path && within(path, h) })
 	}
 	for _, path := range r.Hide {
-		if covered(path) {
+		if masked(path) {
 			continue
 		}
-		if err := cover(path, views); err != nil {
+		if err := mask(path, binds); err != nil {
 			return &os.PathError{Op: "hide", Path: path, Err: err}
 		}
 	}
@@ -192,8 +187,8 @@ func within(path, dir string) bool { return path == dir || strings.HasPrefix(pat
 // notice is the name of a file in hidden directories. Explain looks for it.
 const notice = "hidden-from-jobs"
 
-// cover hides a directory or a file.
-func cover(path string, views []view) error {
+// mask mounts an empty tmpfs over a directory, or /dev/null over a file.
+func mask(path string, binds []bindMount) error {
 	info, err := os.Stat(path)
 	if errors.Is(err, os.ErrNotExist) {
 		return nil
@@ -210,7 +205,7 @@ func cover(path string, views []view) error {
 	if err := os.WriteFile(filepath.Join(path, notice), []byte("Fletch hides this directory from the code of jobs.\n"), 0o444); err != nil { //nolint:gosec // all may read it
 		return err
 	}
-	for _, v := range views {
+	for _, v := range binds {
 		if !within(v.path, path) {
 			continue
 		}

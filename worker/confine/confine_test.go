@@ -77,8 +77,8 @@ func try(what string, args []string) error {
 		cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: uint32(id), Gid: uint32(id), NoSetGroups: os.Geteuid() != 0}}
 		return cmd.Run()
 	case "enter": // outside of new namespaces
-		said, err := exec.Command("/proc/self/exe", "confine", "{}").CombinedOutput()
-		fmt.Printf("%s", said)
+		output, err := exec.Command("/proc/self/exe", "confine", "{}").CombinedOutput()
+		fmt.Printf("%s", output)
 		return err
 	case "move": // to another control group
 		dir, err := os.Open(args[0])
@@ -162,18 +162,18 @@ func try(what string, args []string) error {
 
 var self = []string{"/proc/self/exe", "confine"}
 
-// confined runs this program in a room. It returns what it has printed.
-func confined(t *testing.T, r Room, args ...string) string {
+// confined runs this program in a sandbox. It returns what it has printed.
+func confined(t *testing.T, r Sandbox, args ...string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", append([]string{"try"}, args...)...)
 	if err := Prepare(cmd, r, self...); err != nil {
 		t.Fatal(err)
 	}
-	said, err := cmd.CombinedOutput()
+	output, err := cmd.CombinedOutput()
 	if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 		t.Fatal(err)
 	}
-	return string(said)
+	return string(output)
 }
 
 func write(t *testing.T, path, text string) string {
@@ -187,7 +187,7 @@ func write(t *testing.T, path, text string) string {
 	return path
 }
 
-func TestRoom(t *testing.T) {
+func TestSandbox(t *testing.T) {
 	dir, err := filepath.EvalSymlinks(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -198,7 +198,7 @@ func TestRoom(t *testing.T) {
 	plugin := write(t, dir+"/state/plugins/a", "the code")
 	file := write(t, dir+"/file", "of the user")
 	alone := write(t, dir+"/alone", "a secret without a directory")
-	room := Room{Hide: []string{dir + "/state", dir + "/state/work", alone, dir + "/none"}, Keep: []string{dir + "/state/work/own"}, Read: []string{dir + "/state/plugins"}}
+	sandbox := Sandbox{Hide: []string{dir + "/state", dir + "/state/work", alone, dir + "/none"}, Keep: []string{dir + "/state/work/own"}, Read: []string{dir + "/state/plugins"}}
 	for _, try := range []struct{ what, want string }{
 		{"read " + secret, "no such file or directory: Fletch hides " + dir + "/state from jobs"},
 		{"read " + other, "no such file or directory: Fletch hides " + dir + "/state from jobs"},
@@ -216,9 +216,9 @@ func TestRoom(t *testing.T) {
 		{"unmount " + dir + "/state " + secret, "operation not permitted"},
 		{"uncover " + dir + "/state " + secret, "invalid argument"},
 	} {
-		said := confined(t, room, strings.Fields(try.what)...)
-		if try.want == "" && said != "" || !strings.Contains(said, try.want) || strings.Contains(said, "the secret") {
-			t.Errorf("%s: %q, want %q", try.what, said, try.want)
+		output := confined(t, sandbox, strings.Fields(try.what)...)
+		if try.want == "" && output != "" || !strings.Contains(output, try.want) || strings.Contains(output, "the secret") {
+			t.Errorf("%s: %q, want %q", try.what, output, try.want)
 		}
 	}
 	another := os.Geteuid()
@@ -226,8 +226,8 @@ func TestRoom(t *testing.T) {
 		another = 1
 	}
 	for _, try := range []string{"identify", "become " + strconv.Itoa(another)} {
-		if said := confined(t, room, strings.Fields(try)...); said != "" {
-			t.Errorf("%s: %s", try, said)
+		if output := confined(t, sandbox, strings.Fields(try)...); output != "" {
+			t.Errorf("%s: %s", try, output)
 		}
 	}
 	if text, err := os.ReadFile(own); err != nil || string(text) != "changed" {
@@ -235,8 +235,8 @@ func TestRoom(t *testing.T) {
 	}
 }
 
-// TestCurtain hides directories from a program that runs. Their owner can still remove them.
-func TestCurtain(t *testing.T) {
+// TestMasker hides directories from a program that runs. Their owner can still remove them.
+func TestMasker(t *testing.T) {
 	dir := t.TempDir()
 	staged, other := write(t, dir+"/st\xffaged/part", "staged "), write(t, dir+"/other/file", "other ")
 	must := func(err error) {
@@ -246,10 +246,10 @@ func TestCurtain(t *testing.T) {
 		}
 	}
 	must(os.Symlink("other", dir+"/link"))
-	curtain, err := NewCurtain()
+	masker, err := NewMasker()
 	must(err)
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "try", "lines")
-	must(Prepare(cmd, Room{Curtain: curtain}, self...))
+	must(Prepare(cmd, Sandbox{Masker: masker}, self...))
 	in, err := cmd.StdinPipe()
 	must(err)
 	out, err := cmd.StdoutPipe()
@@ -265,17 +265,17 @@ func TestCurtain(t *testing.T) {
 		}
 	}
 	reads(staged, "staged <nil>")
-	must(curtain.Hide([]string{filepath.Dir(staged), dir + "/none", dir + "/link"}, time.Hour))
+	must(masker.Hide([]string{filepath.Dir(staged), dir + "/none", dir + "/link"}, time.Hour))
 	reads(staged, "Fletch hides")
 	reads(other, "other <nil>")
 	late := write(t, dir+"/none/part", "late ")
-	must(curtain.Hide([]string{dir + "/none"}, time.Hour))
+	must(masker.Hide([]string{dir + "/none"}, time.Hour))
 	reads(late, "Fletch hides")
 	must(os.Rename(filepath.Dir(staged), dir+"/dead"))
 	must(os.RemoveAll(dir + "/dead"))
-	must(errors.Join(in.Close(), cmd.Wait(), curtain.Close()))
-	if err := curtain.Hide([]string{dir}, time.Hour); err == nil {
-		t.Error("a closed curtain hides")
+	must(errors.Join(in.Close(), cmd.Wait(), masker.Close()))
+	if err := masker.Hide([]string{dir}, time.Hour); err == nil {
+		t.Error("a closed masker hides")
 	}
 }
 
@@ -289,11 +289,11 @@ func TestParents(t *testing.T) {
 	write(t, dir+"/own/file", "of this job")
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "try", "read", "../secret")
 	cmd.Dir = dir + "/own"
-	if err := Prepare(cmd, Room{Hide: []string{dir}, Keep: []string{dir + "/own"}}, self...); err != nil {
+	if err := Prepare(cmd, Sandbox{Hide: []string{dir}, Keep: []string{dir + "/own"}}, self...); err != nil {
 		t.Fatal(err)
 	}
-	if said, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(said), "no such file") {
-		t.Errorf("%s, %v", said, err)
+	if output, err := cmd.CombinedOutput(); err == nil || !strings.Contains(string(output), "no such file") {
+		t.Errorf("%s, %v", output, err)
 	}
 }
 
@@ -315,9 +315,9 @@ func TestBusy(t *testing.T) {
 		t.Fatal(err)
 	}
 	cmd := exec.CommandContext(t.Context(), program.Name())
-	said := &strings.Builder{}
-	cmd.Stdout = said
-	if err := Prepare(cmd, Room{Hide: []string{dir}, Read: []string{dir}}, self...); err != nil {
+	output := &strings.Builder{}
+	cmd.Stdout = output
+	if err := Prepare(cmd, Sandbox{Hide: []string{dir}, Read: []string{dir}}, self...); err != nil {
 		t.Fatal(err)
 	}
 	if err := cmd.Start(); err != nil {
@@ -333,7 +333,7 @@ func TestBusy(t *testing.T) {
 		t.Error(err)
 	}
 	if err := cmd.Wait(); err != nil {
-		t.Errorf("%v: %s", err, said)
+		t.Errorf("%v: %s", err, output)
 	}
 }
 
@@ -342,8 +342,8 @@ func TestProcesses(t *testing.T) {
 	if err := outside.Start(); err != nil {
 		t.Fatal(err)
 	}
-	if said := confined(t, Room{}, "signal", strconv.Itoa(outside.Process.Pid)); !strings.Contains(said, "no such process") {
-		t.Errorf("signals: %q", said)
+	if output := confined(t, Sandbox{}, "signal", strconv.Itoa(outside.Process.Pid)); !strings.Contains(output, "no such process") {
+		t.Errorf("signals: %q", output)
 	}
 	if err := outside.Process.Signal(syscall.Signal(0)); err != nil {
 		t.Errorf("the process outside: %v", err)
@@ -352,15 +352,15 @@ func TestProcesses(t *testing.T) {
 		t.Error(err)
 	}
 	_ = outside.Wait()
-	if said := confined(t, Room{}, "orphan"); said != "" {
-		t.Errorf("%q", said)
+	if output := confined(t, Sandbox{}, "orphan"); output != "" {
+		t.Errorf("%q", output)
 	}
-	if said := confined(t, Room{}, "number"); len(said) < len("300\n") {
-		t.Errorf("the programs of all rooms have numbers like %s", said)
+	if output := confined(t, Sandbox{}, "number"); len(output) < len("300\n") {
+		t.Errorf("the programs of all sandboxes have numbers like %s", output)
 	}
 	limited := os.Geteuid() != 0 || kernelHas(6, 14) // an older kernel needs a Group for root's programs
-	if said := confined(t, Room{}, "fork"); strings.Contains(said, "a job may have 900 processes and threads on a worker") != limited {
-		t.Errorf("%q", said)
+	if output := confined(t, Sandbox{}, "fork"); strings.Contains(output, "a job may have 900 processes and threads on a worker") != limited {
+		t.Errorf("%q", output)
 	}
 }
 
@@ -370,7 +370,7 @@ func TestEnds(t *testing.T) {
 		"exit 0": 0, "exit 3": 3 << 8, "die 9": 9, "die 15": 15, "die 11": 2 << 8, // Go's runtime exits after some signals
 	} {
 		cmd := exec.CommandContext(t.Context(), "/proc/self/exe", append([]string{"try"}, strings.Fields(line)...)...)
-		if err := Prepare(cmd, Room{}, self...); err != nil {
+		if err := Prepare(cmd, Sandbox{}, self...); err != nil {
 			t.Fatal(err)
 		}
 		_ = cmd.Run()
@@ -383,7 +383,7 @@ func TestEnds(t *testing.T) {
 // TestProgram finds the process that runs the program, and dumps its stacks as a worker does.
 func TestProgram(t *testing.T) {
 	cmd := exec.CommandContext(t.Context(), "/proc/self/exe", "try", "wait")
-	if err := Prepare(cmd, Room{}, self...); err != nil {
+	if err := Prepare(cmd, Sandbox{}, self...); err != nil {
 		t.Fatal(err)
 	}
 	out, err := cmd.StdoutPipe()
@@ -414,19 +414,19 @@ func TestPossible(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	room := Room{Hide: []string{dir}, Read: []string{dir}}
-	if err := Possible(room, self...); err != nil {
+	sandbox := Sandbox{Hide: []string{dir}, Read: []string{dir}}
+	if err := Possible(sandbox, self...); err != nil {
 		t.Error(err)
 	}
-	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR}, func() { err = Possible(room, self...) })
+	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR}, func() { err = Possible(sandbox, self...) })
 	if err == nil || !strings.Contains(err.Error(), "function not implemented") {
 		t.Errorf("on Linux 5.11: %v", err)
 	}
-	if err := Possible(room, "/bin/sh", "-c", "echo no; exit 3"); err == nil || !strings.Contains(err.Error(), "no") {
+	if err := Possible(sandbox, "/bin/sh", "-c", "echo no; exit 3"); err == nil || !strings.Contains(err.Error(), "no") {
 		t.Error(err)
 	}
-	if said := confined(t, Room{}, "enter"); !strings.Contains(said, "only Fletch itself") {
-		t.Errorf("a call by hand: %q", said)
+	if output := confined(t, Sandbox{}, "enter"); !strings.Contains(output, "only Fletch itself") {
+		t.Errorf("a call by hand: %q", output)
 	}
 }
 
@@ -441,7 +441,7 @@ func TestExplain(t *testing.T) {
 // BenchmarkPossible measures what it costs to start a confined program.
 func BenchmarkPossible(b *testing.B) {
 	for b.Loop() {
-		if err := Possible(Room{}, self...); err != nil {
+		if err := Possible(Sandbox{}, self...); err != nil {
 			b.Fatal(err)
 		}
 	}
@@ -450,7 +450,7 @@ func BenchmarkPossible(b *testing.B) {
 
 // TestGroupsAreReadOnly looks at the mounts that a program has. With a writable control group it could lift its limits, or end the agent.
 func TestGroupsAreReadOnly(t *testing.T) {
-	mounts := confined(t, Room{}, "read", "/proc/self/mounts")
+	mounts := confined(t, Sandbox{}, "read", "/proc/self/mounts")
 	if !strings.Contains(mounts, " /proc ") {
 		t.Fatal(mounts)
 	}

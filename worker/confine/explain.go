@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Explain adds to an error of a confined program what has caused it, if that is known.
+// Explain adds the cause to an error of a confined program, if the sandbox has caused it.
 func Explain(err error) error {
 	var path *fs.PathError
 	if !errors.As(err, &path) {
@@ -27,7 +27,7 @@ func Explain(err error) error {
 	return err
 }
 
-// hiddenAbove returns the hidden directory that a path is in, or an empty text.
+// hiddenAbove returns the hidden directory that a path is in, or an empty string.
 func hiddenAbove(path string) string {
 	for dir := filepath.Dir(path); filepath.IsAbs(dir); dir = filepath.Dir(dir) {
 		if _, err := os.Stat(filepath.Join(dir, notice)); err == nil {

@@ -53,7 +53,7 @@ func NewGroups(memoryBytes int64) (*Groups, error) {
 	return g, nil
 }
 
-// MachineHasGroups tells whether a process could have Groups here, if it were given a group of its own.
+// MachineHasGroups reports whether a process could have Groups here, if it were given a group of its own.
 func MachineHasGroups() bool { return controls(groupsRoot) == nil }
 
 // controls returns an error unless a group has all the controllers.
@@ -94,12 +94,12 @@ func (g *Groups) set(name, value string) error {
 	return os.WriteFile(filepath.Join(g.dir, name), []byte(value), 0)
 }
 
-// Close gives the group back as it was. All programs must have ended.
+// Close restores the unit's group. All programs must have ended.
 func (g *Groups) Close() error {
 	if g == nil {
 		return nil
 	}
-	// What was not begun can't be undone, and systemd removes what is left.
+	// These fail if begin did not get that far, and systemd removes what is left.
 	_ = unix.Rmdir(filepath.Join(g.dir, "jobs"))                                        //nolint:errcheck // see above
 	_ = g.set("cgroup.subtree_control", "-"+strings.ReplaceAll(controllers, " ", " -")) //nolint:errcheck // see above
 	_ = g.set("cgroup.procs", "0")                                                      //nolint:errcheck // see above
@@ -109,7 +109,7 @@ func (g *Groups) Close() error {
 	return nil
 }
 
-// Group is that of one program.
+// Group is the control group of one program.
 type Group struct{ dir *os.File }
 
 // New returns a group for a program, or nil if there are no groups.
@@ -142,15 +142,15 @@ func (g *Group) Apply(cmd *exec.Cmd) {
 	cmd.SysProcAttr.UseCgroupFD, cmd.SysProcAttr.CgroupFD = true, int(g.dir.Fd())
 }
 
-// Narrow hides the other groups in a room. Even where they are read-only, a program could start processes in them, beyond its limits.
-func (g *Group) Narrow(r *Room) {
+// MaskOthers hides the other groups in a sandbox. Even where they are read-only, a program could start processes in them, beyond its limits.
+func (g *Group) MaskOthers(r *Sandbox) {
 	if g != nil {
 		r.Hide, r.Read = append(r.Hide, groupsRoot), append(r.Read, g.dir.Name())
 	}
 }
 
-// RanOut tells whether the kernel has killed the program because the memory for all programs was used up.
-func (g *Group) RanOut() bool {
+// OOMKilled reports whether the kernel has killed the program because the memory for all programs was used up.
+func (g *Group) OOMKilled() bool {
 	if g == nil {
 		return false
 	}

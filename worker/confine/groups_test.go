@@ -17,7 +17,7 @@ func TestGroups(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	run := func(room bool, args ...string) (said string, ranOut bool) {
+	run := func(sandbox bool, args ...string) (output string, oomKilled bool) {
 		t.Helper()
 		group, err := groups.New()
 		if err != nil {
@@ -25,9 +25,9 @@ func TestGroups(t *testing.T) {
 		}
 		cmd := exec.CommandContext(t.Context(), "/proc/self/exe", append([]string{"try"}, args...)...)
 		group.Apply(cmd)
-		if room {
-			var r Room
-			group.Narrow(&r)
+		if sandbox {
+			var r Sandbox
+			group.MaskOthers(&r)
 			if err := Prepare(cmd, r, self...); err != nil {
 				t.Fatal(err)
 			}
@@ -36,25 +36,25 @@ func TestGroups(t *testing.T) {
 		if _, ended := errors.AsType[*exec.ExitError](err); err != nil && !ended {
 			t.Fatal(err)
 		}
-		ranOut = group.RanOut()
+		oomKilled = group.OOMKilled()
 		if err := group.Close(); err != nil {
 			t.Error(err)
 		}
-		return string(text), ranOut
+		return string(text), oomKilled
 	}
-	for _, room := range []bool{true, false} {
-		if said, ranOut := run(room, "allocate", "128"); said != "done\n" || ranOut {
-			t.Errorf("in a room %v, with little memory: %q, %v", room, said, ranOut)
+	for _, sandbox := range []bool{true, false} {
+		if output, oomKilled := run(sandbox, "allocate", "128"); output != "done\n" || oomKilled {
+			t.Errorf("in a sandbox %v, with little memory: %q, %v", sandbox, output, oomKilled)
 		}
-		if said, ranOut := run(room, "allocate", "512"); said != "" || !ranOut {
-			t.Errorf("in a room %v, with too much memory: %q, %v", room, said, ranOut)
+		if output, oomKilled := run(sandbox, "allocate", "512"); output != "" || !oomKilled {
+			t.Errorf("in a sandbox %v, with too much memory: %q, %v", sandbox, output, oomKilled)
 		}
-		if said, ranOut := run(room, "fork"); !strings.Contains(said, fmt.Sprintf("a job may have %d processes and threads", MaxProcesses)) || ranOut {
-			t.Errorf("in a room %v, with too many processes: %q, %v", room, said, ranOut)
+		if output, oomKilled := run(sandbox, "fork"); !strings.Contains(output, fmt.Sprintf("a job may have %d processes and threads", MaxProcesses)) || oomKilled {
+			t.Errorf("in a sandbox %v, with too many processes: %q, %v", sandbox, output, oomKilled)
 		}
 	}
-	if said, _ := run(true, "move", groupsRoot+"/agent"); !strings.Contains(said, "Fletch hides") {
-		t.Errorf("a process in the agent's group: %q", said)
+	if output, _ := run(true, "move", groupsRoot+"/agent"); !strings.Contains(output, "Fletch hides") {
+		t.Errorf("a process in the agent's group: %q", output)
 	}
 	if err := groups.Close(); err != nil {
 		t.Error(err)

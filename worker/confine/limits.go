@@ -13,10 +13,10 @@ import (
 // MaxProcesses is how many processes and threads a confined program may have, with all that it starts.
 const MaxProcesses = 900
 
-// reserved is how many numbers the kernel does not use again (RESERVED_PIDS).
+// reserved is how many low PIDs the kernel does not reuse (RESERVED_PIDS).
 const reserved = 300
 
-// limitProcesses keeps a program from using up the machine's processes. What a kernel can't do, it leaves out.
+// limitProcesses keeps a program from using up the machine's processes. It skips the limits that the kernel lacks.
 func limitProcesses() {
 	most := 1 << 15
 	switch {
@@ -26,12 +26,12 @@ func limitProcesses() {
 		most = MaxProcesses + reserved
 		_ = os.WriteFile("/proc/sys/kernel/pid_max", strconv.AppendInt(nil, int64(most), 10), 0) //nolint:errcheck // see above
 	}
-	// Scripts name files after their process, such as /tmp/sorted.$$. Without this, those of all jobs would have the same few numbers.
+	// Scripts name files after their process, such as /tmp/sorted.$$. Without this, those of all jobs would have the same few PIDs.
 	next := reserved + rand.IntN(most-reserved)
 	_ = os.WriteFile("/proc/sys/kernel/ns_last_pid", strconv.AppendInt(nil, int64(next), 10), 0) //nolint:errcheck // see above
 }
 
-// kernelHas tells whether the kernel is at least that version.
+// kernelHas reports whether the kernel is at least that version.
 func kernelHas(major, minor int) bool {
 	var name unix.Utsname
 	if unix.Uname(&name) != nil {
@@ -44,15 +44,15 @@ func kernelHas(major, minor int) bool {
 	return is > major || is == major && of >= minor
 }
 
-// rootKeeps are the capabilities that root's jobs have used to read and write the files of others. They say nothing about mounts and processes.
-var rootKeeps = map[uintptr]bool{
+// rootCapabilities let root's jobs read and write the files of other users. They grant nothing over mounts and processes.
+var rootCapabilities = map[uintptr]bool{
 	unix.CAP_CHOWN: true, unix.CAP_DAC_OVERRIDE: true, unix.CAP_FOWNER: true, unix.CAP_FSETID: true, unix.CAP_SETUID: true, unix.CAP_SETGID: true,
 }
 
-// dropCapabilities makes sure that the program can't undo what was done.
+// dropCapabilities makes sure that the program can't undo the sandbox.
 func dropCapabilities() error {
 	for c := uintptr(0); c <= unix.CAP_LAST_CAP; c++ {
-		if rootKeeps[c] {
+		if rootCapabilities[c] {
 			continue
 		}
 		if err := unix.Prctl(unix.PR_CAPBSET_DROP, c, 0, 0, 0); err != nil && !errors.Is(err, unix.EINVAL) { // an older kernel has fewer

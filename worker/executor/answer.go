@@ -41,7 +41,7 @@ type answer struct {
 	err      error
 }
 
-// complete tells whether the answer has a result.
+// complete reports whether the answer has a result.
 func (a answer) complete() bool { return a.graph != nil || a.err != nil }
 
 // where names the code that ran last.

@@ -20,12 +20,12 @@ import (
 // running is a running attempt.
 type running struct {
 	*attempt.Running
-	name  string
-	log   *attemptLog
-	told  api.AttemptProgress // the progress that the agent knows
-	turns int64               // coroutine.Turns at the time since; see starves
-	since time.Time
-	steps int64 // the progress's steps that the agent knows: a report includes all attempts that have made progress
+	name     string
+	log      *attemptLog
+	reported api.AttemptProgress // the progress that the agent knows
+	turns    int64               // coroutine.Turns at the time since; see isStarved
+	since    time.Time
+	steps    int64 // the progress's steps that the agent knows: a report includes all attempts that have made progress
 }
 
 // ended is the outcome of an attempt.
@@ -88,7 +88,7 @@ func (x *executor) start(m *api.StartAttempt) error {
 	task, err := j.task(m)
 	omit, unread := api.PlanRecords(m.GetOmit())
 	if err = cmp.Or(err, unread); err != nil {
-		x.tell(&api.AttemptEnded{Attempt: name, Error: api.ErrorOf(fault.WithClass(fault.Permanent, err))})
+		x.sendEnded(&api.AttemptEnded{Attempt: name, Error: api.ErrorOf(fault.WithClass(fault.Permanent, err))})
 		return nil
 	}
 	r := &running{name: name, log: x.newLog(name)}
@@ -145,15 +145,15 @@ func (x *executor) end(e ended) {
 	} else {
 		m.Error = api.ErrorOf(x.job.explain(e.err))
 	}
-	x.tell(m)
+	x.sendEnded(m)
 }
 
-func (x *executor) tell(m *api.AttemptEnded) {
+func (x *executor) sendEnded(m *api.AttemptEnded) {
 	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Ended{Ended: m}})
 }
 
-// explain adds to an error what to do about it: to a disk-full error where to free space, and to others that the job reaches only what is its own.
-// The class stays the same, because another worker may have space.
+// explain adds advice to an error: where to free space if a disk is full, or what the sandbox hides. The class stays the same, because another worker
+// may have space.
 func (j *job) explain(err error) error {
 	if fault.IsDiskFull(err) {
 		return fmt.Errorf("%w: free space for intermediate data in %s on this worker", err, j.dir)
@@ -165,8 +165,8 @@ func (j *job) explain(err error) error {
 // Attempts that take turns on a core wait for seconds.
 const starvedAfter = time.Minute
 
-// starves tells whether the attempt has been waiting for a core for a long time.
-func (r *running) starves(now time.Time) bool {
+// isStarved reports whether the attempt has been waiting for a core for a long time.
+func (r *running) isStarved(now time.Time) bool {
 	turns, waits := r.Coroutine.Turns()
 	if turns != r.turns || r.since.IsZero() {
 		r.turns, r.since = turns, now
@@ -183,7 +183,7 @@ func (x *executor) report(now time.Time) {
 	report := &api.ProgressReport{}
 	for _, r := range x.job.running {
 		rows, bytes, steps := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Steps.Load()
-		if rows != r.told.Rows || bytes != r.told.Bytes || steps != r.steps || r.Progress.Waits.Load() || r.starves(now) {
+		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || r.Progress.Waits.Load() || r.isStarved(now) {
 			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes})
 		}
 	}
@@ -192,6 +192,6 @@ func (x *executor) report(now time.Time) {
 	}
 	for _, p := range report.Attempts {
 		r := x.job.running[p.Attempt]
-		r.told.Rows, r.told.Bytes, r.steps = p.Rows, p.Bytes, r.Progress.Steps.Load()
+		r.reported.Rows, r.reported.Bytes, r.steps = p.Rows, p.Bytes, r.Progress.Steps.Load()
 	}
 }

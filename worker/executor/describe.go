@@ -104,7 +104,7 @@ func startDescriber(config DescribeConfig) (*describer, error) {
 		answer: make(chan []byte, 1), ended: make(chan error, 1),
 	}
 	d.cmd.Args[0] = "fletch"
-	printed := &cutter{w: config.Stderr, left: printedBytes}
+	printed := &truncatingWriter{w: config.Stderr, left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
@@ -140,7 +140,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	case err := <-d.ended:
 		d.ended <- err
 	case <-late.C:
-		why = errLate
+		why = errTimeout
 	case <-ctx.Done():
 		why = context.Cause(ctx)
 	}
@@ -157,7 +157,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 		return nil, a.err
 	case a.complete():
 		return &Description{a.graph, a.protocol}, nil
-	case errors.Is(why, errLate):
+	case errors.Is(why, errTimeout):
 		return nil, userf("%s did not return within %v", a.where(), timeout)
 	case why != nil:
 		return nil, why
@@ -170,13 +170,13 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	return nil, diedError(a.where(), d.cmd.ProcessState)
 }
 
-// AsksHelp tells whether the arguments of a job ask for its help. Package flag's own flags print the help and end the
+// AsksHelp reports whether the arguments of a job ask for its help. Package flag's own flags print the help and end the
 // process with exit code 0.
 func AsksHelp(args []string) bool {
 	return slices.ContainsFunc(args, func(a string) bool { return slices.Contains([]string{"-h", "--h", "-help", "--help"}, a) })
 }
 
-var errLate = errors.New("too late")
+var errTimeout = errors.New("too late")
 
 // reap waits for the child and closes its pipes, which other processes may still hold.
 func (d *describer) reap() error {
@@ -209,13 +209,13 @@ func diedError(where string, state *os.ProcessState) error {
 	return userf("%s ended its process with exit code %d: return an error instead of calling os.Exit or log.Fatal", where, state.ExitCode())
 }
 
-// cutter passes on the first bytes and drops the rest.
-type cutter struct {
+// truncatingWriter passes on the first bytes and drops the rest.
+type truncatingWriter struct {
 	w    io.Writer
 	left int
 }
 
-func (c *cutter) Write(p []byte) (int, error) {
+func (c *truncatingWriter) Write(p []byte) (int, error) {
 	n := min(len(p), c.left)
 	if n == 0 {
 		return len(p), nil

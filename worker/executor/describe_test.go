@@ -272,7 +272,7 @@ func TestDescribeEnds(t *testing.T) {
 	if _, _, err := describes(t, "spawns", "a", "b", pid+"3"); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(started); took > patience {
+	if took := time.Since(started); took > testTimeout {
 		t.Errorf("a process that was left behind kept the caller for %v", took)
 	}
 	vanished(t, pid+"3")
@@ -286,7 +286,7 @@ func vanished(t *testing.T, path string) {
 		t.Error(err)
 		return
 	}
-	for late := time.Now().Add(patience); time.Now().Before(late); {
+	for late := time.Now().Add(testTimeout); time.Now().Before(late); {
 		status, err := os.ReadFile("/proc/" + string(b) + "/stat")
 		if err != nil || bytes.Contains(status, []byte(") Z ")) {
 			return

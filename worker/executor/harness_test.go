@@ -34,8 +34,8 @@ func TestMain(m *testing.M) {
 	goleak.VerifyTestMain(m)
 }
 
-// patience is how long a test waits for something that must happen.
-const patience = 20 * time.Second
+// testTimeout is how long a test waits for something that must happen.
+const testTimeout = 20 * time.Second
 
 // agent plays the agent of one executor in this process.
 type agent struct {
@@ -213,7 +213,7 @@ func (a *agent) send(m *api.AgentMessage) {
 	case a.to <- m:
 	case err := <-a.served:
 		a.t.Fatalf("the executor has ended: %v", err)
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		a.t.Fatal("the executor does not take a message")
 	}
 }
@@ -221,7 +221,7 @@ func (a *agent) send(m *api.AgentMessage) {
 // next returns the next message of a kind. It skips messages of other kinds.
 func next[T any](a *agent) T {
 	a.t.Helper()
-	late := time.After(patience)
+	late := time.After(testTimeout)
 	for {
 		select {
 		case m := <-a.from:
@@ -243,7 +243,7 @@ func (a *agent) leave() error {
 	select {
 	case err := <-a.served:
 		return err
-	case <-time.After(patience):
+	case <-time.After(testTimeout):
 		a.t.Fatal("the executor continues without an agent")
 		return nil
 	}

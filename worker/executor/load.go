@@ -14,7 +14,7 @@ import (
 	"fletch/fault"
 )
 
-// description is what the agent tells about the job.
+// description is the job as the agent has described it.
 type description struct {
 	id    string
 	dir   string // for intermediate data
@@ -25,7 +25,7 @@ type description struct {
 	args         []string
 	stages       []plan.Stage
 	maxLineBytes int
-	maxFailed    int      // how many records may be set aside
+	maxFailed    int      // how many records may be quarantined
 	tickets      []string // for other workers; empty if the cluster has no secret
 	servers      []string // the authorities of the cluster's certificates
 	parallelism  int

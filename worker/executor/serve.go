@@ -126,7 +126,7 @@ func (x *executor) loop() error {
 	for {
 		select {
 		case m := <-x.orders:
-			if err := x.obey(m); err != nil {
+			if err := x.handle(m); err != nil {
 				return fmt.Errorf("order of the agent: %w", err)
 			}
 		case l := <-x.loaded:
@@ -141,8 +141,8 @@ func (x *executor) loop() error {
 	}
 }
 
-// obey carries out an order. An error means that the agent made a mistake.
-func (x *executor) obey(m *api.AgentMessage) error {
+// handle carries out an order. An error means that the agent made a mistake.
+func (x *executor) handle(m *api.AgentMessage) error {
 	switch m := m.Message.(type) {
 	case *api.AgentMessage_Load:
 		if x.loading || x.job != nil {

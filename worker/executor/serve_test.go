@@ -523,7 +523,7 @@ func TestBadOrders(t *testing.T) {
 				if err == nil || !strings.Contains(err.Error(), "order of the agent") {
 					t.Errorf("the executor ends with %v", err)
 				}
-			case <-time.After(patience):
+			case <-time.After(testTimeout):
 				t.Error("the executor is still running")
 			}
 		})

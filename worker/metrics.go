@@ -11,8 +11,8 @@ import (
 	"fletch/storage"
 )
 
-// meter counts what the agent does, for /metrics.
-type meter struct {
+// metrics counts what the agent does, for /metrics.
+type metrics struct {
 	registry  *prometheus.Registry
 	started   prometheus.Counter
 	ended     *prometheus.CounterVec // by outcome
@@ -24,8 +24,8 @@ type meter struct {
 	}
 }
 
-func newMeter(a *agent) *meter {
-	m := &meter{
+func newMetrics(a *agent) *metrics {
+	m := &metrics{
 		registry:  serve.NewRegistry(),
 		started:   prometheus.NewCounter(prometheus.CounterOpts{Name: "fletch_worker_attempts_started_total", Help: "Attempts that were ordered."}),
 		ended:     prometheus.NewCounterVec(prometheus.CounterOpts{Name: "fletch_worker_attempts_ended_total", Help: "Attempts that ended, by outcome."}, []string{"outcome"}),
@@ -59,13 +59,13 @@ func newMeter(a *agent) *meter {
 }
 
 // sends registers a function that returns how many bytes of blocks were sent to other workers.
-func (m *meter) sends(bytes func() int64) {
+func (m *metrics) sends(bytes func() int64) {
 	m.registry.MustRegister(prometheus.NewCounterFunc(
 		prometheus.CounterOpts{Name: "fletch_worker_block_bytes_sent_total", Help: "Shuffle blocks that were sent to other workers."},
 		func() float64 { return float64(bytes()) }))
 }
 
-func (m *meter) stores(yield func(store string, requests, read, written int64)) {
+func (m *metrics) stores(yield func(store string, requests, read, written int64)) {
 	m.traffic.Lock()
 	defer m.traffic.Unlock()
 	for store, t := range m.traffic.byStore {
@@ -74,7 +74,7 @@ func (m *meter) stores(yield func(store string, requests, read, written int64)) 
 }
 
 // conclude counts the end of an attempt.
-func (m *meter) conclude(e *api.AttemptEnded) {
+func (m *metrics) conclude(e *api.AttemptEnded) {
 	m.traffic.Lock()
 	for store, t := range storage.Billed(e.GetResult().GetCounters()) {
 		m.traffic.byStore[store] = m.traffic.byStore[store].Plus(t)

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// limits say how long a master may be silent.
-type limits struct {
+// timeouts limit how long a master may be silent.
+type timeouts struct {
 	late   time.Duration // before other masters are asked whether they lead
 	silent time.Duration // before the worker gives up the stream
 }
@@ -23,15 +23,15 @@ func (e *movedError) Error() string { return "master " + e.to + " leads" }
 
 // watch returns when the stream to a master must be given up, and why. A broken stream is not enough of a sign, because
 // a process that hangs keeps its connections open.
-func (l *link) watch(ctx context.Context, master string, within limits, heard <-chan limits) (err error) {
+func (l *link) watch(ctx context.Context, master string, within timeouts, received <-chan timeouts) (err error) {
 	for err == nil {
-		within, err = l.await(ctx, master, within, heard)
+		within, err = l.await(ctx, master, within, received)
 	}
 	return err
 }
 
 // await waits for the master's next message. It returns when the message after that is due.
-func (l *link) await(ctx context.Context, master string, within limits, heard <-chan limits) (next limits, err error) {
+func (l *link) await(ctx context.Context, master string, within timeouts, received <-chan timeouts) (next timeouts, err error) {
 	late, silent := time.NewTimer(within.late), time.NewTimer(within.silent)
 	defer late.Stop()
 	defer silent.Stop()
@@ -42,19 +42,19 @@ func (l *link) await(ctx context.Context, master string, within limits, heard <-
 	other := make(chan string, 1) // receives the result of the search; never closed
 	for {
 		select {
-		case next := <-heard:
+		case next := <-received:
 			return next, nil
 		case <-late.C:
 			others, self := l.masters.others(master)
 			search.Go(func() {
-				other <- leaderSearch{creds: l.agent.config.Credentials, but: self, longest: l.agent.config.waits.backoff}.find(ctx, others)
+				other <- leaderSearch{creds: l.agent.config.Credentials, exclude: self, maxBackoff: l.agent.config.waits.backoff}.find(ctx, others)
 			})
 		case leader := <-other:
-			return limits{}, &movedError{leader}
+			return timeouts{}, &movedError{leader}
 		case <-silent.C:
-			return limits{}, errSilent
+			return timeouts{}, errSilent
 		case <-ctx.Done():
-			return limits{}, ctx.Err()
+			return timeouts{}, ctx.Err()
 		}
 	}
 }

@@ -12,35 +12,35 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Curtain hides more directories from a program that already runs. What the program has opened there stays open.
+// Masker hides more directories from a program that already runs. What the program has opened there stays open.
 //
-// It is a pair of sockets to the first process, which has kept its capabilities. Each list of directories gets one answer, both in JSON.
-type Curtain struct {
+// It is a pair of sockets to the init process, which has kept its capabilities. Each list of directories gets one answer, both in JSON.
+type Masker struct {
 	ours, theirs *os.File
 	answers      *json.Decoder
 }
 
-// NewCurtain returns a curtain for one Room.
-func NewCurtain() (*Curtain, error) {
+// NewMasker returns a masker for one Sandbox.
+func NewMasker() (*Masker, error) {
 	fds, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_CLOEXEC|unix.SOCK_NONBLOCK, 0)
 	if err != nil {
 		return nil, os.NewSyscallError("socketpair", err)
 	}
-	c := &Curtain{ours: os.NewFile(uintptr(fds[0]), "curtain"), theirs: os.NewFile(uintptr(fds[1]), "curtain")}
+	c := &Masker{ours: os.NewFile(uintptr(fds[0]), "masker"), theirs: os.NewFile(uintptr(fds[1]), "masker")}
 	c.answers = json.NewDecoder(c.ours)
 	return c, nil
 }
 
-// hiding is what Hide asks for.
-type hiding struct {
+// maskRequest is what Hide sends to the init process.
+type maskRequest struct {
 	Dirs [][]byte // a string in JSON would have to be UTF-8
 	Wait time.Duration
 }
 
 // Hide returns when the directories are hidden, or after Close. It ignores those that the program can't reach anyway. If a file system takes
 // longer than wait, Hide returns an error, and its directories are hidden when it answers. One goroutine may call it at a time.
-func (c *Curtain) Hide(dirs []string, wait time.Duration) error {
-	h := hiding{Wait: wait}
+func (c *Masker) Hide(dirs []string, wait time.Duration) error {
+	h := maskRequest{Wait: wait}
 	for _, dir := range dirs {
 		h.Dirs = append(h.Dirs, []byte(dir))
 	}
@@ -54,15 +54,15 @@ func (c *Curtain) Hide(dirs []string, wait time.Duration) error {
 	return errors.New(failed)
 }
 
-// Close follows the end of the program.
-func (c *Curtain) Close() error { return errors.Join(c.ours.Close(), c.theirs.Close()) }
+// Close closes the sockets. Call it after the program has ended.
+func (c *Masker) Close() error { return errors.Join(c.ours.Close(), c.theirs.Close()) }
 
-// serveCurtain hides what it is told to, until the other end is closed or this process ends.
-func serveCurtain(socket *os.File) {
+// serveMasker runs in the init process. It serves requests until the other end is closed or this process ends.
+func serveMasker(socket *os.File) {
 	var begun sync.Map // directories that are hidden, or being hidden
-	for orders := json.NewDecoder(socket); ; {
-		var h hiding
-		if orders.Decode(&h) != nil {
+	for requests := json.NewDecoder(socket); ; {
+		var h maskRequest
+		if requests.Decode(&h) != nil {
 			return
 		}
 		done, waiting := make(chan error, len(h.Dirs)), 0
@@ -73,8 +73,8 @@ func serveCurtain(socket *os.File) {
 			}
 			waiting++
 			go func() {
-				covered, err := coverDirectory(dir)
-				if !covered {
+				masked, err := maskDirectory(dir)
+				if !masked {
 					begun.Delete(dir) // it may be there next time
 				}
 				done <- err
@@ -104,14 +104,14 @@ func collect(done <-chan error, results int, wait time.Duration) string {
 	return ""
 }
 
-// coverDirectory hides a directory, but not what a link in its place leads to.
-func coverDirectory(dir string) (covered bool, err error) {
+// maskDirectory hides a directory, without following a symbolic link.
+func maskDirectory(dir string) (masked bool, err error) {
 	info, err := os.Lstat(dir)
 	if errors.Is(err, fs.ErrPermission) || err == nil && !info.IsDir() {
 		return false, nil
 	}
 	if err == nil {
-		err = cover(dir, nil)
+		err = mask(dir, nil)
 	}
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return false, fmt.Errorf("hide %s: %w", dir, err)

@@ -25,9 +25,9 @@ func (s *session) kept() {
 	}
 }
 
-// pausedBench is a worker that has kept an output from memory, one from disk, and the end of an attempt that was not
+// shutDownBench is a worker that has kept an output from memory, one from disk, and the end of an attempt that was not
 // acknowledged. Another attempt was running.
-func pausedBench(t *testing.T, change func(*Config)) *bench {
+func shutDownBench(t *testing.T, change func(*Config)) *bench {
 	t.Helper()
 	b := newBench(t, change)
 	s := b.master.session()
@@ -40,7 +40,7 @@ func pausedBench(t *testing.T, change func(*Config)) *bench {
 	s.running("words_3")
 	s.start("words", "words_2", 2)
 	receive(t, s.ended, "the end of words_2")
-	b.worker.Pause(100 * time.Millisecond)
+	b.worker.Shutdown(100 * time.Millisecond)
 	s.kept()
 	s.endJob("words") // too late: the next process will hear of it
 	s.release()
@@ -63,9 +63,9 @@ func (b *bench) output(job, attempt string) string {
 	return string(text)
 }
 
-// TestPause lets a process continue with what the previous one held, at the same address and in the same epoch.
-func TestPause(t *testing.T) {
-	b := pausedBench(t, nil)
+// TestShutdown lets a process continue with what the previous one held, at the same address and in the same epoch.
+func TestShutdown(t *testing.T) {
+	b := shutDownBench(t, nil)
 	dir, address, incarnation := b.worker.dir.path, b.worker.Address(), b.worker.incarnation
 	b.run(dir, nil)
 	s := b.master.session()
@@ -83,15 +83,15 @@ func TestPause(t *testing.T) {
 	s.start("words", "words_4", 0)
 	succeeded(t, s.end("words_4"))
 	b.logged("words", `opened "in memory"`)
-	if _, err := os.Stat(keptFile(b.worker.dir.work())); err == nil {
+	if _, err := os.Stat(restartFile(b.worker.dir.work())); err == nil {
 		t.Error("a process after this one could take it for the one before")
 	}
 	s.endJob("words")
 	eventually(t, "all is deleted", func() bool { return len(workFiles(t, b)) <= 1 }, func() string { return fmt.Sprint(workFiles(t, b)) })
 }
 
-// TestPausedInVain changes what a worker has left. The next process is then another incarnation, and holds nothing.
-func TestPausedInVain(t *testing.T) {
+// TestInvalidRestartState changes what a worker has left. The next process is then another incarnation, and holds nothing.
+func TestInvalidRestartState(t *testing.T) {
 	output := func(b *bench) string {
 		files, err := filepath.Glob(filepath.Join(b.worker.dir.work(), "words.*", shuffle.FileName("words_0")))
 		if err != nil || len(files) != 1 {
@@ -99,10 +99,10 @@ func TestPausedInVain(t *testing.T) {
 		}
 		return files[0]
 	}
-	for name, spoil := range map[string]func(b *bench) error{
+	for name, damage := range map[string]func(b *bench) error{
 		"output missing": func(b *bench) error { return os.Remove(output(b)) },
 		"output cut":     func(b *bench) error { return os.Truncate(output(b), 3) },
-		"record damaged": func(b *bench) error { return os.Truncate(keptFile(b.worker.dir.work()), 100) },
+		"record damaged": func(b *bench) error { return os.Truncate(restartFile(b.worker.dir.work()), 100) },
 		"copied directory": func(b *bench) error {
 			work := b.worker.dir.work()
 			if err := os.Rename(work, work+".old"); err != nil {
@@ -113,12 +113,12 @@ func TestPausedInVain(t *testing.T) {
 		"another address": nil,
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := pausedBench(t, nil)
+			b := shutDownBench(t, nil)
 			incarnation := b.worker.incarnation
 			change := func(*Config) {}
-			if spoil == nil {
+			if damage == nil {
 				change = func(c *Config) { c.Advertise = "localhost:1" }
-			} else if err := spoil(b); err != nil {
+			} else if err := damage(b); err != nil {
 				t.Fatal(err)
 			}
 			b.run(b.worker.dir.path, change)
@@ -133,18 +133,18 @@ func TestPausedInVain(t *testing.T) {
 	}
 }
 
-// TestPausedListensElsewhere starts the next process on any port of another address. It takes only the port from the
+// TestRestartOnAnotherHost starts the next process on any port of another address. It takes only the port from the
 // previous one.
-func TestPausedListensElsewhere(t *testing.T) {
-	b := pausedBench(t, nil)
+func TestRestartOnAnotherHost(t *testing.T) {
+	b := shutDownBench(t, nil)
 	b.run(b.worker.dir.path, func(c *Config) { c.Listen = "127.0.0.2:0" })
 	if address := b.worker.Address(); !strings.HasPrefix(address, "127.0.0.2:") {
 		t.Errorf("it is at %s", address)
 	}
 }
 
-// TestPauseOnAFullDisk tells the leader that all outputs have to be made again.
-func TestPauseOnAFullDisk(t *testing.T) {
+// TestShutdownOnAFullDisk tells the leader that all outputs have to be made again.
+func TestShutdownOnAFullDisk(t *testing.T) {
 	b := newBench(t, nil)
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "memory text")
@@ -157,7 +157,7 @@ func TestPauseOnAFullDisk(t *testing.T) {
 	if err := os.Remove(dirs[0]); err != nil { // a test can't take away rights as root
 		t.Fatal(err)
 	}
-	b.worker.Pause(time.Hour)
+	b.worker.Shutdown(time.Hour)
 	s.leaving(true)
 	s.release()
 	receive(t, b.ended, "the end of a worker that was released")
@@ -166,18 +166,18 @@ func TestPauseOnAFullDisk(t *testing.T) {
 	}
 }
 
-// TestPauseOnADiskThatHangs tells the leader the same, although the write never finishes.
-func TestPauseOnADiskThatHangs(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.waits.keep, c.waits.release = 200*time.Millisecond, 200*time.Millisecond })
+// TestShutdownOnADiskThatHangs tells the leader the same, although the write never finishes.
+func TestShutdownOnADiskThatHangs(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.waits.save, c.waits.release = 200*time.Millisecond, 200*time.Millisecond })
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "file text")
 	s.start("words", "words_0", 0)
 	succeeded(t, s.end("words_0"))
-	pipe := keptFile(b.worker.dir.work()) + sealed.TemporarySuffix
+	pipe := restartFile(b.worker.dir.work()) + sealed.TemporarySuffix
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	b.worker.Pause(0)
+	b.worker.Shutdown(0)
 	s.leaving(true)
 	f, err := os.OpenFile(pipe, os.O_RDWR, 0)
 	if err != nil {
@@ -190,12 +190,12 @@ func TestPauseOnADiskThatHangs(t *testing.T) {
 	}
 }
 
-// TestPauseAlone pauses without a leader. The worker waits only for its attempts.
-func TestPauseAlone(t *testing.T) {
+// TestShutdownWithoutLeader shuts down without a leader. The worker waits only for its attempts.
+func TestShutdownWithoutLeader(t *testing.T) {
 	b := newBench(t, nil)
 	b.master.session()
 	b.master.server.Stop()
-	b.worker.Pause(time.Hour)
+	b.worker.Shutdown(time.Hour)
 	receive(t, b.ended, "the end of a worker that has nothing")
 
 	b = newBench(t, nil)
@@ -204,9 +204,9 @@ func TestPauseAlone(t *testing.T) {
 	s.start("words", "words_0", 0)
 	succeeded(t, s.end("words_0"))
 	b.master.server.Stop()
-	b.worker.Pause(time.Hour)
+	b.worker.Shutdown(time.Hour)
 	receive(t, b.ended, "the end of a worker that runs nothing")
-	if _, err := os.Stat(keptFile(b.worker.dir.work())); err != nil {
+	if _, err := os.Stat(restartFile(b.worker.dir.work())); err != nil {
 		t.Errorf("it has kept nothing: %v", err)
 	}
 }
@@ -214,9 +214,9 @@ func TestPauseAlone(t *testing.T) {
 // TestEarlyReader asks for an output while the next process starts, which will have it. The reader has to wait: if it
 // heard that the output is gone, the output would be made again.
 func TestEarlyReader(t *testing.T) {
-	b := pausedBench(t, nil)
-	work, address, k := b.worker.dir.work(), b.worker.Address(), &kept{}
-	if err := sealed.Read(keptFile(work), k); err != nil {
+	b := shutDownBench(t, nil)
+	work, address, k := b.worker.dir.work(), b.worker.Address(), &restartState{}
+	if err := sealed.Read(restartFile(work), k); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 5000 { // so that starting takes a while
@@ -226,12 +226,12 @@ func TestEarlyReader(t *testing.T) {
 		}
 		k.Jobs[0].Outputs[name] = 0
 	}
-	if err := sealed.Write(keptFile(work), k); err != nil {
+	if err := sealed.Write(restartFile(work), k); err != nil {
 		t.Fatal(err)
 	}
 	answer := make(chan string, 1)
 	go func() {
-		client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: patience}
+		client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}, Timeout: testTimeout}
 		for {
 			r, err := client.Get("http://" + address + "/v1/jobs/words/shuffle/1/0-1?attempts=words_0")
 			if err != nil { // no process listens yet

@@ -19,8 +19,8 @@ func newConfinedBench(t *testing.T, dir string) *bench {
 	return newBench(t, func(c *Config) { c.Dir, c.Unconfined = dir, false })
 }
 
-// TestRoomBelowLink has a data directory with a symbolic link in its path.
-func TestRoomBelowLink(t *testing.T) {
+// TestSandboxBelowLink has a data directory with a symbolic link in its path.
+func TestSandboxBelowLink(t *testing.T) {
 	dir := t.TempDir()
 	if err := os.Symlink(t.TempDir(), dir+"/link"); err != nil {
 		t.Fatal(err)
@@ -35,8 +35,8 @@ func TestRoomBelowLink(t *testing.T) {
 	}
 }
 
-// TestNoProgramInRoom can't start executors. That is no fault of the job.
-func TestNoProgramInRoom(t *testing.T) {
+// TestNoProgramInSandbox can't start executors. That is no fault of the job.
+func TestNoProgramInSandbox(t *testing.T) {
 	b := newBench(t, func(c *Config) { c.Unconfined, c.Executable = false, "/nonexistent/fletch" })
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "ok")
@@ -63,8 +63,8 @@ func TestLateSecret(t *testing.T) {
 	want(t, s.end("second_0"), fault.User, "no such file or directory")
 }
 
-// TestNoRooms has a worker on a machine that can't confine executors. It says so once, and runs jobs.
-func TestNoRooms(t *testing.T) {
+// TestNoSandbox has a worker on a machine that can't confine executors. It says so once, and runs jobs.
+func TestNoSandbox(t *testing.T) {
 	var b *bench
 	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
 		b = newBench(t, func(c *Config) { c.Unconfined = false })

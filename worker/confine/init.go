@@ -14,25 +14,25 @@ import (
 	"fletch/internal/backoff"
 )
 
-// The confining process stays the first one of the namespace. A program would be a bad first process: all of them would have the number 1, which some use
-// in the names of their files, the kernel would ignore signals that they send to themselves, and they would have to reap orphans.
+// The process that sets up the sandbox stays as its init process. The program must not be PID 1 itself: some programs name files after their PID, the
+// kernel would ignore the signals that it sends to itself, and it would have to reap orphans.
 
-// signaled is added to the number of the signal that has ended the program, to make the exit code of the first process.
+// signaled is added to the number of the signal that has ended the program, to make the exit code of the init process.
 const signaled = 128
 
 // run runs the program, and ends this process when that has ended. The kernel then ends all that the program has started.
-func (o *order) run() error {
+func (o *spec) run() error {
 	files := make([]*os.File, o.Files)
 	for i := range files {
 		files[i] = os.NewFile(uintptr(i), "inherited")
 	}
 	if o.Later {
 		unix.CloseOnExec(o.Files)
-		go serveCurtain(os.NewFile(uintptr(o.Files), "curtain"))
+		go serveMasker(os.NewFile(uintptr(o.Files), "masker"))
 	}
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, unix.SIGQUIT)
-	signal.Ignore(unix.SIGTERM, unix.SIGINT, unix.SIGHUP) // the worker says when it is time
+	signal.Ignore(unix.SIGTERM, unix.SIGINT, unix.SIGHUP) // the worker decides when to stop
 	program, err := start(o.Program, o.Args, files)
 	if err != nil {
 		return err
@@ -83,7 +83,7 @@ func RetryBusy(start func() error) error {
 	}
 }
 
-// Status returns how a program has ended, from the status of the process that Prepare's command has started.
+// Status converts the wait status of the init process to that of its program.
 func Status(s syscall.WaitStatus) syscall.WaitStatus {
 	if s.Exited() && s.ExitStatus() > signaled {
 		return syscall.WaitStatus(s.ExitStatus() - signaled)
@@ -91,10 +91,9 @@ func Status(s syscall.WaitStatus) syscall.WaitStatus {
 	return s
 }
 
-// Program returns the number of the program, as this process sees it, or zero if it does not run. first is that of the process that Prepare's command has
-// started.
-func Program(first int) int {
-	lists, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", first))
+// Program returns the PID of the program that an init process runs, or zero if it is not running. Both PIDs are those of the caller's namespace.
+func Program(initPID int) int {
+	lists, err := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/children", initPID))
 	if err != nil {
 		return 0
 	}
