@@ -15,8 +15,8 @@ import (
 	"fletch/plugins/source"
 )
 
-// instead says what to do instead of calling a function that may return another value on each worker.
-var instead = map[string]string{
+// advice maps each function whose result may differ between workers to what a job should do instead.
+var advice = map[string]string{
 	"os.Getenv":    "pass the value as an argument of the job",
 	"os.LookupEnv": "pass the value as an argument of the job",
 	"os.Environ":   "pass the values as arguments of the job",
@@ -26,30 +26,30 @@ var instead = map[string]string{
 	"os.ReadFile":  "read the file as a source, or embed it with //go:embed",
 	"os.Stdin":     "write the data to a file and read that as a source",
 	"time.Now":     "use job.Submitted(), which is the same everywhere",
-	"rand":         "pass a seed as an argument of the job, or make the number of the record, such as its hash",
+	"rand":         "pass a seed as an argument of the job, or derive the number from the record, such as from its hash",
 }
 
-// harmless are functions whose results do no harm unless a function of the job captures them. The time may be used only
+// harmlessUnlessCaptured are the functions that get a warning only if their result reaches code that runs for each record. The time may be used only
 // for logging, and a variable may name a path, for which the submitted value counts.
-var harmless = map[string]bool{"os.Getenv": true, "os.LookupEnv": true, "os.Environ": true, "os.Hostname": true, "os.Getwd": true, "time.Now": true}
+var harmlessUnlessCaptured = map[string]bool{"os.Getenv": true, "os.LookupEnv": true, "os.Environ": true, "os.Hostname": true, "os.Getwd": true, "time.Now": true}
 
-// warnElsewhere prints a warning for each place where a job's package depends on its environment while it declares the
+// warnNondeterminism prints a warning for each place where a job's package depends on its environment while it declares the
 // job. Each worker runs this code again in another environment, and functions of the job may capture the results. Code
 // that runs for each record is not checked.
-func warnElsewhere(p *source.Package, log io.Writer) {
+func warnNondeterminism(p *source.Package, log io.Writer) {
 	dir := p.Dir
 	if p.WorkDir != "" {
 		dir = p.Name
 	}
-	s := search{functions: map[string]function{}, captured: map[string]bool{}, global: map[string]bool{}, log: log}
+	c := checker{functions: map[string]function{}, captured: map[string]bool{}, global: map[string]bool{}, log: log}
 	var packageLevel []function
 	for _, name := range p.Files {
-		file, err := parser.ParseFile(&s.positions, filepath.Join(dir, name), nil, 0)
+		file, err := parser.ParseFile(&c.positions, filepath.Join(dir, name), nil, 0)
 		if err != nil {
 			continue // the compiler has accepted the file, so it has changed since then
 		}
 		imports := importsOf(file)
-		s.capture(file)
+		c.capture(file)
 		for _, d := range file.Decls {
 			switch d := d.(type) {
 			case *ast.GenDecl:
@@ -59,15 +59,15 @@ func warnElsewhere(p *source.Package, log io.Writer) {
 				case d.Name.Name == "init":
 					packageLevel = append(packageLevel, function{d, imports})
 				case d.Recv == nil:
-					s.functions[d.Name.Name] = function{d, imports}
+					c.functions[d.Name.Name] = function{d, imports}
 				}
 			}
 		}
 	}
 	for _, f := range packageLevel {
-		s.through(f)
+		c.inspect(f)
 	}
-	s.call("Job")
+	c.call("Job")
 }
 
 // importsOf returns the paths of a file's imports by their local names.
@@ -90,8 +90,8 @@ type function struct {
 	imports map[string]string
 }
 
-// search examines the code that declares a job.
-type search struct {
+// checker examines the code that declares a job.
+type checker struct {
 	positions token.FileSet
 	functions map[string]function // the package's functions that were not examined yet
 	captured  map[string]bool     // the names that function literals use
@@ -100,23 +100,23 @@ type search struct {
 }
 
 // call examines a function of the package when it is called for the first time.
-func (s *search) call(name string) {
-	if f, ok := s.functions[name]; ok {
-		delete(s.functions, name)
-		s.through(f)
+func (c *checker) call(name string) {
+	if f, ok := c.functions[name]; ok {
+		delete(c.functions, name)
+		c.inspect(f)
 	}
 }
 
 // capture records the names that are used by functions that may run for each record.
-func (s *search) capture(file *ast.File) {
+func (c *checker) capture(file *ast.File) {
 	ast.Inspect(file, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncLit:
-			maps.Copy(s.captured, namesIn(n.Body))
-			maps.Copy(s.global, namesIn(n.Body))
+			maps.Copy(c.captured, namesIn(n.Body))
+			maps.Copy(c.global, namesIn(n.Body))
 		case *ast.FuncDecl:
 			if name := n.Name.Name; name != "Job" && name != "main" && name != "init" && n.Body != nil {
-				maps.Copy(s.global, namesIn(n.Body))
+				maps.Copy(c.global, namesIn(n.Body))
 			}
 		}
 		return true
@@ -137,13 +137,13 @@ func namesIn(code ast.Node) map[string]bool {
 
 // reaches reports whether a function that runs for each record may use the result of a call: through the variable that
 // it is assigned to, through a variable computed from that one, or through the result of the enclosing function.
-func (s *search) reaches(call, code ast.Node) bool {
-	made, returned := map[string]bool{}, false
+func (c *checker) reaches(call, code ast.Node) bool {
+	tainted, returned := map[string]bool{}, false
 	uses := func(e ast.Node) bool {
-		return e.Pos() <= call.Pos() && call.End() <= e.End() || anyOf(namesIn(e), made)
+		return e.Pos() <= call.Pos() && call.End() <= e.End() || intersects(namesIn(e), tainted)
 	}
-	for before := -1; before < len(made); {
-		before = len(made)
+	for before := -1; before < len(tainted); {
+		before = len(tainted)
 		ast.Inspect(code, func(n ast.Node) bool {
 			var to, from []ast.Node
 			switch n := n.(type) {
@@ -169,26 +169,26 @@ func (s *search) reaches(call, code ast.Node) bool {
 			for _, e := range from {
 				if uses(e) {
 					for _, name := range to {
-						maps.Copy(made, namesIn(name))
+						maps.Copy(tainted, namesIn(name))
 					}
 				}
 			}
 			return true
 		})
 	}
-	delete(made, "_")
-	delete(made, "err")
+	delete(tainted, "_")
+	delete(tainted, "err")
 	function, ok := code.(*ast.FuncDecl)
 	switch {
 	case !ok || function.Name.Name == "init":
-		return anyOf(made, s.global)
+		return intersects(tainted, c.global)
 	case function.Name.Name == "Job":
 		returned = false // the result is the job
 	}
-	return returned || anyOf(made, s.captured)
+	return returned || intersects(tainted, c.captured)
 }
 
-func anyOf(a, b map[string]bool) bool {
+func intersects(a, b map[string]bool) bool {
 	for name := range a {
 		if b[name] {
 			return true
@@ -197,14 +197,14 @@ func anyOf(a, b map[string]bool) bool {
 	return false
 }
 
-func (s *search) through(f function) {
+func (c *checker) inspect(f function) {
 	ast.Inspect(f.code, func(n ast.Node) bool {
 		switch n := n.(type) {
 		case *ast.FuncLit:
 			return false
 		case *ast.SelectorExpr:
 			if f.name(n) == "os.Stdin" {
-				s.warn(n, "os.Stdin", instead["os.Stdin"])
+				c.warn(n, "os.Stdin", advice["os.Stdin"])
 			}
 		case *ast.CallExpr:
 			called := n.Fun
@@ -213,15 +213,15 @@ func (s *search) through(f function) {
 			}
 			switch called := called.(type) {
 			case *ast.Ident:
-				s.call(called.Name)
+				c.call(called.Name)
 			case *ast.SelectorExpr:
 				name := f.name(called)
-				if do, ok := instead[name]; ok {
-					if !harmless[name] || s.reaches(n, f.code) {
-						s.warn(n, name, do)
+				if fix, ok := advice[name]; ok {
+					if !harmlessUnlessCaptured[name] || c.reaches(n, f.code) {
+						c.warn(n, name, fix)
 					}
 				} else if strings.HasPrefix(name, "rand.") && !strings.HasPrefix(name, "rand.New") { // New takes a seed
-					s.warn(n, name, instead["rand"])
+					c.warn(n, name, advice["rand"])
 				}
 			}
 		}
@@ -245,7 +245,7 @@ func (f function) name(selector *ast.SelectorExpr) string {
 	return ""
 }
 
-func (s *search) warn(at ast.Node, name, do string) {
-	where := s.positions.Position(at.Pos())
-	fmt.Fprintf(s.log, "warning: %s:%d: each worker runs this again, and there %s may return another value: %s\n", where.Filename, where.Line, name, do)
+func (c *checker) warn(at ast.Node, name, fix string) {
+	where := c.positions.Position(at.Pos())
+	fmt.Fprintf(c.log, "warning: %s:%d: each worker runs this again, and there %s may return another value: %s\n", where.Filename, where.Line, name, fix)
 }

@@ -9,8 +9,8 @@ import (
 	"fletch/plugins/source"
 )
 
-// TestWarnElsewhere wants a warning for each line that ends in "// want NAME", and no other.
-func TestWarnElsewhere(t *testing.T) {
+// TestWarnNondeterminism wants a warning for each line that ends in "// want NAME", and no other.
+func TestWarnNondeterminism(t *testing.T) {
 	const main = `package main
 
 import (
@@ -84,7 +84,7 @@ func init() {
 `
 	dir := files(t, map[string]string{"main.go": main, "helpers.go": helpers})
 	var printed bytes.Buffer
-	warnElsewhere(&source.Package{Name: dir, WorkDir: dir, Dir: dir, Files: []string{"main.go", "helpers.go"}}, &printed)
+	warnNondeterminism(&source.Package{Name: dir, WorkDir: dir, Dir: dir, Files: []string{"main.go", "helpers.go"}}, &printed)
 	wanted := 0
 	for name, text := range map[string]string{"main.go": main, "helpers.go": helpers} {
 		for i, line := range strings.Split(text, "\n") {
