@@ -9,8 +9,8 @@ import (
 	"fletch/internal/trust"
 )
 
-// TestProtocolsByRole begins each protocol in each role, and without encryption. Its server must learn what was proved, and gRPC of those who have proved
-// nothing must go to the server that asks for tokens. The servers' tests say what each role may do.
+// TestProtocolsByRole begins each protocol in each role, and without encryption. Its server must learn the peer's identity, and unauthenticated gRPC
+// must go to the server that asks for tokens. The servers' tests say what each role may do.
 func TestProtocolsByRole(t *testing.T) {
 	secret, err := trust.New()
 	must(t, err)

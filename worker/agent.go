@@ -34,7 +34,7 @@ type agent struct {
 	epochs   *api.Epochs // of all workers, from the latest message of a leader; nil before
 	jobs     map[string]*job
 	staging  map[string][]string // by job, the staging directories of all jobs of the cluster
-	staged   map[string][]string // the same before the latest Welcome
+	staged   map[string][]string // the value of staging before the latest Welcome
 	attempts map[string]*attempt // waiting or running
 	outcomes outcomes
 	held     map[string]*job // by attempt, the job whose committed output it is
@@ -88,8 +88,7 @@ func (a *agent) loop() error {
 	return errLeft
 }
 
-// suspendedAfter is the time without a tick after which the agent must have been suspended, for example by SIGSTOP or with its
-// machine.
+// suspendedAfter is the time without a tick after which the agent must have been suspended, for example by SIGSTOP or with its machine.
 const suspendedAfter = 2 * time.Second
 
 // tick checks deadlines.

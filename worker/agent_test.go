@@ -7,12 +7,13 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/api"
+	"fletch/test/loopback"
 )
 
 // TestSuspended stops an agent for a day, while one executor loads a job and another runs an attempt. No executor is
 // blamed for that time. But an executor that does nothing while the agent runs is blamed.
 func TestSuspended(t *testing.T) {
-	w, err := New(Config{Dir: t.TempDir(), Masters: []string{"127.0.0.1:1"}})
+	w, err := New(Config{Dir: t.TempDir(), Masters: []string{loopback.Address()}})
 	if err != nil {
 		t.Fatal(err)
 	}

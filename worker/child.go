@@ -43,7 +43,7 @@ type child struct {
 	limit      int64       // its current memory limit
 	lowered    time.Time   // when limit was last lowered
 	resident   int64       // bytes, at the last check
-	inner      int         // the ID of the process that runs the job's code, if that is not the one that was started; zero before it is known
+	inner      int         // the PID of the program in its sandbox; zero before it is known
 	killReason *killReason // why the loop has killed it; nil otherwise
 }
 
@@ -72,7 +72,8 @@ func (c *child) hasConnected() bool {
 	}
 }
 
-// pid returns the ID of the process that runs the job's code, or zero. The loop calls it first when that has not run yet.
+// pid returns the ID of the process that runs the job's code, or zero. In a sandbox that is a child of the init process, and the first call after its
+// Hello also applies limitCrashDamage to it.
 func (c *child) pid() int {
 	if c.data == "" {
 		return c.process.pid()
@@ -140,7 +141,7 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	if err := c.process.start(w.spawner, w.executable(c.program), c.dir, w.prepareCommand(c, limits, masker), socks.theirs, &c.printed); err != nil {
 		c.process.kill()
 		if c.process.cmd != nil {
-			_, e := c.process.wait()
+			_, e := c.process.wait(w.config.waits.drain)
 			err = errors.Join(err, e)
 		}
 		return exit{err: errors.Join(err, socks.close())}
@@ -156,7 +157,7 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	group.Go(func() error {
 		defer close(exited)
 		var err error
-		x.status, err = c.process.wait()
+		x.status, err = c.process.wait(w.config.waits.drain)
 		if c.data != "" {
 			x.status = confine.Status(x.status)
 		}

@@ -60,7 +60,9 @@ type Config struct {
 	check func(path, sha256 string, fetched bool) error
 	// remove deletes what a dead executor has left. Default: os.RemoveAll.
 	remove func(path string) error
-	// waits are shortened by tests.
+	// started gives tests the agent before it runs. It may be nil.
+	started func(*agent)
+	// waits are changed by tests.
 	waits waits
 }
 
@@ -72,6 +74,7 @@ type waits struct {
 	stop    time.Duration // for a stopped attempt to end
 	end     time.Duration // for an executor to end
 	dump    time.Duration // for an executor to print its stacks
+	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
@@ -90,6 +93,7 @@ var defaultWaits = waits{
 	stop:    10 * time.Second,
 	end:     2 * time.Second,
 	dump:    2 * time.Second,
+	drain:   time.Second,
 	fetch:   2 * time.Minute,
 	poll:    100 * time.Millisecond,
 	shrink:  5 * time.Second,

@@ -10,6 +10,7 @@ import (
 
 	"fletch/internal/disktest"
 	"fletch/internal/sealed"
+	"fletch/test/loopback"
 )
 
 func TestDirectory(t *testing.T) {
@@ -86,7 +87,7 @@ func TestDirectorySweeps(t *testing.T) {
 // TestRemovedDirectory removes the data directory of a running worker. The worker ends, because every attempt would
 // fail.
 func TestRemovedDirectory(t *testing.T) {
-	w, err := New(Config{Dir: t.TempDir(), Masters: []string{"127.0.0.1:1"}})
+	w, err := New(Config{Dir: t.TempDir(), Masters: []string{loopback.Address()}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +146,7 @@ func TestConfig(t *testing.T) {
 			t.Errorf("%v\nlacks %q", err, word)
 		}
 	}
-	good := Config{Dir: t.TempDir(), Masters: []string{"127.0.0.1:1"}}
+	good := Config{Dir: t.TempDir(), Masters: []string{loopback.Address()}}
 	for listen, word := range map[string]string{
 		"0.0.0.0:0": "--insecure", "127.0.0.1:1x": "127.0.0.1:1x",
 	} {

@@ -15,7 +15,7 @@ import (
 	"fletch/api"
 )
 
-// executorHost is what executors ask the agent for.
+// executorHost is the part of the agent that serves an executor's calls.
 type executorHost interface {
 	// received handles a message from an executor's stream. The messages of one executor arrive in order.
 	received(c *child, m *api.ExecutorMessage)

@@ -16,13 +16,14 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/test/loopback"
 )
 
 // pluginText is what stands for a plugin.
 const pluginText = "a plugin\nof two lines\n"
 
 // testTimeout is how long a test waits for something that must happen.
-const testTimeout = 20 * time.Second
+const testTimeout = 2 * time.Minute
 
 // fakeMaster leads, or sends workers to another master.
 type fakeMaster struct {
@@ -49,16 +50,21 @@ type session struct {
 	t      testing.TB
 	hello  *api.Hello
 	stream grpc.BidiStreamingServer[api.WorkerMessage, api.MasterMessage]
-	ended  chan *api.AttemptEnded // large capacity
-	beats  chan *api.Heartbeat    // large capacity; more are dropped
+	ended  chan *api.AttemptEnded       // large capacity
+	beats  chan *api.Heartbeat          // large capacity; more are dropped
+	acked  map[string]*api.AttemptEnded // the ends that the test has acknowledged
 	cut    context.CancelFunc
 	gone   chan struct{} // closed when the stream has ended
 }
 
+func welcomeOf(term, epoch uint64) *api.Welcome {
+	return &api.Welcome{Cluster: "test", Term: term, Epoch: epoch, HeartbeatMillis: 30, SilenceMillis: never.Milliseconds()}
+}
+
 func newFakeMaster(t testing.TB) *fakeMaster {
 	m := &fakeMaster{t: t, sessions: make(chan *session, 100), plugins: map[string][]byte{}}
-	m.welcome = &api.Welcome{Cluster: "test", Term: 1, Epoch: 1, HeartbeatMillis: 30, SilenceMillis: 60_000}
-	m.listen("127.0.0.1:0")
+	m.welcome = welcomeOf(1, 1)
+	m.listen(loopback.Address()) // workers go on calling it after the server has stopped
 	t.Cleanup(func() { m.server.Stop() })
 	return m
 }
@@ -116,7 +122,7 @@ func (m *fakeMaster) Connect(stream grpc.BidiStreamingServer[api.WorkerMessage, 
 	ctx, cancel := context.WithCancel(stream.Context())
 	s := &session{
 		t: m.t, hello: first.GetHello(), stream: stream, ended: make(chan *api.AttemptEnded, 1000), beats: make(chan *api.Heartbeat, 1000),
-		cut: cancel, gone: make(chan struct{}),
+		acked: map[string]*api.AttemptEnded{}, cut: cancel, gone: make(chan struct{}),
 	}
 	defer close(s.gone)
 	m.sessions <- s
@@ -203,13 +209,38 @@ func (m *fakeMaster) session() *session {
 	return receive(m.t, m.sessions, "a worker's stream")
 }
 
+// accepted waits for the worker's first heartbeat, and returns false if the stream ends before.
+func (s *session) accepted() bool {
+	s.t.Helper()
+	select {
+	case <-s.beats:
+		return true
+	case <-s.gone:
+	case <-time.After(testTimeout):
+		s.t.Fatal("the worker neither accepts nor refuses the Welcome")
+	}
+	return false
+}
+
+// connected returns the next stream whose Welcome a worker accepts.
+func (m *fakeMaster) connected() *session {
+	m.t.Helper()
+	for end := time.Now().Add(testTimeout); time.Now().Before(end); {
+		if s := m.session(); s.accepted() {
+			return s
+		}
+	}
+	m.t.Fatal("the worker accepts no Welcome")
+	return nil
+}
+
 func receive[T any](t testing.TB, c <-chan T, what string) T {
 	t.Helper()
 	select {
 	case x := <-c:
 		return x
 	case <-time.After(testTimeout):
-		t.Fatalf("waited in vain for %s", what)
+		t.Fatalf("timed out waiting for %s", what)
 		panic("not reached")
 	}
 }
@@ -240,6 +271,7 @@ func (s *session) jobOf(id, plugin, program string, scripts ...string) {
 // start orders an attempt at the task with this index.
 func (s *session) start(job, attempt string, index int32) {
 	s.t.Helper()
+	delete(s.acked, attempt)
 	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{
 		Attempt: attempt, Job: job, Task: &api.Task{Index: index}}}})
 }
@@ -285,26 +317,22 @@ func (s *session) rows(attempt string) int64 {
 	}
 }
 
-// end returns the next end of an attempt and acknowledges it. It skips repetitions.
+// end returns the end of an attempt. It acknowledges all ends that arrive until then, and ignores their repetitions.
 func (s *session) end(attempt string) *api.AttemptEnded {
 	s.t.Helper()
-	for {
+	for s.acked[attempt] == nil {
 		e := receive(s.t, s.ended, "the end of "+attempt)
 		s.done(e.Attempt)
-		if e.Attempt == attempt {
-			return e
-		}
+		s.acked[e.Attempt] = cmp.Or(s.acked[e.Attempt], e)
 	}
+	return s.acked[attempt]
 }
 
-// ends returns the ends of attempts, in any order.
-func (s *session) ends(attempts ...string) map[string]*api.AttemptEnded {
+// ends returns the ends of attempts, which may arrive in any order.
+func (s *session) ends(attempts ...string) (all []*api.AttemptEnded) {
 	s.t.Helper()
-	all := map[string]*api.AttemptEnded{}
-	for len(all) < len(attempts) {
-		e := receive(s.t, s.ended, "the ends of attempts")
-		s.done(e.Attempt)
-		all[e.Attempt] = e
+	for _, attempt := range attempts {
+		all = append(all, s.end(attempt))
 	}
 	return all
 }

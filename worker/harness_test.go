@@ -21,6 +21,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/test/loopback"
 	"fletch/worker/confine"
 )
 
@@ -49,6 +50,20 @@ type bench struct {
 	stop   func()
 	ended  chan struct{} // closed when the worker has ended
 	plugin string
+	agent  chan *agent // capacity 1; holds the agent of the running worker
+}
+
+// never is a limit that no test reaches.
+const never = time.Hour
+
+// testWaits returns limits that a busy machine can't exceed. A test shortens the one that it is about, or moves the time: see inLoop.
+func testWaits() waits {
+	w := defaultWaits
+	w.poll = 10 * time.Millisecond
+	for _, limit := range []*time.Duration{&w.hello, &w.welcome, &w.load, &w.stop, &w.end, &w.drain, &w.fetch, &w.send, &w.release, &w.save} {
+		*limit = never
+	}
+	return w
 }
 
 // newBench starts a worker. Its clean-up checks that the worker leaves no process and no descriptor behind.
@@ -57,7 +72,12 @@ func newBench(t testing.TB, change func(*Config)) *bench {
 	b := &bench{t: t, master: newFakeMaster(t), log: &lockedBuffer{}}
 	b.plugin = b.master.plugin(pluginText)
 	before := openFiles(t)
-	b.run(t.TempDir(), change)
+	b.run(t.TempDir(), func(c *Config) {
+		c.Listen = loopback.Address() // so that the port is still free for the next process
+		if change != nil {
+			change(c)
+		}
+	})
 	t.Cleanup(func() {
 		b.stop()
 		b.master.server.Stop()
@@ -76,17 +96,20 @@ func newBench(t testing.TB, change func(*Config)) *bench {
 	return b
 }
 
-// run starts a worker in dir.
+// run starts a worker in dir. It listens on the port of its previous process, or on any.
 func (b *bench) run(dir string, change func(*Config)) {
 	b.t.Helper()
+	host, _, _ := strings.Cut(loopback.Address(), ":")
+	started := make(chan *agent, 1)
+	b.agent = started
 	config := Config{
+		Listen: host + ":0", started: func(a *agent) { started <- a },
 		Dir: dir, Masters: []string{b.master.address}, Slots: 8, Parallelism: 2, MemoryBytes: 1 << 30,
 		Log:        slog.New(slog.NewTextHandler(b.log, &slog.HandlerOptions{Level: slog.LevelDebug})),
 		Unconfined: true, // the tests look at executors from outside
 		check:      func(string, string, bool) error { return nil },
-		waits:      defaultWaits,
+		waits:      testWaits(),
 	}
-	config.waits.poll = 10 * time.Millisecond
 	if change != nil {
 		change(&config)
 	}
@@ -108,6 +131,25 @@ func (b *bench) run(dir string, change func(*Config)) {
 		cancel()
 		receive(b.t, ended, "the worker's end")
 	})
+}
+
+// inLoop calls f in the agent's loop, where it may pass a later time to the checks of deadlines.
+func (b *bench) inLoop(f func(*agent)) {
+	b.t.Helper()
+	a := receive(b.t, b.agent, "the agent")
+	b.agent <- a
+	if _, ok := ask(a, func() bool { f(a); return true }); !ok {
+		b.t.Fatal("the agent has ended")
+	}
+}
+
+// until waits for a condition on the agent's state.
+func (b *bench) until(what string, is func(*agent) bool) {
+	b.t.Helper()
+	eventually(b.t, what, func() (ok bool) {
+		b.inLoop(func(a *agent) { ok = is(a) })
+		return ok
+	}, b.log.String)
 }
 
 // get requests a page of the worker.

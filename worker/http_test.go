@@ -36,7 +36,7 @@ func TestOldTicket(t *testing.T) {
 	}
 }
 
-// TestPagesByRole has everybody who can have a certificate request the pages of a worker.
+// TestPagesByRole requests the pages of a worker with a certificate of each role.
 func TestPagesByRole(t *testing.T) {
 	secret, err := trust.New()
 	if err != nil {

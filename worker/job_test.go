@@ -63,8 +63,8 @@ func TestJobDoesNotLoad(t *testing.T) {
 		{name: "error", load: "fail the graphs differ", class: fault.User, words: []string{"load the job: the graphs differ"}},
 		{name: "exit", load: "exit 3", class: fault.User, words: []string{"while it loaded the job", "exited with code 3"}},
 		{name: "panic", load: "panic in init", class: fault.User, words: []string{"while it loaded the job", "panic: in init"}},
-		{name: "hang", load: "hang", class: fault.User, words: []string{"did not load within 300ms"},
-			change: func(c *Config) { c.waits.load = 300 * time.Millisecond }},
+		{name: "hang", load: "hang", class: fault.User, words: []string{"did not load within 100ms"},
+			change: func(c *Config) { c.waits.load = 100 * time.Millisecond }},
 		{name: "killed", load: "kill 9", class: fault.Interrupted, words: []string{"killed from outside, by signal 9"}},
 		{name: "mismatch", load: "ok", class: fault.User, words: []string{"can't open the job's plugin", "restart the worker", ": built otherwise"},
 			change: func(c *Config) {
@@ -91,6 +91,7 @@ func TestJobDoesNotLoad(t *testing.T) {
 			if test.name == "mismatch" {
 				return
 			}
+			b.inLoop(func(a *agent) { a.config.waits.load = never })
 			s.job("good", b.plugin, "ok", "ok")
 			s.start("good", "good_0", 0)
 			succeeded(t, s.end("good_0"))
@@ -177,7 +178,7 @@ func TestExecutorDies(t *testing.T) {
 
 // TestStop stops attempts that obey, attempts that don't, and unknown attempts.
 func TestStop(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.waits.stop, c.waits.dump = time.Millisecond, 10*time.Second })
+	b := newBench(t, func(c *Config) { c.waits.stop = time.Millisecond })
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "wait", "hang", "work", "ok")
 	for i := range int32(3) {
@@ -209,14 +210,24 @@ func TestStop(t *testing.T) {
 func TestStuck(t *testing.T) {
 	for _, script := range []string{"wait", "hang"} {
 		t.Run(script, func(t *testing.T) {
-			b := newBench(t, func(c *Config) {
-				c.StuckAfter, c.waits.stop, c.waits.dump = 500*time.Millisecond, 300*time.Millisecond, 10*time.Second
-			})
+			b := newBench(t, func(c *Config) { c.waits.stop = time.Millisecond })
 			s := b.master.session()
 			s.job("words", b.plugin, "ok", script, "work")
 			s.start("words", "words_1", 1)
 			s.start("words", "words_0", 0)
-			want(t, s.end("words_0"), fault.User, "finished no record for 500ms: does the function ever return?", "Map at main.go:8")
+			s.running("words_0", "words_1")
+			b.until("words_1 makes progress after the start of words_0", func(a *agent) bool {
+				latest := a.attempts["words_1"].progressAt
+				if !latest.After(a.attempts["words_0"].progressAt) {
+					return false
+				}
+				a.checkAttempts(latest.Add(a.config.StuckAfter)) // stops words_0
+				if script == "hang" {
+					a.checkAttempts(latest.Add(a.config.StuckAfter)) // kills the executor
+				}
+				return true
+			})
+			want(t, s.end("words_0"), fault.User, "finished no record for 10m0s: does the function ever return?", "Map at main.go:8")
 			if script == "wait" {
 				s.stop("words_1", "enough")
 				want(t, s.end("words_1"), fault.Cancelled)
@@ -279,7 +290,7 @@ func BenchmarkNewJob(b *testing.B) {
 		s.endJob(id)
 		eventually(b, "there is a spare alone", func() bool { return len(workFiles(b, bench)) == 1 && len(children(b)) == 1 },
 			func() string { return fmt.Sprint(workFiles(b, bench)) })
-		time.Sleep(50 * time.Millisecond) // until the spare is ready
+		bench.until("the spare is ready", func(a *agent) bool { return a.spare != nil && a.spare.hasConnected() })
 		b.StartTimer()
 	}
 }

@@ -73,20 +73,19 @@ func TestLeaveBeforeTheJobIsLoaded(t *testing.T) {
 func TestLeaveInTime(t *testing.T) {
 	for name, answers := range map[string]bool{"released": true, "not released": false} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, func(c *Config) {
-				if c.waits.release = 100 * time.Millisecond; answers {
-					c.waits.release = time.Hour
-				}
-			})
+			b := newBench(t, nil)
 			s := b.master.session()
 			s.job("words", b.plugin, "ok", "work")
 			s.start("words", "words_0", 0)
 			s.running("words_0")
-			s.leave(100 * time.Millisecond)
+			s.leave(never)
 			s.leaving(false)
+			s.leave(0) // the earlier deadline counts
 			s.leaving(true)
 			if answers {
 				s.release()
+			} else {
+				b.inLoop(func(a *agent) { a.checkLeaving(time.Now().Add(a.config.waits.release)) })
 			}
 			receive(t, b.ended, "the worker's end")
 		})
@@ -103,14 +102,20 @@ func TestLeaveAlone(t *testing.T) {
 	b.master.server.Stop()
 	receive(t, b.ended, "the end of a worker that has nothing")
 
-	b = newBench(t, func(c *Config) { c.waits.release = time.Hour })
+	b = newBench(t, nil)
 	s = b.master.session()
 	s.job("words", b.plugin, "ok", "work")
 	s.start("words", "words_0", 0)
 	s.running("words_0")
 	s.leave(time.Hour)
-	s.leave(300 * time.Millisecond) // the earlier deadline counts
 	s.leaving(false)
 	b.master.server.Stop()
+	b.until("the worker has lost its leader", func(a *agent) bool { return a.link.leader.Load() == nil })
+	b.inLoop(func(a *agent) {
+		if a.checkLeaving(time.Now()); a.leaving.over {
+			t.Error("a busy worker ends before its time is up")
+		}
+		a.checkLeaving(a.leaving.by)
+	})
 	receive(t, b.ended, "the end of a worker whose time is up")
 }

@@ -97,8 +97,8 @@ func (l *link) session(ctx context.Context, address string, first timeouts) (wel
 	}
 	defer conn.Close()
 	g, ctx := errgroup.WithContext(ctx)
-	received := make(chan timeouts, 1) // a message has arrived; the value says when the next one is due
-	g.Go(func() error { return l.watch(ctx, address, first, received) })
+	heard := make(chan timeouts, 1) // a message has arrived; the value says when the next one is due
+	g.Go(func() error { return l.watch(ctx, address, first, heard) })
 	g.Go(func() error {
 		stream, welcome, err := l.greet(ctx, conn)
 		if err != nil {
@@ -111,7 +111,7 @@ func (l *link) session(ctx context.Context, address string, first timeouts) (wel
 		heartbeat := time.Duration(welcome.GetHeartbeatMillis()) * time.Millisecond
 		g.Go(func() error { return l.masters.learn(ctx, conn) })
 		g.Go(func() error { return l.sendHeartbeats(ctx, stream, heartbeat) })
-		return l.receiveOrders(stream, timeouts{heartbeat * 3 / 2, time.Duration(welcome.GetSilenceMillis()) * time.Millisecond}, received)
+		return l.receiveOrders(stream, timeouts{heartbeat * 3 / 2, time.Duration(welcome.GetSilenceMillis()) * time.Millisecond}, heard)
 	})
 	err = g.Wait()
 	return welcomed, err
@@ -152,10 +152,10 @@ func (l *link) greet(ctx context.Context, conn *grpc.ClientConn) (workerStream, 
 }
 
 // receiveOrders passes the master's messages after the Welcome to the agent, until the stream ends.
-func (l *link) receiveOrders(stream workerStream, next timeouts, received chan<- timeouts) error {
+func (l *link) receiveOrders(stream workerStream, next timeouts, heard chan<- timeouts) error {
 	for {
 		select {
-		case received <- next:
+		case heard <- next:
 		default:
 		}
 		m, err := stream.Recv()

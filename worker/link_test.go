@@ -4,15 +4,18 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"log/slog"
-	"net"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/test/loopback"
 )
 
 // TestReconnect loses the leader while an attempt runs and the end of another one is not acknowledged.
@@ -33,7 +36,7 @@ func TestReconnect(t *testing.T) {
 	}
 	s.start("words", "words_1", 1)
 	s.running("words_1")
-	b.master.set(func(m *fakeMaster) { m.welcome.Term = 2 })
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(2, 1) })
 	s.cut()
 	again := b.master.session()
 	h := again.hello
@@ -50,10 +53,12 @@ func TestReconnect(t *testing.T) {
 	again.job("words", b.plugin, "ok", "ok", "work", "ok")
 	again.start("words", "words_2", 2)
 	succeeded(t, again.end("words_2"))
-	// Acknowledged ends are not repeated.
+	// Acknowledged ends are not repeated. The worker had the acknowledgement of words_0 before it started words_2.
+	for len(again.beats) > 0 {
+		<-again.beats
+	}
 	for range 5 {
-		if beat := receive(t, again.beats, "a heartbeat"); slices.ContainsFunc(beat.GetEnded(), func(e *api.AttemptEnded) bool { return e.Attempt == "words_0" }) &&
-			len(again.beats) == 0 {
+		if slices.ContainsFunc(receive(t, again.beats, "a heartbeat").GetEnded(), func(e *api.AttemptEnded) bool { return e.Attempt == "words_0" }) {
 			t.Error("an acknowledged end is repeated")
 		}
 	}
@@ -62,27 +67,19 @@ func TestReconnect(t *testing.T) {
 // TestOlderTerm refuses a master that led before the current leader.
 func TestOlderTerm(t *testing.T) {
 	b := newBench(t, nil)
-	b.master.session().cut()
-	b.master.set(func(m *fakeMaster) {
-		m.welcome = &api.Welcome{Cluster: "test", Term: 5, Epoch: 1, HeartbeatMillis: 30, SilenceMillis: 60_000}
-	})
-	s := b.master.session()
-	if s.hello.Epoch != 1 {
-		s = b.master.session()
-	}
-	b.master.set(func(m *fakeMaster) {
-		m.welcome = &api.Welcome{Cluster: "test", Term: 4, Epoch: 9, HeartbeatMillis: 30, SilenceMillis: 60_000}
-	})
+	s := b.master.connected()
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(5, 1) })
 	s.cut()
-	old := b.master.session()
-	receive(t, old.gone, "the end of the old leader's stream")
-	b.master.set(func(m *fakeMaster) {
-		m.welcome = &api.Welcome{Cluster: "test", Term: 6, Epoch: 1, HeartbeatMillis: 30, SilenceMillis: 60_000}
-	})
-	eventually(t, "the new leader is taken", func() bool {
-		status, _ := b.get("/readyz")
-		return status == 200
-	}, func() string { return "" })
+	s = b.master.connected()
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(4, 9) })
+	s.cut()
+	if b.master.session().accepted() {
+		t.Fatal("the worker follows the leader of an older term")
+	}
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(6, 1) })
+	if s = b.master.connected(); s.hello.Epoch != 1 {
+		t.Errorf("the worker is in epoch %d", s.hello.Epoch)
+	}
 }
 
 // TestEpoch declares a worker lost while it is away. It drops everything. Attempts that had ended are reported with the
@@ -99,14 +96,15 @@ func TestEpoch(t *testing.T) {
 	if _, err := fmt.Sscanf(b.logged("words", "child").Text, "child %d of %d", &sleeper, &executor); err != nil {
 		t.Fatal(err)
 	}
-	b.master.set(func(m *fakeMaster) {
-		m.welcome = &api.Welcome{Cluster: "test", Term: 2, Epoch: 2, HeartbeatMillis: 30, SilenceMillis: 60_000}
-	})
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(2, 2) })
 	s.cut()
 	again := b.master.session()
 	slices.Sort(again.hello.Running)
 	if !slices.Equal(again.hello.Running, []string{"words_0", "words_1"}) || again.hello.Epoch != 1 {
 		t.Errorf("Hello: %v", again.hello)
+	}
+	if running := receive(t, again.beats, "a heartbeat").GetProgress(); len(running) > 0 {
+		t.Fatalf("attempts of the older epoch still run: %v", running)
 	}
 	eventually(t, "the executor of the older epoch ends", func() bool { return !alive(executor) && !alive(sleeper) }, func() string { return "" })
 	eventually(t, "what was held in the older epoch is given back", func() bool {
@@ -155,16 +153,9 @@ func TestCurrentEpochs(t *testing.T) {
 
 // TestFindsTheLeader follows the hint of a master that does not lead, and keeps looking if no master answers there.
 func TestFindsTheLeader(t *testing.T) {
-	nobody, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := nobody.Close(); err != nil {
-		t.Fatal(err)
-	}
 	leader, follower := newFakeMaster(t), newFakeMaster(t)
 	follower.leader = leader.address
-	b := newBench(t, func(c *Config) { c.Masters = []string{nobody.Addr().String(), follower.address} })
+	b := newBench(t, func(c *Config) { c.Masters = []string{loopback.Address(), follower.address} })
 	s := leader.session()
 	if s.hello.Id != b.worker.ID() {
 		t.Errorf("Hello: %v", s.hello)
@@ -191,56 +182,71 @@ func TestAnotherLeads(t *testing.T) {
 
 // TestSlowWelcome makes a master take longer for its Welcome than a worker waits at first.
 func TestSlowWelcome(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.waits.welcome = 10 * time.Millisecond })
-	b.master.set(func(m *fakeMaster) { m.delay = 100 * time.Millisecond })
-	b.master.session().cut()
-	b.master.session()
+	m := newFakeMaster(t)
+	m.set(func(m *fakeMaster) { m.delay = 100 * time.Millisecond })
+	newBench(t, func(c *Config) { c.Masters, c.waits.welcome = []string{m.address}, 10*time.Millisecond })
+	m.connected()
 }
 
 // TestSlowWelcomeUnderTwoNames makes a master take longer for its Welcome than a worker waits before it looks for
 // another one. The worker then finds the same master under its other name.
 func TestSlowWelcomeUnderTwoNames(t *testing.T) {
 	m := newFakeMaster(t)
-	m.delay = 400 * time.Millisecond
-	_, port, err := net.SplitHostPort(m.address)
-	if err != nil {
-		t.Fatal(err)
-	}
-	newBench(t, func(c *Config) {
-		c.Masters = []string{m.address, "localhost:" + port}
-		c.waits.late = 10 * time.Millisecond
-	})
+	m.set(func(m *fakeMaster) { m.delay = 100 * time.Millisecond })
+	alias := strings.Replace(m.address, ":", ":0", 1) // the same port
+	newBench(t, func(c *Config) { c.Masters, c.waits.late = []string{m.address, alias}, 10*time.Millisecond })
+	m.connected()
+}
+
+// TestSilentLeader gives up a silent leader that keeps the connection open, and connects again.
+func TestSilentLeader(t *testing.T) {
+	m := newFakeMaster(t)
+	m.set(func(m *fakeMaster) { m.welcome.SilenceMillis = 50 })
+	newBench(t, func(c *Config) { c.Masters = []string{m.address} })
+	receive(t, m.session().gone, "the end of the silent stream")
 	m.session()
 }
 
-// TestSilentLeader gives up a silent leader that keeps the connection open.
-func TestSilentLeader(t *testing.T) {
-	b := newBench(t, nil)
-	b.master.set(func(m *fakeMaster) { m.welcome.SilenceMillis = 2000 })
-	s := b.master.session()
-	s.cut()
-	s = b.master.session() // now the short silence applies
-	for range 5 {          // any message shows that the master is alive
-		time.Sleep(500 * time.Millisecond)
-		s.send(&api.MasterMessage{})
+// pingStream delivers empty messages of a master, one for each interval, and then ends.
+type pingStream struct {
+	workerStream
+	interval time.Duration
+	left     int
+}
+
+func (s *pingStream) Recv() (*api.MasterMessage, error) {
+	if s.left == 0 {
+		return nil, io.EOF
 	}
-	select {
-	case <-s.gone:
-		t.Error("a leader that spoke was given up")
-	default:
-	}
-	receive(t, s.gone, "the end of the silent stream")
-	b.master.session()
+	s.left--
+	time.Sleep(s.interval)
+	return &api.MasterMessage{}, nil
+}
+
+// TestWatchdog checks that each message of the leader, even an empty one, restarts the limit for its silence.
+func TestWatchdog(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const pings, interval = 5, time.Second
+		l := newLink(&agent{Worker: &Worker{}, inbox: make(chan func(), pings)})
+		within, heard := timeouts{late: never, silent: 2 * interval}, make(chan timeouts, 1)
+		start := time.Now()
+		var receiver sync.WaitGroup
+		defer receiver.Wait()
+		receiver.Go(func() { _ = l.receiveOrders(&pingStream{interval: interval, left: pings}, within, heard) })
+		err := l.watch(t.Context(), "leader", within, heard)
+		if took, want := time.Since(start), pings*interval+within.silent; !errors.Is(err, errSilent) || took != want {
+			t.Errorf("%v after %v, want %v after %v", err, took, errSilent, want)
+		}
+	})
 }
 
 // TestNoLeader lets a worker look for a leader that does not exist. It logs that, with the masters' answers.
 func TestNoLeader(t *testing.T) {
-	m, log := newFakeMaster(t), &lockedBuffer{}
-	m.server.Stop()
-	waits := defaultWaits
+	nobody, log := loopback.Address(), &lockedBuffer{}
+	waits := testWaits()
 	waits.search = time.Millisecond
 	w, err := New(Config{
-		Dir: t.TempDir(), Masters: []string{m.address}, check: func(string, string, bool) error { return nil }, waits: waits,
+		Dir: t.TempDir(), Masters: []string{nobody}, check: func(string, string, bool) error { return nil }, waits: waits,
 		Log: slog.New(slog.NewTextHandler(log, nil)),
 	})
 	if err != nil {
@@ -251,7 +257,7 @@ func TestNoLeader(t *testing.T) {
 	go func() { ended <- w.Run(ctx) }()
 	eventually(t, "the worker complains twice", func() bool {
 		text := log.String()
-		return strings.Count(text, "is --master right") > 1 && strings.Contains(text, m.address+": ") && strings.Contains(text, "refused")
+		return strings.Count(text, "is --master right") > 1 && strings.Contains(text, nobody+": ") && strings.Contains(text, "refused")
 	}, log.String)
 	cancel()
 	if err := receive(t, ended, "the worker's end"); err != nil {
@@ -278,7 +284,7 @@ func TestRefused(t *testing.T) {
 // why it waits.
 func TestRefusedLater(t *testing.T) {
 	b := newBench(t, nil)
-	s := b.master.session()
+	s := b.master.connected()
 	b.master.set(func(m *fakeMaster) { m.refuse = fault.WithClass(fault.Permanent, errors.New("nobody reaches it")) })
 	s.cut()
 	const text = "a master refuses this worker"

@@ -154,8 +154,8 @@ func TestFollowEnds(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(context.Background(), 50*time.Millisecond)
-	defer cancel()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
 	var text bytes.Buffer
 	if err := j.copyTo(ctx, &text, true, func() error { return nil }); err == nil {
 		t.Error("it has come to an end")

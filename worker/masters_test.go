@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/test/loopback"
 )
 
 // TestFind asks three masters: one hangs, one is gone, and one names the leader, which the worker was not told about.
@@ -20,16 +21,23 @@ func TestFind(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer hung.Close()
-	gone, follower, leader := newFakeMaster(t), newFakeMaster(t), newFakeMaster(t)
-	gone.server.Stop()
+	follower, leader := newFakeMaster(t), newFakeMaster(t)
 	follower.leader = leader.address
-	all := []string{hung.Addr().String(), gone.address, follower.address}
+	all := []string{hung.Addr().String(), loopback.Address(), follower.address}
 	if found := (leaderSearch{maxBackoff: time.Second}).find(t.Context(), all); found != leader.address {
 		t.Errorf("found %q, want %q", found, leader.address)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
-	time.AfterFunc(100*time.Millisecond, cancel)
-	if found := (leaderSearch{exclude: leader.address, maxBackoff: time.Second}).find(ctx, all); found != "" {
+	defer cancel()
+	search := leaderSearch{exclude: leader.address, maxBackoff: time.Second, warnAfter: time.Millisecond, warn: func(answers []string) {
+		if !slices.Contains(answers, follower.address+": no answer") { // so it has named the leader
+			if len(answers) != len(all) {
+				t.Errorf("the master that is left out was asked: %q", answers)
+			}
+			cancel()
+		}
+	}}
+	if found := search.find(ctx, all); found != "" {
 		t.Errorf("found %q where none leads but the one that is left out", found)
 	}
 }

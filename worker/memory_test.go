@@ -28,7 +28,7 @@ func TestMemory(t *testing.T) {
 
 // TestMemoryShrinks gives an executor time to adapt to a smaller share. If it can't, its job is not to blame.
 func TestMemoryShrinks(t *testing.T) {
-	const shrink = 700 * time.Millisecond
+	const shrink = 300 * time.Millisecond
 	b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, shrink })
 	s := b.master.session()
 	s.job("first", b.plugin, "ok", "hoard 330")

@@ -53,6 +53,7 @@ func (o *outputs) take(bytes int64) bool {
 	return true
 }
 
+// give undoes take.
 func (o *outputs) give(bytes int64) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

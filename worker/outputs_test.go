@@ -75,9 +75,10 @@ func TestSlowSweep(t *testing.T) {
 	s.start("words", "words_2", 2)
 	for i, name := range []string{"other_0", "other_1"} { // the second one needs an executor that would start after the one for words_2
 		s.start("other", name, int32(i))
-		if ends := s.ends(name); ends[name] == nil {
-			t.Fatalf("beside the sweep has run %v", ends)
-		}
+		s.end(name)
+	}
+	if e := s.acked["words_2"]; e != nil {
+		t.Errorf("an attempt has run during the sweep: %v", e)
 	}
 	close(goOn)
 	succeeded(t, s.end("words_2"))

@@ -37,14 +37,8 @@ var environment = []string{"PATH", "TZ", "LANG", failpoint.Variable}
 // storeEnvironment matches the variables by which object stores and their credentials are found. An executor reads inputs and writes outputs there.
 var storeEnvironment = regexp.MustCompile(`^(AWS_.*|GOOGLE_.*|GCE_.*|CLOUDSDK_.*|STORAGE_EMULATOR_HOST|AZURE_.*|IDENTITY_.*|MSI_.*|HOME|SSL_CERT_(FILE|DIR)|(?i:https?_proxy|no_proxy))$`)
 
-const (
-	// oomScore makes the kernel choose an executor, and not the agent or another program, when the machine runs out of
-	// memory.
-	oomScore = 900
-	// drainWait is how long the agent waits for output after the process has ended, if something else still holds its
-	// pipes.
-	drainWait = time.Second
-)
+// oomScore makes the kernel choose an executor, and not the agent or another program, when the machine runs out of memory.
+const oomScore = 900
 
 // command returns the command that runs the executable in dir.
 func (ps *process) command(executable, dir string, inherited []*os.File) *exec.Cmd {
@@ -113,16 +107,16 @@ func (ps *process) pipe(i int) (theirs *os.File, err error) {
 	return theirs, err
 }
 
-// limitCrashDamage disables core dumps and makes the process the first victim of the OOM killer. It ignores errors, because
-// the kernel refuses to loosen a stricter limit: no core dumps at all, or a higher score for the whole container.
+// limitCrashDamage disables core dumps and makes the process the first victim of the OOM killer. It ignores errors, because the kernel refuses to
+// loosen a stricter limit: no core dumps at all, or a higher score for the whole container.
 func limitCrashDamage(pid int) {
 	// A limit of 1 keeps the kernel from piping the memory to a collector of core dumps. A limit of 0 would not.
 	_ = unix.Prlimit(pid, unix.RLIMIT_CORE, &unix.Rlimit{Cur: 1, Max: 1}, nil)                      //nolint:errcheck // see above
 	_ = os.WriteFile(fmt.Sprintf("/proc/%d/oom_score_adj", pid), []byte(strconv.Itoa(oomScore)), 0) //nolint:errcheck // see above
 }
 
-// wait waits for the end of the process, kills the rest of its group, and reaps it.
-func (ps *process) wait() (syscall.WaitStatus, error) {
+// wait waits for the end of the process, kills the rest of its group, and reaps it. It then reads its output for at most drain.
+func (ps *process) wait(drain time.Duration) (syscall.WaitStatus, error) {
 	pid := ps.cmd.Process.Pid
 	var err error
 	for {
@@ -138,7 +132,7 @@ func (ps *process) wait() (syscall.WaitStatus, error) {
 	state, waitErr := ps.cmd.Process.Wait()
 	// A process that has left the group may hold the pipes open for ever.
 	for _, p := range ps.pipes {
-		err = errors.Join(err, p.SetReadDeadline(time.Now().Add(drainWait)))
+		err = errors.Join(err, p.SetReadDeadline(time.Now().Add(drain)))
 	}
 	ps.readers.Wait()
 	err = errors.Join(err, waitErr, ps.pipes[0].Close(), ps.pipes[1].Close())

@@ -77,7 +77,7 @@ func TestRefusedLimits(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := ps.wait(); err != nil {
+	if _, err := ps.wait(never); err != nil {
 		t.Error(err)
 	}
 }
@@ -120,7 +120,7 @@ func TestOrphans(t *testing.T) {
 
 // TestDeafExecutor ends a job whose executor does not end by itself.
 func TestDeafExecutor(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.waits.end = 200 * time.Millisecond })
+	b := newBench(t, func(c *Config) { c.waits.end = time.Millisecond })
 	s := b.master.session()
 	s.job("words", b.plugin, "deaf", "child")
 	s.start("words", "words_0", 0)
@@ -179,9 +179,9 @@ func TestSilentExecutor(t *testing.T) {
 	if err := os.WriteFile(script, []byte("#!/bin/sh\nexec sleep 1000\n"), 0o700); err != nil {
 		t.Fatal(err)
 	}
-	b := newBench(t, func(c *Config) { c.Executable, c.waits.hello = script, 500*time.Millisecond })
+	b := newBench(t, func(c *Config) { c.Executable, c.waits.hello = script, 100*time.Millisecond })
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "ok")
 	s.start("words", "words_0", 0)
-	want(t, s.end("words_0"), 0, "the executor did not connect within 500ms")
+	want(t, s.end("words_0"), 0, "the executor did not connect within 100ms")
 }

@@ -69,8 +69,8 @@ func (a *agent) executorFor(j *job) *child {
 	return a.spawn(program, data)
 }
 
-// executable returns the path of a program. If the program has disappeared, it can't be started: this one in its place might open the
-// job's plugin and compute something else.
+// executable returns the path of a program, even if its file has disappeared. Falling back to this program could open the job's plugin and compute
+// something else.
 func (w *Worker) executable(program string) string {
 	if program == "" {
 		return w.config.Executable

@@ -1,8 +1,6 @@
 package worker
 
 import (
-	"errors"
-	"net"
 	"net/http"
 	"path/filepath"
 	"slices"
@@ -11,6 +9,7 @@ import (
 
 	"fletch/internal/disktest"
 	"fletch/internal/sealed"
+	"fletch/test/loopback"
 )
 
 const releasedJob, releasedIncarnation = "digits-817925293f", "dmwxjzntnyqoc"
@@ -32,7 +31,10 @@ func continued(t *testing.T, dir, cluster string) (*bench, *session) {
 	b := newBench(t, nil)
 	b.master.session()
 	b.stop()
-	b.master.set(func(m *fakeMaster) { m.welcome.Cluster = cluster })
+	b.master.set(func(m *fakeMaster) {
+		m.welcome = welcomeOf(1, 1)
+		m.welcome.Cluster = cluster
+	})
 	b.run(dir, nil)
 	return b, b.master.session()
 }
@@ -70,12 +72,9 @@ func TestReleasedOutputs(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		t.Fatal(err)
-	}
-	k.Fingerprint, k.Address, k.Listen = here, l.Addr().String(), l.Addr().String()
-	if err := errors.Join(l.Close(), sealed.Write(file, k)); err != nil {
+	address := loopback.Address()
+	k.Fingerprint, k.Address, k.Listen = here, address, address
+	if err := sealed.Write(file, k); err != nil {
 		t.Fatal(err)
 	}
 	b, s := continued(t, dir, "released")

@@ -39,8 +39,9 @@ func shutDownBench(t *testing.T, change func(*Config)) *bench {
 	s.start("words", "words_3", 3)
 	s.running("words_3")
 	s.start("words", "words_2", 2)
-	receive(t, s.ended, "the end of words_2")
-	b.worker.Shutdown(100 * time.Millisecond)
+	for receive(t, s.ended, "the end of words_2").Attempt != "words_2" { // earlier ends may be repeated
+	}
+	b.worker.Shutdown(0)
 	s.kept()
 	s.endJob("words") // too late: the next process will hear of it
 	s.release()
@@ -168,7 +169,7 @@ func TestShutdownOnAFullDisk(t *testing.T) {
 
 // TestShutdownOnADiskThatHangs tells the leader the same, although the write never finishes.
 func TestShutdownOnADiskThatHangs(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.waits.save, c.waits.release = 200*time.Millisecond, 200*time.Millisecond })
+	b := newBench(t, nil)
 	s := b.master.session()
 	s.job("words", b.plugin, "ok", "file text")
 	s.start("words", "words_0", 0)
@@ -178,7 +179,10 @@ func TestShutdownOnADiskThatHangs(t *testing.T) {
 		t.Fatal(err)
 	}
 	b.worker.Shutdown(0)
+	b.until("the write begins", func(a *agent) bool { return a.leaving.frozen })
+	b.inLoop(func(a *agent) { a.checkShutdown(time.Now().Add(a.config.waits.save + a.config.waits.release)) })
 	s.leaving(true)
+	s.release()
 	f, err := os.OpenFile(pipe, os.O_RDWR, 0)
 	if err != nil {
 		t.Fatal(err)

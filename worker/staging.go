@@ -13,7 +13,7 @@ import (
 // Jobs stage their outputs anywhere in the file systems of the worker's user, and at any time. So the leader tells all workers of each job that
 // begins, and they hide its staging directories from the executors of the other jobs.
 
-// stage hides what a job stages.
+// stage records a job's staging directories, and hides them.
 func (a *agent) stage(m *api.StagingOrder) {
 	var dirs []string
 	for sink, path := range m.GetOutputs() {
@@ -34,7 +34,7 @@ func (a *agent) hideFromOthers(job string) {
 	}
 }
 
-// hideStaging hides from an executor what other jobs than its new one have staged.
+// hideStaging hides the staging directories of all other jobs from an executor that has just got its job.
 func (a *agent) hideStaging(c *child) {
 	var all []string
 	for _, jobs := range []map[string][]string{a.staging, a.staged} {
@@ -50,7 +50,7 @@ func (a *agent) hideStaging(c *child) {
 // hideWait is how long a job waits for the file system of another job's output, whose server may be down.
 const hideWait = 2 * time.Second
 
-// startHiding hides what the loop asks for, until stop is called. The curtain is nil if the executor is not confined.
+// startHiding hides what the loop asks for, until stop is called. The masker is nil if the executor is not confined.
 func (c *child) startHiding(w *Worker) (masker *confine.Masker, stop func(), err error) {
 	if c.data != "" {
 		if masker, err = confine.NewMasker(); err != nil {

@@ -23,15 +23,15 @@ func (e *movedError) Error() string { return "master " + e.to + " leads" }
 
 // watch returns when the stream to a master must be given up, and why. A broken stream is not enough of a sign, because
 // a process that hangs keeps its connections open.
-func (l *link) watch(ctx context.Context, master string, within timeouts, received <-chan timeouts) (err error) {
+func (l *link) watch(ctx context.Context, master string, within timeouts, heard <-chan timeouts) (err error) {
 	for err == nil {
-		within, err = l.await(ctx, master, within, received)
+		within, err = l.await(ctx, master, within, heard)
 	}
 	return err
 }
 
 // await waits for the master's next message. It returns when the message after that is due.
-func (l *link) await(ctx context.Context, master string, within timeouts, received <-chan timeouts) (next timeouts, err error) {
+func (l *link) await(ctx context.Context, master string, within timeouts, heard <-chan timeouts) (next timeouts, err error) {
 	late, silent := time.NewTimer(within.late), time.NewTimer(within.silent)
 	defer late.Stop()
 	defer silent.Stop()
@@ -42,7 +42,7 @@ func (l *link) await(ctx context.Context, master string, within timeouts, receiv
 	other := make(chan string, 1) // receives the result of the search; never closed
 	for {
 		select {
-		case next := <-received:
+		case next := <-heard:
 			return next, nil
 		case <-late.C:
 			others, self := l.masters.others(master)

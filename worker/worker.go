@@ -119,6 +119,9 @@ func (w *Worker) Run(ctx context.Context) error {
 
 	g, ctx := errgroup.WithContext(ctx)
 	a := newAgent(ctx, w, g)
+	if w.config.started != nil {
+		w.config.started(a)
+	}
 	g.Go(a.loop)
 	g.Go(func() error {
 		_, _ = plugins.ThisSum() //nolint:errcheck // the first job needs it; without it, the job's program is fetched

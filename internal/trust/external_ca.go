@@ -35,7 +35,7 @@ func parseExternalCA(text []byte) (c externalCA, err error) {
 		case strings.HasSuffix(block.Type, "PRIVATE KEY") && private == nil:
 			private = encoded
 		default:
-			return c, fmt.Errorf("it has a block %q too many", block.Type)
+			return c, fmt.Errorf("it has too many blocks of type %q", block.Type)
 		}
 	}
 	if begin := []byte("-----BEGIN "); bytes.Count(c.text, begin) != bytes.Count(text, begin) { // ignoring it would make the shared key valid again
@@ -55,7 +55,7 @@ func parseExternalCA(text []byte) (c externalCA, err error) {
 		}
 	}
 	if len(certificates) > 0 && len(c.authorities) == 0 {
-		return c, errors.New("the certificate of the authority is missing, which has signed the others")
+		return c, errors.New("the certificate of the authority is missing: add the one that has signed the others")
 	}
 	if (leaf == nil) != (private == nil) {
 		return c, errors.New("a private key and its certificate must be there together")

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// TestNoFallbackAfterCrash connects to a server with a secret that was just killed during a handshake. Its successor refuses whoever does not encrypt.
+// TestNoFallbackAfterCrash connects to a server with a secret that was just killed during a handshake. After its restart, it refuses plaintext.
 func TestNoFallbackAfterCrash(t *testing.T) {
 	secret := newSecret(t)
 	l, err := net.Listen("tcp", "127.0.0.1:0")

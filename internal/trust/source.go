@@ -28,7 +28,7 @@ type Source struct {
 // checkEvery is how often a Source checks whether its file has changed, at most.
 const checkEvery = time.Second
 
-// Open reads the secret in a file. complain is called once when the file can't be read any more; it may be nil.
+// Open reads the secret in a file. warn is called once when the file can't be read any more; it may be nil.
 func Open(path string, warn func(error)) (*Source, error) {
 	if err := checkPath(path); err != nil {
 		return nil, err

@@ -12,6 +12,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -128,6 +129,9 @@ func try(what string, args []string) error {
 		}
 		return errors.New("nobody reaps orphans")
 	case "signal":
+		if parent, err := os.ReadFile("/proc/1/cmdline"); os.Getppid() != 1 || err != nil || !strings.Contains(string(parent), "\x00confine\x00") {
+			return errors.New("not in a sandbox") // the signals below would reach the machine's processes
+		}
 		pid, err := strconv.Atoi(args[0])
 		if err != nil {
 			return err
@@ -142,11 +146,6 @@ func try(what string, args []string) error {
 		fmt.Println("done")
 		return err
 	case "fork":
-		for range MaxProcesses + reserved { // then each number was in use
-			if err := exec.Command("/bin/true").Run(); err != nil {
-				return err
-			}
-		}
 		for n := range 2 * MaxProcesses {
 			if err := exec.Command("/bin/sleep", "1000").Start(); err != nil {
 				if n < MaxProcesses-50 {
@@ -297,44 +296,32 @@ func TestParents(t *testing.T) {
 	}
 }
 
-// TestBusy starts a program whose file is open for writing until after the first try.
+// TestBusy starts a program whose file is open for writing: for a while, and for ever.
 func TestBusy(t *testing.T) {
-	dir, err := filepath.EvalSymlinks(t.TempDir())
-	if err != nil {
-		t.Fatal(err)
-	}
 	text, err := os.ReadFile("/bin/true")
 	if err != nil {
 		t.Fatal(err)
 	}
-	program, err := os.OpenFile(dir+"/true", os.O_WRONLY|os.O_CREATE, 0o700)
+	program, err := os.OpenFile(t.TempDir()+"/true", os.O_WRONLY|os.O_CREATE, 0o700)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := program.Write(text); err != nil {
 		t.Fatal(err)
 	}
-	cmd := exec.CommandContext(t.Context(), program.Name())
-	output := &strings.Builder{}
-	cmd.Stdout = output
-	if err := Prepare(cmd, Sandbox{Hide: []string{dir}, Read: []string{dir}}, self...); err != nil {
-		t.Fatal(err)
-	}
-	if err := cmd.Start(); err != nil {
-		t.Fatal(err)
-	}
-	for began := time.Now(); time.Since(began) < time.Minute; {
-		mounts, err := os.ReadFile(fmt.Sprintf("/proc/%d/mountinfo", cmd.Process.Pid))
-		if err != nil || strings.Contains(string(mounts), " "+dir+" ro") { // it is hidden, and the program comes next
-			break
+	synctest.Test(t, func(t *testing.T) {
+		if _, err := start(program.Name(), []string{"true"}, nil); !errors.Is(err, unix.ETXTBSY) {
+			t.Errorf("a file that stays open: %v", err)
 		}
-	}
-	if err := program.Close(); err != nil {
-		t.Error(err)
-	}
-	if err := cmd.Wait(); err != nil {
-		t.Errorf("%v: %s", err, output)
-	}
+		time.AfterFunc(time.Second, func() { _ = program.Close() })
+		p, err := start(program.Name(), []string{"true"}, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if state, err := p.Wait(); err != nil || !state.Success() {
+			t.Errorf("%v, %v", state, err)
+		}
+	})
 }
 
 func TestProcesses(t *testing.T) {

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"flag"
@@ -33,13 +34,15 @@ type DescribeConfig struct {
 	Timeout time.Duration
 	// Stderr receives what the job's code prints, such as its help, up to a limit. Default: it is dropped.
 	Stderr io.Writer
+
+	linger time.Duration // replaces lingerWait in tests
 }
 
 const (
 	describeWait = 30 * time.Second
 	// printedBytes is how much of the job's output is passed on.
 	printedBytes = 1 << 20
-	// lingerWait is how long processes that the job's code has started, and that escaped their end, may keep pipes
+	// lingerWait is how long processes that the job's code has started, and that have left its process group, may keep pipes
 	// open.
 	lingerWait = 500 * time.Millisecond
 )
@@ -62,12 +65,7 @@ type Description struct {
 // printed and the error is flag.ErrHelp. A mistake in the arguments is a UsageError. Any other error of the job's code
 // has class fault.User or fault.Permanent, and may have a method Frames, as exec.OperatorError does.
 func Describe(ctx context.Context, config DescribeConfig) (*Description, error) {
-	if config.Executable == "" {
-		config.Executable = "/proc/self/exe"
-	}
-	if config.Timeout == 0 {
-		config.Timeout = describeWait
-	}
+	config.Executable = cmp.Or(config.Executable, "/proc/self/exe")
 	if config.Stderr == nil {
 		config.Stderr = io.Discard
 	}
@@ -78,7 +76,7 @@ func Describe(ctx context.Context, config DescribeConfig) (*Description, error) 
 	if err != nil {
 		return nil, fmt.Errorf("start a process for the job's code: %w", err)
 	}
-	return d.wait(ctx, config.Timeout)
+	return d.wait(ctx, cmp.Or(config.Timeout, describeWait))
 }
 
 // describer is a running child.
@@ -108,20 +106,20 @@ func startDescriber(config DescribeConfig) (*describer, error) {
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
-	d.cmd.WaitDelay = lingerWait
+	d.cmd.WaitDelay = cmp.Or(config.linger, lingerWait)
 	err = d.cmd.Start()
 	if err = errors.Join(err, w.Close()); err != nil {
 		return nil, errors.Join(err, r.Close())
 	}
 	go func() {
-		answer, _ := io.ReadAll(io.LimitReader(r, maxAnswerBytes)) //nolint:errcheck // what is missing shows in what is there
+		answer, _ := io.ReadAll(io.LimitReader(r, maxAnswerBytes)) //nolint:errcheck // parseAnswer notices a truncated answer
 		d.answer <- answer
 	}()
 	go func() { d.ended <- waitEnded(d.cmd.Process.Pid) }()
 	return d, nil
 }
 
-// waitEnded waits until a child has ended, but does not reap it, so that its process group still has a name.
+// waitEnded waits until a child has ended, but does not reap it, so that the ID of its process group can't be reused.
 func waitEnded(pid int) error {
 	for {
 		err := unix.Waitid(unix.P_PID, pid, nil, unix.WEXITED|unix.WNOWAIT, nil)
@@ -184,7 +182,7 @@ func (d *describer) reap() error {
 	if _, ended := errors.AsType[*exec.ExitError](err); ended || errors.Is(err, exec.ErrWaitDelay) {
 		err = nil
 	}
-	return errors.Join(err, d.pipe.SetReadDeadline(time.Now().Add(lingerWait)))
+	return errors.Join(err, d.pipe.SetReadDeadline(time.Now().Add(d.cmd.WaitDelay)))
 }
 
 // userf returns an error that the job's code has caused.

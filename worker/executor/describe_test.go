@@ -6,9 +6,11 @@ import (
 	"errors"
 	"flag"
 	"fmt"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"strconv"
 	"strings"
 	"syscall"
@@ -134,7 +136,7 @@ var jobs = map[string]func(args []string) (*engine.Job, error){
 func describes(t *testing.T, plugin string, args ...string) (graph *plan.Graph, printed string, err error) {
 	t.Helper()
 	var out bytes.Buffer
-	described, err := Describe(t.Context(), DescribeConfig{Path: plugin, Args: args, Stderr: &out})
+	described, err := Describe(t.Context(), DescribeConfig{Path: plugin, Args: args, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
 	if err != nil {
 		return nil, out.String(), err
 	}
@@ -198,7 +200,7 @@ func TestDescribeFailures(t *testing.T) {
 	} {
 		t.Run(c.plugin+c.sha, func(t *testing.T) {
 			var out bytes.Buffer
-			described, err := Describe(t.Context(), DescribeConfig{Path: c.plugin, SHA256: c.sha, Args: []string{"a", "b"}, Stderr: &out})
+			described, err := Describe(t.Context(), DescribeConfig{Path: c.plugin, SHA256: c.sha, Args: []string{"a", "b"}, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
 			if described != nil || err == nil || !strings.Contains(err.Error(), c.want) || fault.ClassOf(err) != c.class {
 				t.Errorf("the error is %v of class %v, want %v: %s", err, fault.ClassOf(err), c.class, c.want)
 			}
@@ -248,22 +250,29 @@ func TestDescribePrints(t *testing.T) {
 func TestDescribeEnds(t *testing.T) {
 	dir := t.TempDir()
 	pid := filepath.Join(dir, "pid")
-	_, err := Describe(t.Context(), DescribeConfig{Path: "hangs", Args: []string{pid}, Timeout: 5 * time.Second})
-	if err == nil || err.Error() != "the function Job did not return within 5s" {
+	if _, err := Describe(t.Context(), DescribeConfig{Path: "hangs", Timeout: time.Millisecond}); err == nil || !strings.HasSuffix(err.Error(), "did not return within 1ms") {
+		t.Errorf("a hanging function gives %v", err)
+	}
+
+	// The same, but the time starts when the function runs.
+	runtime.LockOSThread() // as in Describe
+	defer runtime.UnlockOSThread()
+	d, err := startDescriber(DescribeConfig{Executable: "/proc/self/exe", Path: "hangs", Args: []string{pid}, Stderr: io.Discard, linger: testTimeout})
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitFile(pid)
+	if _, err := d.wait(t.Context(), time.Millisecond); err == nil || err.Error() != "the function Job did not return within 1ms" {
 		t.Errorf("a hanging function gives %v", err)
 	}
 	vanished(t, pid)
 
 	ctx, cancel := context.WithCancelCause(t.Context())
 	go func() {
-		for {
-			if b, err := os.ReadFile(pid + "2"); err == nil && len(b) > 0 {
-				break
-			}
-		}
-		cancel(errors.New("no patience"))
+		awaitFile(pid + "2")
+		cancel(errors.New("given up"))
 	}()
-	if _, err := Describe(ctx, DescribeConfig{Path: "hangs", Args: []string{pid + "2"}}); err == nil || err.Error() != "no patience" {
+	if _, err := Describe(ctx, DescribeConfig{Path: "hangs", Args: []string{pid + "2"}, Timeout: testTimeout}); err == nil || err.Error() != "given up" {
 		t.Errorf("a caller that gives up gets %v", err)
 	}
 	vanished(t, pid+"2")
@@ -272,7 +281,7 @@ func TestDescribeEnds(t *testing.T) {
 	if _, _, err := describes(t, "spawns", "a", "b", pid+"3"); err != nil {
 		t.Error(err)
 	}
-	if took := time.Since(started); took > testTimeout {
+	if took := time.Since(started); took >= testTimeout {
 		t.Errorf("a process that was left behind kept the caller for %v", took)
 	}
 	vanished(t, pid+"3")
@@ -286,13 +295,30 @@ func vanished(t *testing.T, path string) {
 		t.Error(err)
 		return
 	}
-	for late := time.Now().Add(testTimeout); time.Now().Before(late); {
+	if !eventually(func() bool {
 		status, err := os.ReadFile("/proc/" + string(b) + "/stat")
-		if err != nil || bytes.Contains(status, []byte(") Z ")) {
-			return
+		return err != nil || bytes.Contains(status, []byte(") Z "))
+	}) {
+		t.Errorf("process %s is still there", b)
+	}
+}
+
+// awaitFile waits until a file has contents. If it gets none, vanished reports that.
+func awaitFile(path string) {
+	eventually(func() bool {
+		b, err := os.ReadFile(path)
+		return err == nil && len(b) > 0
+	})
+}
+
+// eventually polls for something that has no event, and reports whether it has happened.
+func eventually(is func() bool) bool {
+	for ticks, late := time.Tick(5*time.Millisecond), time.Now().Add(testTimeout); !is(); {
+		if (<-ticks).After(late) {
+			return false
 		}
 	}
-	t.Errorf("process %s is still there", b)
+	return true
 }
 
 // TestDescribeNobody has no program to start.

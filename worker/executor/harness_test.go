@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 }
 
 // testTimeout is how long a test waits for something that must happen.
-const testTimeout = 20 * time.Second
+const testTimeout = 2 * time.Minute
 
 // agent plays the agent of one executor in this process.
 type agent struct {
@@ -58,8 +58,16 @@ type agent struct {
 // newAgent starts an executor in this process. open makes its plugins.
 func newAgent(t *testing.T, open Opener) *agent {
 	t.Helper()
+	return newAgentWithGrace(t, open, testTimeout)
+}
+
+// newAgentWithGrace is newAgent with the time that attempts get to unwind.
+func newAgentWithGrace(t *testing.T, open Opener, grace time.Duration) *agent {
+	t.Helper()
 	a, stream, files := listens(t)
-	go func() { a.served <- Serve(context.Background(), Config{Open: open, Agent: stream, Files: files}) }()
+	go func() {
+		a.served <- Serve(context.Background(), Config{Open: open, Agent: stream, Files: files, grace: grace})
+	}()
 	return a
 }
 

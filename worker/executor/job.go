@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -41,7 +42,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: grace, OnBlocked: x.blocked})
+	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: cmp.Or(x.config.grace, grace), OnBlocked: x.blocked})
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}

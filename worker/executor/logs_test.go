@@ -29,6 +29,7 @@ func TestLogs(t *testing.T) {
 	if err := a.load(w.message()); err != nil {
 		t.Fatal(err)
 	}
+	start := time.Now()
 	a.startSplits(w)
 	a.succeeded(2)
 	a.mu.Lock()
@@ -38,7 +39,7 @@ func TestLogs(t *testing.T) {
 	}
 	for _, r := range a.logs {
 		want := fmt.Sprintf(`v=%s "g.a b"="c d"`, strings.TrimPrefix(r.Attempt, "map-"))
-		if r.Level != "WARN" || !strings.HasPrefix(r.Text, "seen it operator=") || !strings.HasSuffix(r.Text, want) || time.Since(time.Unix(0, r.TimeUnixNanos)) > time.Minute {
+		if r.Level != "WARN" || !strings.HasPrefix(r.Text, "seen it operator=") || !strings.HasSuffix(r.Text, want) || r.TimeUnixNanos < start.UnixNano() {
 			t.Errorf("the record is %v, want %q", r, want)
 		}
 	}

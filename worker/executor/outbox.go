@@ -77,7 +77,7 @@ func (o *outbox) run(ctx context.Context, send func(*api.ExecutorMessage) error)
 	}
 }
 
-// sent frees the room of a message.
+// sent releases a message's share of the limits.
 func (o *outbox) sent(m *api.ExecutorMessage) {
 	o.mu.Lock()
 	defer o.mu.Unlock()

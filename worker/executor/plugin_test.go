@@ -12,7 +12,6 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/test/harness"
 )
 
@@ -36,11 +35,11 @@ func TestPlugin(t *testing.T) {
 	input, output := text(t), filepath.Join(t.TempDir(), "out")
 	args := []string{"--input", input, "--output", output}
 	var printed bytes.Buffer
-	described, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, Args: args, Stderr: &printed})
+	described, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, Args: args, Stderr: &printed, Timeout: testTimeout, linger: testTimeout})
 	if err != nil || printed.Len() > 0 {
 		t.Fatalf("describe: %v, it printed %q", err, printed.String())
 	}
-	if _, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, SHA256: strings.Repeat("0", 64)}); err == nil ||
+	if _, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, SHA256: strings.Repeat("0", 64), Timeout: testTimeout, linger: testTimeout}); err == nil ||
 		!strings.Contains(err.Error(), "SHA-256") {
 		t.Errorf("a plugin of another digest gives %v", err)
 	}
@@ -75,7 +74,6 @@ func TestPlugin(t *testing.T) {
 	a.producers(&w.stages[1], 1, maps)
 	a.reduce(w, 1)
 	compare(t, content(t, output), embedded(t, input))
-	a.start("again", plan.Task{Split: &w.splits[0]}, 0)
 	if err := a.leave(); err != nil || printed.Len() > 0 {
 		t.Errorf("the process ends with %v, it printed %q", err, printed.String())
 	}

@@ -25,6 +25,8 @@ type Config struct {
 	Agent net.Conn
 	// Files is where the agent sends descriptors.
 	Files *net.UnixConn
+
+	grace time.Duration // replaces the constant in tests
 }
 
 const (

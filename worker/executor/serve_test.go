@@ -421,7 +421,7 @@ func TestStuck(t *testing.T) {
 		close(ended)
 		return nil
 	})
-	a := newAgent(t, opens(declare))
+	a := newAgentWithGrace(t, opens(declare), 40*time.Millisecond)
 	if err := a.load(w.message()); err != nil {
 		t.Fatal(err)
 	}
