@@ -9,6 +9,7 @@ import (
 	"net"
 	"path/filepath"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -291,30 +292,40 @@ func (s *session) endJob(job string) {
 	s.send(&api.MasterMessage{Message: &api.MasterMessage_EndJob{EndJob: &api.EndJob{Job: job}}})
 }
 
-// running waits until executors have the attempts.
-func (s *session) running(attempts ...string) {
+// beat returns the next heartbeat for which is returns true.
+func (s *session) beat(what string, is func(*api.Heartbeat) bool) *api.Heartbeat {
 	s.t.Helper()
-	for {
-		seen := map[string]bool{}
-		for _, p := range receive(s.t, s.beats, "heartbeats").GetProgress() {
-			seen[p.Attempt] = true
-		}
-		if !slices.ContainsFunc(attempts, func(a string) bool { return !seen[a] }) {
-			return
+	for end := time.Now().Add(testTimeout); time.Now().Before(end); {
+		if beat := receive(s.t, s.beats, what); is(beat) {
+			return beat
 		}
 	}
+	s.t.Fatalf("timed out waiting for %s", what)
+	return nil
+}
+
+// progressOf returns what a heartbeat reports about an attempt, or nil.
+func progressOf(beat *api.Heartbeat, attempt string) *api.AttemptProgress {
+	for _, p := range beat.GetProgress() {
+		if p.Attempt == attempt {
+			return p
+		}
+	}
+	return nil
+}
+
+// running waits until executors have the attempts, and returns the heartbeat that says so.
+func (s *session) running(attempts ...string) *api.Heartbeat {
+	s.t.Helper()
+	return s.beat("a heartbeat with "+strings.Join(attempts, ", "), func(beat *api.Heartbeat) bool {
+		return !slices.ContainsFunc(attempts, func(a string) bool { return progressOf(beat, a) == nil })
+	})
 }
 
 // rows returns how many records an attempt has finished, from the next heartbeat that says so.
 func (s *session) rows(attempt string) int64 {
 	s.t.Helper()
-	for {
-		for _, p := range receive(s.t, s.beats, "heartbeats").GetProgress() {
-			if p.Attempt == attempt {
-				return p.Rows
-			}
-		}
-	}
+	return progressOf(s.running(attempt), attempt).Rows
 }
 
 // end returns the end of an attempt. It acknowledges all ends that arrive until then, and ignores their repetitions.

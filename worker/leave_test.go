@@ -11,11 +11,7 @@ import (
 // leaving waits for a heartbeat that says that the worker is leaving, and whether its time is up.
 func (s *session) leaving(ending bool) {
 	s.t.Helper()
-	for {
-		if beat := receive(s.t, s.beats, "a heartbeat of a worker that leaves"); beat.Leaving && beat.Ending == ending {
-			return
-		}
-	}
+	s.beat("a heartbeat of a worker that leaves", func(beat *api.Heartbeat) bool { return beat.Leaving && beat.Ending == ending })
 }
 
 func (s *session) leave(within time.Duration) {

@@ -14,15 +14,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/api"
 	"fletch/internal/sealed"
 	"fletch/shuffle"
 )
 
-// kept waits for a heartbeat that says that the worker's next process can continue with what it holds.
-func (s *session) kept() {
+// saved waits for a heartbeat that says that the worker's next process can continue with what it holds.
+func (s *session) saved() {
 	s.t.Helper()
-	for !receive(s.t, s.beats, "a heartbeat of a worker that has kept all").Kept {
-	}
+	s.beat("a heartbeat of a worker that has saved its state", (*api.Heartbeat).GetKept)
 }
 
 // shutDownBench is a worker that has kept an output from memory, one from disk, and the end of an attempt that was not
@@ -42,7 +42,7 @@ func shutDownBench(t *testing.T, change func(*Config)) *bench {
 	for receive(t, s.ended, "the end of words_2").Attempt != "words_2" { // earlier ends may be repeated
 	}
 	b.worker.Shutdown(0)
-	s.kept()
+	s.saved()
 	s.endJob("words") // too late: the next process will hear of it
 	s.release()
 	receive(t, b.ended, "the end of a worker that was released")
