@@ -62,7 +62,7 @@ func TestAccess(t *testing.T) {
 	tokenRole := trust.Role("")
 	for listener, options := range map[net.Listener][]grpc.ServerOption{
 		mux.GRPC(): api.MemberOptions(),
-		mux.Guests(): api.TokenOptions(func(context.Context) (trust.Identity, error) {
+		mux.UnauthenticatedGRPC(): api.TokenOptions(func(context.Context) (trust.Identity, error) {
 			return trust.Identity{Role: tokenRole, Name: "ann"}, nil
 		}),
 	} {
@@ -87,7 +87,7 @@ func TestAccess(t *testing.T) {
 		for _, certified := range []bool{true, false} {
 			creds := trust.NewCredentials(trust.Identity{Role: role, Name: "ann"}, has)
 			if tokenRole = role; !certified {
-				creds = trust.Guest(secret.ServerName())
+				creds = trust.Anonymous(secret.ServerName())
 			}
 			conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(creds)...)
 			if err != nil {
@@ -139,7 +139,7 @@ func TestOnlyMastersAreAsked(t *testing.T) {
 		}
 		got <- n
 	}()
-	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(trust.Guest(secret.ServerName()))...)
+	conn, err := grpc.NewClient("passthrough:///"+l.Addr().String(), api.DialOptions(trust.Anonymous(secret.ServerName()))...)
 	if err != nil {
 		t.Fatal(err)
 	}

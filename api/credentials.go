@@ -40,9 +40,9 @@ func (credentials) ServerHandshake(conn net.Conn) (net.Conn, grpccredentials.Aut
 	info := infoOf(trust.Identity{})
 	if known, ok := conn.(interface {
 		Peer() trust.Identity
-		Vouch()
+		MarkAuthenticated()
 	}); ok {
-		info.peer, info.vouch = known.Peer(), known.Vouch
+		info.peer, info.vouch = known.Peer(), known.MarkAuthenticated
 	}
 	return conn, info, nil
 }

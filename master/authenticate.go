@@ -40,7 +40,7 @@ func (m *Master) tokenIdentity(shown trust.Token) (who trust.Identity, err error
 	switch {
 	case known.ID == "" && m.leading.Load() == nil: // this master may not know it yet
 		return who, m.notLeader()
-	case known.ID == "" || !shown.Proves(known.Hash):
+	case known.ID == "" || !shown.MatchesHash(known.Hash):
 		return who, fault.WithClass(fault.Permanent, errors.New("this cluster does not know your token: ask whoever runs it for another one"))
 	case !time.Now().Before(known.Ends):
 		return who, fault.WithClass(fault.Permanent, fmt.Errorf("your token ended on %s: ask whoever runs the cluster for another one", known.Ends.Format(time.DateTime)))
@@ -100,11 +100,11 @@ func (m *Master) authenticate(r *http.Request) (who trust.Identity, err error) {
 		return peer.Identity, nil
 	}
 	token, isToken := trust.ParseToken(text)
-	who, isKey := m.config.Credentials.OpenedBy(text, time.Now())
+	who, isKey := m.config.Credentials.VerifyPageKey(text, time.Now())
 	switch {
 	case !shown:
 		return who, api.ErrUnproven
-	case !peer.Encrypted && !peer.Near:
+	case !peer.Encrypted && !peer.SameHost:
 		return who, errors.New("this token was sent without encryption, so others may know it: revoke it, and send another one to https")
 	case isToken:
 		who, err = m.tokenIdentity(token)
@@ -112,7 +112,7 @@ func (m *Master) authenticate(r *http.Request) (who trust.Identity, err error) {
 		return who, errors.New("this is not a token, or it has ended")
 	}
 	if err == nil {
-		peer.Vouch()
+		peer.MarkAuthenticated()
 	}
 	return who, err
 }

@@ -207,11 +207,11 @@ func (m *Master) Run(ctx context.Context) error {
 	})
 	if m.metricsListener != nil {
 		g.Go(func() error {
-			return serve.HTTP(inner, serve.ForStrangers(m.metricsListener), serve.Health(m.live, m.ready, serve.Open, m.metrics.registry))
+			return serve.HTTP(inner, serve.LimitUnauthenticated(m.metricsListener), serve.Health(m.live, m.ready, serve.Open, m.metrics.registry))
 		})
 	}
 	g.Go(func() error { return serve.GRPC(inner, m.mux.GRPC(), byCertificate) })
-	g.Go(func() error { return serve.GRPC(inner, m.mux.Guests(), byToken) })
+	g.Go(func() error { return serve.GRPC(inner, m.mux.UnauthenticatedGRPC(), byToken) })
 	err := g.Wait()
 	stop()
 	err = errors.Join(err, <-archived, m.peers.close())

@@ -51,7 +51,7 @@ func doctorCommand() *cli.Command {
 
 // checkSandbox returns why a worker can't sandbox jobs on this machine, or nil.
 func checkSandbox() error {
-	return confine.Possible(confine.Room{Hide: []string{"/etc"}, Read: []string{"/etc"}}, confine.Command...)
+	return confine.Possible(confine.Sandbox{Hide: []string{"/etc"}, Read: []string{"/etc"}}, confine.Command...)
 }
 
 // diagnoseTimeout is how long the cluster may take to answer if --timeout is not given.

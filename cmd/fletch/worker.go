@@ -121,5 +121,5 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	log.Info("serving", "worker", w.ID(), "address", w.Address(), "dir", s.dir, "version", thisVersion().String())
-	return serve(c, log, w.Run, func() { w.Pause(cmp.Or(s.shutdown, defaultShutdownTimeout)) })
+	return serve(c, log, w.Run, func() { w.Shutdown(cmp.Or(s.shutdown, defaultShutdownTimeout)) })
 }

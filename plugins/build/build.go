@@ -54,7 +54,7 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 		return nil, err
 	}
 	slow.Stop()
-	warnElsewhere(b.job, config.Log)
+	warnNondeterminism(b.job, config.Log)
 	return job, nil
 }
 

@@ -177,11 +177,11 @@ var quick = []file{
 		{"an output with hidden files", `err = «m.checkHidden(location)»`, "nil", "TestOutputsAvoidHiddenFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
-		{"another process's directory", `if err := «unix.Flock(int(d.lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)»; err != nil {`, "nil", "TestDirectory"},
+		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},
 	}},
-	{"worker/kept.go", []safeguard{
-		{"a copy of what a worker has kept", `if «k.Place != here» {`, "false", "TestPausedInVain/copied_directory"},
-		{"an output that was cut after it was kept", `if «info.Size() != bytes» {`, "false", "TestPausedInVain/output_cut"},
+	{"worker/restart_state.go", []safeguard{
+		{"a copy of a worker's restart state", `if «state.Fingerprint != here» {`, "false", "TestInvalidRestartState/copied_directory"},
+		{"an output that was cut after the shutdown", `if «info.Size() != bytes» {`, "false", "TestInvalidRestartState/output_cut"},
 	}},
 }
 
