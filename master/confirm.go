@@ -2,6 +2,7 @@ package master
 
 import (
 	"context"
+	"time"
 
 	"fletch/api"
 	"fletch/master/replica"
@@ -15,14 +16,14 @@ import (
 // in common, and a master that has voted for a successor is in a later term. Raft's own VerifyLeader is not enough: it
 // also counts answers to older questions, which wait for a master that was paused.
 //
-// The wait has no time limit of its own, because a slow answer from a busy machine does not mean that leadership is
-// lost. It ends with the term: Raft makes a leader step down if it can't reach a quorum.
+// The time limit is long, because a slow answer from a busy machine does not mean that leadership is lost. If it is lost,
+// the wait ends sooner, with the term: Raft makes a leader step down if it can't reach a quorum.
 func (m *Master) confirmedLeader(ctx context.Context) (*leader, error) {
 	l, err := m.leader()
 	if err != nil {
 		return nil, err
 	}
-	ctx, cancel := context.WithCancel(ctx)
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	defer context.AfterFunc(l.ctx, cancel)()
 	if !m.confirm(ctx, l.term) {
