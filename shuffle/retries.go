@@ -7,20 +7,18 @@ import (
 	"time"
 
 	"fletch/engine/coro"
+	"fletch/internal/backoff"
 )
 
-const (
-	// minTries is how many times a worker is asked, however long each try takes.
-	minTries   = 3
-	firstPause = 100 * time.Millisecond
-	maxPause   = 5 * time.Second
-)
+// minTries is how many times a worker is asked, however long each try takes.
+const minTries = 3
 
 // retries limits how often something that fails is tried again.
 type retries struct {
-	limit time.Duration // from the first failure to the last try
-	since time.Time     // of the first failure
-	tries int           // failed ones
+	limit  time.Duration // from the first failure to the last try
+	since  time.Time     // of the first failure
+	tries  int           // failed ones
+	pauses backoff.Backoff
 }
 
 // wait counts a failure and waits until the next try is due or ctx ends. It returns false if there should be no other try, and an error if
@@ -28,7 +26,7 @@ type retries struct {
 func (r *retries) wait(ctx context.Context, c *coro.Coroutine) (again bool, err error) {
 	now := time.Now()
 	if r.tries == 0 {
-		r.since = now
+		r.since, r.pauses = now, backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
 	}
 	r.tries++
 	if r.tries >= minTries && now.Sub(r.since) >= r.limit {
@@ -36,7 +34,7 @@ func (r *retries) wait(ctx context.Context, c *coro.Coroutine) (again bool, err 
 	}
 	var over coro.Future[struct{}]
 	end := sync.OnceFunc(func() { over.Complete(struct{}{}, nil) })
-	timer := time.AfterFunc(min(firstPause<<min(r.tries-1, 10), maxPause), end)
+	timer := time.AfterFunc(r.pauses.Next(), end)
 	defer timer.Stop()
 	defer context.AfterFunc(ctx, end)()
 	_, err = coro.Await(c, &over)

@@ -10,6 +10,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/internal/flock"
 )
 
 // A directory that must not outlive its process contains a file that the process keeps locked (flock). The kernel
@@ -128,12 +130,8 @@ func unlocked(lock *os.File) (*os.File, error) {
 
 // takeLock locks an open lock file. It returns false if the file is already locked or is no longer at its path.
 func takeLock(lock *os.File) (bool, error) {
-	err := unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)
-	if errors.Is(err, unix.EWOULDBLOCK) {
-		return false, nil
-	}
-	if err != nil {
-		return false, fmt.Errorf("lock %s: %w", lock.Name(), err)
+	if locked, err := flock.Try(lock); !locked {
+		return false, err
 	}
 	held, err := lock.Stat()
 	if err != nil {

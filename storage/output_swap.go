@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,6 +16,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
+	"fletch/internal/flock"
 	"fletch/internal/regular"
 	"fletch/storage/internal/manifest"
 )
@@ -163,11 +165,14 @@ func (o *dirOutput) openPrevious() (*os.File, error) {
 	}
 }
 
-// lockDir opens a directory and locks it, unless another process has the lock for longer than lockWait.
+// lockDir opens a directory and locks it. It returns the directory unlocked if the file system has no locks, or after lockWait.
 func lockDir(path string) (*os.File, error) {
 	dir, err := regular.OpenDir(path)
 	if err == nil {
-		withTimeout(path, lockWait, func() (struct{}, error) { return struct{}{}, unix.Flock(int(dir.Fd()), unix.LOCK_EX) }, func(struct{}) {}) //nolint:errcheck // see lockWait
+		ctx, cancel := context.WithTimeout(context.Background(), lockWait)
+		defer cancel()
+		// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
+		withTimeout(path, lockWait+time.Second, func() (any, error) { return nil, flock.Wait(ctx, dir) }, func(any) {}) //nolint:errcheck // see lockWait
 	}
 	return dir, err
 }

@@ -1,11 +1,12 @@
 package object
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
 	"time"
+
+	"fletch/internal/backoff"
 )
 
 const (
@@ -13,10 +14,9 @@ const (
 	maxCuts = 10
 	// fewBytes is how much a body has to bring to count as progress.
 	fewBytes = 64 << 10
-	// firstPause is how long reading pauses after the first of these bodies. Each pause is twice as long as the one before, up to
-	// longestPause.
-	firstPause   = 100 * time.Millisecond
-	longestPause = 10 * time.Second
+	// firstPause and longestPause bound the backoff between these bodies. Together the pauses last at least 40 seconds.
+	firstPause   = 200 * time.Millisecond
+	longestPause = 20 * time.Second
 )
 
 // body reads a part of a file. If the store ends too early, it continues there.
@@ -24,12 +24,15 @@ type body struct {
 	source  *source
 	at, end int64
 
-	open io.ReadCloser // nil: the next read sends a request
-	got  int64         // since the last cut
-	cuts int           // in a row, each after few bytes
+	open   io.ReadCloser // nil: the next read sends a request
+	got    int64         // since the last cut
+	cuts   int           // in a row, each after few bytes
+	pauses backoff.Backoff
 }
 
-func (f *source) body(at, end int64) *body { return &body{source: f, at: at, end: end} }
+func (f *source) body(at, end int64) *body {
+	return &body{source: f, at: at, end: end, pauses: backoff.Backoff{First: firstPause, Max: longestPause}}
+}
 
 func (b *body) Read(p []byte) (int, error) {
 	for b.at < b.end {
@@ -66,6 +69,7 @@ func (b *body) Read(p []byte) (int, error) {
 func (b *body) pause(why error) error {
 	if b.got >= fewBytes {
 		b.cuts = 0
+		b.pauses.Reset()
 	}
 	b.got = 0
 	if b.cuts++; b.cuts > maxCuts {
@@ -74,12 +78,7 @@ func (b *body) pause(why error) error {
 		}
 		return fmt.Errorf("the store ended its answer too early %d times, last at byte %d of %d: %w", maxCuts, b.at, b.source.in.Size, why)
 	}
-	select {
-	case <-time.After(min(firstPause<<(b.cuts-1), longestPause)):
-		return nil
-	case <-b.source.ctx.Done():
-		return context.Cause(b.source.ctx)
-	}
+	return b.pauses.Wait(b.source.ctx)
 }
 
 // close ends the request.

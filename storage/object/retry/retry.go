@@ -7,11 +7,12 @@ import (
 	"crypto/tls"
 	"errors"
 	"fmt"
-	"math/rand/v2"
 	"net"
 	"net/http"
 	"strconv"
 	"time"
+
+	"fletch/internal/backoff"
 )
 
 // Patience is how long Do goes on trying. A store that is gone for a minute fails no job.
@@ -64,14 +65,14 @@ func Reached(ctx context.Context) context.Context { return context.WithValue(ctx
 // Do calls try until it succeeds, fails with an error that is not marked as Passing, or Patience is over. That is shorter if the error is Silent.
 // The pauses grow, and differ at random, so that many tasks do not come back at the same moment.
 func Do(ctx context.Context, try func() error) error {
-	begin := time.Now()
-	for pause := firstPause; ; pause = min(2*pause, longestPause) {
+	begin, pauses := time.Now(), backoff.Backoff{First: firstPause, Max: longestPause}
+	for {
 		err := try()
 		p, ok := errors.AsType[*passing](err)
 		if !ok {
 			return err
 		}
-		wait := max(p.pause, pause/2+rand.N(pause/2))
+		wait := max(p.pause, pauses.Next())
 		patience := Patience
 		if IsSilent(err) {
 			patience = firstContact
@@ -79,12 +80,8 @@ func Do(ctx context.Context, try func() error) error {
 		if time.Since(begin)+wait > patience {
 			return fmt.Errorf("%w (tried for %s)", err, time.Since(begin).Round(time.Second))
 		}
-		timer := time.NewTimer(wait)
-		select {
-		case <-timer.C:
-		case <-ctx.Done():
-			timer.Stop()
-			return fmt.Errorf("%w: %w", context.Cause(ctx), err)
+		if cause := backoff.Sleep(ctx, wait); cause != nil {
+			return fmt.Errorf("%w: %w", cause, err)
 		}
 	}
 }
