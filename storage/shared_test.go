@@ -18,6 +18,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/test/seed"
 )
 
 // pair is a shared output, as seen by its executors and its master.
@@ -303,15 +304,14 @@ func TestStageReserves(t *testing.T) {
 
 // Jobs stage and abort the same output again and again. At no time may two of them have staged it.
 func TestStageInParallel(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	base := seed.Get(t)
 	path := filepath.Join(t.TempDir(), "above", "out")
 	var holder atomic.Int64
 	var staged atomic.Int64
 	var wg sync.WaitGroup
 	for i := range 8 {
 		id, job := int64(i/2+1), fmt.Sprint("job-", i/2+1) // each job has two masters
-		random := rand.New(rand.NewPCG(seed, uint64(i)))
+		random := rand.New(rand.NewPCG(base, uint64(i)))
 		wg.Go(func() {
 			for range 80 {
 				err := Stage(job, at(path))

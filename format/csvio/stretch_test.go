@@ -2,10 +2,11 @@ package csvio
 
 import (
 	"bytes"
-	"math/rand/v2"
 	"reflect"
 	"slices"
 	"testing"
+
+	"fletch/test/seed"
 )
 
 // scanned is what a scan finds.
@@ -57,9 +58,7 @@ func checkScan(t interface {
 
 // TestStretches scans random texts. Most of their lines are plain.
 func TestStretches(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := seed.Rand(t)
 	odd := []string{"\n", "\r\n", "a\n", "a,b\n", ",,,,,,,\n", "\ufeffa,b,c\n", "\"a\",b,c\n", "a,\"b\nb\",c\n", "a\nb,c,d,e\n", "a,b\"\",c\n", "a,b,\"c\"\r\n", "\",b,\"\n", "a,\"b\",c\"\n", "a,b\",\"c\n", "#a,b,c\n"}
 	for range 2000 {
 		wanted := [][]int{{0, 1, 2}, {ignored, 0, ignored}, {ignored, ignored, 0}, {1, ignored, 0}, {0, 1, surplus}, {0, surplus, surplus}, {0}, {0, 1}}[r.IntN(8)]

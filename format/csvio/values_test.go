@@ -3,29 +3,29 @@ package csvio
 import (
 	"bytes"
 	"math"
-	"math/rand/v2"
 	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/test/seed"
 )
 
 // TestNumbers compares the short ways with package strconv.
 func TestNumbers(t *testing.T) {
-	seed := rand.Uint64()
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := seed.Rand(t)
 	float := func(v float64) {
 		t.Helper()
 		if have, want := string(appendFloat(nil, v)), strconv.FormatFloat(v, 'g', -1, 64); have != want {
-			t.Fatalf("seed %d: %s is written as %s", seed, want, have)
+			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
 	integer := func(v int64) {
 		t.Helper()
 		if have, want := string(appendInt(nil, v)), strconv.FormatInt(v, 10); have != want {
-			t.Fatalf("seed %d: %s is written as %s", seed, want, have)
+			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
 	for _, v := range []float64{
@@ -49,8 +49,7 @@ func TestNumbers(t *testing.T) {
 
 // TestTexts writes random texts of all lengths as a part of a column, and compares them with those written one by one.
 func TestTexts(t *testing.T) {
-	seed := rand.Uint64()
-	r := rand.New(rand.NewPCG(seed, 0))
+	r := seed.Rand(t)
 	for range 10_000 {
 		alphabet := []string{"abc", "abc \\.\u00a0\ufeff", "a,", "a\"", "a\n", "a\r"}[r.IntN(6)]
 		b := array.NewStringBuilder(memory.DefaultAllocator)
@@ -67,7 +66,7 @@ func TestTexts(t *testing.T) {
 		v.reset(column)
 		for row := range column.Len() {
 			if have, want := v.appendText([]byte("x"), row), appendField([]byte("x"), []byte(column.Value(row))); !bytes.Equal(have, want) {
-				t.Fatalf("seed %d: %q is written as %q, not as %q", seed, column.Value(row), have, want)
+				t.Fatalf("%q is written as %q, not as %q", column.Value(row), have, want)
 			}
 		}
 	}

@@ -33,6 +33,7 @@ import (
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/storage/storagetest"
+	"fletch/test/seed"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -545,8 +546,7 @@ func anyField(name string) arrow.Field {
 
 // TestDamagedFiles changes files at random places. Reading must neither panic nor take much memory.
 func TestDamagedFiles(t *testing.T) {
-	seed := rand.Uint64()
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seed.Rand(t)
 	for name, content := range damaged(t) {
 		for range 100 {
 			changed := slices.Clone(content)
@@ -554,7 +554,7 @@ func TestDamagedFiles(t *testing.T) {
 				changed[random.IntN(len(changed))] = byte(random.Uint32())
 			}
 			if readDamaged(t, changed); t.Failed() {
-				t.Fatalf("%s, seed %d", name, seed)
+				t.Fatal(name)
 			}
 		}
 	}

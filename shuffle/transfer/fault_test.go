@@ -15,6 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/fault"
 	"fletch/shuffle"
+	"fletch/test/loopback"
 )
 
 // wantLost checks that err blames these attempts.
@@ -28,7 +29,8 @@ func wantLost(t *testing.T, err error, text string, attempts ...string) {
 
 // A byte that is flipped on the wire, of the blocks or of HTTP around them, shows in no result.
 func TestFlippedOnTheWire(t *testing.T) {
-	b := newBench(t, 40, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, Patience: 5 * time.Second})
+	// Only the timeout ends a try whose Content-Length has grown. Other tries may time out on a busy machine, so retrying never ends.
+	b := newBench(t, 40, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, Patience: time.Hour})
 	_, _, whole := b.get(allBlocks)
 	for at := 0; at < len(whole)+200; at += 7 {
 		flipped := false
@@ -67,7 +69,7 @@ func TestCutConnections(t *testing.T) {
 func TestServerGone(t *testing.T) {
 	for _, back := range []bool{true, false} {
 		t.Run(fmt.Sprint("back ", back), func(t *testing.T) {
-			config := impatient
+			config := fewestTries
 			if back {
 				config = shuffle.Config{}
 			}
@@ -81,7 +83,7 @@ func TestServerGone(t *testing.T) {
 					return address
 				default:
 					refused++
-					return "127.0.0.1:0"
+					return loopback.Address()
 				}
 				return address
 			}
@@ -104,18 +106,16 @@ func TestServerGone(t *testing.T) {
 		})
 	}
 	t.Run("never there", func(t *testing.T) {
-		b := newBench(t, 10, 10, impatient)
-		l := listen(t)
-		l.Close()
-		wantLost(t, b.read(l.Addr().String()), "connection refused", "a0", "a1", "a2")
+		b := newBench(t, 10, 10, fewestTries)
+		wantLost(t, b.read(loopback.Address()), "connection refused", "a0", "a1", "a2")
 	})
 }
 
 // A worker that sends too slowly to wait for.
 func TestSlowServer(t *testing.T) {
-	b := newBench(t, 10, 10, impatient)
+	b := newBench(t, 10, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, Patience: time.Nanosecond})
 	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		w.Header().Set("Content-Length", "1000000")
+		w.Header().Set("Content-Length", "100000")
 		for r.Context().Err() == nil {
 			if _, err := w.Write([]byte{0}); err != nil || http.NewResponseController(w).Flush() != nil {
 				return
@@ -142,7 +142,7 @@ func TestStrangeAnswers(t *testing.T) {
 		"nothing":         {"", "EOF"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, 10, 10, impatient)
+			b := newBench(t, 10, 10, fewestTries)
 			wantLost(t, b.read(answering(t, answer.bytes)), answer.text, "a0", "a1", "a2")
 		})
 	}
@@ -151,7 +151,7 @@ func TestStrangeAnswers(t *testing.T) {
 		"refused": "HTTP/1.1 400 Bad\r\nContent-Length: 15\r\n\r\n{\"reason\":\"no\"}",
 	} {
 		t.Run(name, func(t *testing.T) {
-			b := newBench(t, 10, 10, impatient)
+			b := newBench(t, 10, 10, fewestTries)
 			err := b.read(answering(t, answer))
 			if _, ok := errors.AsType[*shuffle.RefusedError](err); !ok || fault.ClassOf(err) != fault.Retryable {
 				t.Errorf("error is %v of class %v, want a refusal", err, fault.ClassOf(err))

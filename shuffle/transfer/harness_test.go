@@ -195,8 +195,8 @@ func (b *bench) readOn(c *coro.Coroutine, address string) error {
 	return nil
 }
 
-// impatient is for tests in which a worker is gone for good.
-var impatient = shuffle.Config{TryTimeout: 200 * time.Millisecond, Patience: 300 * time.Millisecond}
+// fewestTries is for tests in which every try fails. No try times out, so the error does not depend on the machine's load.
+var fewestTries = shuffle.Config{TryTimeout: time.Hour, Patience: time.Nanosecond}
 
 func mustRead(t testing.TB, path string) []byte {
 	t.Helper()

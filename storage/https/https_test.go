@@ -21,6 +21,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/storage"
+	"fletch/test/seed"
 )
 
 func TestMain(m *testing.M) {
@@ -148,18 +149,18 @@ func TestRead(t *testing.T) {
 				t.Fatalf("found %+v with %d requests, want %d bytes, whole %v", o, c.site.requests.Load(), len(content), c.whole)
 			}
 			f := open(t, o)
-			seed := rand.Uint64()
+			base := seed.Get(t)
 			var readers sync.WaitGroup
 			for i := range 4 {
 				readers.Go(func() {
-					random := rand.New(rand.NewPCG(seed, uint64(i)))
+					random := rand.New(rand.NewPCG(base, uint64(i)))
 					for range 3 {
 						at := random.Int64N(int64(len(content)) + 1)
 						p := make([]byte, random.IntN(100_000)+1)
 						n, err := f.ReadAt(p, at)
 						want := content[at:min(at+int64(len(p)), int64(len(content)))]
 						if !bytes.Equal(p[:n], want) || (n < len(p)) != errors.Is(err, io.EOF) || n == len(p) && err != nil {
-							t.Errorf("seed %d: read %d of %d bytes at %d: %v", seed, n, len(p), at, err)
+							t.Errorf("read %d of %d bytes at %d: %v", n, len(p), at, err)
 						}
 					}
 				})

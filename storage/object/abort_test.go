@@ -12,6 +12,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/storage"
+	"fletch/test/seed"
 )
 
 // TestAbortAtOnce lets one master publish a job while another one aborts it. One of them is stopped at each of its requests until the other
@@ -55,12 +56,12 @@ func TestAbortAtOnce(t *testing.T) {
 
 // TestAbortAnytime is TestAbortAtOnce with three masters whose requests take random times.
 func TestAbortAnytime(t *testing.T) {
-	seed := rand.Uint64()
+	first := seed.Get(t)
 	for i := range uint64(100) {
 		for _, mode := range []plan.Mode{plan.Create, plan.Replace, plan.Append} {
 			synctest.Test(t, func(t *testing.T) {
 				b, old, want, parts := begun(t, mode)
-				random := rand.New(rand.NewPCG(seed+i, uint64(mode)))
+				random := rand.New(rand.NewPCG(first+i, uint64(mode)))
 				b.delay = func() time.Duration {
 					if random.IntN(20) == 0 {
 						return 300 * time.Millisecond
@@ -82,7 +83,7 @@ func TestAbortAnytime(t *testing.T) {
 					})
 				}
 				all.Wait()
-				b.whole(t, fmt.Sprintf("seed %d, mode %d", seed+i, mode), old, want)
+				b.whole(t, fmt.Sprintf("seed %d, mode %d", first+i, mode), old, want)
 			})
 		}
 	}

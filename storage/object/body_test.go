@@ -17,6 +17,7 @@ import (
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/test/seed"
 )
 
 // cutter is a store that cuts some of its answers.
@@ -39,7 +40,7 @@ func (c *cutter) Get(ctx context.Context, key, version string, offset, length in
 
 // TestCutAnswers reads a store that cuts many of its answers.
 func TestCutAnswers(t *testing.T) {
-	r := random(t)
+	r := seed.Rand(t)
 	c := &cutter{Memory: new(objecttest.Memory), cut: func() int64 {
 		if r.IntN(2) == 0 {
 			return -1

@@ -11,11 +11,12 @@ import (
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/test/seed"
 )
 
 // TestExpect opens some of the ranges that were expected, in their order. In the end, nothing is left of the others.
 func TestExpect(t *testing.T) {
-	r := random(t)
+	r := seed.Rand(t)
 	m := new(objecttest.Memory)
 	root := serve(m)
 	var contents []string

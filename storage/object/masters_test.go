@@ -15,12 +15,13 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/storage"
+	"fletch/test/seed"
 )
 
 // TestMasters lets several masters publish the same output. Requests take random times, some fail, and some masters are stopped for a while.
 // Whoever follows the manifest sees the old output or the new one.
 func TestMasters(t *testing.T) {
-	first := rand.Uint64()
+	first := seed.Get(t)
 	for i := range uint64(100) {
 		for _, mode := range []plan.Mode{plan.Create, plan.Replace, plan.Append} {
 			name := fmt.Sprintf("seed %d, mode %d", first+i, mode)
@@ -114,11 +115,11 @@ func (b *bucket) follow(t *testing.T) (texts []string, ok bool) {
 
 // TestOneReserves lets several jobs begin the same output at once: on a cluster, and each in its own process.
 func TestOneReserves(t *testing.T) {
-	seed := rand.Uint64()
+	first := seed.Get(t)
 	for i := range uint64(50) {
 		synctest.Test(t, func(t *testing.T) {
 			b := newBucket()
-			random := rand.New(rand.NewPCG(seed+i, 0))
+			random := rand.New(rand.NewPCG(first+i, 0))
 			b.delay = func() time.Duration { return time.Duration(random.IntN(3)) * time.Millisecond }
 			var all sync.WaitGroup
 			var begun atomic.Int32
@@ -134,13 +135,13 @@ func TestOneReserves(t *testing.T) {
 					if err == nil {
 						begun.Add(1)
 					} else if _, ok := errors.AsType[*storage.ReservedError](err); !ok {
-						t.Errorf("seed %d: %v", seed+i, err)
+						t.Errorf("seed %d: %v", first+i, err)
 					}
 				})
 			}
 			all.Wait()
 			if begun.Load() != 1 {
-				t.Errorf("seed %d: %d jobs have begun, want 1", seed+i, begun.Load())
+				t.Errorf("seed %d: %d jobs have begun, want 1", first+i, begun.Load())
 			}
 		})
 	}

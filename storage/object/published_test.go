@@ -14,6 +14,7 @@ import (
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/test/seed"
 )
 
 // publisher writes one output after the other to the same directory, one request at a time.
@@ -76,7 +77,7 @@ func (p *publisher) step(n int) {
 
 // TestFindWhilePublishing lists an output while jobs replace and extend it. The result is always the whole output of one of them.
 func TestFindWhilePublishing(t *testing.T) {
-	r := random(t)
+	r := seed.Rand(t)
 	for range 300 {
 		m := new(objecttest.Memory)
 		root := serve(m)
@@ -90,10 +91,11 @@ func TestFindWhilePublishing(t *testing.T) {
 		p.step(r.IntN(len(p.steps)))
 		busy := false
 		speed := r.IntN(20)
+		pace := rand.New(rand.NewPCG(r.Uint64(), 0)) // separate, so that the number of requests does not change later rounds
 		m.Fail = func(string, string) error {
 			if !busy {
 				busy = true
-				p.step(rand.IntN(speed + 1))
+				p.step(pace.IntN(speed + 1))
 				busy = false
 			}
 			return nil

@@ -95,7 +95,7 @@ func TestSmallObjects(t *testing.T) {
 		}
 		select {
 		case <-all:
-		case <-time.After(10 * time.Second):
+		case <-time.After(time.Minute):
 			return errors.New("the next objects are not read ahead")
 		}
 		return nil

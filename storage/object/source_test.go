@@ -12,14 +12,8 @@ import (
 	"fletch/fault/faulttest"
 	"fletch/storage"
 	"fletch/storage/object/objecttest"
+	"fletch/test/seed"
 )
-
-// random returns a generator whose seed a failing test prints.
-func random(t *testing.T) *rand.Rand {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	return rand.New(rand.NewPCG(seed, 0))
-}
 
 func noise(r *rand.Rand, n int) []byte {
 	text := make([]byte, n)
@@ -41,7 +35,7 @@ func rangeOf(t *testing.T, name string) plan.FileRange {
 
 // TestReadAt reads as formats do: from front to back, here and there, and by several goroutines at once.
 func TestReadAt(t *testing.T) {
-	r := random(t)
+	r := seed.Rand(t)
 	m := new(objecttest.Memory)
 	root := serve(m)
 	for _, size := range []int{0, 1, 5000, 600_000, 11 << 20} {

@@ -3,11 +3,11 @@ package parquet_test
 import (
 	"bytes"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"testing"
 
 	"fletch/format/internal/parquet"
+	"fletch/test/seed"
 )
 
 func holdAll(int64) error { return nil }
@@ -56,8 +56,7 @@ func TestFooter(t *testing.T) {
 
 // TestHybrid packs numbers with runs in them, and unpacks them.
 func TestHybrid(t *testing.T) {
-	seed := rand.Uint64()
-	random := rand.New(rand.NewPCG(seed, 0))
+	random := seed.Rand(t)
 	for range 500 {
 		most := uint8(random.IntN(9))
 		levels := make([]uint8, random.IntN(100))
@@ -71,7 +70,7 @@ func TestHybrid(t *testing.T) {
 		got := make([]uint8, len(levels))
 		rest, err := parquet.Levels(got, most, parquet.RLE, data, true)
 		if err != nil || !slices.Equal(got, levels) || string(rest) != "rest" {
-			t.Fatalf("seed %d: %v became %v, then %q, %v", seed, levels, got, rest, err)
+			t.Fatalf("%v became %v, then %q, %v", levels, got, rest, err)
 		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/storage/object/retry"
+	"fletch/test/loopback"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -100,9 +101,12 @@ func TestQuiet(t *testing.T) {
 
 // TestSilent tells a host that has answered before from one that never has.
 func TestSilent(t *testing.T) {
-	server := httptest.NewServer(http.NotFoundHandler())
-	never := httptest.NewServer(http.NotFoundHandler())
-	never.Close()
+	l, err := net.Listen("tcp", loopback.Address()) // no other process takes the address after Close
+	if err != nil {
+		t.Fatal(err)
+	}
+	server := &httptest.Server{Listener: l, Config: &http.Server{Handler: http.NotFoundHandler()}}
+	server.Start()
 	client := http.Client{Transport: New("silent", nil)}
 	answer, err := client.Get(server.URL)
 	if err != nil {
@@ -112,7 +116,7 @@ func TestSilent(t *testing.T) {
 		t.Error(err)
 	}
 	server.Close()
-	for url, want := range map[string]bool{server.URL: false, never.URL: true} {
+	for url, want := range map[string]bool{server.URL: false, "http://" + loopback.Address(): true} {
 		if _, err := client.Get(url); err == nil || retry.IsSilent(err) != want { //nolint:bodyclose // there is none
 			t.Errorf("%s: %v", url, err)
 		}
