@@ -67,8 +67,8 @@ func (a *allocator) Reallocate(size int, b []byte) []byte {
 // Free implements memory.Allocator.
 func (a *allocator) Free(b []byte) { a.used = max(a.used-len(b), 0) }
 
-// guarded calls f and turns a panic into an error. Both the library and this package panic at damaged files, and so does package foreign.
-func guarded(f func() error) (err error) {
+// catchPanic calls f and turns a panic into an error. Both the library and this package panic at damaged files, and so does package foreign.
+func catchPanic(f func() error) (err error) {
 	defer func() {
 		if p := recover(); p != nil {
 			err = fmt.Errorf("%v", p)

@@ -16,7 +16,7 @@ type loader struct {
 	*source
 	mem          allocator
 	swapped      bool // see schema
-	unpack       unpacker
+	unpack       decompressor
 	dictionaries map[int64]*dictionary
 }
 

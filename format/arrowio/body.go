@@ -14,7 +14,7 @@ type body struct {
 	mem     *allocator
 	codec   int // noCodec: the buffers are not compressed
 	runs    []run
-	unpack  *unpacker
+	unpack  *decompressor
 	swapped bool // see schema
 }
 

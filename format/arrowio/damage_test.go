@@ -32,7 +32,7 @@ func TestSharedNames(t *testing.T) {
 	b.PrependUOffsetTSlot((slotSchemaFields-4)/2, all, 0)
 	b.Finish(b.EndObject())
 	text := b.FinishedBytes()
-	err := guarded(func() error {
+	err := catchPanic(func() error {
 		(&schemaReader{}).read(flatbuffers.Table{Bytes: text, Pos: flatbuffers.GetUOffsetT(text)})
 		return nil
 	})

@@ -25,13 +25,13 @@ type file struct {
 	sample *sampler
 
 	loader
-	begun   bool
-	footer  *footer // nil: the file is a stream
-	columns *schema
-	stored  *arrow.Schema     // of the records, without what the names of directories give
-	given   *dirs.Given       // what they give; nil if that is nothing
-	places  []int             // of the columns in the file, by field of stored: see foreign.Match
-	needed  map[int64]*column // the values of their dictionaries
+	begun      bool
+	footer     *footer // nil: the file is a stream
+	columns    *schema
+	stored     *arrow.Schema     // of the records, without what the names of directories give
+	dirColumns *dirs.Columns     // what they give; nil if that is nothing
+	places     []int             // of the columns in the file, by field of stored: see foreign.Match
+	needed     map[int64]*column // the values of their dictionaries
 
 	index int   // of the next batch
 	at    int64 // where a stream's next message is
@@ -43,7 +43,7 @@ const unknownRows = -1
 // result is what a read has found: a batch, or none at the end of the file.
 type result struct {
 	rec     arrow.Record
-	flaws   []foreign.Flaw
+	badRows []foreign.BadRow
 	chosen  chosen // what belongs to the sample
 	index   int    // of the batch in the file
 	first   int64  // the number of its first row in the file, or unknownRows
@@ -67,7 +67,7 @@ func (f *file) next() (found result, err error) {
 	}
 	f.mem.begin()
 	before := f.read
-	err = guarded(func() (err error) {
+	err = catchPanic(func() (err error) {
 		if !f.begun {
 			if err := f.begin(); err != nil {
 				return err
@@ -147,12 +147,12 @@ func whatIs(head []byte) string {
 
 // match finds the columns of the records in the file, or in the names of its directories.
 func (f *file) match() (err error) {
-	f.given, err = dirs.For(f.in.Path, f.schema, func(column string) bool { return foreign.Has(f.columns.names, column) })
+	f.dirColumns, err = dirs.For(f.in.Path, f.schema, func(column string) bool { return foreign.Has(f.columns.names, column) })
 	if err != nil {
 		return err
 	}
-	if f.stored = f.schema; f.given != nil {
-		f.stored = f.given.Files
+	if f.stored = f.schema; f.dirColumns != nil {
+		f.stored = f.dirColumns.Files
 	}
 	if f.places, err = foreign.Match(f.columns.names, f.stored); err != nil {
 		return err
@@ -176,7 +176,7 @@ func (f *file) batch() (result, error) {
 		found := result{index: f.index, first: f.rows, chosen: c}
 		n := m.header.GetInt64Slot(slotBatchRows, 0)
 		if n > 0 && !c.isNothing() {
-			if found.rec, found.flaws, err = f.records(m, int(n)); err != nil {
+			if found.rec, found.badRows, err = f.records(m, int(n)); err != nil {
 				return result{}, err
 			}
 		}
@@ -233,16 +233,16 @@ func (f *file) findInStream() (*message, chosen, error) {
 }
 
 // records returns the records of a batch with n rows.
-func (f *file) records(m *message, n int) (arrow.Record, []foreign.Flaw, error) {
+func (f *file) records(m *message, n int) (arrow.Record, []foreign.BadRow, error) {
 	columns, err := f.arrays(m, m.header, f.columns.columns, f.places)
 	if err != nil {
 		return nil, nil, err
 	}
-	rec, flaws, err := foreign.Record(columns, n, f.stored, &f.mem)
-	if err == nil && f.given != nil {
-		rec = f.given.Complete(rec)
+	rec, badRows, err := foreign.Record(columns, n, f.stored, &f.mem)
+	if err == nil && f.dirColumns != nil {
+		rec = f.dirColumns.Complete(rec)
 	}
-	return rec, flaws, err
+	return rec, badRows, err
 }
 
 // explain says what is wrong with the file.

@@ -18,7 +18,7 @@ type settings struct {
 	ctx    context.Context
 	memory input.Memory
 	start  input.Start[result]
-	reject func(file string, offset int64, record []byte, why error) (aside bool, err error)
+	reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
 
 // reader returns the records of a split, one batch for each of the files'. It reads the next one while the task works on the
@@ -98,37 +98,37 @@ func (r *reader) readAhead() { r.await, r.join = r.start(r.file.next) }
 
 // keep returns the rows of the last batch that belong to the sample, without those that are set aside.
 func (r *reader) keep() (arrow.Record, error) {
-	rec, flaws, n := r.last.rec, r.last.flaws, int(r.last.rec.NumRows())
+	rec, badRows, n := r.last.rec, r.last.badRows, int(r.last.rec.NumRows())
 	r.kept = nil
-	if len(flaws) == 0 && r.sample.oneIn == 1 {
+	if len(badRows) == 0 && r.sample.oneIn == 1 {
 		return rec, nil
 	}
 	kept := make([]uint32, 0, n)
 	for row := range n {
-		isFlawed := len(flaws) > 0 && flaws[0].Row == row
+		isFlawed := len(badRows) > 0 && badRows[0].Row == row
 		if r.last.chosen.has(row, n) {
 			if !isFlawed {
 				kept = append(kept, uint32(row))
-			} else if err := r.setAside(row, &flaws[0].Error); err != nil {
+			} else if err := r.quarantine(row, &badRows[0].Error); err != nil {
 				return nil, err
 			}
 		}
 		if isFlawed {
-			flaws = flaws[1:]
+			badRows = badRows[1:]
 		}
 	}
 	r.kept = kept
 	return gather.Rows(rec, kept)
 }
 
-// setAside returns an error if a row of the last batch can't be set aside.
-func (r *reader) setAside(row int, why error) error {
+// quarantine returns an error if a row of the last batch can't be set aside.
+func (r *reader) quarantine(row int, why error) error {
 	path, at := r.Place(row)
-	aside, err := r.reject(path, at, nil, why)
-	if aside || err != nil {
+	quarantined, err := r.reject(path, at, nil, why)
+	if quarantined || err != nil {
 		return err
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("%s: %w (--max-failed-records sets such records aside)", r.Position(row), why))
+	return fault.WithClass(fault.User, fmt.Errorf("%s: %w (--max-failed-records quarantines such records)", r.Position(row), why))
 }
 
 // BytesRead returns how much was read from the files.

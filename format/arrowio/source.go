@@ -164,7 +164,7 @@ func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, 
 		return 0, err
 	}
 	defer func() { err = errors.Join(err, opened.Close()) }()
-	return rows, guarded(func() error {
+	return rows, catchPanic(func() error {
 		s := &source{File: opened, size: in.Size, alloc: memory.DefaultAllocator}
 		f, err := s.readFooter()
 		if err != nil {

@@ -18,7 +18,7 @@ type writer struct {
 }
 
 func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
-	w := &writer{schema: foreign.Outward(schema)}
+	w := &writer{schema: foreign.ExportSchema(schema)}
 	var err error
 	w.file, err = ipc.NewFileWriter(&position{Writer: out}, ipc.WithSchema(w.schema))
 	return w, err
@@ -28,7 +28,7 @@ func (w *writer) Write(rec arrow.Record) error {
 	if rec.NumRows() == 0 { // the library stumbles over empty columns of strings
 		return nil
 	}
-	rec, err := foreign.Write(rec, w.schema)
+	rec, err := foreign.Export(rec, w.schema)
 	if err != nil {
 		return fault.WithClass(fault.User, err)
 	}

@@ -134,13 +134,13 @@ func TestDictionaries(t *testing.T) {
 	}
 }
 
-// TestSetAside leaves out records with a null where there can be none.
-func TestSetAside(t *testing.T) {
+// TestQuarantine leaves out records with a null where there can be none.
+func TestQuarantine(t *testing.T) {
 	type row struct {
 		Small int32 `fletch:"small"`
 	}
 	_, err := collect[row](t, "testdata/common-arrow.arrow")
-	faulttest.Want(t, err, fault.User, `common-arrow.arrow row 3: column small: it has no value: make its field an Optional (--max-failed-records sets such records aside)`)
+	faulttest.Want(t, err, fault.User, `common-arrow.arrow row 3: column small: it has no value: make its field an Optional (--max-failed-records quarantines such records)`)
 	got, err := local.CollectWith(t.Context(), arrowio.Read[row](engine.NewJob("test"), "testdata/common-arrow.arrow"), local.Config{MaxFailedRecords: 20})
 	if err != nil || len(got) != 40 || got[2].Small != -27 {
 		t.Errorf("%v, %v", got, err)

@@ -101,7 +101,7 @@ func readOrders(t *testing.T, in plan.FileRange) ([]order, error) {
 		t.Fatal(err)
 	}
 	r := newTestReader(t, codec.Schema(), 1000, []plan.FileRange{in})
-	r.blocks.chunk = 300
+	r.blocks.readSize = 300
 	return readAll(t, codec, r)
 }
 
@@ -192,7 +192,7 @@ func TestCutFile(t *testing.T) {
 			t.Fatal(err)
 		}
 		r := newTestReader(t, codec.Schema(), 1<<20, []plan.FileRange{{Path: path, Length: int64(len(content)), Size: int64(len(content))}})
-		r.blocks.chunk = 100_000
+		r.blocks.readSize = 100_000
 		rec, err := r.Next() // this also reads the second piece ahead
 		if err != nil {
 			t.Fatal(err)

@@ -8,8 +8,8 @@ import (
 	"fletch/format/internal/input"
 )
 
-// keptBytes is how much of a range is kept at most until it is known where its first record begins.
-const keptBytes = 16 << 20
+// maxPeekBytes is how much of a range is kept at most until it is known where its first record begins.
+const maxPeekBytes = 16 << 20
 
 // boundary finds where the first record of a range begins.
 //
@@ -47,7 +47,7 @@ type boundary struct {
 	eof   bool   // the file ends with it
 }
 
-func newBoundary(s *section) *boundary {
+func newBoundary(s *rangeReader) *boundary {
 	b := &boundary{settings: s.settings, file: s.file, scanner: newScanner(s.settings, 0), records: s.head.records, hold: s.beginning.hold}
 	b.scanner.readOnly = true
 	b.scanner.delimiter, b.scanner.wanted = s.head.delimiter, slices.Clone(s.head.wanted)
@@ -102,7 +102,7 @@ func (b *boundary) find(from int64) (start int64, guessed bool, err error) {
 // from.
 func (b *boundary) nextLine(at, from int64) (int64, error) {
 	for at < from {
-		text, err := b.view(at, 1, int(min(from-at, max(int64(b.chunk), b.lookBack))))
+		text, err := b.view(at, 1, int(min(from-at, max(int64(b.readSize), b.lookBack))))
 		if err != nil {
 			return 0, err
 		}
@@ -119,7 +119,7 @@ func (b *boundary) nextLine(at, from int64) (int64, error) {
 func (b *boundary) walk(at, from int64) (start int64, clean bool, err error) {
 	clean = true
 	for need := input.OverrunBytes; at < from; {
-		text, err := b.view(at, need, need+int(min(from-at, int64(b.chunk))))
+		text, err := b.view(at, need, need+int(min(from-at, int64(b.readSize))))
 		if err != nil {
 			return 0, false, err
 		}
@@ -160,14 +160,14 @@ func (b *boundary) nextIfQuoted(at, from int64, keep bool) (next int64, err erro
 	c := quoteFinder{delimiter: b.scanner.delimiter}
 	for pos := at; pos-at <= int64(b.maxLine); {
 		text := b.cached(pos)
-		if len(text) == 0 && keep && pos < from+keptBytes {
+		if len(text) == 0 && keep && pos < from+maxPeekBytes {
 			if text, err = b.keep(pos); err != nil {
 				return 0, err
 			}
 			keep = len(text) > 0
 		}
 		if len(text) == 0 {
-			if text, err = b.view(pos, 1, b.chunk); err != nil {
+			if text, err = b.view(pos, 1, b.readSize); err != nil {
 				return 0, err
 			}
 		}
@@ -249,7 +249,7 @@ func (b *boundary) keep(at int64) ([]byte, error) {
 	if err := b.seek(at); err != nil {
 		return nil, err
 	}
-	return b.file.peek(int(min(int64(b.chunk), b.file.Size()-at)))
+	return b.file.peek(int(min(int64(b.readSize), b.file.Size()-at)))
 }
 
 // seek prepares a read at an offset.

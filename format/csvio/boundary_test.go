@@ -76,7 +76,7 @@ func TestWrongGuess(t *testing.T) {
 		in.Offset = 200_000
 		in.Length = in.Size - in.Offset
 		r := newTestReader(t, textColumns(2), 1<<20, []plan.FileRange{in, whole}, NoHeader())
-		r.blocks.sample, r.blocks.chunk = sample, 70_000
+		r.blocks.sample, r.blocks.readSize = sample, 70_000
 		got, err := readText(t, r)
 		if err != nil {
 			t.Fatal(err)

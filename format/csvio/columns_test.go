@@ -130,7 +130,7 @@ func TestPositions(t *testing.T) {
 	}
 	whole := storagetest.Put("positions", []byte("value\na\n\n\"b\nc\"\nd"))
 	r := newTestReader(t, codec.Schema(), 100, cutAt(whole, 7))
-	r.blocks.chunk = 100
+	r.blocks.readSize = 100
 	var got []string
 	for {
 		rec, err := r.Next()
@@ -163,28 +163,28 @@ func TestLongRecords(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, chunk := range []int{10_000, 100_000, chunkBytes} {
+	for _, readSize := range []int{10_000, 100_000, chunkBytes} {
 		r := newTestReader(t, codec.Schema(), limit, cutAt(whole, whole.Size/4, whole.Size/2, whole.Size-10))
-		r.blocks.chunk = chunk
+		r.blocks.readSize = readSize
 		got, err := readAll(t, codec, r)
 		if err != nil || !reflect.DeepEqual(got, want) {
-			t.Errorf("chunks of %d: %d rows, %v", chunk, len(got), err)
+			t.Errorf("chunks of %d: %d rows, %v", readSize, len(got), err)
 		}
 	}
 }
 
 // The rest of a piece may just fit before the next one, or just not.
-func TestRoom(t *testing.T) {
+func TestHeadroom(t *testing.T) {
 	const header = "value\n"
-	in := storagetest.Put("room", []byte(header+strings.Repeat("x", 3*room)))
+	in := storagetest.Put("room", []byte(header+strings.Repeat("x", 3*headroom)))
 	codec, err := batch.CodecOf[string]()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for left := room - 2; left <= room+2; left++ {
-		r := newTestReader(t, codec.Schema(), 4*room, []plan.FileRange{in})
-		r.blocks.chunk = len(header) + left
-		if got, err := readAll(t, codec, r); err != nil || len(got) != 1 || got[0] != strings.Repeat("x", 3*room) {
+	for left := headroom - 2; left <= headroom+2; left++ {
+		r := newTestReader(t, codec.Schema(), 4*headroom, []plan.FileRange{in})
+		r.blocks.readSize = len(header) + left
+		if got, err := readAll(t, codec, r); err != nil || len(got) != 1 || got[0] != strings.Repeat("x", 3*headroom) {
 			t.Errorf("%d bytes left: %d records, %v", left, len(got), err)
 		}
 	}
@@ -228,9 +228,9 @@ func TestBoundaryOfPunctuation(t *testing.T) {
 		in := storagetest.Put("punctuation", []byte(strings.Repeat(c.record, rows)))
 		in.Offset = in.Size - int64(10*len(c.record)) + 3
 		in.Length = in.Size - in.Offset
-		s := newSection(&settings{
+		s := newRangeReader(&settings{
 			options: newOptions("", []Option{NoHeader()}), ctx: context.Background(), maxLine: 1000, memory: inputtest.Ample(),
-			alive: func() {}, chunk: 1000, lookBack: 100,
+			alive: func() {}, readSize: 1000, lookBack: 100,
 		}, in)
 		before := storagetest.BytesRead(in)
 		p, err := s.next(nil, 1000)

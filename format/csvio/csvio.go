@@ -35,7 +35,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		}
 		return newReader(files, codec.Schema(), l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
-			start: input.ReadAhead[piece](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
+			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
 		}), nil
 	}
 	return engine.From(job, source)
@@ -55,12 +55,12 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 		}
 		out, err := newWriter(sink.Columns(codec.Schema(), options...), w)
 		if err == nil && sink.Has(writeOp, inertFormulas, options...) {
-			out.table.makeInert()
+			out.encoder.escapeFormulas()
 		}
 		return out, err
 	}
 	if codec, err := batch.CodecOf[T](); err == nil {
-		_, out.Err = newTable(sink.Columns(codec.Schema(), options...))
+		_, out.Err = newRowEncoder(sink.Columns(codec.Schema(), options...))
 	}
 	engine.To(in, sink.Apply(out, options...))
 }

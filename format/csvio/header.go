@@ -17,15 +17,15 @@ var byteOrderMark = []byte("\xef\xbb\xbf")
 
 // head is what the beginning of a file says about its records.
 type head struct {
-	delimiter byte
-	names     []string // of the columns; without a header, the names that the records' type has for them
-	wanted    []int    // by column: the number of its cell, or a value below zero
-	header    string   // the text of the header
-	isUTF8    bool     // the text is UTF-8, whatever the option Encoding says
-	lacks     []int    // the cells that have no column
-	given     given    // those of them whose values the file's directories name
-	spaces    []int    // the cells whose fields may have a space before them that does not belong to them
-	records   int64    // where the records begin
+	delimiter  byte
+	names      []string   // of the columns; without a header, the names that the records' type has for them
+	wanted     []int      // by column: the number of its cell, or a value below zero
+	header     string     // the text of the header
+	isUTF8     bool       // the text is UTF-8, whatever the option Encoding says
+	lacks      []int      // the cells that have no column
+	dirColumns dirColumns // those of them whose values the file's directories name
+	spaces     []int      // the cells whose fields may have a space before them that does not belong to them
+	records    int64      // where the records begin
 }
 
 // headOf returns the head of a file that begins with text, or nil if it needs more text.
@@ -63,7 +63,7 @@ func (r *settings) headOf(path string, text []byte, eof, converted bool) (*head,
 		return nil, fmt.Errorf("the first record %w", err)
 	}
 	h.lacks, h.spaces = h.missing(r.cells), h.spaced(r.cells)
-	if h.given, err = givenBy(path, r.cells, h.lacks); err != nil {
+	if h.dirColumns, err = dirColumnsOf(path, r.cells, h.lacks); err != nil {
 		return nil, err
 	}
 	if complete = r.widen(h, s, text, eof); !complete {
@@ -218,7 +218,7 @@ func (r *settings) match(path string, names []string, lines int) ([]int, error) 
 	}
 	none := !slices.ContainsFunc(wanted, func(cell int) bool { return cell >= 0 })
 	for cell, n := range r.cells {
-		if !slices.Contains(wanted, cell) && !dirs.Name(path, n.name) && (none || !r.partial || !r.mayLack(wanted, n)) {
+		if !slices.Contains(wanted, cell) && !dirs.Has(path, n.name) && (none || !r.partial || !r.mayLack(wanted, n)) {
 			return nil, fmt.Errorf("%w %q, only %s", errNoColumn, n.name, quoteAll(names))
 		}
 	}

@@ -118,9 +118,9 @@ func BenchmarkBoundary(b *testing.B) {
 			in.Offset = in.Size * 3 / 4
 			in.Length = in.Size - in.Offset
 			for b.Loop() {
-				s := newSection(&settings{
+				s := newRangeReader(&settings{
 					options: newOptions("", nil), ctx: context.Background(), maxLine: 16 << 20, memory: inputtest.Ample(),
-					alive: func() {}, chunk: chunkBytes, lookBack: lookBackBytes,
+					alive: func() {}, readSize: chunkBytes, lookBack: lookBackBytes,
 				}, in)
 				if _, err := s.next(nil, chunkBytes); err != nil {
 					b.Fatal(err)

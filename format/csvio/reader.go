@@ -12,7 +12,7 @@ const maxLineLimit = 1 << 30
 
 // reader returns the records of a split, one batch for each block.
 type reader struct {
-	blocks  *blocks
+	blocks  *blockReader
 	records *records
 
 	last block       // the block of the last batch
@@ -22,9 +22,9 @@ type reader struct {
 
 // newReader returns a reader of files whose records have a schema with the layout l. It completes the settings.
 func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how settings) *reader {
-	how.cells, how.chunk, how.lookBack = l.cells, chunkBytes, lookBackBytes
+	how.cells, how.readSize, how.lookBack = l.cells, chunkBytes, lookBackBytes
 	how.maxLine = min(how.maxLine, maxLineLimit)
-	return &reader{blocks: newBlocks(files, &how), records: newRecords(schema, l, how.options), hold: input.NewHold(how.memory)}
+	return &reader{blocks: newBlockReader(files, &how), records: newRecords(schema, l, how.options), hold: input.NewHold(how.memory)}
 }
 
 // Next returns the records of one block.
@@ -74,7 +74,7 @@ func (r *reader) next() (arrow.Record, error) {
 }
 
 // batch makes a batch of a block's records. If a record is wrong and is not set aside, batch describes the first one.
-func (r *reader) batch(b *block) (arrow.Record, *flaw, error) {
+func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 	s := r.blocks.scanner
 	for _, cell := range b.head.lacks {
 		s.leaveEmpty(cell)
@@ -86,7 +86,7 @@ func (r *reader) batch(b *block) (arrow.Record, *flaw, error) {
 		b.text = s.inUTF8(b.text, r.records.options)
 	}
 	for {
-		rec, wrong := r.records.batch(b.text, s, b.head.given)
+		rec, wrong := r.records.batch(b.text, s, b.head.dirColumns)
 		if wrong == nil {
 			return rec, nil, nil
 		}
@@ -94,8 +94,8 @@ func (r *reader) batch(b *block) (arrow.Record, *flaw, error) {
 		if s.dropNonRecords(b.text, row, b.head.header) {
 			continue
 		}
-		aside, err := r.blocks.setAside(b, wrong, int(s.starts[row]), s.recordOf(b.text, row))
-		if err != nil || !aside {
+		quarantined, err := r.blocks.quarantine(b, wrong, int(s.starts[row]), s.recordOf(b.text, row))
+		if err != nil || !quarantined {
 			return nil, wrong, err
 		}
 		s.drop(row)

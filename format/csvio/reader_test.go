@@ -119,22 +119,22 @@ type tester interface {
 
 // setup says how a test reads.
 type setup struct {
-	delimiter      byte
-	chunk, maxLine int
-	lookBack       int64
-	memory         int64
-	cuts           []int64
-	options        []Option
+	delimiter         byte
+	readSize, maxLine int
+	lookBack          int64
+	memory            int64
+	cuts              []int64
+	options           []Option
 }
 
 // outcome is the result of reading some ranges.
 type outcome struct {
-	rows  [][]string
-	aside []string // the records that were set aside, with their places
-	size  int64
+	rows        [][]string
+	quarantined []string // the records that were set aside, with their places
+	size        int64
 }
 
-func (o outcome) String() string { return fmt.Sprintf("%q, set aside %q", o.rows, o.aside) }
+func (o outcome) String() string { return fmt.Sprintf("%q, set aside %q", o.rows, o.quarantined) }
 
 // checkLikeReference reads a file as a whole, like encoding/csv if that can read it. Then it reads the file's ranges,
 // each with a new reader.
@@ -149,9 +149,9 @@ func checkLikeReference(t tester, content []byte, how setup) {
 	read := func(maxLine int, ranges ...plan.FileRange) (o outcome, err error) {
 		for _, in := range ranges {
 			r := newTestReader(t, textColumns(columns), maxLine, []plan.FileRange{in}, append(how.options, NoHeader(), Delimiter(rune(how.delimiter)))...)
-			r.blocks.chunk, r.blocks.lookBack, r.blocks.memory = how.chunk, how.lookBack, &inputtest.Memory{Limit: how.memory}
+			r.blocks.readSize, r.blocks.lookBack, r.blocks.memory = how.readSize, how.lookBack, &inputtest.Memory{Limit: how.memory}
 			r.blocks.reject = func(_ string, offset int64, record []byte, why error) (bool, error) {
-				o.aside = append(o.aside, fmt.Sprintf("%d: %q", offset, record))
+				o.quarantined = append(o.quarantined, fmt.Sprintf("%d: %q", offset, record))
 				return true, nil
 			}
 			rows, rangeErr := readText(t, r)
@@ -162,8 +162,8 @@ func checkLikeReference(t tester, content []byte, how setup) {
 	got, err := read(1<<20, name)
 	switch {
 	case wantErr != nil, len(how.options) > 0, bytes.Contains(content, []byte("\r\r")): // two carriage returns are part of a line end only in this package
-	case err != nil || len(got.aside) > 0:
-		t.Fatalf("error %v, records set aside: %q, want %q", err, got.aside, want)
+	case err != nil || len(got.quarantined) > 0:
+		t.Fatalf("error %v, records set aside: %q, want %q", err, got.quarantined, want)
 	case fmt.Sprintf("%q", withoutMarks(withoutReturns(got.rows))) != fmt.Sprintf("%q", withoutMarks(want)):
 		t.Fatalf("got  %q\nwant %q", got.rows, want)
 	}
@@ -240,7 +240,7 @@ func TestLikeEncodingCSV(t *testing.T) {
 				content := texts.Draw(t, "content")
 				checkLikeReference(t, content, setup{
 					delimiter: ',',
-					chunk:     rapid.IntRange(1, 50).Draw(t, "chunk"),
+					readSize:  rapid.IntRange(1, 50).Draw(t, "chunk"),
 					maxLine:   rapid.IntRange(1, 60).Draw(t, "maxLine"),
 					lookBack:  rapid.Int64Range(1, 100).Draw(t, "lookBack"),
 					memory:    rapid.SampledFrom([]int64{1 << 20, 1 << 20, 50, 0}).Draw(t, "memory"),
@@ -265,9 +265,9 @@ func TestEveryCut(t *testing.T) {
 	} {
 		for cut := range int64(len(content)) {
 			for lookBack := range int64(12) {
-				for chunk := 1; chunk < 12; chunk++ {
+				for readSize := 1; readSize < 12; readSize++ {
 					for _, maxLine := range []int{1, 4, 8, 100} {
-						checkLikeReference(t, []byte(content), setup{',', chunk, maxLine, lookBack, 1 << 20, []int64{cut}, nil})
+						checkLikeReference(t, []byte(content), setup{',', readSize, maxLine, lookBack, 1 << 20, []int64{cut}, nil})
 					}
 				}
 			}
@@ -279,17 +279,17 @@ func FuzzLikeEncodingCSV(f *testing.F) {
 	f.Add([]byte("a,b\n\"c\"\"\",\"d\ne\"\r\n\r\n,"), byte(','), uint16(9), uint16(13), byte(4), byte(20))
 	f.Add([]byte("\"\n\",\"\n\"\n\"\",\"\"\n"), byte(','), uint16(2), uint16(5), byte(1), byte(9))
 	f.Add([]byte("\xef\xbb\xbf\"a\"\tb\"\nc\td"), byte('\t'), uint16(4), uint16(4), byte(100), byte(100))
-	f.Fuzz(func(t *testing.T, content []byte, delimiter byte, a, b uint16, chunk, maxLine byte) {
+	f.Fuzz(func(t *testing.T, content []byte, delimiter byte, a, b uint16, readSize, maxLine byte) {
 		if newOptions("", []Option{Delimiter(rune(delimiter))}).err != nil {
 			return
 		}
-		checkLikeReference(t, content, setup{delimiter, int(chunk) + 1, int(maxLine) + 1, int64(chunk), 1 << 20, []int64{int64(a), int64(b)}, nil})
+		checkLikeReference(t, content, setup{delimiter, int(readSize) + 1, int(maxLine) + 1, int64(readSize), 1 << 20, []int64{int64(a), int64(b)}, nil})
 	})
 }
 
 // atOnce reads immediately instead of in parallel.
-func atOnce(read func() (piece, error)) (await, join func() (piece, error)) {
+func atOnce(read func() (chunk, error)) (await, join func() (chunk, error)) {
 	p, err := read()
-	result := func() (piece, error) { return p, err }
+	result := func() (chunk, error) { return p, err }
 	return result, result
 }

@@ -11,7 +11,7 @@ import (
 
 // recordError returns the error for a flaw in a block. It reads the file from the beginning to count lines, because
 // nothing else counts them. Meanwhile it reports that the task makes progress.
-func (r *reader) recordError(b block, wrong *flaw) error {
+func (r *reader) recordError(b block, wrong *badRecord) error {
 	at := b.start + int64(wrong.from)
 	where := input.Position(b.in.Path, at)
 	err := r.blocks.do(func() error {
@@ -29,14 +29,14 @@ func (r *reader) recordError(b block, wrong *flaw) error {
 }
 
 // describe says what is wrong and where.
-func describe(b block, wrong *flaw, where string) string {
-	const aside = " (--max-failed-records sets such records aside)"
+func describe(b block, wrong *badRecord, where string) string {
+	const hint = " (--max-failed-records quarantines such records)"
 	what := excerpt(b.text[wrong.from:wrong.to])
 	switch {
 	case wrong.column >= 0:
-		return fmt.Sprintf("%s, %s: %s %s%s", where, b.column(wrong.column), what, wrong.why, aside)
+		return fmt.Sprintf("%s, %s: %s %s%s", where, b.column(wrong.column), what, wrong.why, hint)
 	case wrong.next > 0:
-		return fmt.Sprintf("%s: the record %s %s%s", where, what, wrong.why, aside)
+		return fmt.Sprintf("%s: the record %s %s%s", where, what, wrong.why, hint)
 	}
 	return fmt.Sprintf("%s: the record %s %s", where, what, wrong.why)
 }
@@ -50,11 +50,11 @@ func (b *block) column(i int) string {
 }
 
 // rejecter is engine.Task.Reject.
-type rejecter func(file string, offset int64, record []byte, why error) (aside bool, err error)
+type rejecter func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 
-// setAside reports whether a record with a flaw was set aside. The record begins at an offset of the block's text. It
+// quarantine reports whether a record with a flaw was set aside. The record begins at an offset of the block's text. It
 // is not set aside if the beginnings of the block's records are only guessed.
-func (r *settings) setAside(b *block, wrong *flaw, begin int, record []byte) (aside bool, err error) {
+func (r *settings) quarantine(b *block, wrong *badRecord, begin int, record []byte) (quarantined bool, err error) {
 	if r.reject == nil || b.guess {
 		return false, nil
 	}

@@ -18,12 +18,12 @@ type records struct {
 	columns []*column
 
 	// Of the current text:
-	text  []byte
-	spans [][]span
-	given given
-	rows  int       // the number of records known to be good so far
-	wrong *badField // in the record after them
-	cell  int       // the cell of wrong
+	text       []byte
+	spans      [][]span
+	dirColumns dirColumns
+	rows       int       // the number of records known to be good so far
+	wrong      *badField // in the record after them
+	cell       int       // the cell of wrong
 }
 
 // column makes one column of a batch, or one field of a struct.
@@ -67,8 +67,8 @@ func newColumn(n *node, o *options, cells *int, outer []int) *column {
 
 // batch makes a batch of the records that s has found in text, with the cells that the file lacks because they are given. If any record is
 // wrong, batch describes the first one.
-func (r *records) batch(text []byte, s *scanner, given given) (arrow.Record, *flaw) {
-	r.text, r.spans, r.given, r.rows, r.wrong = text, s.spans, given, s.rows, nil
+func (r *records) batch(text []byte, s *scanner, dirColumns dirColumns) (arrow.Record, *badRecord) {
+	r.text, r.spans, r.dirColumns, r.rows, r.wrong = text, s.spans, dirColumns, s.rows, nil
 	if len(r.nulls) > 0 {
 		for _, c := range r.columns {
 			r.dropNulls(c)
@@ -82,7 +82,7 @@ func (r *records) batch(text []byte, s *scanner, given given) (arrow.Record, *fl
 	}
 	if r.wrong != nil {
 		field := r.spans[r.cell][r.wrong.row]
-		return nil, &flaw{from: int(field.from), to: int(field.to &^ doubled), column: s.columnOf(r.cell), why: r.wrong.why}
+		return nil, &badRecord{from: int(field.from), to: int(field.to &^ doubled), column: s.columnOf(r.cell), why: r.wrong.why}
 	}
 	return array.NewRecord(r.schema, arrays, int64(r.rows)), nil
 }
@@ -121,7 +121,7 @@ func (r *records) dropNulls(c *column) {
 // checked only up to that record, because they may have an earlier error.
 func (r *records) build(c *column) *array.Data {
 	absent := func(row int) bool { return r.empty(c.optional, row) }
-	if g := r.given[c.cells[0]]; g != nil && c.decode != nil {
+	if g := r.dirColumns[c.cells[0]]; g != nil && c.decode != nil {
 		return g.Rows(r.rows)
 	}
 	var data *array.Data

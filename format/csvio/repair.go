@@ -31,7 +31,7 @@ type looseRecord struct {
 //
 // If the quotes of a record make no sense, it ends with its first line, so that a surplus quote damages no other
 // record.
-func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *flaw) {
+func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	fits := func(l *looseRecord) bool { return s.fits(text, start, l) }
 	l, complete := s.parse(text, start, eof, fits, func(l *looseRecord) bool { return len(l.fields) >= s.columns() })
 	switch {
@@ -41,7 +41,7 @@ func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *fla
 		s.add(text, start, &l)
 		return l.end + 1, nil
 	}
-	if wrong = s.flawOf(text, start, &l); wrong.next > len(text) && !s.isEnough(text, start, eof) {
+	if wrong = s.diagnose(text, start, &l); wrong.next > len(text) && !s.isEnough(text, start, eof) {
 		return -1, nil // the first line is not complete
 	}
 	return 0, wrong
@@ -203,9 +203,9 @@ func (s *scanner) add(text []byte, start int, l *looseRecord) {
 	s.rows++
 }
 
-// flawOf describes what is wrong with a record that does not fit.
-func (s *scanner) flawOf(text []byte, start int, l *looseRecord) *flaw {
-	wrong := &flaw{from: start, to: min(l.end, len(text)), column: -1, begin: start}
+// diagnose describes what is wrong with a record that does not fit.
+func (s *scanner) diagnose(text []byte, start int, l *looseRecord) *badRecord {
+	wrong := &badRecord{from: start, to: min(l.end, len(text)), column: -1, begin: start}
 	if l.wrong == "" && length(text, start, l.end) <= s.maxLine {
 		wrong.next = l.end + 1
 		wrong.why = fmt.Sprintf("has %d fields, but the file's first record has %d", len(l.fields), s.columns())

@@ -64,8 +64,8 @@ func newScanner(r *settings, columns int) *scanner {
 	}
 }
 
-// flaw is what is wrong with a text.
-type flaw struct {
+// badRecord is what is wrong with a text.
+type badRecord struct {
 	from, to int    // the field if it is known, else the record
 	column   int    // of the file; below zero: the flaw is in the record as a whole
 	why      string // follows the field or the record in a message
@@ -76,20 +76,20 @@ type flaw struct {
 // scan finds the records of a text that begin before limit. Padding follows the text. Unless the file ends with the
 // text, the last record may be incomplete and is left. end is where the first record that is left begins. A flaw ends
 // the scan at its record.
-func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *flaw) {
+func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *badRecord) {
 	s.rows = 0
 	return s.resume(text, 0, limit, eof)
 }
 
 // resume continues a scan with the record at start and keeps the records found before. It takes whole stretches of plain
 // records where there are any.
-func (s *scanner) resume(text []byte, start, limit int, eof bool) (end int, wrong *flaw) {
+func (s *scanner) resume(text []byte, start, limit int, eof bool) (end int, wrong *badRecord) {
 	limit = min(limit, len(text))
-	again, wait := start, stretchBytes // where to try a stretch, and how long not to after the next failure
+	again, wait := start, fastPathBytes // where to try a stretch, and how long not to after the next failure
 	for end = start; end < limit; {
 		if end >= again {
-			if next := s.stretch(text, end, limit); next > end {
-				end, wait = next, stretchBytes
+			if next := s.scanPlain(text, end, limit); next > end {
+				end, wait = next, fastPathBytes
 				continue
 			}
 			again, wait = end+wait, 2*wait
@@ -118,7 +118,7 @@ func (s *scanner) grow() {
 //
 // It steps from mark to mark: delimiters, newlines and quotes. Within quotes it searches only for the next quote. It
 // leaves records that differ from RFC 4180 to repair.
-func (s *scanner) record(text []byte, start int, eof bool) (next int, wrong *flaw) {
+func (s *scanner) record(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	if s.isComment(text, start) {
 		return s.skipComment(text, start, eof)
 	}
@@ -216,7 +216,7 @@ func (s *scanner) isComment(text []byte, at int) bool {
 }
 
 // skipComment skips the comment at start.
-func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong *flaw) {
+func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	end := bytes.IndexByte(text[start:], '\n')
 	ended := end >= 0 || eof
 	if end < 0 {
@@ -224,7 +224,7 @@ func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong
 	}
 	switch {
 	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its pieces end
-		return 0, &flaw{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
+		return 0, &badRecord{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
 	case ended:
 		return min(start+end+1, len(text)), nil
 	}
@@ -244,7 +244,7 @@ func (s *scanner) skipComments(text []byte, at int, eof bool) (next int, complet
 }
 
 // end ends the record whose last field is before mark.
-func (s *scanner) end(text []byte, start, mark, fields int, eof bool) (next int, wrong *flaw) {
+func (s *scanner) end(text []byte, start, mark, fields int, eof bool) (next int, wrong *badRecord) {
 	bytes := length(text, start, mark)
 	switch {
 	case bytes > s.maxLine:

@@ -28,7 +28,7 @@ type settings struct {
 	start   input.Start[lines.Block]
 	do      func(f func() error) error // runs f, which may block
 	alive   func()                     // see engine.Task.Alive
-	reject  func(file string, offset int64, record []byte, why error) (aside bool, err error)
+	reject  func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
 
 // reader returns the records of a split. It reads the next block of text while the task works on the current one.
@@ -141,7 +141,7 @@ func (r *reader) fill() error {
 		}
 		next, err := r.records.Read(&r.text, start)
 		if err != nil {
-			if err := r.setAside(start, err); err != nil {
+			if err := r.quarantine(start, err); err != nil {
 				return err
 			}
 			continue
@@ -169,8 +169,8 @@ func (r *reader) isBetween(c byte) bool {
 	return c == ','
 }
 
-// setAside passes over the record at an offset of the text, which can't be read.
-func (r *reader) setAside(start int, err error) error {
+// quarantine passes over the record at an offset of the text, which can't be read.
+func (r *reader) quarantine(start int, err error) error {
 	wrong, ok := errors.AsType[*jsontext.Error](err)
 	if !ok {
 		return err
@@ -206,7 +206,7 @@ func (r *reader) recordEnd(text []byte) int {
 // fail returns the error for a part of the text, or nil if it was set aside.
 func (r *reader) fail(from, to int, wrong *jsontext.Error) error {
 	path, offset := r.block.In.Path, r.block.Start+int64(from)
-	if aside, err := r.reject(path, offset, bytes.TrimRight(r.text.Bytes[from:to], " \t\r\n,"), wrong); err != nil || aside {
+	if quarantined, err := r.reject(path, offset, bytes.TrimRight(r.text.Bytes[from:to], " \t\r\n,"), wrong); err != nil || quarantined {
 		return err
 	}
 	where := input.Position(path, offset)
@@ -223,7 +223,7 @@ func (r *reader) fail(from, to int, wrong *jsontext.Error) error {
 		return err
 	}
 	// If the file could not be read again, the record is still the more useful error.
-	return fault.WithClass(fault.User, fmt.Errorf("%s, %w (--max-failed-records sets such records aside)", where, wrong))
+	return fault.WithClass(fault.User, fmt.Errorf("%s, %w (--max-failed-records quarantines such records)", where, wrong))
 }
 
 // reserve takes the memory for a column's buffer.

@@ -34,8 +34,8 @@ func now(read func() (lines.Block, error)) (await, join func() (lines.Block, err
 // test is how a test reads.
 type test struct {
 	settings
-	chunk int
-	aside []string // what was set aside, with its place and reason; nil: nothing is
+	chunk       int
+	quarantined []string // what was set aside, with its place and reason; nil: nothing is
 }
 
 func newTest() *test {
@@ -46,10 +46,10 @@ func newTest() *test {
 	}}
 }
 
-// setAside makes a test set all wrong records aside.
-func (s *test) setAside() {
+// quarantine makes a test set all wrong records aside.
+func (s *test) quarantine() {
 	s.reject = func(file string, offset int64, record []byte, why error) (bool, error) {
-		s.aside = append(s.aside, fmt.Sprintf("%d %s: %v", offset, record, why))
+		s.quarantined = append(s.quarantined, fmt.Sprintf("%d %s: %v", offset, record, why))
 		return true, nil
 	}
 }
@@ -173,7 +173,7 @@ func TestErrorsOfRead(t *testing.T) {
 	}
 }
 
-func TestSetAside(t *testing.T) {
+func TestQuarantine(t *testing.T) {
 	for text, want := range map[string]string{
 		"{\"User\":\"a\",\"N\":1}\n{\"User\"\n{\"User\":\"b\",\"N\":2}\n{\"User\":[],\"N\":{}}\n": "" +
 			"19 {\"User\": the line ends within a value\n46 {\"User\":[],\"N\":{}}: field N: {} is not a valid int64",
@@ -185,13 +185,13 @@ func TestSetAside(t *testing.T) {
 			"20 {\n\"User\":\"x\",\n\"N\":true}: field N: true is not a valid int64",
 	} {
 		s := newTest()
-		s.setAside()
+		s.quarantine()
 		got, _, err := readFiles[event](t, s, storagetest.Put(t.Name(), []byte(text)))
 		if err != nil || !reflect.DeepEqual(got, events("a", "b")) {
 			t.Errorf("%q: %v, error %v", text, got, err)
 		}
-		if aside := strings.Join(s.aside, "\n"); aside != want {
-			t.Errorf("%q\n set aside %s\n      want %s", text, aside, want)
+		if quarantined := strings.Join(s.quarantined, "\n"); quarantined != want {
+			t.Errorf("%q\n set aside %s\n      want %s", text, quarantined, want)
 		}
 	}
 }

@@ -16,13 +16,13 @@ import (
 // assembler builds the columns of a batch from portions of as many rows. Parquet stores a nested field as the levels of the columns below it:
 // the repetition level of an entry says which list it continues, the definition level how much of the path to its value is there.
 type assembler struct {
-	portions []*portion // by column of the table
-	wrong    []flaw
-	uneven   bool // columns of one group differ in how many elements there are
+	batches []*columnBatch // by column of the table
+	wrong   []badRow
+	uneven  bool // columns of one group differ in how many elements there are
 }
 
-// flaw is why a row can't be a record.
-type flaw struct {
+// badRow is why a row can't be a record.
+type badRow struct {
 	row  int
 	path string
 	why  string
@@ -35,12 +35,12 @@ type slots struct {
 	above    uint8 // the definition level from which the enclosing field is there
 }
 
-func (s slots) has(p *portion, i int) bool {
+func (s slots) has(p *columnBatch, i int) bool {
 	return (p.rep == nil || p.rep[i] <= s.rep) && (p.def == nil || p.def[i] >= s.def)
 }
 
 // count returns the number of slots.
-func (s slots) count(p *portion) int {
+func (s slots) count(p *columnBatch) int {
 	if p.rep == nil && s.def == 0 || p.def == nil && p.rep == nil {
 		return p.entries
 	}
@@ -83,7 +83,7 @@ func noneOf(t arrow.DataType, n int) arrow.Array {
 }
 
 func (a *assembler) structure(f *field, s slots) arrow.ArrayData {
-	p := a.portions[f.of]
+	p := a.batches[f.of]
 	n := s.count(p)
 	valid, nulls := a.validity(f, s, n)
 	within := slots{s.rep, s.def, f.node.MaxDef}
@@ -99,7 +99,7 @@ func (a *assembler) structure(f *field, s slots) arrow.ArrayData {
 
 // validity returns the bitmap of a field's slots; nil if each has a value. A null in a field that can't have one is a flaw of its row.
 func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nulls int) {
-	p := a.portions[f.of]
+	p := a.batches[f.of]
 	if p.def == nil || f.node.MaxDef <= s.def {
 		return nil, 0
 	}
@@ -117,7 +117,7 @@ func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nu
 		} else {
 			nulls++
 			if !f.Nullable && def >= s.above {
-				a.wrong = append(a.wrong, flaw{row, f.path, "has no value: make the field an engine.Optional"})
+				a.wrong = append(a.wrong, badRow{row, f.path, "has no value: make the field an engine.Optional"})
 			}
 		}
 		slot++
@@ -129,7 +129,7 @@ func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nu
 }
 
 func (a *assembler) list(f *field, s slots) arrow.ArrayData {
-	p := a.portions[f.of]
+	p := a.batches[f.of]
 	n := s.count(p)
 	valid, nulls := a.validity(f, s, n)
 	elements := slots{f.node.MaxRep + 1, f.node.MaxDef + 1, f.node.MaxDef + 1}
@@ -167,7 +167,7 @@ func (a *assembler) array(f *field, elements slots, offsets []int32, rows []int,
 		n := offsets[i+1] - offsets[i]
 		regular = regular && n == length
 		if n != length && (valid == nil || bitutil.BitIsSet(valid.Bytes(), i)) {
-			a.wrong = append(a.wrong, flaw{row, f.path, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length)})
+			a.wrong = append(a.wrong, badRow{row, f.path, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length)})
 		}
 	}
 	if regular {
@@ -202,8 +202,8 @@ func padded(child arrow.ArrayData, offsets []int32, length int32) arrow.ArrayDat
 
 // values builds a field from the values of its column.
 func (a *assembler) values(f *field, s slots) arrow.ArrayData {
-	p := a.portions[f.of]
-	a.flawsOf(f, p)
+	p := a.batches[f.of]
+	a.reportBadValues(f, p)
 	values := p.Values
 	n := values.Len()
 	var valid *memory.Buffer
@@ -215,11 +215,11 @@ func (a *assembler) values(f *field, s slots) arrow.ArrayData {
 			values = spread(p, s, f.node.MaxDef, n)
 		}
 	}
-	return dataOf(f.Type, values, n, valid, nulls, p.spare)
+	return dataOf(f.Type, values, n, valid, nulls, p.recycler)
 }
 
-// flawsOf reports the rows of values that do not fit.
-func (a *assembler) flawsOf(f *field, p *portion) {
+// reportBadValues reports the rows of values that do not fit.
+func (a *assembler) reportBadValues(f *field, p *columnBatch) {
 	if len(p.bad) == 0 {
 		return
 	}
@@ -232,13 +232,13 @@ func (a *assembler) flawsOf(f *field, p *portion) {
 			value++
 		}
 		for ; next < len(p.bad) && p.bad[next].value == value; next++ {
-			a.wrong = append(a.wrong, flaw{row, f.path, p.bad[next].why})
+			a.wrong = append(a.wrong, badRow{row, f.path, p.bad[next].why})
 		}
 	}
 }
 
 // spread returns the values with zeros in the places of nulls.
-func spread(p *portion, s slots, most uint8, n int) *parquet.Values {
+func spread(p *columnBatch, s slots, most uint8, n int) *parquet.Values {
 	out := parquet.NewValues(p.Width)
 	if p.Width == 0 {
 		out.Bytes = p.Bytes
@@ -275,7 +275,7 @@ func spread(p *portion, s slots, most uint8, n int) *parquet.Values {
 	return out
 }
 
-func spreadFixed[E any](dst *parquet.Values, p *portion, s slots, most uint8) {
+func spreadFixed[E any](dst *parquet.Values, p *columnBatch, s slots, most uint8) {
 	in, out := parquet.Cast[E](p.Fixed), parquet.Cast[E](dst.Fixed)
 	from, to := 0, 0
 	for i, def := range p.def {
@@ -290,10 +290,10 @@ func spreadFixed[E any](dst *parquet.Values, p *portion, s slots, most uint8) {
 }
 
 // dataOf turns n values into an array. Once that is released, spare gets the memory of its numbers or offsets.
-func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int, spare *spare) arrow.ArrayData {
+func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int, recycler *recycler) arrow.ArrayData {
 	switch t := t.(type) {
 	case *arrow.StringType, *arrow.BinaryType:
-		offsets := memory.NewBufferWithAllocator(arrow.Int32Traits.CastToBytes(v.Offsets), spare)
+		offsets := memory.NewBufferWithAllocator(arrow.Int32Traits.CastToBytes(v.Offsets), recycler)
 		defer offsets.Release()
 		return array.NewData(t, n, []*memory.Buffer{valid, offsets, memory.NewBufferBytes(v.Bytes)}, nil, nulls, 0)
 	case *arrow.BooleanType:
@@ -316,14 +316,14 @@ func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nu
 			array.NewData(t.Elem(), n*int(t.Len()), []*memory.Buffer{nil, memory.NewBufferBytes(v.Fixed)}, nil, 0, 0),
 		}, nulls, 0)
 	}
-	numbers := memory.NewBufferWithAllocator(v.Fixed, spare)
+	numbers := memory.NewBufferWithAllocator(v.Fixed, recycler)
 	defer numbers.Release()
 	return array.NewData(t, n, []*memory.Buffer{valid, numbers}, nil, nulls, 0)
 }
 
-// firstWrong returns the flaws in the order of their rows, the first one of each row.
-func (a *assembler) firstWrong() []flaw {
-	byRow := map[int]flaw{}
+// firstPerRow returns the flaws in the order of their rows, the first one of each row.
+func (a *assembler) firstPerRow() []badRow {
+	byRow := map[int]badRow{}
 	lowest := math.MaxInt
 	for _, w := range a.wrong {
 		if known, ok := byRow[w.row]; !ok || cmp.Compare(w.path, known.path) < 0 {
@@ -331,7 +331,7 @@ func (a *assembler) firstWrong() []flaw {
 		}
 		lowest = min(lowest, w.row)
 	}
-	out := make([]flaw, 0, len(byRow))
+	out := make([]badRow, 0, len(byRow))
 	for row := lowest; len(out) < len(byRow); row++ {
 		if w, ok := byRow[row]; ok {
 			out = append(out, w)

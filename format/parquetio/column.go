@@ -19,9 +19,9 @@ type column struct {
 	index  []parquet.PagePlace
 	jumped bool
 
-	ahead   *portion        // rows that were read, but had no place in the last batch
-	scratch *parquet.Values // as stored, before they are converted
-	spare   spare
+	ahead    *columnBatch    // rows that were read, but had no place in the last batch
+	scratch  *parquet.Values // as stored, before they are converted
+	recycler recycler
 }
 
 func newColumn(s *source, d *parquet.Decompressor) *column {
@@ -36,24 +36,24 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) erro
 		return err
 	}
 	c.chunk, c.rows, c.row, c.left, c.index, c.jumped = chunk, rows, 0, chunk.Values, nil, false
-	return c.stream.open(f, chunk, int(min(int64(piece), chunk.Bytes+lostBytes)))
+	return c.stream.open(f, chunk, int(min(int64(piece), chunk.Bytes+maxUnderstatedBytes)))
 }
 
-// newPortion returns an empty portion with room for n rows.
-func (c *column) newPortion(n int) *portion {
-	p := &portion{Values: parquet.NewValues(c.codec.width), spare: &c.spare}
+// newColumnBatch returns an empty portion with room for n rows.
+func (c *column) newColumnBatch(n int) *columnBatch {
+	p := &columnBatch{Values: parquet.NewValues(c.codec.width), recycler: &c.recycler}
 	switch {
 	case c.node.MaxRep > 0:
 	case c.codec.width > 0:
-		p.Fixed = c.spare.take(n * c.codec.width)[:0]
+		p.Fixed = c.recycler.take(n * c.codec.width)[:0]
 	default:
-		p.Offsets = append(parquet.Cast[int32](c.spare.take(4 * (n + 1)))[:0], 0)
+		p.Offsets = append(parquet.Cast[int32](c.recycler.take(4 * (n + 1)))[:0], 0)
 	}
 	return p
 }
 
 // read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings.
-func (c *column) read(p *portion, n, most int) error {
+func (c *column) read(p *columnBatch, n, most int) error {
 	for {
 		if c.at == c.len {
 			if n == 0 && c.node.MaxRep == 0 || c.over() {
@@ -89,7 +89,7 @@ func (c *column) read(p *portion, n, most int) error {
 }
 
 // more takes memory for further strings of a list, and returns how long all may then be.
-func (c *column) more(p *portion) (most int, err error) {
+func (c *column) more(p *columnBatch) (most int, err error) {
 	if c.rep == nil {
 		return 0, nil
 	}
@@ -128,7 +128,7 @@ func (c *column) entriesOf(n int) (entries, rows int) {
 }
 
 // take adds n entries of the page to p, or fewer if there are more than most bytes of strings.
-func (c *column) take(p *portion, n, most int) (int, error) {
+func (c *column) take(p *columnBatch, n, most int) (int, error) {
 	if c.rep != nil { // few bytes of a page may stand for any number of elements
 		size := n * (c.codec.width + 4 + 2)
 		if err := c.stream.file.memory.take(size, "to read lists"); err != nil {
@@ -180,7 +180,7 @@ func entriesWith(def []uint8, level uint8, values int) int {
 const convertAtOnce = 512
 
 // valuesOf adds the next n values of the page to p.
-func (c *column) valuesOf(p *portion, n, most int) (done int, err error) {
+func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
 	if c.as == nil {
 		return n, nil
 	}
@@ -216,7 +216,7 @@ func (c *column) skipTo(row int64) error {
 			continue
 		}
 		n := int(min(row-c.row, batchRows))
-		p := c.newPortion(n)
+		p := c.newColumnBatch(n)
 		if err := c.read(p, n, batchBytes); err != nil {
 			return err
 		}

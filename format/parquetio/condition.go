@@ -21,7 +21,7 @@ type filter struct {
 func (t *table) filters(root *parquet.Node, path string, conditions []where.Condition) (out []*filter, err error) {
 	for _, c := range conditions {
 		node := childOf(root, c.Column)
-		if node == nil && dirs.Name(path, c.Column) {
+		if node == nil && dirs.Has(path, c.Column) {
 			_, match := where.Below([]where.Condition{c}, path)
 			t.noMatch = t.noMatch || !match
 			continue
@@ -146,7 +146,7 @@ func float[E number](v *parquet.Values, i int) where.Value {
 }
 
 // matches unmarks the rows of a portion that do not match.
-func (f *filter) matches(p *portion, most uint8, keep []bool) {
+func (f *filter) matches(p *columnBatch, most uint8, keep []bool) {
 	at := 0
 	for row := range keep {
 		v := where.Value{}

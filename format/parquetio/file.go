@@ -16,22 +16,22 @@ import (
 	"fletch/storage/content"
 )
 
-// access is what the reader of a task needs besides its files.
-type access struct {
+// taskEnv is what the reader of a task needs besides its files.
+type taskEnv struct {
 	ctx    context.Context
 	start  input.Start[[]byte]
-	memory *ledger
-	reject func(file string, offset int64, record []byte, why error) (aside bool, err error)
+	memory *memoryAccount
+	reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
 
-// ledger counts the memory of a task's buffers.
-type ledger struct {
+// memoryAccount counts the memory of a task's buffers.
+type memoryAccount struct {
 	hold *input.Hold
 	used int
 }
 
 // take waits for n bytes. If the task can never have so many, the error begins with their purpose.
-func (l *ledger) take(n int, purpose string) error {
+func (l *memoryAccount) take(n int, purpose string) error {
 	if err := l.hold.Await(l.hold.Grow(l.used+n), purpose); err != nil {
 		return err
 	}
@@ -39,11 +39,11 @@ func (l *ledger) take(n int, purpose string) error {
 	return nil
 }
 
-func (l *ledger) drop(n int) { l.used -= n }
+func (l *memoryAccount) drop(n int) { l.used -= n }
 
 // file is an open Parquet file.
 type file struct {
-	*access
+	*taskEnv
 	in     plan.FileRange
 	stored storage.File
 	footer *parquet.Footer
@@ -52,12 +52,12 @@ type file struct {
 }
 
 // openFile opens a file and reads its footer. want is that of parquet.ReadFooter.
-func openFile(a *access, in plan.FileRange, want func(*parquet.Footer) ([]int, error)) (*file, error) {
+func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) ([]int, error)) (*file, error) {
 	stored, err := storage.OpenRange(a.ctx, in)
 	if err != nil {
 		return nil, err
 	}
-	f := &file{access: a, in: in, stored: stored}
+	f := &file{taskEnv: a, in: in, stored: stored}
 	if err := f.readFooter(want); err != nil {
 		return nil, errors.Join(f.wrong(err), f.close())
 	}
@@ -124,15 +124,15 @@ func (f *file) fetch(at int64, n int) ([]byte, error) {
 		if err == nil || errors.Is(err, io.EOF) {
 			return nil, fault.WithClass(fault.User, errors.New("the file was truncated while the job ran: run the job again once nothing writes to it"))
 		}
-		return nil, &unread{err}
+		return nil, &storageError{err}
 	}
 	return data, nil
 }
 
-// unread is an error of the storage, for which the file's content is not to blame.
-type unread struct{ error }
+// storageError is an error of the storage, for which the file's content is not to blame.
+type storageError struct{ error }
 
-func (e *unread) Unwrap() error { return e.error }
+func (e *storageError) Unwrap() error { return e.error }
 
 // readNow returns a part of the file and counts it.
 func (f *file) readNow(at int64, n int) ([]byte, error) {
@@ -151,7 +151,7 @@ func (f *file) wrong(err error) error {
 	if err == nil {
 		return nil
 	}
-	if _, stored := errors.AsType[*unread](err); !stored && fault.ClassOf(err) == fault.Retryable {
+	if _, stored := errors.AsType[*storageError](err); !stored && fault.ClassOf(err) == fault.Retryable {
 		err = fault.WithClass(fault.User, err)
 	}
 	return fmt.Errorf("%s: %w", f.in.Path, err)

@@ -30,8 +30,8 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 			return nil, err
 		}
 		split.Files = files
-		return newReader(&access{
-			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: &ledger{hold: input.NewHold(t)}, reject: t.Reject,
+		return newReader(&taskEnv{
+			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: &memoryAccount{hold: input.NewHold(t)}, reject: t.Reject,
 		}, codec.Schema(), o, split), nil
 	}
 	return engine.From(job, source)

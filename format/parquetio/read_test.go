@@ -174,8 +174,8 @@ func TestPartial(t *testing.T) {
 	}
 }
 
-// TestSetAside leaves out records with a null where there can be none.
-func TestSetAside(t *testing.T) {
+// TestQuarantine leaves out records with a null where there can be none.
+func TestQuarantine(t *testing.T) {
 	type row struct {
 		Small int32 `fletch:"small"`
 	}

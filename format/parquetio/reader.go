@@ -31,7 +31,7 @@ const (
 
 // reader returns the records of a split.
 type reader struct {
-	*access
+	*taskEnv
 	records *arrow.Schema // the columns that Next returns
 	options *options
 	files   []plan.FileRange // after the current one
@@ -39,7 +39,7 @@ type reader struct {
 
 	file         *file         // nil: the next one has to be opened
 	schema       *arrow.Schema // of records, those that the file has
-	given        *dirs.Given   // the others; nil if there are none
+	dirColumns   *dirs.Columns // the others; nil if there are none
 	table        *table
 	filters      []*filter
 	columns      []*column
@@ -60,8 +60,8 @@ type batchPlace struct {
 	kept []uint32 // which ones of those that follow; nil: all
 }
 
-func newReader(a *access, schema *arrow.Schema, o *options, split plan.Split) *reader {
-	return &reader{access: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
+func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
+	return &reader{taskEnv: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
 }
 
 // Next returns the next batch.
@@ -77,8 +77,8 @@ func (r *reader) Next() (arrow.Record, error) {
 		if err != nil {
 			return nil, r.file.wrong(err)
 		}
-		if r.given != nil {
-			rec = r.given.Complete(rec)
+		if r.dirColumns != nil {
+			rec = r.dirColumns.Complete(rec)
 		}
 		if rec.NumRows() > 0 {
 			return rec, nil
@@ -118,7 +118,7 @@ func (r *reader) advance() (bool, error) {
 func (r *reader) openNext() error {
 	in := r.files[0]
 	r.files = r.files[1:]
-	file, err := openFile(r.access, in, func(f *parquet.Footer) ([]int, error) {
+	file, err := openFile(r.taskEnv, in, func(f *parquet.Footer) ([]int, error) {
 		if err := r.setSchema(f, in.Path); err != nil {
 			return nil, err
 		}
@@ -150,9 +150,9 @@ func (r *reader) openNext() error {
 // setSchema divides the columns of the records into those that a file has and those that the names of its directories have.
 func (r *reader) setSchema(f *parquet.Footer, path string) (err error) {
 	r.schema = r.records
-	r.given, err = dirs.For(path, r.records, func(column string) bool { return childOf(f.Root, column) != nil })
-	if r.given != nil {
-		r.schema = r.given.Files
+	r.dirColumns, err = dirs.For(path, r.records, func(column string) bool { return childOf(f.Root, column) != nil })
+	if r.dirColumns != nil {
+		r.schema = r.dirColumns.Files
 	}
 	return err
 }
@@ -192,22 +192,22 @@ func (r *reader) openGroup() error {
 func (r *reader) batch() (arrow.Record, error) {
 	run := &r.runs[0]
 	n := int(min(run.to-run.from, batchRows))
-	portions := make([]*portion, len(r.columns))
+	batches := make([]*columnBatch, len(r.columns))
 	for _, f := range r.filters { // first, as the other columns may not have to be read
-		if err := r.fill(portions, f.column, run.from, &n); err != nil {
+		if err := r.fill(batches, f.column, run.from, &n); err != nil {
 			return nil, err
 		}
 	}
-	keep := r.matching(portions, n)
+	keep := r.matching(batches, n)
 	wanted := keep == nil || slices.Contains(keep, true)
 	for i := 0; i < len(r.columns) && wanted; i++ {
-		if err := r.fill(portions, i, run.from, &n); err != nil {
+		if err := r.fill(batches, i, run.from, &n); err != nil {
 			return nil, err
 		}
 	}
 	for i, c := range r.columns {
-		if p := portions[i]; p != nil {
-			portions[i], c.ahead = p.split(n, c.node.MaxDef)
+		if p := batches[i]; p != nil {
+			batches[i], c.ahead = p.split(n, c.node.MaxDef)
 		} else if c.ahead != nil { // no row matches, so the column did not have to be read, but these rows are over, too
 			_, c.ahead = c.ahead.split(min(n, c.ahead.rows), c.node.MaxDef)
 		}
@@ -216,7 +216,7 @@ func (r *reader) batch() (arrow.Record, error) {
 	if run.from += int64(n); run.from == run.to {
 		r.runs = r.runs[1:]
 	}
-	for _, p := range portions {
+	for _, p := range batches {
 		if p != nil {
 			r.held += p.held
 		}
@@ -224,29 +224,29 @@ func (r *reader) batch() (arrow.Record, error) {
 	if !wanted {
 		return array.NewRecord(r.schema, r.nothing(), 0), nil
 	}
-	return r.assemble(portions, n, keep[:min(n, len(keep))])
+	return r.assemble(batches, n, keep[:min(n, len(keep))])
 }
 
 // fill reads the next rows of a column, n or fewer if they are long. The other columns then need no more of them.
-func (r *reader) fill(portions []*portion, column int, row int64, n *int) error {
-	if portions[column] != nil {
+func (r *reader) fill(batches []*columnBatch, column int, row int64, n *int) error {
+	if batches[column] != nil {
 		return nil
 	}
-	p, err := r.portion(r.columns[column], row, *n)
+	p, err := r.readColumn(r.columns[column], row, *n)
 	if err != nil {
 		return err
 	}
-	portions[column], *n = p, min(*n, p.rows)
+	batches[column], *n = p, min(*n, p.rows)
 	return nil
 }
 
 // matching returns which of n rows match all conditions. It is nil if there are none.
-func (r *reader) matching(portions []*portion, n int) (keep []bool) {
+func (r *reader) matching(batches []*columnBatch, n int) (keep []bool) {
 	if len(r.filters) > 0 {
 		keep = slices.Repeat([]bool{true}, n)
 	}
 	for _, f := range r.filters {
-		f.matches(portions[f.column], r.columns[f.column].node.MaxDef, keep)
+		f.matches(batches[f.column], r.columns[f.column].node.MaxDef, keep)
 	}
 	return keep
 }
@@ -260,15 +260,15 @@ func (r *reader) nothing() []arrow.Array {
 	return out
 }
 
-// portion reads n rows of a column from the given one on, or fewer if they are long.
-func (r *reader) portion(c *column, row int64, n int) (*portion, error) {
+// readColumn reads n rows of a column from the given one on, or fewer if they are long.
+func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	p := c.ahead
 	c.ahead = nil
 	if p == nil {
 		if err := c.in(c.skipTo(row)); err != nil {
 			return nil, err
 		}
-		p = c.newPortion(n)
+		p = c.newColumnBatch(n)
 	}
 	if p.rows < n {
 		if err := c.in(c.read(p, n-p.rows, batchBytes)); err != nil {
@@ -282,9 +282,9 @@ func (r *reader) portion(c *column, row int64, n int) (*portion, error) {
 }
 
 // assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are set aside.
-func (r *reader) assemble(portions []*portion, n int, keep []bool) (arrow.Record, error) {
+func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Record, error) {
 	size := 0
-	for _, p := range portions {
+	for _, p := range batches {
 		size += p.Size() + len(p.def) + len(p.rep)
 	}
 	if more := size - r.held; more > 0 {
@@ -293,7 +293,7 @@ func (r *reader) assemble(portions []*portion, n int, keep []bool) (arrow.Record
 		}
 		r.held = size
 	}
-	a := &assembler{portions: portions}
+	a := &assembler{batches: batches}
 	arrays := make([]arrow.Array, len(r.table.fields))
 	for i, f := range r.table.fields {
 		data := a.fieldOf(f, slots{}, n)
@@ -307,11 +307,11 @@ func (r *reader) assemble(portions []*portion, n int, keep []bool) (arrow.Record
 	for _, column := range arrays {
 		column.Release()
 	}
-	for _, w := range a.firstWrong() {
+	for _, w := range a.firstPerRow() {
 		if len(keep) > 0 && !keep[w.row] {
 			continue
 		}
-		if err := r.setAside(w); err != nil {
+		if err := r.quarantine(w); err != nil {
 			return nil, err
 		}
 		if len(keep) == 0 {
@@ -327,15 +327,15 @@ func (r *reader) assemble(portions []*portion, n int, keep []bool) (arrow.Record
 
 var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
 
-// setAside returns an error if a row can't be set aside.
-func (r *reader) setAside(w flaw) error {
+// quarantine returns an error if a row can't be set aside.
+func (r *reader) quarantine(w badRow) error {
 	row := r.last.row + int64(w.row)
 	why := fmt.Errorf("column %q %s", w.path, w.why)
-	aside, err := r.reject(r.last.path, row, nil, why)
-	if aside || err != nil {
+	quarantined, err := r.reject(r.last.path, row, nil, why)
+	if quarantined || err != nil {
 		return err
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("row %d: %w (--max-failed-records sets such records aside)", row+1, why))
+	return fault.WithClass(fault.User, fmt.Errorf("row %d: %w (--max-failed-records quarantines such records)", row+1, why))
 }
 
 // only returns a batch of the rows that are to be kept.

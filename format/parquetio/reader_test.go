@@ -45,11 +45,11 @@ func atOnce(read func() ([]byte, error)) (await, join func() ([]byte, error)) {
 }
 
 // readSplit reads a split and checks that all memory is returned. Rows that are set aside count.
-func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split plan.Split, options ...Option) (records []arrow.Record, aside int, err error) {
+func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split plan.Split, options ...Option) (records []arrow.Record, quarantined int, err error) {
 	const mostBatches = 1000 // a damaged file may claim to have any number of equal rows
-	r := newReader(&access{
-		ctx: context.Background(), start: atOnce, memory: &ledger{hold: input.NewHold(m)},
-		reject: func(string, int64, []byte, error) (bool, error) { aside++; return true, nil },
+	r := newReader(&taskEnv{
+		ctx: context.Background(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(m)},
+		reject: func(string, int64, []byte, error) (bool, error) { quarantined++; return true, nil },
 	}, schema, newOptions("", options), split)
 	for len(records) < mostBatches {
 		var rec arrow.Record
@@ -68,7 +68,7 @@ func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split pl
 	if m.Used() != 0 {
 		t.Errorf("%d bytes are held in the end", m.Used())
 	}
-	return records, aside, err
+	return records, quarantined, err
 }
 
 type numbered struct {
@@ -255,7 +255,7 @@ func TestSampleOfDirectories(t *testing.T) {
 	for day := range 12 {
 		split.Files = append(split.Files, storagetest.Put(fmt.Sprintf("days/Day=%d/part", day), content))
 	}
-	r := newReader(&access{ctx: t.Context(), start: atOnce, memory: &ledger{hold: input.NewHold(inputtest.Ample())}}, schemaFor[dated](t), newOptions("", nil), split)
+	r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(inputtest.Ample())}}, schemaFor[dated](t), newOptions("", nil), split)
 	var days []int64
 	for {
 		rec, err := r.Next()
@@ -432,8 +432,8 @@ func TestDecimals(t *testing.T) {
 		"exact": {decimal128.FromI64(-1501), 1, "has more than 1 digits after the point"},
 		"huge":  {decimal128.FromBigInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(37), nil)), 4, "has more than 38 digits"},
 	} {
-		r := newReader(&access{
-			ctx: t.Context(), start: atOnce, memory: &ledger{hold: input.NewHold(inputtest.Ample())},
+		r := newReader(&taskEnv{
+			ctx: t.Context(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(inputtest.Ample())},
 			reject: func(string, int64, []byte, error) (bool, error) { return false, nil },
 		}, schema(bad.scale), newOptions("", nil), file(name, bad.value))
 		_, err := r.Next()

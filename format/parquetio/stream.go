@@ -23,7 +23,7 @@ var errCut = errors.New("the pages of a column end too early: the file is damage
 
 // open begins a chunk.
 func (s *stream) open(f *file, c *parquet.Chunk, piece int) error {
-	s.file, s.pos, s.end, s.piece = f, c.Start, min(c.Start+c.Bytes+lostBytes, f.in.Size-parquet.TailBytes), piece
+	s.file, s.pos, s.end, s.piece = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), piece
 	if err := f.memory.take(2*piece, f.in.Path+": to read pages"); err != nil {
 		return err
 	}
@@ -31,8 +31,8 @@ func (s *stream) open(f *file, c *parquet.Chunk, piece int) error {
 	return nil
 }
 
-// lostBytes is by how much old versions of Spark and Hive understate the length of a chunk, at most.
-const lostBytes = 100
+// maxUnderstatedBytes is by how much old versions of Spark and Hive understate the length of a chunk, at most.
+const maxUnderstatedBytes = 100
 
 // readAhead begins to read the next piece, unless the chunk ends here.
 func (s *stream) readAhead() {

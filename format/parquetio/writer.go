@@ -15,16 +15,16 @@ import (
 const (
 	// groupBytes is the size of a row group in the file. Its pages are in memory until it ends.
 	groupBytes = 128 << 20
-	// leastGroupBytes is the size of a row group if there is no memory for a larger one.
-	leastGroupBytes = 8 << 20
-	holdAtOnce      = 4 << 20
+	// minGroupBytes is the size of a row group if there is no memory for a larger one.
+	minGroupBytes = 8 << 20
+	holdAtOnce    = 4 << 20
 )
 
 // createdBy tells other programs who is to blame for what they find in a file.
 const createdBy = "Fletch"
 
-// grants is the part of input.Memory that does not wait.
-type grants interface {
+// tryHolder is the part of input.Memory that does not wait.
+type tryHolder interface {
 	TryHold(n int64) bool
 	Drop(n int64)
 }
@@ -33,7 +33,7 @@ type grants interface {
 type writer struct {
 	out     io.Writer
 	at      int64
-	memory  grants
+	memory  tryHolder
 	held    int64
 	root    *parquet.Node
 	shred   shredder
@@ -51,7 +51,7 @@ type pageIndex struct {
 	stats         []parquet.Statistics
 }
 
-func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m grants) (*writer, error) {
+func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder) (*writer, error) {
 	root, err := schemaOf(schema, timeNanos)
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
@@ -118,7 +118,7 @@ func (w *writer) Write(rec arrow.Record) error {
 		}
 		size += c.size()
 	}
-	if size >= groupBytes || !w.hold(int64(size)) && size >= leastGroupBytes {
+	if size >= groupBytes || !w.hold(int64(size)) && size >= minGroupBytes {
 		return w.endGroup()
 	}
 	return nil

@@ -20,12 +20,12 @@ import (
 type Option func(*options)
 
 type options struct {
-	pack *packer // nil: the files are not compressed
-	own  []own
-	mode plan.Mode
-	by   []string
-	size int64 // of the files; 0 for any
-	err  error
+	pack         *compressor // nil: the files are not compressed
+	formatOption []formatOption
+	mode         plan.Mode
+	by           []string
+	size         int64 // of the files; 0 for any
+	err          error
 }
 
 func newOptions(set []Option) *options {
@@ -69,17 +69,17 @@ func FileSize(bytes int64) Option {
 	}
 }
 
-// own is an option that one format has.
-type own struct{ op, name string }
+// formatOption is an option that one format has.
+type formatOption struct{ op, name string }
 
 // Own returns an option of a single format, whose sinks are named op. The other formats refuse it.
 func Own(op, name string) Option {
-	return func(o *options) { o.own = append(o.own, own{op, name}) }
+	return func(o *options) { o.formatOption = append(o.formatOption, formatOption{op, name}) }
 }
 
 // Has reports whether an option of a format is among the given ones.
 func Has(op, name string, set ...Option) bool {
-	return slices.Contains(newOptions(set).own, own{op, name})
+	return slices.Contains(newOptions(set).formatOption, formatOption{op, name})
 }
 
 // Columns returns the columns of the files for records with the given ones: those that By does not name.
@@ -87,14 +87,14 @@ func Columns(records *arrow.Schema, set ...Option) *arrow.Schema {
 	return engine.FileColumns(records, newOptions(set).by)
 }
 
-// packer compresses the files of an output.
-type packer struct {
+// compressor compresses the files of an output.
+type compressor struct {
 	suffix string
 	memory int64 // that a compressor allocates
 	open   func(io.Writer) (io.WriteCloser, error)
 }
 
-func pack(p *packer) Option {
+func pack(p *compressor) Option {
 	return func(o *options) {
 		if o.pack != nil {
 			o.err = fmt.Errorf("the output would be compressed twice (%s%s): give one option that compresses it", o.pack.suffix, p.suffix)
@@ -106,7 +106,7 @@ func pack(p *packer) Option {
 // Zstd compresses the files with zstd, whose names then end in .zst. They are smaller than those of Gzip, and take about as
 // long to write and much less to read.
 func Zstd() Option {
-	return pack(&packer{suffix: ".zst", memory: 3 << 20, open: func(w io.Writer) (io.WriteCloser, error) {
+	return pack(&compressor{suffix: ".zst", memory: 3 << 20, open: func(w io.Writer) (io.WriteCloser, error) {
 		return zstd.NewWriter(w,
 			zstd.WithEncoderLevel(zstd.SpeedFastest),
 			zstd.WithWindowSize(1<<20),
@@ -117,7 +117,7 @@ func Zstd() Option {
 
 // Gzip compresses the files with gzip, whose names then end in .gz. Every program reads them.
 func Gzip() Option {
-	return pack(&packer{suffix: ".gz", memory: 1 << 20, open: func(w io.Writer) (io.WriteCloser, error) {
+	return pack(&compressor{suffix: ".gz", memory: 1 << 20, open: func(w io.Writer) (io.WriteCloser, error) {
 		return gzip.NewWriterLevel(w, gzip.BestSpeed)
 	}})
 }
@@ -135,7 +135,7 @@ func ApplyPacked[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	o := newOptions(set)
 	s.Err = errors.Join(s.Err, o.err)
-	for _, other := range o.own {
+	for _, other := range o.formatOption {
 		if other.op != s.Op {
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s is an option of %s: leave it out", other.name, other.op))
 		}

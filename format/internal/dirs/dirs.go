@@ -41,8 +41,8 @@ func cutLast(path string) (dir, name string, ok bool) {
 	return path[:i], path[i+1:], true
 }
 
-// Name reports whether the directories above a file name a column.
-func Name(path, column string) bool {
+// Has reports whether the directories above a file name a column.
+func Has(path, column string) bool {
 	_, ok := valueOf(path, column)
 	return ok
 }

@@ -36,14 +36,14 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("column %s: %s", e.Column, e.Why) }
 
-// Flaw is why a row can't be a record: it has no value where a field needs one, or a value that is too large for its field.
-type Flaw struct {
+// BadRow is why a row can't be a record: it has no value where a field needs one, or a value that is too large for its field.
+type BadRow struct {
 	Row int
 	Error
 }
 
-// maxFlaws is how many rows Record reports for one field. It is more than a job may set aside.
-const maxFlaws = 20_000
+// maxBadRows is how many rows Record reports for one field. It is more than a job may set aside.
+const maxBadRows = 20_000
 
 // Match returns for each field of records the index of its column among those of a file. It is -1 if the file lacks the column and the field
 // may be null. But the file must have one of them, as otherwise the names are probably wrong.
@@ -100,7 +100,7 @@ func find(columns []string, name, prefix string) (int, error) {
 // Record makes n records of columns, one for each field of a schema; nil stands for a column that the file lacks. It may share the memory of the
 // columns, which must never be changed or used again. What it needs itself comes from mem. The rows with flaws are in the result, with arbitrary
 // values there. They are in order, and each is named once.
-func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []Flaw, error) {
+func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow, error) {
 	c := &converter{mem: mem, row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))
 	for i, f := range schema.Fields() {
@@ -110,25 +110,25 @@ func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Alloc
 		}
 		arrays[i] = array.MakeFromData(data)
 	}
-	slices.SortStableFunc(c.flaws, func(a, b Flaw) int { return cmp.Compare(a.Row, b.Row) })
-	flaws := slices.CompactFunc(c.flaws, func(a, b Flaw) bool { return a.Row == b.Row })
-	return array.NewRecord(schema, arrays, int64(n)), flaws, nil
+	slices.SortStableFunc(c.badRows, func(a, b BadRow) int { return cmp.Compare(a.Row, b.Row) })
+	badRows := slices.CompactFunc(c.badRows, func(a, b BadRow) bool { return a.Row == b.Row })
+	return array.NewRecord(schema, arrays, int64(n)), badRows, nil
 }
 
 // converter converts the columns of one record.
 type converter struct {
-	mem   memory.Allocator
-	row   func(i int) int // the row of the record that has the element i of the current column
-	flaws []Flaw
+	mem     memory.Allocator
+	row     func(i int) int // the row of the record that has the element i of the current column
+	badRows []BadRow
 }
 
-// flaw reports an element of a column that does not fit. Only the first one of a row counts.
-func (c *converter) flaw(column string, i int, why string) {
+// reportBad reports an element of a column that does not fit. Only the first one of a row counts.
+func (c *converter) reportBad(column string, i int, why string) {
 	row := c.row(i)
-	if n := len(c.flaws); n > 0 && c.flaws[n-1].Row == row && c.flaws[n-1].Column == column || n > maxFlaws && c.flaws[n-maxFlaws].Column == column {
+	if n := len(c.badRows); n > 0 && c.badRows[n-1].Row == row && c.badRows[n-1].Column == column || n > maxBadRows && c.badRows[n-maxBadRows].Column == column {
 		return
 	}
-	c.flaws = append(c.flaws, Flaw{row, Error{column, why}})
+	c.badRows = append(c.badRows, BadRow{row, Error{column, why}})
 }
 
 // field converts n elements of a column, which is nil if the file lacks it.
@@ -177,7 +177,7 @@ func (c *converter) validity(a arrow.Array, f arrow.Field, name string, below fu
 			bitutil.SetBit(bits, i)
 			continue
 		case !f.Nullable && !below(i):
-			c.flaw(name, i, "it has no value: make its field an Optional")
+			c.reportBad(name, i, "it has no value: make its field an Optional")
 		}
 		nulls++
 	}

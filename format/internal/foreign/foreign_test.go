@@ -29,20 +29,20 @@ func column(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 func converted(t *testing.T, a arrow.Array, to arrow.DataType, optional bool) string {
 	t.Helper()
 	schema := arrow.NewSchema([]arrow.Field{{Name: "v", Type: to, Nullable: optional}}, nil)
-	rec, flaws, err := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
+	rec, badRows, err := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
 	if err != nil {
 		return err.Error()
 	}
 	var out strings.Builder
-	for _, f := range flaws {
+	for _, f := range badRows {
 		fmt.Fprintf(&out, "%d %v; ", f.Row, &f.Error)
 	}
-	if len(flaws) == 0 {
+	if len(badRows) == 0 {
 		text, err := json.Marshal(rec.Column(0))
 		if err != nil {
 			t.Fatal(err)
 		}
-		out.Write(text)
+		out.Export(text)
 	}
 	return out.String()
 }
@@ -132,8 +132,8 @@ func TestMatch(t *testing.T) {
 	}
 }
 
-// TestWrite reads what other programs get.
-func TestWrite(t *testing.T) {
+// TestExport reads what other programs get.
+func TestExport(t *testing.T) {
 	type record struct {
 		At    time.Time
 		Maybe batch.Optional[batch.Optional[time.Time]]
@@ -152,16 +152,16 @@ func TestWrite(t *testing.T) {
 	if err := b.Append(rows); err != nil {
 		t.Fatal(err)
 	}
-	out, err := Write(b.Record(), Outward(codec.Schema()))
+	out, err := Export(b.Record(), ExportSchema(codec.Schema()))
 	if err != nil {
 		t.Fatal(err)
 	}
 	if got := out.Schema().Field(1).Type; !arrow.TypeEqual(got, arrow.FixedWidthTypes.Timestamp_ns) {
 		t.Errorf("an Optional of an Optional is written as %s", got)
 	}
-	in, flaws, err := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
-	if err != nil || len(flaws) > 0 {
-		t.Fatal(flaws, err)
+	in, badRows, err := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
+	if err != nil || len(badRows) > 0 {
+		t.Fatal(badRows, err)
 	}
 	d := codec.NewDecoder()
 	if err := d.Reset(in); err != nil {

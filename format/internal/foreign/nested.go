@@ -34,7 +34,7 @@ func (c *converter) times(a arrow.Array, t *arrow.StructType, name string, absen
 		return nil
 	})
 	if get == nil {
-		return nil, nil, unfit(a, t, name)
+		return nil, nil, typeError(a, t, name)
 	}
 	seconds, first := makeBuffer[int64](c, a.Len())
 	nanos, second := makeBuffer[int32](c, a.Len())
@@ -75,7 +75,7 @@ func (c *converter) durations(a arrow.Array, name string, absent func(int) bool)
 		return nil
 	})
 	if get == nil {
-		return nil, nil, unfit(a, arrow.FixedWidthTypes.Duration_ns, name)
+		return nil, nil, typeError(a, arrow.FixedWidthTypes.Duration_ns, name)
 	}
 	size := 1e9 / perSecond[unit]
 	values, buffer := makeBuffer[int64](c, a.Len())
@@ -85,7 +85,7 @@ func (c *converter) durations(a arrow.Array, name string, absent func(int) bool)
 		}
 		v := get(i)
 		if values[i] = v * size; values[i]/size != v {
-			c.flaw(name, i, fmt.Sprintf("%d%s is more than a time.Duration can hold (%s)", v, unit, time.Duration(math.MaxInt64)))
+			c.reportBad(name, i, fmt.Sprintf("%d%s is more than a time.Duration can hold (%s)", v, unit, time.Duration(math.MaxInt64)))
 		}
 	}
 	return []*memory.Buffer{buffer}, nil, nil
@@ -111,7 +111,7 @@ func (c *converter) decimals(a arrow.Array, t *arrow.Decimal128Type, name string
 		return nil
 	})
 	if get == nil || scale > t.Scale || scale < 0 {
-		return nil, nil, unfit(a, t, name)
+		return nil, nil, typeError(a, t, name)
 	}
 	factor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(t.Scale-scale)), nil)
 	values, buffer := makeBuffer[decimal128.Num](c, a.Len())
@@ -122,13 +122,13 @@ func (c *converter) decimals(a arrow.Array, t *arrow.Decimal128Type, name string
 		if values[i] = get(i); scale < t.Scale {
 			v := values[i].BigInt()
 			if v.Mul(v, factor); v.BitLen() > 127 {
-				c.flaw(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
+				c.reportBad(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
 				continue
 			}
 			values[i] = decimal128.FromBigInt(v)
 		}
 		if !values[i].FitsInPrecision(t.Precision) {
-			c.flaw(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
+			c.reportBad(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
 		}
 	}
 	return []*memory.Buffer{buffer}, nil, nil
@@ -144,7 +144,7 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 	size, wasFixed := a.DataType().(*arrow.FixedSizeListType)
 	isView := a.DataType().ID() == arrow.LIST_VIEW || a.DataType().ID() == arrow.LARGE_LIST_VIEW // whose offsets may be in any order
 	if !ok || isView || isFixed && (!wasFixed || size.Len() != fixed.Len()) {
-		return nil, nil, unfit(a, t, name)
+		return nil, nil, typeError(a, t, name)
 	}
 	first, last := int64(0), int64(0)
 	if a.Len() > 0 {

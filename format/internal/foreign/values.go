@@ -76,18 +76,18 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 		}
 	}
 	if buffers == nil {
-		return nil, nil, unfit(a, t, name)
+		return nil, nil, typeError(a, t, name)
 	}
 	return buffers, nil, nil
 }
 
-// unfit returns the error for a column whose values might not fit a type.
-func unfit(a arrow.Array, t arrow.DataType, name string) error {
+// typeError returns the error for a column whose values might not fit a type.
+func typeError(a arrow.Array, t arrow.DataType, name string) error {
 	to := t.String()
 	if s, ok := t.(*arrow.StructType); ok && jsontext.IsTime(s) {
 		to = "time"
 	}
-	return &Error{name, fmt.Sprintf("it has the type %s, which can't be read as %s without loss: %s", a.DataType(), to, fits(a.DataType()))}
+	return &Error{name, fmt.Sprintf("it has the type %s, which can't be read as %s without loss: %s", a.DataType(), to, typeHint(a.DataType()))}
 }
 
 // makeBuffer returns a buffer of n values, and the values to fill.

@@ -76,7 +76,7 @@ func newElements(t arrow.ListLikeType, reserve Reserve) *elements {
 
 func (c *elements) read(t *Text, at int) (next int, err error) {
 	if t.Bytes[at] != '[' {
-		return at, t.unfit(at, "array")
+		return at, t.typeError(at, "array")
 	}
 	n := 0
 	if next = t.Space(at + 1); t.Bytes[next] == ']' {

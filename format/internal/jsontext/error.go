@@ -52,8 +52,8 @@ func (t *Text) invalid(at int, why string) error {
 	return &Error{Why: why}
 }
 
-// unfit returns the error for the value at an offset that is not of the type that name describes.
-func (t *Text) unfit(at int, name string) error {
+// typeError returns the error for the value at an offset that is not of the type that name describes.
+func (t *Text) typeError(at int, name string) error {
 	end, err := t.Skip(at)
 	if err != nil {
 		return err

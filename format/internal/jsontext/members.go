@@ -66,7 +66,7 @@ func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *member
 
 func (c *members) read(t *Text, at int) (next int, err error) {
 	if t.Bytes[at] != '{' {
-		return at, t.unfit(at, "object")
+		return at, t.typeError(at, "object")
 	}
 	c.serial += 2
 	found, expected := 0, 0

@@ -55,7 +55,7 @@ func unquoted[E any](t *Text, at int, name string, parse func(*Text, int) (E, in
 			}
 		}
 	}
-	return v, at, t.unfit(at, name)
+	return v, at, t.typeError(at, name)
 }
 
 // integers are integers of any width.

@@ -64,7 +64,7 @@ func (c *texts) read(t *Text, at int) (next int, err error) {
 	case '"':
 		s, next, err = t.text(at)
 	case 'n':
-		return at, t.unfit(at, "string")
+		return at, t.typeError(at, "string")
 	default:
 		next, err = t.Skip(at)
 		s = t.Bytes[at:next]
@@ -87,7 +87,7 @@ type blobs struct{ varlen }
 func (c *blobs) read(t *Text, at int) (next int, err error) {
 	const name = "base64 string"
 	if t.Bytes[at] != '"' {
-		return at, t.unfit(at, name)
+		return at, t.typeError(at, name)
 	}
 	s, next, err := t.text(at)
 	if err == nil {
@@ -97,10 +97,10 @@ func (c *blobs) read(t *Text, at int) (next int, err error) {
 		return at, err
 	}
 	if IsDigest(s) {
-		return at, t.unfit(at, name+": it is hexadecimal, so read the field as a string, and decode it in the job if necessary")
+		return at, t.typeError(at, name+": it is hexadecimal, so read the field as a string, and decode it in the job if necessary")
 	}
 	if c.data.values, err = base64.StdEncoding.AppendDecode(c.data.values, s); err != nil {
-		return at, t.unfit(at, name)
+		return at, t.typeError(at, name)
 	}
 	return next, c.end()
 }
@@ -138,7 +138,7 @@ type times struct {
 
 func (c *times) read(t *Text, at int) (int, error) {
 	if t.Bytes[at] != '"' {
-		return at, t.unfit(at, "time: if it is a count of seconds or milliseconds, read the field as a number, and convert it in the job with time.Unix or time.UnixMilli")
+		return at, t.typeError(at, "time: if it is a count of seconds or milliseconds, read the field as a number, and convert it in the job with time.Unix or time.UnixMilli")
 	}
 	s, next, err := t.text(at)
 	if err != nil {
@@ -146,7 +146,7 @@ func (c *times) read(t *Text, at int) (int, error) {
 	}
 	v, err := timetext.Parse(s)
 	if err != nil {
-		return at, t.unfit(at, "time: "+err.Error())
+		return at, t.typeError(at, "time: "+err.Error())
 	}
 	if err := c.seconds.add(v.Unix()); err != nil {
 		return at, err

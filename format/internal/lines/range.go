@@ -47,7 +47,7 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 		if beyond && old == 0 {
 			return Block{Last: true, hold: hold}, nil
 		}
-		n, missing := in.room(len(buf), hold)
+		n, missing := in.reserve(len(buf), hold)
 		if missing > 0 {
 			where := input.Position(in.in.Path, in.file.Pos()-int64(len(buf)))
 			return Block{rest: buf, hold: hold, missing: missing, wanting: hold, purpose: where + ": to read the line"}, nil
@@ -137,9 +137,9 @@ func (in *rangeReader) first(text []byte) int {
 	return in.cut.Next(text)
 }
 
-// room returns how many bytes to read after a buffer of the given size. It adds them to hold. If even a few bytes are
+// reserve returns how many bytes to read after a buffer of the given size. It adds them to hold. If even a few bytes are
 // not available, it returns how many are missing.
-func (in *rangeReader) room(size int, hold *input.Hold) (n int, missing int64) {
+func (in *rangeReader) reserve(size int, hold *input.Hold) (n int, missing int64) {
 	least, pos := in.Chunk, in.file.Pos()
 	border := in.end
 	if pos >= in.end {

@@ -6,20 +6,20 @@ import (
 	"fletch/format/internal/input"
 )
 
-// spare is the memory of a column's numbers or offsets from the last batch that was released. The next batch uses it again: it is still in
+// recycler is the memory of a column's numbers or offsets from the last batch that was released. The next batch uses it again: it is still in
 // the processor's cache, and the garbage collector runs less often. The bytes of strings are never used again, as records refer to them.
 //
 // It is the allocator of Arrow's buffers, of which only Free is called.
-type spare struct {
+type recycler struct {
 	memory.Allocator
 	bytes []byte
 }
 
 // Free keeps the memory of a buffer.
-func (s *spare) Free(b []byte) { s.bytes = b[:cap(b)] }
+func (s *recycler) Free(b []byte) { s.bytes = b[:cap(b)] }
 
 // take returns n bytes with any content.
-func (s *spare) take(n int) []byte {
+func (s *recycler) take(n int) []byte {
 	b := s.bytes
 	if s.bytes = nil; len(b) < n {
 		return input.Unzeroed(n)

@@ -9,8 +9,8 @@ import (
 	"fletch/fault"
 )
 
-// Given are the columns of records that a file lacks and that the names of its directories have.
-type Given struct {
+// Columns are the columns of records that a file lacks and that the names of its directories have.
+type Columns struct {
 	Files   *arrow.Schema // the other columns, which are in the file
 	schema  *arrow.Schema // of the records
 	columns []*Column     // by field of schema; nil for those in the file
@@ -18,11 +18,11 @@ type Given struct {
 
 // For returns what the directories of a file give records of a schema; nil if that is nothing. The function has tells whether the file has a
 // column.
-func For(path string, schema *arrow.Schema, has func(column string) bool) (*Given, error) {
-	g := &Given{schema: schema, columns: make([]*Column, schema.NumFields())}
+func For(path string, schema *arrow.Schema, has func(column string) bool) (*Columns, error) {
+	g := &Columns{schema: schema, columns: make([]*Column, schema.NumFields())}
 	var rest []arrow.Field
 	for i, f := range schema.Fields() {
-		if Name(path, f.Name) && !has(f.Name) {
+		if Has(path, f.Name) && !has(f.Name) {
 			c, err := New(path, f)
 			if err != nil {
 				return nil, err
@@ -43,7 +43,7 @@ func For(path string, schema *arrow.Schema, has func(column string) bool) (*Give
 }
 
 // Complete adds the given columns to a batch of Files, which it releases.
-func (g *Given) Complete(rec arrow.Record) arrow.Record {
+func (g *Columns) Complete(rec arrow.Record) arrow.Record {
 	defer rec.Release()
 	all, next := make([]arrow.Array, len(g.columns)), 0
 	for i, c := range g.columns {

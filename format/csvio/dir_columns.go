@@ -2,11 +2,11 @@ package csvio
 
 import "fletch/format/internal/dirs"
 
-// given has the columns that a file lacks, by cell, because the names of its directories have their values.
-type given map[int]*dirs.Column
+// dirColumns has the columns that a file lacks, by cell, because the names of its directories have their values.
+type dirColumns map[int]*dirs.Column
 
-func givenBy(path string, cells []*node, lacks []int) (given, error) {
-	g := given{}
+func dirColumnsOf(path string, cells []*node, lacks []int) (dirColumns, error) {
+	g := dirColumns{}
 	for _, cell := range lacks {
 		f := cells[cell].field
 		f.Name = cells[cell].name

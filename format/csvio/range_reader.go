@@ -12,12 +12,12 @@ import (
 const (
 	chunkBytes    = 256 << 10
 	lookBackBytes = 64 << 10
-	// room is how many bytes are kept free before the text in a buffer, for the rest of the text before it.
-	room = 4 << 10
+	// headroom is how many bytes are kept free before the text in a buffer, for the rest of the text before it.
+	headroom = 4 << 10
 )
 
-// section reads one range of a file in pieces. Only one goroutine may use it at a time.
-type section struct {
+// rangeReader reads one range of a file in pieces. Only one goroutine may use it at a time.
+type rangeReader struct {
 	*settings
 	in plan.FileRange
 
@@ -29,12 +29,12 @@ type section struct {
 	end       int64 // records that begin at this offset or later belong to other ranges
 }
 
-func newSection(r *settings, in plan.FileRange) *section {
-	return &section{settings: r, in: in, zip: input.NewHold(r.memory)}
+func newRangeReader(r *settings, in plan.FileRange) *rangeReader {
+	return &rangeReader{settings: r, in: in, zip: input.NewHold(r.memory)}
 }
 
-// piece is a part of a file's text.
-type piece struct {
+// chunk is a part of a file's text.
+type chunk struct {
 	buf   []byte
 	text  []byte // in buf, after at least room bytes and before the padding
 	start int64  // offset of the text
@@ -58,14 +58,14 @@ type beginning struct {
 
 // next reads up to n bytes into buf, or into a larger buffer if necessary. A range's first piece may have any size. It
 // begins with a record.
-func (s *section) next(buf []byte, n int) (piece, error) {
+func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
 	if s.file == nil {
 		if err := s.open(buf, n); err != nil {
-			return piece{}, err
+			return chunk{}, err
 		}
 	}
 	if missing := s.zip.Grow(s.file.Window()); missing > 0 {
-		return piece{missing: missing, wanting: s.zip, purpose: s.in.Path + ": to decompress it"}, nil
+		return chunk{missing: missing, wanting: s.zip, purpose: s.in.Path + ": to decompress it"}, nil
 	}
 	if s.beginning != nil {
 		return s.first(n)
@@ -77,14 +77,14 @@ func (s *section) next(buf []byte, n int) (piece, error) {
 }
 
 // read reads the next n bytes, or the remainder of the file.
-func (s *section) read(buf []byte, n int) (piece, error) {
+func (s *rangeReader) read(buf []byte, n int) (chunk, error) {
 	s.alive()
-	if len(buf) < room+n+padding {
-		buf = input.Unzeroed(room + n + padding)
+	if len(buf) < headroom+n+padding {
+		buf = input.Unzeroed(headroom + n + padding)
 	}
-	p := piece{buf: buf, start: s.file.Pos()}
-	n, eof, err := s.file.Fill(buf[room : room+n])
-	p.text, p.last = pad(buf[room:room+n]), eof
+	p := chunk{buf: buf, start: s.file.Pos()}
+	n, eof, err := s.file.Fill(buf[headroom : headroom+n])
+	p.text, p.last = pad(buf[headroom:headroom+n]), eof
 	return p, err
 }
 
@@ -97,15 +97,15 @@ func pad(text []byte) []byte {
 }
 
 // open opens the file. buf is for the beginning of the file; if the range begins there, n bytes are read.
-func (s *section) open(buf []byte, n int) error {
+func (s *rangeReader) open(buf []byte, n int) error {
 	f, err := input.Open(s.ctx, s.in)
 	if err != nil {
 		return err
 	}
 	s.file = &peekedFile{File: f, memory: s.memory}
 	s.in.Offset, s.end = f.Range()
-	if len(buf) < room+n+padding {
-		buf = input.Unzeroed(room + n + padding)
+	if len(buf) < headroom+n+padding {
+		buf = input.Unzeroed(headroom + n + padding)
 	}
 	if s.in.Offset > 0 {
 		n = input.OverrunBytes
@@ -115,8 +115,8 @@ func (s *section) open(buf []byte, n int) error {
 }
 
 // first reads the file's columns and finds the range's first record.
-func (s *section) first(n int) (piece, error) {
-	var p piece
+func (s *rangeReader) first(n int) (chunk, error) {
+	var p chunk
 	if s.head == nil {
 		var err error
 		if p, err = s.readHead(); err != nil || p.missing > 0 {
@@ -134,17 +134,17 @@ func (s *section) first(n int) (piece, error) {
 		var err error
 		start, guess, err = newBoundary(s).find(s.in.Offset)
 		if missing, ok := errors.AsType[memoryError](err); ok {
-			return piece{missing: int64(missing), wanting: s.beginning.hold, purpose: input.Position(s.in.Path, s.in.Offset) + ": to find the next record"}, nil
+			return chunk{missing: int64(missing), wanting: s.beginning.hold, purpose: input.Position(s.in.Path, s.in.Offset) + ": to find the next record"}, nil
 		}
 		if err != nil {
-			return piece{}, err
+			return chunk{}, err
 		}
 	}
 	s.beginning.hold.Release()
 	buf := s.beginning.buf
 	s.beginning = nil
 	if start >= s.end {
-		return piece{buf: buf, last: true}, nil
+		return chunk{buf: buf, last: true}, nil
 	}
 	s.file.SkipTo(start)
 	p, err := s.next(buf, n)
@@ -153,24 +153,24 @@ func (s *section) first(n int) (piece, error) {
 }
 
 // readHead reads the beginning of the file until it has the whole first record.
-func (s *section) readHead() (piece, error) {
+func (s *rangeReader) readHead() (chunk, error) {
 	for b := s.beginning; ; b.more = b.size {
-		if need := room + b.size + b.more + padding; need > len(b.buf) {
+		if need := headroom + b.size + b.more + padding; need > len(b.buf) {
 			if missing := b.hold.Grow(need); missing > 0 {
-				return piece{missing: missing, wanting: b.hold, purpose: s.in.Path + ": to read the first record"}, nil
+				return chunk{missing: missing, wanting: b.hold, purpose: s.in.Path + ": to read the first record"}, nil
 			}
 			grown := input.Unzeroed(need)
-			copy(grown, b.buf[:min(len(b.buf), room+b.size)])
+			copy(grown, b.buf[:min(len(b.buf), headroom+b.size)])
 			b.buf = grown
 		}
-		got, eof, err := s.file.Fill(b.buf[room+b.size:][:b.more])
+		got, eof, err := s.file.Fill(b.buf[headroom+b.size:][:b.more])
 		if err != nil {
-			return piece{}, err
+			return chunk{}, err
 		}
 		b.size += got
-		p := piece{buf: b.buf, text: pad(b.buf[room:][:b.size]), last: eof}
+		p := chunk{buf: b.buf, text: pad(b.buf[headroom:][:b.size]), last: eof}
 		if s.head, err = s.headOf(s.in.Path, p.text, eof, s.file.Converted()); err != nil {
-			return piece{}, fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.in.Path, err))
+			return chunk{}, fault.WithClass(fault.User, fmt.Errorf("%s: %w", s.in.Path, err))
 		}
 		if s.head != nil {
 			return p, nil
@@ -179,7 +179,7 @@ func (s *section) readHead() (piece, error) {
 }
 
 // close releases everything that is open. It must not be called while next runs.
-func (s *section) close() error {
+func (s *rangeReader) close() error {
 	if s.file == nil {
 		return nil
 	}

@@ -12,8 +12,8 @@ import (
 	"fletch/format/internal/jsontext"
 )
 
-// Outward returns the schema in which other programs read records: a time is one column, and so is an Optional.
-func Outward(schema *arrow.Schema) *arrow.Schema {
+// ExportSchema returns the schema in which other programs read records: a time is one column, and so is an Optional.
+func ExportSchema(schema *arrow.Schema) *arrow.Schema {
 	return arrow.NewSchema(outwards(schema.Fields()), nil)
 }
 
@@ -44,8 +44,8 @@ func outward(f arrow.Field) arrow.Field {
 	return f
 }
 
-// Write returns a record with the schema that Outward has returned for its own.
-func Write(rec arrow.Record, outward *arrow.Schema) (arrow.Record, error) {
+// Export returns a record with the schema that Outward has returned for its own.
+func Export(rec arrow.Record, outward *arrow.Schema) (arrow.Record, error) {
 	columns := make([]arrow.Array, rec.NumCols())
 	for i, f := range rec.Schema().Fields() {
 		data, err := write(rec.Column(i), f, f.Name)

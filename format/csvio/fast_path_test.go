@@ -12,12 +12,12 @@ import (
 // scanned is what a scan finds.
 type scanned struct {
 	end    int
-	wrong  *flaw
+	wrong  *badRecord
 	starts []uint32
 	spans  [][]span
 }
 
-func newScanned(s *scanner, end int, wrong *flaw) scanned {
+func newScanned(s *scanner, end int, wrong *badRecord) scanned {
 	found := scanned{end, wrong, s.starts[:s.rows], nil}
 	for _, spans := range s.spans {
 		found.spans = append(found.spans, spans[:s.rows])
@@ -31,14 +31,14 @@ func checkScan(t interface {
 	Fatalf(string, ...any)
 }, text []byte, wanted []int, limit int, set ...Option) {
 	t.Helper()
-	scan := func(records func(s *scanner, text []byte) (int, *flaw)) scanned {
-		s := newScanner(&settings{options: newOptions("", set), maxLine: stretchBytes}, slices.Max(wanted)+1)
+	scan := func(records func(s *scanner, text []byte) (int, *badRecord)) scanned {
+		s := newScanner(&settings{options: newOptions("", set), maxLine: fastPathBytes}, slices.Max(wanted)+1)
 		s.wanted = wanted
 		end, wrong := records(s, pad(append(make([]byte, 0, len(text)+padding), text...)))
 		return newScanned(s, end, wrong)
 	}
-	have := scan(func(s *scanner, text []byte) (int, *flaw) { return s.scan(text, limit, false) })
-	want := scan(func(s *scanner, text []byte) (end int, wrong *flaw) {
+	have := scan(func(s *scanner, text []byte) (int, *badRecord) { return s.scan(text, limit, false) })
+	want := scan(func(s *scanner, text []byte) (end int, wrong *badRecord) {
 		for end < min(limit, len(text)) {
 			if s.rows == len(s.starts) {
 				s.grow()
@@ -56,8 +56,8 @@ func checkScan(t interface {
 	}
 }
 
-// TestStretches scans random texts. Most of their lines are plain.
-func TestStretches(t *testing.T) {
+// TestFastPath scans random texts. Most of their lines are plain.
+func TestFastPath(t *testing.T) {
 	r := seed.Rand(t)
 	odd := []string{"\n", "\r\n", "a\n", "a,b\n", ",,,,,,,\n", "\ufeffa,b,c\n", "\"a\",b,c\n", "a,\"b\nb\",c\n", "a\nb,c,d,e\n", "a,b\"\",c\n", "a,b,\"c\"\r\n", "\",b,\"\n", "a,\"b\",c\"\n", "a,b\",\"c\n", "#a,b,c\n"}
 	for range 2000 {

@@ -16,27 +16,27 @@ type settings struct {
 	maxLine int     // the longest record, in bytes
 	sample  bool    // see engine.Task.Sampled
 	memory  input.Memory
-	start   input.Start[piece]
+	start   input.Start[chunk]
 	do      func(f func() error) error // runs f, which may block
 	alive   func()                     // see engine.Task.Alive
 	reject  rejecter                   // see engine.Task.Reject; nil: no record is set aside
 
-	chunk int // bytes to read at once
+	readSize int // bytes to read at once
 	// lookBack is how many bytes before a range are read first to find the range's first record.
 	lookBack int64
 }
 
-// blocks finds the records of file ranges in order, one piece of text at a time. It reads the next piece while the
+// blockReader finds the records of file ranges in order, one piece of text at a time. It reads the next piece while the
 // caller works on the current one.
-type blocks struct {
+type blockReader struct {
 	*settings
 	scanner *scanner
 
 	bytes       int64            // the size of the records and headers so far
 	files       []plan.FileRange // not yet begun
 	head        *head            // of the current file
-	section     *section         // of the current file; nil before the first and after the last
-	await, join func() (piece, error)
+	current     *rangeReader     // of the current file; nil before the first and after the last
+	await, join func() (chunk, error)
 	pending     bool        // await and join belong to a read whose result was not taken
 	incomplete  bool        // the last text did not hold a whole record
 	guess       bool        // it is not proven where the records of the section begin
@@ -48,8 +48,8 @@ type blocks struct {
 	spare       [][]byte
 }
 
-func newBlocks(files []plan.FileRange, r *settings) *blocks {
-	return &blocks{
+func newBlockReader(files []plan.FileRange, r *settings) *blockReader {
+	return &blockReader{
 		settings: r, files: files, scanner: newScanner(r, len(r.cells)),
 		text: input.NewHold(r.memory), ahead: input.NewHold(r.memory),
 	}
@@ -58,22 +58,22 @@ func newBlocks(files []plan.FileRange, r *settings) *blocks {
 // block is a text and the records found in it.
 type block struct {
 	in    plan.FileRange
-	from  *section
+	from  *rangeReader
 	guess bool  // it is not proven where the records of the section begin
 	head  *head // of the file
 	start int64 // offset of the text
 	text  []byte
-	end   int   // where the records found in it end
-	wrong *flaw // of the record after them
+	end   int        // where the records found in it end
+	wrong *badRecord // of the record after them
 }
 
 // next returns the next block, or io.EOF. The block is valid until the following call. No block follows one with a
 // flaw.
-func (b *blocks) next() (block, error) {
-	if b.section == nil {
+func (b *blockReader) next() (block, error) {
+	if b.current == nil {
 		b.nextFile()
 	}
-	for b.section != nil {
+	for b.current != nil {
 		p, err := b.await()
 		if err != nil {
 			return block{}, err
@@ -95,8 +95,8 @@ func (b *blocks) next() (block, error) {
 }
 
 // take scans a piece together with the rest of the text before it, and starts the next read.
-func (b *blocks) take(p piece) (block, error) {
-	s := b.section
+func (b *blockReader) take(p chunk) (block, error) {
+	s := b.current
 	if p.head != nil {
 		b.head, b.guess = p.head, p.guess
 		b.scanner.delimiter, b.scanner.wanted = p.head.delimiter, p.head.wanted
@@ -111,7 +111,7 @@ func (b *blocks) take(p piece) (block, error) {
 	}
 	within := !p.last && found.start+int64(len(found.text)) < s.end // the range
 	if within && !b.incomplete {
-		b.read(b.chunk)
+		b.read(b.readSize)
 	}
 	if err = b.scan(&found, p.last); err != nil {
 		return block{}, err
@@ -129,9 +129,9 @@ func (b *blocks) take(p piece) (block, error) {
 	case !b.pending:
 		n := input.OverrunBytes
 		if within {
-			n = b.chunk
+			n = b.readSize
 		}
-		if n, err = b.room(n, found.start+int64(found.end)); err != nil {
+		if n, err = b.reserve(n, found.start+int64(found.end)); err != nil {
 			return block{}, err
 		}
 		b.read(n)
@@ -140,13 +140,13 @@ func (b *blocks) take(p piece) (block, error) {
 }
 
 // scan finds the records of a block. It skips records that are set aside.
-func (b *blocks) scan(found *block, last bool) error {
+func (b *blockReader) scan(found *block, last bool) error {
 	limit := int(min(int64(len(found.text)), found.from.end-found.start))
 	found.end, found.wrong = b.scanner.scan(found.text, limit, last)
 	for found.wrong != nil && found.wrong.next > 0 {
 		wrong := found.wrong
-		aside, err := b.setAside(found, wrong, wrong.begin, found.text[wrong.begin:min(wrong.next, len(found.text))])
-		if err != nil || !aside {
+		quarantined, err := b.quarantine(found, wrong, wrong.begin, found.text[wrong.begin:min(wrong.next, len(found.text))])
+		if err != nil || !quarantined {
 			return err
 		}
 		found.end, found.wrong = b.scanner.resume(found.text, wrong.next, limit, last)
@@ -154,23 +154,23 @@ func (b *blocks) scan(found *block, last bool) error {
 	return nil
 }
 
-// room returns how much to read after rest, at least n bytes, and takes the memory for it.
-func (b *blocks) room(n int, at int64) (int, error) {
+// reserve returns how much to read after rest, at least n bytes, and takes the memory for it.
+func (b *blockReader) reserve(n int, at int64) (int, error) {
 	more := input.ReadSize(n, len(b.rest), b.maxLine)
 	if b.ahead.Grow(more) == 0 {
 		return more, nil
 	}
 	more = max(n, len(b.rest)/8)
-	return more, b.ahead.Await(b.ahead.Grow(more), input.Position(b.section.in.Path, at)+": to read the record")
+	return more, b.ahead.Await(b.ahead.Grow(more), input.Position(b.current.in.Path, at)+": to read the record")
 }
 
 // joinRest returns the rest of the last text followed by that of a piece, and the offset of both.
-func (b *blocks) joinRest(p piece) (text []byte, start int64, err error) {
+func (b *blockReader) joinRest(p chunk) (text []byte, start int64, err error) {
 	used, start := b.buf, p.start-int64(len(b.rest))
 	b.buf, text = p.buf, p.text
 	b.ahead.Release()
-	if n := len(b.rest); n > room {
-		where := input.Position(b.section.in.Path, start)
+	if n := len(b.rest); n > headroom {
+		where := input.Position(b.current.in.Path, start)
 		if err := b.text.Await(b.text.Grow(n+len(text)), where+": to read the record"); err != nil {
 			return nil, 0, err
 		}
@@ -178,10 +178,10 @@ func (b *blocks) joinRest(p piece) (text []byte, start int64, err error) {
 		b.buf = input.Unzeroed(n + len(text) + padding)
 		text = pad(b.buf[:copy(b.buf, b.rest)+copy(b.buf[n:], text)])
 	} else if n > 0 {
-		text = p.buf[room-n:][:n+len(text)]
+		text = p.buf[headroom-n:][:n+len(text)]
 		copy(text, b.rest)
 	}
-	if len(b.buf) <= room+b.chunk+padding {
+	if len(b.buf) <= headroom+b.readSize+padding {
 		b.text.Release()
 	}
 	b.recycle(used)
@@ -189,25 +189,25 @@ func (b *blocks) joinRest(p piece) (text []byte, start int64, err error) {
 }
 
 // recycle keeps a buffer for later reads, unless it is large.
-func (b *blocks) recycle(buf []byte) {
-	if buf != nil && len(buf) <= room+b.chunk+padding {
+func (b *blockReader) recycle(buf []byte) {
+	if buf != nil && len(buf) <= headroom+b.readSize+padding {
 		b.spare = append(b.spare, buf)
 	}
 }
 
 // nextFile starts to read the next file, if there is one.
-func (b *blocks) nextFile() {
-	b.section = nil
+func (b *blockReader) nextFile() {
+	b.current = nil
 	if len(b.files) > 0 {
-		b.section = newSection(b.settings, b.files[0])
+		b.current = newRangeReader(b.settings, b.files[0])
 		b.files = b.files[1:]
-		b.read(b.chunk)
+		b.read(b.readSize)
 	}
 }
 
 // skip skips the remainder of a block's section.
-func (b *blocks) skip(of block) error {
-	if b.section != of.from {
+func (b *blockReader) skip(of block) error {
+	if b.current != of.from {
 		return nil
 	}
 	if b.pending {
@@ -221,29 +221,29 @@ func (b *blocks) skip(of block) error {
 }
 
 // read starts to read about n bytes.
-func (b *blocks) read(n int) {
+func (b *blockReader) read(n int) {
 	var buf []byte
 	if last := len(b.spare) - 1; last >= 0 {
 		buf, b.spare = b.spare[last], b.spare[:last]
 	}
-	s := b.section
+	s := b.current
 	b.size = n
-	b.await, b.join = b.start(func() (piece, error) { return s.next(buf, n) })
+	b.await, b.join = b.start(func() (chunk, error) { return s.next(buf, n) })
 	b.pending = true
 }
 
 // close waits for a read in progress.
-func (b *blocks) close() error {
+func (b *blockReader) close() error {
 	if b.pending {
 		b.join() //nolint:errcheck // after close, neither the result nor its error matters
 		b.pending = false
 	}
 	b.text.Release()
 	b.ahead.Release()
-	if b.section == nil {
+	if b.current == nil {
 		return nil
 	}
-	s := b.section
-	b.section, b.files = nil, nil
+	s := b.current
+	b.current, b.files = nil, nil
 	return s.close()
 }

@@ -7,22 +7,22 @@ import (
 	"fletch/storage/content"
 )
 
-// stretchBytes is how much text is searched for marks at once. Their offsets fit into 16 bits, and stay in the
+// fastPathBytes is how much text is searched for marks at once. Their offsets fit into 16 bits, and stay in the
 // processor's fastest cache until the fields are taken from them.
-const stretchBytes = 16 << 10
+const fastPathBytes = 16 << 10
 
-// stretch finds the records at start if they are plain: lines with one field for each column, in which quotes enclose
+// scanPlain finds the records at start if they are plain: lines with one field for each column, in which quotes enclose
 // whole fields and occur nowhere else. It returns where the next record begins. This is start if the first record is not
 // plain or does not end before limit.
 //
 // Unlike record, it finds the marks of many records before it looks at any of them. So no decision depends on the length
 // of a field. A processor would guess that wrong for every other field, which takes longer than all the rest.
-func (s *scanner) stretch(text []byte, start, limit int) (next int) {
+func (s *scanner) scanPlain(text []byte, start, limit int) (next int) {
 	columns := len(s.wanted)
-	if columns < 2 || s.maxLine < stretchBytes {
+	if columns < 2 || s.maxLine < fastPathBytes {
 		return start
 	}
-	lines := text[start:min(limit, start+stretchBytes)]
+	lines := text[start:min(limit, start+fastPathBytes)]
 	isQuoted := !s.noQuotes && bytes.IndexByte(lines, '"') >= 0
 	marks := s.findMarks(lines, isQuoted)
 	for len(marks) > 1 && lines[marks[len(marks)-1]] != '\n' {
@@ -104,7 +104,7 @@ func (s *scanner) takeFields(lines []byte, start uint32, marks []uint16, column 
 // offset of -1, as a mark before the first field.
 func (s *scanner) findMarks(lines []byte, isQuoted bool) []uint16 {
 	if s.marks == nil {
-		s.marks = make([]uint16, 1+stretchBytes+8)
+		s.marks = make([]uint16, 1+fastPathBytes+8)
 		s.marks[0] = 1<<16 - 1
 	}
 	p, marks := unsafe.Pointer(unsafe.SliceData(lines)), unsafe.Pointer(unsafe.SliceData(s.marks))
@@ -145,14 +145,14 @@ func firstBits(word uint64) uint64 { return word & tops * 0x0002040810204081 >> 
 // fours has a one in each of four numbers of 16 bits.
 const fours = 0x0001000100010001
 
-// found are the marks in a word: how many there are, and their offsets as eight numbers of 16 bits.
-type found struct {
+// wordMarks are the marks in a word: how many there are, and their offsets as eight numbers of 16 bits.
+type wordMarks struct {
 	first, last uint64
 	count       int
 }
 
 // marksIn holds the marks in a word by the bytes that are none: bit 0 stands for the first byte.
-var marksIn = func() (table [256]found) {
+var marksIn = func() (table [256]wordMarks) {
 	for others := range table {
 		f := &table[others]
 		for i := range uint64(8) {

@@ -6,11 +6,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// fits says which Go type takes every value of a column.
-func fits(t arrow.DataType) string {
+// typeHint says which Go type takes every value of a column.
+func typeHint(t arrow.DataType) string {
 	switch t := t.(type) {
 	case *arrow.DictionaryType:
-		return fits(t.ValueType)
+		return typeHint(t.ValueType)
 	case *arrow.BooleanType:
 		return "make its field a bool"
 	case *arrow.Float16Type, *arrow.Float32Type:

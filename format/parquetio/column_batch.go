@@ -6,16 +6,16 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// portion is what was read of a column. An entry is a value, a null or an empty list.
-type portion struct {
+// columnBatch is what was read of a column. An entry is a value, a null or an empty list.
+type columnBatch struct {
 	*parquet.Values
-	def     []uint8 // by entry; nil: each has a value
-	rep     []uint8 // by entry; nil: each is a row
-	entries int
-	rows    int
-	bad     []badValue
-	held    int    // memory that was taken for it
-	spare   *spare // of its column
+	def      []uint8 // by entry; nil: each has a value
+	rep      []uint8 // by entry; nil: each is a row
+	entries  int
+	rows     int
+	bad      []badValue
+	held     int       // memory that was taken for it
+	recycler *recycler // of its column
 }
 
 // badValue is a value that does not fit the records. Nulls are not counted in its number.
@@ -25,7 +25,7 @@ type badValue struct {
 }
 
 // addLevels adds the levels of n entries. They are nil if each has a value.
-func (p *portion) addLevels(def []uint8, n int, most uint8) {
+func (p *columnBatch) addLevels(def []uint8, n int, most uint8) {
 	if def == nil && p.def == nil {
 		return
 	}
@@ -45,7 +45,7 @@ func (p *portion) addLevels(def []uint8, n int, most uint8) {
 }
 
 // split divides a portion after n rows. There is no second part if it has no more.
-func (p *portion) split(n int, most uint8) (head, tail *portion) {
+func (p *columnBatch) split(n int, most uint8) (head, tail *columnBatch) {
 	if p.rows == n {
 		return p, nil
 	}
@@ -64,8 +64,8 @@ func (p *portion) split(n int, most uint8) (head, tail *portion) {
 	}
 	values = min(values, p.Len()) // there are none if only the levels are read
 	a, b := p.cut(values)
-	head = &portion{Values: a, entries: entries, rows: n, held: p.held, spare: p.spare}
-	tail = &portion{Values: b, entries: p.entries - entries, rows: p.rows - n, spare: p.spare}
+	head = &columnBatch{Values: a, entries: entries, rows: n, held: p.held, recycler: p.recycler}
+	tail = &columnBatch{Values: b, entries: p.entries - entries, rows: p.rows - n, recycler: p.recycler}
 	if p.def != nil {
 		head.def, tail.def = p.def[:entries], slices.Clone(p.def[entries:])
 	}
@@ -83,7 +83,7 @@ func (p *portion) split(n int, most uint8) (head, tail *portion) {
 }
 
 // cut divides values. The second part does not share the memory of the first one.
-func (p *portion) cut(n int) (head, tail *parquet.Values) {
+func (p *columnBatch) cut(n int) (head, tail *parquet.Values) {
 	head, tail = &parquet.Values{Width: p.Width}, &parquet.Values{Width: p.Width}
 	if p.Width > 0 {
 		head.Fixed, tail.Fixed = p.Fixed[:n*p.Width], slices.Clone(p.Fixed[n*p.Width:])

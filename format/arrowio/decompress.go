@@ -10,8 +10,8 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// unpacker decompresses buffers. It keeps what it can use again.
-type unpacker struct {
+// decompressor decompresses buffers. It keeps what it can use again.
+type decompressor struct {
 	whole  *zstd.Decoder // for buffers with the usual ratio, which is faster
 	stream *zstd.Decoder
 	lz4    *lz4.Reader
@@ -27,7 +27,7 @@ var errSize = errors.New("it does not have the size that it says")
 
 // all returns what packed holds. That a buffer is much larger than packed is only believed as far as it has been decompressed, because a damaged one
 // may say anything.
-func (u *unpacker) all(packed []byte, size int64, codec int, mem *allocator) ([]byte, error) {
+func (u *decompressor) all(packed []byte, size int64, codec int, mem *allocator) ([]byte, error) {
 	room := min(size, int64(len(packed))*usualRatio+64<<10)
 	if room == size && codec == codecZstd {
 		return u.atOnce(packed, mem.Allocate(int(size)))
@@ -56,7 +56,7 @@ func (u *unpacker) all(packed []byte, size int64, codec int, mem *allocator) ([]
 	return out, nil
 }
 
-func (u *unpacker) atOnce(packed, out []byte) (_ []byte, err error) {
+func (u *decompressor) atOnce(packed, out []byte) (_ []byte, err error) {
 	if u.whole == nil {
 		if u.whole, err = zstd.NewReader(nil, zstd.WithDecoderConcurrency(1), zstd.WithDecodeAllCapLimit(true)); err != nil {
 			return nil, err
@@ -69,7 +69,7 @@ func (u *unpacker) atOnce(packed, out []byte) (_ []byte, err error) {
 	return out, err
 }
 
-func (u *unpacker) reader(packed []byte, codec int) (_ io.Reader, err error) {
+func (u *decompressor) reader(packed []byte, codec int) (_ io.Reader, err error) {
 	in := bytes.NewReader(packed)
 	if codec == codecLZ4 {
 		if u.lz4 == nil {
@@ -86,7 +86,7 @@ func (u *unpacker) reader(packed []byte, codec int) (_ io.Reader, err error) {
 	return u.stream, u.stream.Reset(in)
 }
 
-func (u *unpacker) close() {
+func (u *decompressor) close() {
 	for _, d := range []*zstd.Decoder{u.whole, u.stream} {
 		if d != nil {
 			d.Close()
