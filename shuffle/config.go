@@ -37,19 +37,19 @@ type Config struct {
 	AheadBytes int64
 	// TryTimeout limits one attempt to fetch something. Each MiB to be transferred adds a second. Default: 10 s.
 	TryTimeout time.Duration
-	// Patience is how long a Reader keeps asking a failing worker before it considers the worker's outputs lost. Default: 30 s.
-	Patience time.Duration
+	// RetryTimeout is how long a Reader keeps asking a failing worker before it considers the worker's outputs lost. Default: 30 s.
+	RetryTimeout time.Duration
 }
 
 const (
-	defaultBufferBytes = 8 << 20
-	minBufferBytes     = 256 << 10
-	bufferShare        = 8 // of the minimum that a Writer's share guarantees
-	minFrameBytes      = 64 << 10
-	maxFrameBytes      = 1 << 20
-	defaultAheadBytes  = 64 << 20
-	defaultTryTimeout  = 10 * time.Second
-	defaultPatience    = 30 * time.Second
+	defaultBufferBytes  = 8 << 20
+	minBufferBytes      = 256 << 10
+	bufferShare         = 8 // of the minimum that a Writer's share guarantees
+	minFrameBytes       = 64 << 10
+	maxFrameBytes       = 1 << 20
+	defaultAheadBytes   = 64 << 20
+	defaultTryTimeout   = 10 * time.Second
+	defaultRetryTimeout = 30 * time.Second
 )
 
 func (c *Config) setDefaults() {
@@ -62,8 +62,8 @@ func (c *Config) setDefaults() {
 	if c.TryTimeout == 0 {
 		c.TryTimeout = defaultTryTimeout
 	}
-	if c.Patience == 0 {
-		c.Patience = defaultPatience
+	if c.RetryTimeout == 0 {
+		c.RetryTimeout = defaultRetryTimeout
 	}
 }
 
@@ -72,7 +72,7 @@ func (c *Config) validate() error {
 	if c.Dir == "" {
 		errs = append(errs, errors.New("shuffle: Dir is missing"))
 	}
-	if c.MemoryBytes < 0 || c.BufferBytes < 0 || c.FrameBytes < 0 || c.AheadBytes < 0 || c.TryTimeout < 0 || c.Patience < 0 {
+	if c.MemoryBytes < 0 || c.BufferBytes < 0 || c.FrameBytes < 0 || c.AheadBytes < 0 || c.TryTimeout < 0 || c.RetryTimeout < 0 {
 		errs = append(errs, errors.New("shuffle: sizes and times must not be negative"))
 	}
 	if !c.Durable && (c.Place != nil || c.Find != nil) {

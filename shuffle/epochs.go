@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// errOver says why outputs are lost although their worker may still answer, or has not been asked.
-var errOver = errors.New("it was declared lost, or has started again")
+// errEpochEnded says why outputs are lost although their worker may still answer, or has not been asked.
+var errEpochEnded = errors.New("it was declared lost, or has started again")
 
 // epochs knows which epochs of workers have ended. Outputs that were held in one are computed again elsewhere, so waiting for them is
 // useless. Readers that need them fail.
@@ -55,17 +55,17 @@ func (e *epochs) forget(r *remote) {
 func (e *epochs) checkLocked(r *remote) {
 	var attempts, workers []string
 	for _, s := range r.streams {
-		if e.isOverLocked(s.epoch) && s.needed() {
+		if e.hasEndedLocked(s.epoch) && s.needed() {
 			attempts, workers = append(attempts, s.attempts...), append(workers, s.worker)
 		}
 	}
 	if len(attempts) > 0 {
-		r.cancel(lost(attempts, r.exchange, r.partition, fmt.Errorf("worker %s: %w", strings.Join(workers, ", "), errOver)))
+		r.cancel(lost(attempts, r.exchange, r.partition, fmt.Errorf("worker %s: %w", strings.Join(workers, ", "), errEpochEnded)))
 	}
 }
 
-// isOverLocked reports whether an epoch has ended. Epoch zero means that it is unknown; it never ends.
-func (e *epochs) isOverLocked(epoch uint64) bool {
+// hasEndedLocked reports whether an epoch has ended. Epoch zero means that it is unknown; it never ends.
+func (e *epochs) hasEndedLocked(epoch uint64) bool {
 	_, stands := slices.BinarySearch(e.mu.standing, epoch)
 	return epoch != 0 && epoch < e.mu.latest && !stands
 }

@@ -17,14 +17,14 @@ import (
 func wantOver(t *testing.T, err error) {
 	t.Helper()
 	lost, ok := errors.AsType[*LostError](err)
-	if !ok || !slices.Equal(lost.Attempts, []string{"a", "b"}) || fault.ClassOf(err) != fault.FetchFailed || !errors.Is(err, errOver) ||
+	if !ok || !slices.Equal(lost.Attempts, []string{"a", "b"}) || fault.ClassOf(err) != fault.FetchFailed || !errors.Is(err, errEpochEnded) ||
 		!strings.Contains(err.Error(), "worker there:1: ") {
 		t.Errorf("error is %v of class %v, want a loss of a and b", err, fault.ClassOf(err))
 	}
 }
 
 // in returns the producers as held in an epoch.
-func (f *afar) in(epoch uint64) []Producer {
+func (f *remoteFixture) in(epoch uint64) []Producer {
 	list := slices.Clone(f.producers)
 	for i := range list {
 		list[i].Epoch = epoch
@@ -37,7 +37,7 @@ func TestEpochEnds(t *testing.T) {
 	for name, reply := range waits {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newAfar(t)
+				f := newRemoteFixture(t)
 				f.twin.reply = reply
 				f.reader.SetEpochs([]uint64{5, 3}, 5)
 				start := time.Now()
@@ -68,7 +68,7 @@ func TestEpochEnds(t *testing.T) {
 // A Reader that waits for one worker ends when another is lost that it has not come to yet.
 func TestEpochOfAnotherWorkerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
+		f := newRemoteFixture(t)
 		f.twin.reply = func(int, Query, []byte) (io.Reader, error) { return errReader{errStuck}, nil }
 		producers := append([]Producer{{Attempt: "a", Worker: "here:1", Epoch: 4}}, f.in(3)...)
 		c := f.sched.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error {
@@ -84,7 +84,7 @@ func TestEpochOfAnotherWorkerEnds(t *testing.T) {
 
 // An epoch that ends changes nothing for who has all that was held in it, and neither do epochs that are not known.
 func TestEpochsThatDoNotMatter(t *testing.T) {
-	f := newAfar(t)
+	f := newRemoteFixture(t)
 	want := slices.Concat(of(f.rows, 0), of(f.rows, 0))
 	for name, test := range map[string]struct {
 		epoch    uint64
@@ -120,9 +120,9 @@ func TestEpochsThatDoNotMatter(t *testing.T) {
 
 // For damaged data the reader needs the worker again, even if everything had arrived. If the worker is lost by then, the reader does not
 // wait for it.
-func TestEpochEndsWhileDamageIsMended(t *testing.T) {
+func TestEpochEndsDuringRefetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
+		f := newRemoteFixture(t)
 		f.twin.intact = func(string, int) error {
 			f.reader.SetEpochs([]uint64{4}, 4)
 			return nil

@@ -296,7 +296,7 @@ func (f flaky) ReadAt(b []byte, offset int64) (int, error) {
 }
 
 // Damage that is gone when the frame, or the end mark, is read again is no loss.
-func TestDamageOnTheWayIsReadAgain(t *testing.T) {
+func TestTransientDamageIsReadAgain(t *testing.T) {
 	d := newDamaged(t)
 	var flipped atomic.Int64
 	for at := range d.whole {

@@ -24,7 +24,7 @@ func (w *Writer) finish() (*output, error) {
 	if err := w.do(func() error { return w.file.commit(chunks) }); err != nil {
 		return nil, err
 	}
-	w.letGo()
+	w.releaseBudget()
 	if w.file.placed != nil {
 		return &output{file: FileIn(w.attempt, w.file.placed)}, nil
 	}

@@ -91,7 +91,7 @@ func (p *Port) scatter(rec arrow.Record, parts []uint32) error {
 		}
 	}
 	if p.writer.buffered > p.writer.bufferBytes {
-		return p.writer.relieve()
+		return p.writer.encodeLargest()
 	}
 	return nil
 }

@@ -16,7 +16,7 @@ import (
 type Reader struct {
 	c      *coro.Coroutine
 	schema *arrow.Schema
-	walk   walker              // while ahead is not nil, it may use and change what walk points to
+	iter   blockIterator       // while ahead is not nil, it may use and change what walk points to
 	ahead  *coro.Future[piece] // the pending call of walk.next
 	remote *remote             // nil if all outputs are on this machine
 	piece  piece               // its frames are those not returned yet
@@ -66,7 +66,7 @@ func (r *Reader) check() error {
 		return nil
 	}
 	if r.rows != r.piece.rows {
-		return r.walk.lost(r.piece, fmt.Errorf("its block has %d rows, %d were written", r.rows, r.piece.rows))
+		return r.iter.lost(r.piece, fmt.Errorf("its block has %d rows, %d were written", r.rows, r.piece.rows))
 	}
 	r.rows = 0
 	return nil
@@ -80,39 +80,39 @@ func (r *Reader) fetch() (piece, error) {
 		}
 	}
 	if r.ahead == nil {
-		if producer, ok := r.walk.at(); ok && producer.Worker != "" {
-			return r.fetchRemote(producer.holder())
+		if producer, ok := r.iter.at(); ok && producer.Worker != "" {
+			return r.fetchRemote(producer.workerEpoch())
 		} else if ok {
-			if err := r.walk.store.find(r.c, producer.Attempt); err != nil {
+			if err := r.iter.store.find(r.c, producer.Attempt); err != nil {
 				return piece{}, err
 			}
 		}
 		if r.remote != nil {
 			r.remote.ahead(0)
 		}
-		if !r.walk.needsIO() {
-			return r.walk.next()
+		if !r.iter.needsIO() {
+			return r.iter.next()
 		}
-		r.ahead = coro.Go(r.c, r.walk.next)
+		r.ahead = coro.Go(r.c, r.iter.next)
 	}
 	p, err := coro.Await(r.c, r.ahead)
 	if err != nil {
 		return piece{}, err
 	}
 	r.ahead = nil
-	if r.walk.needsIO() {
-		r.ahead = coro.Go(r.c, r.walk.next)
+	if r.iter.needsIO() {
+		r.ahead = coro.Go(r.c, r.iter.next)
 	}
 	return p, nil
 }
 
-func (r *Reader) fetchRemote(from holder) (piece, error) {
+func (r *Reader) fetchRemote(from workerEpoch) (piece, error) {
 	p, err := r.remote.next(from)
 	if err != nil {
 		return piece{}, err
 	}
 	if p.last {
-		r.walk.step()
+		r.iter.step()
 	}
 	return p, nil
 }
@@ -129,7 +129,7 @@ func (r *Reader) decode(f extent.Frame) (arrow.Record, error) {
 	case p.from != nil:
 		return r.remote.decodeAgain(p, f, r.schema)
 	case p.file == nil:
-		return nil, r.walk.lost(p, err)
+		return nil, r.iter.lost(p, err)
 	}
 	return coro.Await(r.c, coro.Go(r.c, func() (arrow.Record, error) {
 		var rec arrow.Record
@@ -139,7 +139,7 @@ func (r *Reader) decode(f extent.Frame) (arrow.Record, error) {
 			rec, err = frame.Decode(b, r.schema)
 		}
 		if err != nil {
-			return nil, r.walk.lost(p, fmt.Errorf("%s: frame at byte %d, read twice: %w", p.file.name, f.Offset, err))
+			return nil, r.iter.lost(p, fmt.Errorf("%s: frame at byte %d, read twice: %w", p.file.name, f.Offset, err))
 		}
 		return rec, nil
 	}))

@@ -16,8 +16,8 @@ const (
 	readerAheadBytes = 8 << 20
 	maxChunkBytes    = 2 << 20
 	minChunkBytes    = 64 << 10
-	// maxFlying is how many requests a Reader makes in advance at the same time.
-	maxFlying = 4
+	// maxInFlight is how many requests a Reader makes in advance at the same time.
+	maxInFlight = 4
 )
 
 // remote is what a Reader reads from other workers. It belongs to the Reader's coroutine.
@@ -29,17 +29,17 @@ type remote struct {
 	ctx       context.Context // of all calls; if a LostError ended it, that is its cause
 	cancel    context.CancelCauseFunc
 	streams   []*stream
-	of        map[holder]int // index of streams
-	chunk     int64          // how many bytes one request asks for
+	of        map[workerEpoch]int // index of streams
+	chunk     int64               // how many bytes one request asks for
 }
 
-// inlet is the Reader's end of a stream.
-type inlet struct {
-	pieces []piece
-	held   int64 // of the Store's budget, for pieces
-	call   *coro.Future[outcome]
-	taken  int64 // of the Store's budget, for call
-	flying atomic.Bool
+// prefetch is the Reader's end of a stream.
+type prefetch struct {
+	pieces   []piece
+	held     int64 // of the Store's budget, for pieces
+	call     *coro.Future[outcome]
+	taken    int64 // of the Store's budget, for call
+	inFlight atomic.Bool
 }
 
 // outcome is the result of a call of try.
@@ -53,17 +53,17 @@ func newRemote(c *coro.Coroutine, s *Store, producers []Producer, exchange, lo, 
 	if !slices.ContainsFunc(producers, func(p Producer) bool { return p.Worker != "" }) {
 		return nil
 	}
-	r := &remote{c: c, store: s, exchange: exchange, partition: lo, of: map[holder]int{}}
+	r := &remote{c: c, store: s, exchange: exchange, partition: lo, of: map[workerEpoch]int{}}
 	r.ctx, r.cancel = context.WithCancelCause(context.Background())
 	for _, p := range producers {
 		if p.Worker == "" {
 			continue
 		}
-		i, ok := r.of[p.holder()]
+		i, ok := r.of[p.workerEpoch()]
 		if !ok {
 			i = len(r.streams)
-			r.of[p.holder()] = i
-			r.streams = append(r.streams, newStream(s, p.holder(), exchange, lo, hi))
+			r.of[p.workerEpoch()] = i
+			r.streams = append(r.streams, newStream(s, p.workerEpoch(), exchange, lo, hi))
 		}
 		r.streams[i].attempts = append(r.streams[i].attempts, p.Attempt)
 	}
@@ -76,15 +76,15 @@ func newRemote(c *coro.Coroutine, s *Store, producers []Producer, exchange, lo, 
 func (r *remote) over() error { return context.Cause(r.ctx) }
 
 // next returns the next piece of a worker's stream.
-func (r *remote) next(from holder) (piece, error) {
+func (r *remote) next(from workerEpoch) (piece, error) {
 	at := r.of[from]
 	s := r.streams[at]
-	for tried := (retries{limit: r.store.config.Patience}); len(s.pieces) == 0; {
+	for tried := (retries{limit: r.store.config.RetryTimeout}); len(s.pieces) == 0; {
 		if err := r.over(); err != nil {
 			return piece{}, err
 		}
-		if s.call == nil && !r.launch(s) {
-			r.fly(s, minChunkBytes)
+		if s.call == nil && !r.tryPrefetch(s) {
+			r.request(s, minChunkBytes)
 		}
 		r.ahead(at)
 		got, err := coro.Await(r.c, s.call)
@@ -94,7 +94,7 @@ func (r *remote) next(from holder) (piece, error) {
 		s.call = nil
 		switch {
 		case got.err == nil:
-			r.land(s, got.arrival)
+			r.accept(s, got.arrival)
 		case final(got.err):
 			return piece{}, s.blame(got.err, s.partition)
 		default:
@@ -103,7 +103,7 @@ func (r *remote) next(from holder) (piece, error) {
 				return piece{}, err
 			}
 			if !again {
-				return piece{}, s.blame(tried.spent(got.err), s.partition)
+				return piece{}, s.blame(tried.exhausted(got.err), s.partition)
 			}
 		}
 	}
@@ -120,10 +120,10 @@ func (r *remote) next(from holder) (piece, error) {
 // ahead requests what comes after the stream at, as far as the budget allows. Streams of which nothing has arrived come first, then the
 // others.
 func (r *remote) ahead(at int) {
-	flying := 0
+	inFlight := 0
 	for _, s := range r.streams {
-		if s.flying.Load() {
-			flying++
+		if s.inFlight.Load() {
+			inFlight++
 		}
 	}
 	for _, more := range []bool{false, true} {
@@ -132,37 +132,37 @@ func (r *remote) ahead(at int) {
 			if s.call != nil || len(s.pieces) > 0 != more || s.done() {
 				continue
 			}
-			if flying >= maxFlying || !r.launch(s) {
+			if inFlight >= maxInFlight || !r.tryPrefetch(s) {
 				return
 			}
-			flying++
+			inFlight++
 		}
 	}
 }
 
-// launch requests the next chunk of s if the budget has room for it.
-func (r *remote) launch(s *stream) bool {
+// tryPrefetch requests the next chunk of s if the budget has room for it.
+func (r *remote) tryPrefetch(s *stream) bool {
 	if s.taken == 0 { // otherwise an earlier try has taken it
 		if !r.store.ahead.take(r.chunk) {
 			return false
 		}
 		s.taken = r.chunk
 	}
-	r.fly(s, r.chunk)
+	r.request(s, r.chunk)
 	return true
 }
 
-func (r *remote) fly(s *stream, limit int64) {
-	s.flying.Store(true)
+func (r *remote) request(s *stream, limit int64) {
+	s.inFlight.Store(true)
 	s.call = coro.Go(r.c, func() (outcome, error) {
-		defer s.flying.Store(false)
+		defer s.inFlight.Store(false)
 		got, err := s.try(r.ctx, limit)
 		return outcome{arrival: got, err: err}, nil
 	})
 }
 
-// land takes over a chunk that has arrived. If it is on the budget, land corrects the amount to the chunk's length.
-func (r *remote) land(s *stream, got arrival) {
+// accept takes over a chunk that has arrived. If it is on the budget, land corrects the amount to the chunk's length.
+func (r *remote) accept(s *stream, got arrival) {
 	s.pieces = got.pieces
 	if s.taken > 0 && len(s.pieces) > 0 {
 		s.held += got.bytes
@@ -186,7 +186,7 @@ func (r *remote) decodeAgain(p piece, f extent.Frame, schema *arrow.Schema) (arr
 	p.from.again.Store(true)
 	defer p.from.again.Store(false)
 	r.store.epochs.watch(r)
-	for tried := (retries{limit: r.store.config.Patience}); ; {
+	for tried := (retries{limit: r.store.config.RetryTimeout}); ; {
 		if err := r.over(); err != nil {
 			return nil, err
 		}
@@ -202,7 +202,7 @@ func (r *remote) decodeAgain(p piece, f extent.Frame, schema *arrow.Schema) (arr
 			return nil, cancelled
 		}
 		if !again {
-			return nil, p.from.blame(tried.spent(err), p.partition)
+			return nil, p.from.blame(tried.exhausted(err), p.partition)
 		}
 	}
 }

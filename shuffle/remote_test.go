@@ -115,8 +115,8 @@ func (untilDone) Close() error { return nil }
 // errStuck has a body wait for its context.
 var errStuck = errors.New("nothing comes")
 
-// afar is a store with outputs, and another that fetches them.
-type afar struct {
+// remoteFixture is a store with outputs, and another that fetches them.
+type remoteFixture struct {
 	sched     scheduler
 	rows      []row
 	twin      *twin
@@ -126,9 +126,9 @@ type afar struct {
 
 const afarPartitions = 3
 
-// newAfar writes two attempts, of two segments, with a partition that is empty. They are the producers a, b, a.
-func newAfar(t *testing.T) *afar {
-	f := &afar{sched: startScheduler(t), rows: rows(24, 2)}
+// newRemoteFixture writes two attempts, of two segments, with a partition that is empty. They are the producers a, b, a.
+func newRemoteFixture(t *testing.T) *remoteFixture {
+	f := &remoteFixture{sched: startScheduler(t), rows: rows(24, 2)}
 	writer := newStore(t, Config{Durable: true, FrameBytes: 300, BufferBytes: 2000})
 	f.twin = &twin{store: writer}
 	f.reader = newStore(t, Config{Fetch: f.twin})
@@ -160,7 +160,7 @@ func newAfar(t *testing.T) *afar {
 }
 
 // read reads all partitions and returns errWhole if they are what was written.
-func (f *afar) read() error {
+func (f *remoteFixture) read() error {
 	return f.sched.run(func(c *coro.Coroutine) error {
 		got, err := readFrom(c, f.reader, f.producers, 0, afarPartitions)
 		if err != nil {
@@ -180,7 +180,7 @@ func (f *afar) read() error {
 }
 
 // length returns the bytes of the whole stream.
-func (f *afar) length(t *testing.T) int {
+func (f *remoteFixture) length(t *testing.T) int {
 	b, err := f.twin.stretch(Query{Exchange: 1, Hi: afarPartitions, Attempts: []string{"a", "b"}, Limit: 1 << 40})
 	if err != nil {
 		t.Fatal(err)
@@ -200,8 +200,8 @@ func flip(at, times int) func(int, Query, []byte) (io.Reader, error) {
 }
 
 // A byte that is flipped on the way is found, the worker finds its copy whole, and another transfer brings it right.
-func TestEveryByteFlippedOnTheWayIsMended(t *testing.T) {
-	f := newAfar(t)
+func TestEveryByteFlippedInTransitIsRefetched(t *testing.T) {
+	f := newRemoteFixture(t)
 	for at := range f.length(t) {
 		f.twin.reply, f.twin.checks, f.twin.queries = flip(at, 1), 0, nil
 		if err := f.read(); err != errWhole {
@@ -215,19 +215,19 @@ func TestEveryByteFlippedOnTheWayIsMended(t *testing.T) {
 
 // What comes damaged twice from a whole copy is the reader's trouble: its attempt fails, and no producer is blamed.
 func TestEveryByteFlippedTwiceIsAnError(t *testing.T) {
-	f := newAfar(t)
+	f := newRemoteFixture(t)
 	for at := range f.length(t) {
 		f.twin.reply = flip(at, 2)
 		err := f.read()
-		if !errors.Is(err, errOnTheWay) || fault.ClassOf(err) != fault.Retryable {
-			t.Errorf("byte %d: error is %v of class %v, want %v", at, err, fault.ClassOf(err), errOnTheWay)
+		if !errors.Is(err, errInTransit) || fault.ClassOf(err) != fault.Retryable {
+			t.Errorf("byte %d: error is %v of class %v, want %v", at, err, fault.ClassOf(err), errInTransit)
 		}
 	}
 }
 
 // What the worker finds damaged on its disk is lost.
 func TestEveryByteFlippedOnDiskIsALoss(t *testing.T) {
-	f := newAfar(t)
+	f := newRemoteFixture(t)
 	f.twin.intact = func(attempt string, _ int) error {
 		return &GoneError{Attempts: []string{attempt}, Reason: "the disk has it so"}
 	}
@@ -244,7 +244,7 @@ func TestEveryByteFlippedOnDiskIsALoss(t *testing.T) {
 // A transfer that breaks off goes on where it broke off.
 func TestEveryCutIsResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
+		f := newRemoteFixture(t)
 		for at := range f.length(t) {
 			f.twin.queries = nil
 			f.twin.reply = func(n int, q Query, b []byte) (io.Reader, error) {
@@ -277,7 +277,7 @@ func (f misled) Fetch(ctx context.Context, worker string, q Query) (io.ReadClose
 
 // Blocks of another order, attempt or partition than was asked for are not taken for those.
 func TestForeignBlocks(t *testing.T) {
-	f := newAfar(t)
+	f := newRemoteFixture(t)
 	for name, change := range map[string]func(*Query){
 		"order":     func(q *Query) { slices.Reverse(q.Attempts) },
 		"partition": func(q *Query) { q.Lo, q.Hi = q.Lo+1, q.Hi+1 },
@@ -295,7 +295,7 @@ func TestForeignBlocks(t *testing.T) {
 }
 
 // A worker that is not there for all of a reader's patience has lost its outputs, all of them.
-func TestWorkerGoneForGood(t *testing.T) {
+func TestWorkerStaysDown(t *testing.T) {
 	stuck := func(int, Query, []byte) (io.Reader, error) { return errReader{errStuck}, nil }
 	for name, test := range map[string]struct {
 		reply func(int, Query, []byte) (io.Reader, error)
@@ -307,7 +307,7 @@ func TestWorkerGoneForGood(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newAfar(t)
+				f := newRemoteFixture(t)
 				f.twin.reply = test.reply
 				start := time.Now()
 				err := f.read()
@@ -315,8 +315,8 @@ func TestWorkerGoneForGood(t *testing.T) {
 				if !ok || !slices.Equal(lost.Attempts, []string{"a", "b"}) || !strings.Contains(err.Error(), test.text) {
 					t.Errorf("error is %v, want a loss of a and b: %s", err, test.text)
 				}
-				if took := time.Since(start); took < defaultPatience || took > test.most {
-					t.Errorf("it took %v, want %v to %v", took, defaultPatience, test.most)
+				if took := time.Since(start); took < defaultRetryTimeout || took > test.most {
+					t.Errorf("it took %v, want %v to %v", took, defaultRetryTimeout, test.most)
 				}
 			})
 		})
@@ -326,8 +326,8 @@ func TestWorkerGoneForGood(t *testing.T) {
 // A worker that comes back within a reader's patience is no trouble.
 func TestWorkerComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
-		back := time.Now().Add(defaultPatience - time.Second)
+		f := newRemoteFixture(t)
+		back := time.Now().Add(defaultRetryTimeout - time.Second)
 		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
 			if time.Now().Before(back) {
 				return nil, errors.New("connection refused")
@@ -343,8 +343,8 @@ func TestWorkerComesBack(t *testing.T) {
 // However long a try takes, a worker has three.
 func TestWorkerHasThreeTries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
-		f.reader.config.TryTimeout = 2 * defaultPatience
+		f := newRemoteFixture(t)
+		f.reader.config.TryTimeout = 2 * defaultRetryTimeout
 		f.twin.reply = func(n int, _ Query, b []byte) (io.Reader, error) {
 			if n < minTries-1 {
 				return errReader{errStuck}, nil
@@ -358,9 +358,9 @@ func TestWorkerHasThreeTries(t *testing.T) {
 }
 
 // What is long may take long.
-func TestLongFrameHasItsTime(t *testing.T) {
+func TestLongFrameExtendsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
+		f := newRemoteFixture(t)
 		all := []row{{key: strings.Repeat("x", 20<<20)}}
 		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
 			time.Sleep(defaultTryTimeout - time.Second)
@@ -399,23 +399,23 @@ func (l later) Read(b []byte) (int, error) {
 // A reader has a few transfers under way at once, and one that it needs.
 func TestTransfersAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		f := newAfar(t)
-		var flying, most atomic.Int64
+		f := newRemoteFixture(t)
+		var inFlight, most atomic.Int64
 		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
-			most.Store(max(most.Load(), flying.Add(1)))
-			defer flying.Add(-1)
+			most.Store(max(most.Load(), inFlight.Add(1)))
+			defer inFlight.Add(-1)
 			time.Sleep(time.Second)
 			return bytes.NewReader(b), nil
 		}
 		f.producers = nil
-		for i := range 3 * maxFlying {
+		for i := range 3 * maxInFlight {
 			f.producers = append(f.producers, Producer{Attempt: "a", Worker: fmt.Sprint("worker-", i)})
 		}
 		if err := f.read(); err != errWhole {
 			t.Error(err)
 		}
-		if n := most.Load(); n < maxFlying || n > maxFlying+1 {
-			t.Errorf("%d transfers at once, want %d, and one that is needed", n, maxFlying)
+		if n := most.Load(); n < maxInFlight || n > maxInFlight+1 {
+			t.Errorf("%d transfers at once, want %d, and one that is needed", n, maxInFlight)
 		}
 	})
 }
@@ -426,7 +426,7 @@ func (r errReader) Read([]byte) (int, error) { return 0, r.err }
 
 // A worker's answer is accepted at once: what it says is gone is lost, and a refused query is the reader's mistake.
 func TestFinalAnswers(t *testing.T) {
-	f := newAfar(t)
+	f := newRemoteFixture(t)
 	for _, test := range []struct {
 		err   error
 		lost  []string
@@ -465,7 +465,7 @@ func TestCancelledFetch(t *testing.T) {
 	for name, reply := range waits {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
-				f := newAfar(t)
+				f := newRemoteFixture(t)
 				f.twin.reply = reply
 				start := time.Now()
 				c := f.sched.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error {

@@ -21,8 +21,8 @@ var errClosed = errors.New("shuffle store is closed")
 // Store holds the shuffle outputs of one process.
 type Store struct {
 	config  Config
-	budget  counter // of frames in memory
-	ahead   counter // of what Readers fetch before they need it
+	budget  byteBudget // of frames in memory
+	ahead   byteBudget // of what Readers fetch before they need it
 	epochs  epochs
 	files   files
 	madeDir bool
@@ -80,7 +80,7 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 		c:       c,
 		share:   share,
 		attempt: attempt,
-		file:    draft{files: &s.files, temporary: final + ".tmp", final: final},
+		file:    pendingFile{files: &s.files, temporary: final + ".tmp", final: final},
 	}
 	w.bufferBytes = min(max(share.Sure()/bufferShare, minBufferBytes), s.config.BufferBytes)
 	s.mu.writers[attempt] = w
@@ -93,7 +93,7 @@ func (s *Store) NewReader(c *coro.Coroutine, producers []Producer, exchange int,
 	return &Reader{
 		c:      c,
 		schema: schema,
-		walk:   walker{store: s, producers: producers, exchange: exchange, partition: lo, hi: hi},
+		iter:   blockIterator{store: s, producers: producers, exchange: exchange, partition: lo, hi: hi},
 		remote: newRemote(c, s, producers, exchange, lo, hi),
 	}
 }
@@ -195,7 +195,7 @@ func (s *Store) Close() error {
 	s.mu.Unlock()
 	var errs []error
 	for _, w := range writers {
-		w.letGo()
+		w.releaseBudget()
 		errs = append(errs, w.file.remove())
 	}
 	end := (*File).Remove

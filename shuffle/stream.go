@@ -32,23 +32,23 @@ const (
 var (
 	// errSlow means that a worker did not send a response in time.
 	errSlow = errors.New("the worker is too slow")
-	// errOnTheWay means that data arrived damaged twice although the worker's copy is intact.
-	errOnTheWay = errors.New("damaged twice on the way, by the network or by this machine,")
+	// errInTransit means that data arrived damaged twice although the worker's copy is intact.
+	errInTransit = errors.New("damaged twice on the way, by the network or by this machine,")
 )
 
-// holder is a worker in one of its epochs.
-type holder struct {
+// workerEpoch is a worker in one of its epochs.
+type workerEpoch struct {
 	worker string
 	epoch  uint64
 }
 
-func (p *Producer) holder() holder { return holder{p.Worker, p.Epoch} }
+func (p *Producer) workerEpoch() workerEpoch { return workerEpoch{p.Worker, p.Epoch} }
 
 // stream fetches the blocks of one worker's producers for one Reader, partition after partition, and within each partition in the order of
 // the attempts. Each request asks for a chunk of whole units.
 type stream struct {
 	store *Store
-	holder
+	workerEpoch
 	attempts []string // the worker's, in the Reader's order
 	exchange int
 	hi       int
@@ -67,11 +67,11 @@ type stream struct {
 	err       error  // sticky
 
 	// The following fields belong to the Reader's coroutine.
-	inlet
+	prefetch
 }
 
-func newStream(s *Store, from holder, exchange, lo, hi int) *stream {
-	return &stream{store: s, holder: from, exchange: exchange, hi: hi, partition: lo, suspect: -1}
+func newStream(s *Store, from workerEpoch, exchange, lo, hi int) *stream {
+	return &stream{store: s, workerEpoch: from, exchange: exchange, hi: hi, partition: lo, suspect: -1}
 }
 
 // needed reports whether the Reader needs more from the worker.
@@ -129,11 +129,11 @@ func (s *stream) receive(ctx context.Context, limit int64) error {
 	if s.length > 0 {
 		q.Limit = s.length - int64(len(s.chunk))
 	}
-	ctx, pace := startPace(ctx, s.store.config.TryTimeout)
-	defer pace.stop()
+	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
+	defer deadline.stop()
 	body, n, err := s.store.fetcher().Fetch(ctx, s.worker, q)
 	if err != nil {
-		return pace.cause(err)
+		return deadline.cause(err)
 	}
 	defer body.Close()
 	switch {
@@ -144,8 +144,8 @@ func (s *stream) receive(ctx context.Context, limit int64) error {
 		return fmt.Errorf("asked for the last %d bytes of a chunk, it answers with %d", q.Limit, n)
 	}
 	s.length = int64(len(s.chunk)) + n
-	pace.extend(n)
-	return pace.cause(s.fill(body))
+	deadline.extend(n)
+	return deadline.cause(s.fill(body))
 }
 
 // fill reads the rest of the chunk into newly allocated memory.
@@ -171,15 +171,15 @@ func (s *stream) examine(ctx context.Context, damage error) error {
 	case final(damage):
 		return damage
 	case s.suspect == s.query.Offset:
-		return onTheWay(s.worker, damage)
+		return transitError(s.worker, damage)
 	}
 	s.suspect = s.query.Offset
 	return s.verify(ctx, s.attempts[s.attempt], s.partition)
 }
 
-// onTheWay returns the error for a unit that arrived damaged twice although the worker says that its copy is intact.
-func onTheWay(worker string, damage error) error {
-	return fmt.Errorf("%w from worker %s: %w", errOnTheWay, worker, damage)
+// transitError returns the error for a unit that arrived damaged twice although the worker says that its copy is intact.
+func transitError(worker string, damage error) error {
+	return fmt.Errorf("%w from worker %s: %w", errInTransit, worker, damage)
 }
 
 // decodeAgain fetches a damaged frame once more if the worker's copy is intact. It doesn't touch the fields of a pending call of try.
@@ -187,34 +187,34 @@ func (s *stream) decodeAgain(ctx context.Context, p piece, f extent.Frame, schem
 	if err := s.verify(ctx, p.attempt, p.partition); err != nil {
 		return nil, err
 	}
-	ctx, pace := startPace(ctx, s.store.config.TryTimeout)
-	defer pace.stop()
+	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
+	defer deadline.stop()
 	q := p.query
 	q.Offset, q.Limit = f.Offset, int64(len(f.Bytes))
 	body, n, err := s.store.fetcher().Fetch(ctx, s.worker, q)
 	if err != nil {
-		return nil, pace.cause(err)
+		return nil, deadline.cause(err)
 	}
 	defer body.Close()
 	if n < q.Limit { // there may be more: an end mark
 		return nil, &RefusedError{Reason: fmt.Sprintf("asked for a frame of %d bytes, it answers with %d", q.Limit, n)}
 	}
-	pace.extend(n)
+	deadline.extend(n)
 	b := make([]byte, len(f.Bytes))
 	if _, err := io.ReadFull(body, b); err != nil {
-		return nil, pace.cause(fmt.Errorf("the transfer of a frame broke off: %w", err))
+		return nil, deadline.cause(fmt.Errorf("the transfer of a frame broke off: %w", err))
 	}
 	rec, err := frame.Decode(b, schema)
 	if err != nil {
-		return nil, onTheWay(s.worker, err)
+		return nil, transitError(s.worker, err)
 	}
 	return rec, nil
 }
 
 // verify asks the worker to check its copy of a block. It returns an error if the copy is damaged or missing.
 func (s *stream) verify(ctx context.Context, attempt string, partition int) error {
-	ctx, pace := startPace(ctx, s.store.config.TryTimeout)
-	defer pace.stop()
+	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
+	defer deadline.stop()
 	err := s.store.fetcher().Verify(ctx, s.worker, s.exchange, partition, attempt)
 	if final(err) {
 		return err
@@ -239,5 +239,5 @@ func (s *stream) blame(err error, partition int) error {
 func final(err error) bool {
 	_, gone := errors.AsType[*GoneError](err)
 	_, refused := errors.AsType[*RefusedError](err)
-	return gone || refused || errors.Is(err, errOnTheWay)
+	return gone || refused || errors.Is(err, errInTransit)
 }

@@ -33,7 +33,7 @@ type Writer struct {
 	share   *budget.Share
 	attempt string
 	ports   []*Port
-	file    draft
+	file    pendingFile
 	err     error // sticky
 
 	// bufferBytes limits buffered. It stays taken from the share as long as there are builders, however little they hold: a table that is
@@ -132,7 +132,7 @@ func (w *Writer) Discard() error {
 	if errors.Is(w.err, errEnded) {
 		return nil
 	}
-	w.letGo()
+	w.releaseBudget()
 	if w.file.f != nil {
 		// Join instead of Await: a cancelled coroutine has to clean up, too.
 		remove := coro.Go(w.c, func() (struct{}, error) { return struct{}{}, w.file.remove() })
@@ -165,8 +165,8 @@ func (w *Writer) holdRow(bytes int64) error {
 	return nil
 }
 
-// letGo returns what the Writer holds of the Store's memory.
-func (w *Writer) letGo() {
+// releaseBudget returns what the Writer holds of the Store's memory.
+func (w *Writer) releaseBudget() {
 	w.store.budget.give(w.held)
 	w.held = 0
 }
@@ -229,7 +229,7 @@ func (w *Writer) spill() error {
 		return fmt.Errorf("spill shuffle output: %w", err)
 	}
 	w.wrote(start)
-	w.letGo()
+	w.releaseBudget()
 	w.arena = w.arena[:0]
 	if cap(w.arena) > 4*arenaBytes {
 		w.arena = nil
@@ -257,8 +257,8 @@ func (w *Writer) segment() (chunks [][]byte, end int64) {
 	return chunks, end
 }
 
-// relieve encodes builders, the largest first, until they hold at most half of what they may.
-func (w *Writer) relieve() error {
+// encodeLargest encodes builders, the largest first, until they hold at most half of what they may.
+func (w *Writer) encodeLargest() error {
 	type candidate struct {
 		port  *Port
 		block *block

@@ -123,8 +123,8 @@ func (d *DirectoryParts) Discard() error {
 // maxList limits how much of a list is read, in bytes.
 const maxList = plan.MaxFiles * 8 << 10
 
-// unlist replaces each list among the parts by its files, and returns their directories. Other parts have none.
-func (o *dirOutput) unlist(parts []plan.Part) (files []plan.Part, directories []string, err error) {
+// expandLists replaces each list among the parts by its files, and returns their directories. Other parts have none.
+func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directories []string, err error) {
 	for _, p := range parts {
 		name, isList := strings.CutSuffix(p.Name, plan.ListMark)
 		if !isList {

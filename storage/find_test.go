@@ -69,7 +69,7 @@ func TestFindNothingLeft(t *testing.T) {
 }
 
 // Files are also ignored if their provider does not know the rule.
-func TestFindSifts(t *testing.T) {
+func TestFindFilters(t *testing.T) {
 	b := bucket{"shop://b/2026/towns.csv": "t", "shop://b/2026/_temporary/0/towns.csv": "t", "shop://b/2026/.x": "t", "shop://b/.cache/x": "x"}
 	Register("shop", b)
 	defer func() { delete(providers.byScheme, "shop") }()

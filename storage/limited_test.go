@@ -36,11 +36,11 @@ func TestLesserFileSystems(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			parent := t.TempDir()
-			own, shared := filepath.Join(parent, "own"), filepath.Join(parent, "shared")
+			lockNewDir, shared := filepath.Join(parent, "own"), filepath.Join(parent, "shared")
 			var err error
-			on(t, func() { err = errors.Join(publishOwn(own), publishShared(shared)) })
+			on(t, func() { err = errors.Join(publishOwn(lockNewDir), publishShared(shared)) })
 			must(t, err)
-			wantParts(t, kinds[0], own, "mine")
+			wantParts(t, kinds[0], lockNewDir, "mine")
 			wantParts(t, kinds[0], shared, "ours")
 			if left, err := os.ReadDir(parent); err != nil || len(left) != 2 {
 				t.Errorf("there are %v, %v", left, err)

@@ -235,7 +235,7 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 	switch {
 	case !wanted && !enters || mode.IsDir() && (isStaging(e.Name()) || where.Excludes(w.where, e.Name())):
 		return nil
-	case mode.IsDir() && w.named.LeavesOutDir(e.Name()), !mode.IsDir() && w.named.LeavesOut(e.Name()):
+	case mode.IsDir() && w.named.IgnoresDir(e.Name()), !mode.IsDir() && w.named.Ignores(e.Name()):
 		w.leaveOut(in.path)
 		return nil
 	}

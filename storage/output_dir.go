@@ -62,7 +62,7 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	if err != nil {
 		return nil, fmt.Errorf("output %s: %w", path, err)
 	}
-	if err := notePrevious(staging.dir, path, loc, d); err != nil {
+	if err := recordPrevious(staging.dir, path, loc, d); err != nil {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
 	}
 	return &dirOutput{
@@ -114,7 +114,7 @@ func SweepOutput(name string) {
 
 // claimStaging makes a staging directory. The directory gets its name only after its lock is held. So a directory with
 // that name whose lock is free always belongs to a dead process.
-func claimStaging(dir string, d disk) (*owned, error) {
+func claimStaging(dir string, d disk) (*lockedDir, error) {
 	half := dir + ".new-"
 	o, err := claim(func() (string, error) { return mkdirRandom(half) })
 	if err != nil {
@@ -178,7 +178,7 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	}
 	names := o.names()
 	var err error
-	parts, names.directories, err = o.unlist(parts)
+	parts, names.directories, err = o.expandLists(parts)
 	if err == nil {
 		err = o.ensureVisible(names, parts, quarantine)
 	} else if isMissing(err) && o.isComplete() { // lists are removed with the staging directory
@@ -303,7 +303,7 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 			return err
 		}
 	}
-	err := o.writeWhole(filepath.Join(ready, manifestName), func(w io.Writer) error {
+	err := o.writeAtomically(filepath.Join(ready, manifestName), func(w io.Writer) error {
 		_, err := w.Write(text)
 		return err
 	})
@@ -313,9 +313,9 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 	return o.disk.syncDir(ready)
 }
 
-// writeWhole writes a file next to the directory that becomes the output, and then moves it there. So the directory
+// writeAtomically writes a file next to the directory that becomes the output, and then moves it there. So the directory
 // never contains an incomplete file.
-func (o *dirOutput) writeWhole(path string, write func(io.Writer) error) error {
+func (o *dirOutput) writeAtomically(path string, write func(io.Writer) error) error {
 	f, err := o.disk.create(filepath.Join(o.staging, "new-"+randomHex()))
 	if err != nil {
 		return err

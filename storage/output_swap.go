@@ -39,16 +39,16 @@ const (
 // does that. Even then nothing is lost, but readers may miss what others have appended for a moment.
 const lockWait = 10 * time.Second
 
-// notePrevious notes in a new staging directory what has the output's name. If there is something, it checks that the file system
+// recordPrevious notes in a new staging directory what has the output's name. If there is something, it checks that the file system
 // can exchange directories, before any work is done.
-func notePrevious(staging, path string, loc plan.Location, d disk) error {
+func recordPrevious(staging, path string, loc plan.Location, d disk) error {
 	if loc.Mode == plan.Create {
 		return nil
 	}
 	was, err := identity(path)
 	if err == nil && was != "" {
-		if err = checkAlike(path, loc); err == nil {
-			err = trySwap(staging, path, loc.Mode, d)
+		if err = checkCompatible(path, loc); err == nil {
+			err = probeSwap(staging, path, loc.Mode, d)
 		}
 	}
 	if err != nil {
@@ -62,18 +62,18 @@ func notePrevious(staging, path string, loc plan.Location, d disk) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// checkAlike refuses to add parts that nothing could read together with those that are there.
-func checkAlike(path string, loc plan.Location) error {
+// checkCompatible refuses to add parts that nothing could read together with those that are there.
+func checkCompatible(path string, loc plan.Location) error {
 	m, err := readManifest(path)
 	if err != nil {
 		return err
 	}
-	return m.CheckAlike(path, loc)
+	return m.CheckCompatible(path, loc)
 }
 
-// trySwap does with other directories what swap does. The kernel lets users link only the files that they own or may write to
+// probeSwap does with other directories what swap does. The kernel lets users link only the files that they own or may write to
 // (fs.protected_hardlinks), so it also links all files that are to stay.
-func trySwap(staging, path string, mode plan.Mode, d disk) error {
+func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
 	err := errors.Join(d.mkdir(a), d.mkdir(b), os.WriteFile(file, nil, 0o600))

@@ -429,10 +429,10 @@ func TestOutputSweepsTheDead(t *testing.T) {
 	path := filepath.Join(parent, "out")
 	staged := func(job string) string { return filepath.Join(parent, ".out.fletch-"+job) }
 	begin(t, "living", path)
-	die(t, begin(t, "dead", path).(*dirOutput).owner.(*owned))
+	die(t, begin(t, "dead", path).(*dirOutput).owner.(*lockedDir))
 	must(t, os.Mkdir(staged("empty"), 0o777))
 	must(t, os.MkdirAll(filepath.Join(staged("unlocked"), "data"), 0o777))
-	other := begin(t, "dead", filepath.Join(parent, "other")).(*dirOutput).owner.(*owned)
+	other := begin(t, "dead", filepath.Join(parent, "other")).(*dirOutput).owner.(*lockedDir)
 	die(t, other)
 
 	begin(t, "new", path)
@@ -447,7 +447,7 @@ func TestOutputSweepsTheDead(t *testing.T) {
 }
 
 // die releases a directory's lock, as the death of its process would.
-func die(t *testing.T, o *owned) {
+func die(t *testing.T, o *lockedDir) {
 	t.Helper()
 	must(t, o.lock.Close())
 	o.lock = nil

@@ -44,14 +44,14 @@ func NewPartWriter(file PartFile, name string, partition int) *PartWriter {
 
 func newPartWriter(file PartFile, name string, partition int) *PartWriter {
 	w := &PartWriter{file: file, part: plan.Part{Name: name, Partition: partition}}
-	w.buf = bufio.NewWriterSize((*flushed)(w), partBufferBytes)
+	w.buf = bufio.NewWriterSize((*checksumWriter)(w), partBufferBytes)
 	return w
 }
 
-// flushed is the PartWriter below its buffer.
-type flushed PartWriter
+// checksumWriter is the PartWriter below its buffer.
+type checksumWriter PartWriter
 
-func (w *flushed) Write(p []byte) (int, error) {
+func (w *checksumWriter) Write(p []byte) (int, error) {
 	n, err := w.file.Write(p)
 	if n < len(p) && err == nil {
 		err = io.ErrShortWrite

@@ -30,9 +30,9 @@ func checkPrevious(path string, mode plan.Mode) error {
 	case mode == plan.Create:
 		return manifest.Exists(path)
 	}
-	reason := unfit(path, info)
+	reason := whyNotSwappable(path, info)
 	if reason == "" {
-		reason, err = stranger(path, mode)
+		reason, err = unexpectedEntry(path, mode)
 	}
 	if err != nil {
 		return fmt.Errorf("output %s: look at what is there: %w", path, err)
@@ -44,8 +44,8 @@ func checkPrevious(path string, mode plan.Mode) error {
 	return nil
 }
 
-// unfit returns why a directory can't be exchanged for another one. It returns an empty string if it can.
-func unfit(path string, info fs.FileInfo) (reason string) {
+// whyNotSwappable returns why a directory can't be exchanged for another one. It returns an empty string if it can.
+func whyNotSwappable(path string, info fs.FileInfo) (reason string) {
 	switch {
 	case info.Mode()&fs.ModeSymlink != 0:
 		return "it is a symbolic link: name the directory itself"
@@ -55,8 +55,8 @@ func unfit(path string, info fs.FileInfo) (reason string) {
 	if isMounted(path) {
 		return "it is the root of a file system: name a directory below it"
 	}
-	for _, own := range []func() (string, error){os.Getwd, os.UserHomeDir} {
-		dir, err := own()
+	for _, lockNewDir := range []func() (string, error){os.Getwd, os.UserHomeDir} {
+		dir, err := lockNewDir()
 		if err != nil {
 			continue
 		}
@@ -77,8 +77,8 @@ func isMounted(path string) bool {
 	return err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
 }
 
-// stranger says what in a directory does not belong to an output. It returns an empty string if everything does.
-func stranger(path string, mode plan.Mode) (reason string, err error) {
+// unexpectedEntry says what in a directory does not belong to an output. It returns an empty string if everything does.
+func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil || len(entries) == 0 {
 		return "", err

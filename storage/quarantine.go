@@ -20,7 +20,7 @@ func QuarantineOf(output string) string {
 // writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
 // removed, so this may be repeated.
 func (o *dirOutput) writeQuarantine(path string, parts []plan.Part) error {
-	return o.writeWhole(path, func(w io.Writer) error {
+	return o.writeAtomically(path, func(w io.Writer) error {
 		for _, p := range parts {
 			path, err := o.staged(p.Name)
 			if err == nil {

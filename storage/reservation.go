@@ -24,21 +24,21 @@ import (
 // jobs can't write the same output. It is removed by renaming the inner directory, which affects only this job's. An
 // empty outer directory reserves nothing.
 type reservation struct {
-	job   string
-	outer string
-	half  string // the path while it is being made, without the digits, which differ for each process
-	dead  string // the path while it is being removed
-	disk  disk
+	job     string
+	outer   string
+	partial string // the path while it is being made, without the digits, which differ for each process
+	dead    string // the path while it is being removed
+	disk    disk
 }
 
 func reservationOf(path, job string, d disk) *reservation {
 	parent, prefix := stagingOf(path)
 	return &reservation{
-		job:   job,
-		outer: filepath.Join(parent, prefix+".cluster"),
-		half:  filepath.Join(parent, prefix+job+".new-"),
-		dead:  filepath.Join(parent, prefix+job+deadSuffix),
-		disk:  d,
+		job:     job,
+		outer:   filepath.Join(parent, prefix+".cluster"),
+		partial: filepath.Join(parent, prefix+job+".new-"),
+		dead:    filepath.Join(parent, prefix+job+deadSuffix),
+		disk:    d,
 	}
 }
 
@@ -61,17 +61,17 @@ func (r *reservation) make(path string, fill func(dir string) error) error {
 		if _, there := os.Lstat(r.dir()); there == nil {
 			return nil
 		}
-		half := r.half + randomHex()
-		if err = os.MkdirAll(filepath.Join(half, r.job), 0o700); err == nil {
-			err = fill(filepath.Join(half, r.job))
+		partial := r.partial + randomHex()
+		if err = os.MkdirAll(filepath.Join(partial, r.job), 0o700); err == nil {
+			err = fill(filepath.Join(partial, r.job))
 		}
 		if err == nil {
-			err = r.disk.rename(half, r.outer)
+			err = r.disk.rename(partial, r.outer)
 		}
 		if err == nil {
 			return nil
 		}
-		if left := r.disk.remove(half); left != nil {
+		if left := r.disk.remove(partial); left != nil {
 			return errors.Join(err, left)
 		}
 		if holder := r.holder(); holder != "" && holder != r.job {
@@ -96,7 +96,7 @@ func (r *reservation) remove() error {
 	if err := r.disk.rename(r.dir(), r.dead); err != nil && !isMissing(err) {
 		return err
 	}
-	if err := errors.Join(r.disk.remove(r.dead), r.removeHalf()); err != nil {
+	if err := errors.Join(r.disk.remove(r.dead), r.removePartial()); err != nil {
 		return err
 	}
 	if err := unix.Rmdir(r.outer); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, fs.ErrExist) { // another job may have it by now
@@ -105,9 +105,9 @@ func (r *reservation) remove() error {
 	return nil
 }
 
-// removeHalf removes what processes left that died while making the reservation.
-func (r *reservation) removeHalf() error {
-	parent, prefix := filepath.Split(r.half)
+// removePartial removes what processes left that died while making the reservation.
+func (r *reservation) removePartial() error {
+	parent, prefix := filepath.Split(r.partial)
 	entries, err := os.ReadDir(parent)
 	if isMissing(err) {
 		return nil

@@ -34,7 +34,7 @@ func stage(jobID string, loc plan.Location, d disk) error {
 	if err := prepare(o.path, o.mode); err != nil {
 		return err
 	}
-	if err := r.make(o.path, func(dir string) error { return notePrevious(dir, o.path, loc, d) }); err != nil {
+	if err := r.make(o.path, func(dir string) error { return recordPrevious(dir, o.path, loc, d) }); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
 	if err := syncUp(r.outer, synced, d); err != nil {
@@ -48,12 +48,12 @@ func stage(jobID string, loc plan.Location, d disk) error {
 // durable, and so is its name. Publish returns an error, and Abort does nothing.
 func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
-		return written{o}, err
+		return executorOutput{o}, err
 	}
 	return joinOutput(jobID, loc, systemDisk)
 }
 
-func joinOutput(jobID string, loc plan.Location, d disk) (*joined, error) {
+func joinOutput(jobID string, loc plan.Location, d disk) (*joinedOutput, error) {
 	o, r, err := sharedOutput(jobID, loc, d)
 	if err != nil {
 		return nil, err
@@ -68,7 +68,7 @@ func joinOutput(jobID string, loc plan.Location, d disk) (*joined, error) {
 		}
 		return &durableFile{PartFile: file, disk: d}, nil
 	}
-	return &joined{dirOutput: o, reservation: r}, nil
+	return &joinedOutput{dirOutput: o, reservation: r}, nil
 }
 
 // AdoptOutput returns an output that this or another master has staged, to publish or abort it. Any master may repeat
@@ -81,12 +81,12 @@ func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 	return adoptOutput(jobID, loc, systemDisk)
 }
 
-func adoptOutput(jobID string, loc plan.Location, d disk) (*adopted, error) {
+func adoptOutput(jobID string, loc plan.Location, d disk) (*adoptedOutput, error) {
 	o, r, err := sharedOutput(jobID, loc, d)
 	if err != nil {
 		return nil, err
 	}
-	return &adopted{dirOutput: o, reservation: r}, nil
+	return &adoptedOutput{dirOutput: o, reservation: r}, nil
 }
 
 // Directory returns the directory that the name of an output stands for on a cluster. ok is false if that is not in a file system.
@@ -126,13 +126,13 @@ func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, *reserva
 	}, r, nil
 }
 
-// joined is a shared output in an executor.
-type joined struct {
+// joinedOutput is a shared output in an executor.
+type joinedOutput struct {
 	*dirOutput
 	reservation *reservation
 }
 
-func (o *joined) Create(attempt string, partition int) (*PartWriter, error) {
+func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error) {
 	w, err := withTimeout(o.path, openTimeout, func() (*PartWriter, error) { return o.dirOutput.Create(attempt, partition) }, func(w *PartWriter) {
 		w.Discard() //nolint:errcheck // the part is no longer needed; it is removed with the staging directory
 	})
@@ -142,19 +142,19 @@ func (o *joined) Create(attempt string, partition int) (*PartWriter, error) {
 	return w, ofMachine(err)
 }
 
-func (o *joined) Publish([]plan.Part, ...plan.Part) error {
+func (o *joinedOutput) Publish([]plan.Part, ...plan.Part) error {
 	return permanentf("output %s: only a master can publish it, not an executor", o.path)
 }
 
-func (*joined) Abort() error { return nil }
+func (*joinedOutput) Abort() error { return nil }
 
-// adopted is a shared output in a master.
-type adopted struct {
+// adoptedOutput is a shared output in a master.
+type adoptedOutput struct {
 	*dirOutput
 	reservation *reservation
 }
 
-func (o *adopted) Publish(parts []plan.Part, quarantine ...plan.Part) error {
+func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	err := o.dirOutput.Publish(parts, quarantine...)
 	if isMissing(err) {
 		if missing := o.reservation.check(); missing != nil {
@@ -175,4 +175,23 @@ func (f *durableFile) Sync() error {
 		return err
 	}
 	return f.disk.syncDir(filepath.Dir(f.Name()))
+}
+
+// Vacant returns an error if a cluster's job can't begin an output: because something has its name that the job may
+// not change, or because its path is not one that several processes can share.
+func Vacant(loc plan.Location) error {
+	if strings.HasPrefix(loc.Path, memScheme) {
+		return permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)
+	}
+	if o, err := storeOutput("vacant", loc); o != nil || err != nil {
+		if err == nil {
+			err = o.Vacant()
+		}
+		return err
+	}
+	path, err := localPath(loc.Path)
+	if err != nil {
+		return err
+	}
+	return checkPrevious(path, loc.Mode)
 }

@@ -22,27 +22,27 @@ import (
 )
 
 // pair is a shared output, as seen by its executors and its master.
-type pair struct{ joined, adopted Output }
+type pair struct{ joinedOutput, adoptedOutput Output }
 
 func openShared(job string, loc plan.Location) (Output, error) {
 	if err := Stage(job, loc); err != nil {
 		return nil, err
 	}
-	joined, err := JoinOutput(job, loc)
+	joinedOutput, err := JoinOutput(job, loc)
 	if err != nil {
 		return nil, err
 	}
-	adopted, err := AdoptOutput(job, loc)
-	return &pair{joined, adopted}, err
+	adoptedOutput, err := AdoptOutput(job, loc)
+	return &pair{joinedOutput, adoptedOutput}, err
 }
 
 func (p *pair) Create(attempt string, partition int) (*PartWriter, error) {
-	return p.joined.Create(attempt, partition)
+	return p.joinedOutput.Create(attempt, partition)
 }
 func (p *pair) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	return p.adopted.Publish(parts, quarantine...)
+	return p.adoptedOutput.Publish(parts, quarantine...)
 }
-func (p *pair) Abort() error { return p.adopted.Abort() }
+func (p *pair) Abort() error { return p.adoptedOutput.Abort() }
 
 func at(path string) plan.Location { return plan.Location{Path: path, Suffix: ".txt"} }
 
@@ -449,9 +449,9 @@ func TestJoinedOutput(t *testing.T) {
 	must(t, o.Abort())
 	open, err := o.Create("b", 0)
 	must(t, err)
-	adopted, err := AdoptOutput("job-1", at(path))
+	adoptedOutput, err := AdoptOutput("job-1", at(path))
 	must(t, err)
-	must(t, adopted.Abort())
+	must(t, adoptedOutput.Abort())
 	_, err = o.Create("c", 0)
 	faulttest.Want(t, err, fault.Retryable, "not visible")
 	if _, err := open.Commit(); err == nil {

@@ -138,7 +138,7 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 		last := len(below) - 1
 		switch {
 		case excluded(f.Name):
-		case f.Name != pattern && (slices.ContainsFunc(below[:last], named.LeavesOutDir) || named.LeavesOut(below[last])):
+		case f.Name != pattern && (slices.ContainsFunc(below[:last], named.IgnoresDir) || named.Ignores(below[last])):
 			out.leaveOut(f.Name)
 		default:
 			out.files = append(out.files, file{Info: f})

@@ -117,11 +117,11 @@ func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 	return s.Output(jobID, loc)
 }
 
-// written is an output in a store for an executor, which only creates parts.
-type written struct{ StoreOutput }
+// executorOutput is an output in a store for an executor, which only creates parts.
+type executorOutput struct{ StoreOutput }
 
-func (written) Publish([]plan.Part, ...plan.Part) error {
+func (executorOutput) Publish([]plan.Part, ...plan.Part) error {
 	return permanentf("only a master can publish the output of a cluster's job, not an executor")
 }
 
-func (written) Abort() error { return nil }
+func (executorOutput) Abort() error { return nil }

@@ -113,7 +113,7 @@ func TestTempDirRaces(t *testing.T) {
 }
 
 // TempDir's parent directories are removed with it if TempDir made them, unless they are in use.
-func TestTempDirTakesItsParentsAlong(t *testing.T) {
+func TestTempDirRemovesItsParents(t *testing.T) {
 	parent := t.TempDir()
 	_, first, err := TempDir(filepath.Join(parent, "a/b"))
 	must(t, err)

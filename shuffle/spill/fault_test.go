@@ -131,7 +131,7 @@ func (b *bench) onDisk(damage func(path string) error) error {
 var errWhole = errors.New("all was read")
 
 // extents returns where the extents of small are in a file that has nothing else.
-func extents(t *testing.T, b *bench) (out []stretch) {
+func extents(t *testing.T, b *bench) (out []span) {
 	t.Helper()
 	err := b.run(func(f *File) error {
 		run, err := spill(f, small())
@@ -139,7 +139,7 @@ func extents(t *testing.T, b *bench) (out []stretch) {
 			return err
 		}
 		for _, e := range run.extents {
-			out = append(out, stretch{e.Offset, e.Length()})
+			out = append(out, span{e.Offset, e.Length()})
 		}
 		return nil
 	})
@@ -192,8 +192,8 @@ func TestCuts(t *testing.T) {
 	}
 }
 
-// TestDamageOnTheWayIsReadAgain goes on when a frame, or an end mark, is whole at the second read.
-func TestDamageOnTheWayIsReadAgain(t *testing.T) {
+// TestTransientDamageIsReadAgain goes on when a frame, or an end mark, is whole at the second read.
+func TestTransientDamageIsReadAgain(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	for _, e := range extents(t, b) {
 		for _, at := range []int64{e.offset, e.offset + 100, e.offset + 40_000, e.offset + e.length - 1, e.offset + e.length - 30} {

@@ -11,11 +11,11 @@ const pageBytes = 4 << 10
 
 // space knows which bytes of a file are free.
 type space struct {
-	end   int64     // of all bytes that were ever taken
-	holes []stretch // free stretches below it, by offset; no two are adjacent
+	end   int64  // of all bytes that were ever taken
+	holes []span // free stretches below it, by offset; no two are adjacent
 }
 
-type stretch struct{ offset, length int64 }
+type span struct{ offset, length int64 }
 
 // take returns the offset of that many free bytes: the first hole that is large enough, or the end.
 func (s *space) take(bytes int64) int64 {
@@ -40,8 +40,8 @@ func (s *space) take(bytes int64) int64 {
 
 // give frees bytes that were taken at offset.
 func (s *space) give(offset, bytes int64) {
-	hole := stretch{offset, pages(bytes)}
-	i, _ := slices.BinarySearchFunc(s.holes, hole, func(a, b stretch) int { return cmp.Compare(a.offset, b.offset) })
+	hole := span{offset, pages(bytes)}
+	i, _ := slices.BinarySearchFunc(s.holes, hole, func(a, b span) int { return cmp.Compare(a.offset, b.offset) })
 	if i < len(s.holes) && hole.offset+hole.length == s.holes[i].offset {
 		hole.length += s.holes[i].length
 		s.holes = slices.Delete(s.holes, i, i+1)

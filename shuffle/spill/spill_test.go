@@ -294,7 +294,7 @@ func TestMemoryIsCounted(t *testing.T) {
 func TestSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s space
-		var taken []stretch
+		var taken []span
 		for range rapid.IntRange(0, 60).Draw(t, "steps") {
 			if len(taken) > 0 && rapid.Bool().Draw(t, "give") {
 				i := rapid.IntRange(0, len(taken)-1).Draw(t, "which")
@@ -302,7 +302,7 @@ func TestSpace(t *testing.T) {
 				taken = append(taken[:i], taken[i+1:]...)
 			} else {
 				n := rapid.Int64Range(1, 5*pageBytes).Draw(t, "bytes")
-				taken = append(taken, stretch{s.take(n), n})
+				taken = append(taken, span{s.take(n), n})
 			}
 			used := int64(0)
 			for i, a := range taken {

@@ -69,7 +69,7 @@ func (w *Writer) flush() error {
 	if len(w.frames) == 0 {
 		return nil
 	}
-	if err := w.settle(); err != nil {
+	if err := w.awaitWrite(); err != nil {
 		return err
 	}
 	f := w.file
@@ -87,8 +87,8 @@ func (w *Writer) flush() error {
 	return nil
 }
 
-// settle waits for the pending write. If the write fails or the coroutine is cancelled, the run is lost.
-func (w *Writer) settle() error {
+// awaitWrite waits for the pending write. If the write fails or the coroutine is cancelled, the run is lost.
+func (w *Writer) awaitWrite() error {
 	if w.flight == nil {
 		return nil
 	}
@@ -107,7 +107,7 @@ func (w *Writer) Close() (*Run, error) {
 		return nil, w.err
 	}
 	if w.err = w.flush(); w.err == nil {
-		w.err = w.settle()
+		w.err = w.awaitWrite()
 	}
 	if w.err != nil {
 		return nil, w.err

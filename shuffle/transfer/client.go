@@ -75,7 +75,7 @@ func (c *Client) Fetch(ctx context.Context, worker string, q shuffle.Query) (io.
 		return nil, 0, err
 	}
 	if response.StatusCode != http.StatusOK || response.ContentLength < 0 {
-		return nil, 0, complaint(response)
+		return nil, 0, responseError(response)
 	}
 	return response.Body, response.ContentLength, nil
 }
@@ -88,7 +88,7 @@ func (c *Client) Verify(ctx context.Context, worker string, exchange, partition 
 		return err
 	}
 	if response.StatusCode != http.StatusNoContent {
-		return complaint(response)
+		return responseError(response)
 	}
 	return response.Body.Close()
 }
@@ -108,8 +108,8 @@ func (c *Client) get(ctx context.Context, url string) (*http.Response, error) {
 	return c.transport.RoundTrip(request)
 }
 
-// complaint returns the message of an unexpected response as an error, and closes the response.
-func complaint(response *http.Response) error {
+// responseError returns the message of an unexpected response as an error, and closes the response.
+func responseError(response *http.Response) error {
 	defer response.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxReasonBytes))
 	if err != nil {

@@ -30,7 +30,7 @@ func wantLost(t *testing.T, err error, text string, attempts ...string) {
 // A byte that is flipped on the wire, of the blocks or of HTTP around them, shows in no result.
 func TestFlippedOnTheWire(t *testing.T) {
 	// Only the timeout ends a try whose Content-Length has grown. Other tries may time out on a busy machine, so retrying never ends.
-	b := newBench(t, 40, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, Patience: time.Hour})
+	b := newBench(t, 40, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, RetryTimeout: time.Hour})
 	_, _, whole := b.get(allBlocks)
 	for at := 0; at < len(whole)+200; at += 7 {
 		flipped := false
@@ -113,7 +113,7 @@ func TestServerGone(t *testing.T) {
 
 // A worker that sends too slowly to wait for.
 func TestSlowServer(t *testing.T) {
-	b := newBench(t, 10, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, Patience: time.Nanosecond})
+	b := newBench(t, 10, 10, shuffle.Config{TryTimeout: 100 * time.Millisecond, RetryTimeout: time.Nanosecond})
 	slow := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Length", "100000")
 		for r.Context().Err() == nil {

@@ -38,7 +38,7 @@ func (b *bench) get(path string) (status int, header http.Header, body []byte) {
 const allBlocks = "/v1/jobs/job/shuffle/1/0-3?attempts=a0,a1,a2"
 
 // However a stream is asked for, its stretches make up the whole, and each ends with a whole unit.
-func TestStretches(t *testing.T) {
+func TestRanges(t *testing.T) {
 	b := newBench(t, 5000, 100, shuffle.Config{})
 	_, header, whole := b.get(allBlocks)
 	if n := header.Get("Content-Length"); n != fmt.Sprint(len(whole)) || len(whole) < 3*5000*100 {

@@ -196,7 +196,7 @@ func (b *bench) readOn(c *coro.Coroutine, address string) error {
 }
 
 // fewestTries is for tests in which every try fails. No try times out, so the error does not depend on the machine's load.
-var fewestTries = shuffle.Config{TryTimeout: time.Hour, Patience: time.Nanosecond}
+var fewestTries = shuffle.Config{TryTimeout: time.Hour, RetryTimeout: time.Nanosecond}
 
 func mustRead(t testing.TB, path string) []byte {
 	t.Helper()

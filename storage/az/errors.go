@@ -82,8 +82,8 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	switch {
 	case status == http.StatusForbidden || status == http.StatusUnauthorized:
 		return fault.WithClass(fault.User, fmt.Errorf("%s: Azure refuses (%s): %s", where, answer.ErrorCode, c.refusal(need, code, answer.RawResponse.Header)))
-	case retry.Status(status):
-		return retry.Passing(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), retry.After(answer.RawResponse.Header))
+	case retry.IsTransientStatus(status):
+		return retry.Transient(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), retry.After(answer.RawResponse.Header))
 	}
 	return permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
 }

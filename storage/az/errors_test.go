@@ -115,8 +115,8 @@ func TestClockIsOff(t *testing.T) {
 	}
 }
 
-// TestPassing lets a store fail for a minute.
-func TestPassing(t *testing.T) {
+// TestTransient lets a store fail for a minute.
+func TestTransient(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin := time.Now()
 		store, err := newClient(account{name: "acc", endpoint: "https://acc.example", key: secret}, "box", &http.Client{Transport: answers(func(r *http.Request) (*http.Response, error) {

@@ -23,7 +23,7 @@ const Mark = "\xef\xbb\xbf"
 // Plain reports whether a file is text that can be read from any line on: not compressed, with ASCII's line ends, and
 // with lines that end in \n. Unknown content counts as such a text. more says that the file continues after head.
 func Plain(head []byte, more bool) bool {
-	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes && !ReturnsOnly(head, more) && Foreign(head) == ""
+	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes && !ReturnsOnly(head, more) && NotText(head) == ""
 }
 
 // Multiline reports whether the records of a JSON text go over several lines: it is one array, or its first line does not end what it begins.

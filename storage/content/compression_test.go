@@ -88,7 +88,7 @@ func TestPackingOf(t *testing.T) {
 	}
 }
 
-func TestForeign(t *testing.T) {
+func TestNotText(t *testing.T) {
 	tar := make([]byte, 512)
 	copy(tar, "towns.txt")
 	copy(tar[257:], "ustar\x0000")
@@ -106,7 +106,7 @@ func TestForeign(t *testing.T) {
 		"":                          "",
 		"name,size\n":               "",
 	} {
-		if got := content.Foreign([]byte(head)); !strings.Contains(got, words) || (words == "") != (got == "") {
+		if got := content.NotText([]byte(head)); !strings.Contains(got, words) || (words == "") != (got == "") {
 			t.Errorf("%.20q is %q, want %q", head, got, words)
 		}
 	}

@@ -33,7 +33,7 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 		answer, err = c.send(ctx, r) //nolint:bodyclose // the caller closes it
 		return err
 	})
-	if e, ok := errors.AsType[*refusal](err); ok && e.status == http.StatusRequestedRangeNotSatisfiable {
+	if e, ok := errors.AsType[*apiError](err); ok && e.status == http.StatusRequestedRangeNotSatisfiable {
 		return http.NoBody, nil // the object ends before the offset
 	}
 	if err != nil {

@@ -27,10 +27,10 @@ const (
 // credentials are those of this process. They are looked up when the first request needs them, and again after they were refused: a user may
 // have logged in since then.
 type credentials struct {
-	mu      sync.Mutex
-	tokens  oauth2.TokenSource
-	project string // which pays for requests, if the credentials name one
-	passing bool   // whether the last request for a token has failed for a moment only
+	mu        sync.Mutex
+	tokens    oauth2.TokenSource
+	project   string // which pays for requests, if the credentials name one
+	transient bool   // whether the last request for a token has failed for a moment only
 }
 
 // sign adds a token to a request.
@@ -42,10 +42,10 @@ func (c *credentials) sign(r *http.Request) error {
 			return fault.OfMachine(err)
 		}
 	}
-	c.passing = false
+	c.transient = false
 	token, err := c.tokens.Token()
 	if err != nil {
-		if !c.passing {
+		if !c.transient {
 			c.tokens = nil
 		}
 		return c.explain(err)
@@ -66,9 +66,9 @@ func (c *credentials) forget() {
 
 // explain returns the error of a request for a token. Its text may come from anywhere, so that secrets are taken out and nothing is wrapped.
 func (c *credentials) explain(err error) error {
-	text := errors.New(hide(err.Error()))
-	if c.passing {
-		return retry.Passing(fmt.Errorf("get a token: %w", text), 0)
+	text := errors.New(redact(err.Error()))
+	if c.transient {
+		return retry.Transient(fmt.Errorf("get a token: %w", text), 0)
 	}
 	if _, ok := errors.AsType[*noAccount](err); ok {
 		return fault.OfMachine(err)
@@ -92,7 +92,7 @@ func (c *credentials) find() error {
 	case !errors.Is(err, fs.ErrNotExist):
 		return permanentf("read the credentials of gcloud: %w", err)
 	}
-	c.tokens = oauth2.ReuseTokenSource(nil, &machine{credentials: c})
+	c.tokens = oauth2.ReuseTokenSource(nil, &metadataSource{credentials: c})
 	c.project = os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT")
 	return nil
 }
@@ -116,10 +116,10 @@ func (c *credentials) read(path string, text []byte) error {
 		return permanentf("%s: this is not a file with credentials: it has to be JSON, as gcloud writes it", path)
 	}
 	// Tokens are fetched for as long as the process runs, whatever becomes of the request that was the first.
-	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Transport: c, Timeout: oneTry})
+	ctx := context.WithValue(context.Background(), oauth2.HTTPClient, &http.Client{Transport: c, Timeout: tryTimeout})
 	found, err := google.CredentialsFromJSONWithTypeAndParams(ctx, text, file.Type, google.CredentialsParams{Scopes: []string{scope}})
 	if err != nil {
-		return permanentf("%s: %w", path, errors.New(hide(err.Error())))
+		return permanentf("%s: %w", path, errors.New(redact(err.Error())))
 	}
 	c.tokens = found.TokenSource
 	if c.project = os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"); c.project == "" {
@@ -131,6 +131,6 @@ func (c *credentials) read(path string, text []byte) error {
 // RoundTrip sends a request for a token. It notes whether a failure may pass, which the errors of the token's source do not tell.
 func (c *credentials) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := http.DefaultTransport.RoundTrip(r)
-	c.passing = err != nil || retry.Status(answer.StatusCode)
+	c.transient = err != nil || retry.IsTransientStatus(answer.StatusCode)
 	return answer, err
 }

@@ -15,22 +15,22 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// maxRefusal is how much of the text of an error is read.
-const maxRefusal = 64 << 10
+// maxErrorBytes is how much of the text of an error is read.
+const maxErrorBytes = 64 << 10
 
-// refusal is an answer that is not a success.
-type refusal struct {
+// apiError is an answer that is not a success.
+type apiError struct {
 	status  int
 	code    string // such as forbidden in the JSON API and NoSuchUpload in the XML API
 	message string
 }
 
-func (e *refusal) Error() string { return e.message }
+func (e *apiError) Error() string { return e.message }
 
-// readRefusal reads what the store says of an error. Both APIs, and what stands before them, may have their say.
-func readRefusal(r *http.Response) *refusal {
-	e := &refusal{status: r.StatusCode}
-	text, _ := io.ReadAll(io.LimitReader(r.Body, maxRefusal)) //nolint:errcheck // the status says enough if the text is cut
+// readAPIError reads what the store says of an error. Both APIs, and what stands before them, may have their say.
+func readAPIError(r *http.Response) *apiError {
+	e := &apiError{status: r.StatusCode}
+	text, _ := io.ReadAll(io.LimitReader(r.Body, maxErrorBytes)) //nolint:errcheck // the status says enough if the text is cut
 	var inJSON struct {
 		Error struct {
 			Message string
@@ -54,15 +54,15 @@ func readRefusal(r *http.Response) *refusal {
 	if e.message == "" {
 		e.message = r.Status
 	}
-	e.message = hide(e.message)
+	e.message = redact(e.message)
 	return e
 }
 
 // secret matches what may be a token or a key.
 var secret = regexp.MustCompile(`[\w.~+=-]{60,}`)
 
-// hide removes what may be a secret from a text that somebody else has written, and shortens it.
-func hide(text string) string {
+// redact removes what may be a secret from a text that somebody else has written, and shortens it.
+func redact(text string) string {
 	const most = 1000
 	text = secret.ReplaceAllString(text, "(hidden)") // before the text is cut, which could leave the beginning of a secret
 	if len(text) > most {
@@ -71,9 +71,9 @@ func hide(text string) string {
 	return text
 }
 
-// passes tells whether a further try may succeed. Some limits on requests have the status of missing rights.
-func (e *refusal) passes() bool {
-	return retry.Status(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
+// isTransient tells whether a further try may succeed. Some limits on requests have the status of missing rights.
+func (e *apiError) isTransient() bool {
+	return retry.IsTransientStatus(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
 }
 
 // explain makes an error of a request one that says what to do.
@@ -82,8 +82,8 @@ func (c *client) explain(r request, err error) error {
 		return nil
 	}
 	name := "gs://" + c.bucket + "/" + r.key
-	e, ok := errors.AsType[*refusal](err)
-	if !ok || e.passes() {
+	e, ok := errors.AsType[*apiError](err)
+	if !ok || e.isTransient() {
 		return fmt.Errorf("%s: %w", name, err)
 	}
 	switch {

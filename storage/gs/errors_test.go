@@ -67,7 +67,7 @@ var secretToken = "ya29." + strings.Repeat("x1-_", 40)
 // answering returns a client with credentials whose store gives these answers.
 func answering(all ...reply) *client {
 	tokens := oauth2.StaticTokenSource(&oauth2.Token{AccessToken: secretToken})
-	return &client{bucket: "b", endpoint: everywhere, http: &http.Client{Transport: (*answers)(&all)}, credentials: &credentials{tokens: tokens}}
+	return &client{bucket: "b", endpoint: defaultEndpoint, http: &http.Client{Transport: (*answers)(&all)}, credentials: &credentials{tokens: tokens}}
 }
 
 func TestErrors(t *testing.T) {

@@ -35,11 +35,11 @@ type client struct {
 	credentials *credentials // nil: none are sent
 }
 
-// everywhere is the endpoint of all buckets.
-const everywhere = "https://storage.googleapis.com"
+// defaultEndpoint is the endpoint of all buckets.
+const defaultEndpoint = "https://storage.googleapis.com"
 
 func open(_ context.Context, bucket string, options url.Values) (object.Client, error) {
-	c := &client{bucket: bucket, endpoint: everywhere, http: &http.Client{Transport: transport.New("gs", nil)}}
+	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
 	anonymous := false
 	if text := options.Get("anonymous"); text != "" {
 		var err error

@@ -17,10 +17,10 @@ import (
 const (
 	// maxAnswer is how large an answer may be that is read as a whole. The largest is a page of 1,000 names of 1,024 bytes.
 	maxAnswer = 16 << 20
-	// oneTry is how long a try may take, in addition to what the bytes that it sends need.
-	oneTry = time.Minute
-	// slowest is the speed at which these are expected to go at least, in bytes a second.
-	slowest = 64 << 10
+	// tryTimeout is how long a try may take, in addition to what the bytes that it sends need.
+	tryTimeout = time.Minute
+	// minBytesPerSecond is the speed at which these are expected to go at least, in bytes a second.
+	minBytesPerSecond = 64 << 10
 )
 
 // request is a request about a key, or about all keys with a prefix.
@@ -42,7 +42,7 @@ func escape(name string) string { return strings.ReplaceAll(url.QueryEscape(name
 // call sends a request, again if it fails for a moment, and returns the whole answer.
 func (c *client) call(ctx context.Context, r request) (body []byte, header http.Header, err error) {
 	err = retry.Do(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, oneTry+time.Duration(len(r.body)/slowest)*time.Second)
+		ctx, cancel := context.WithTimeout(ctx, tryTimeout+time.Duration(len(r.body)/minBytesPerSecond)*time.Second)
 		defer cancel()
 		answer, err := c.send(ctx, r)
 		if err != nil {
@@ -88,9 +88,9 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 		return answer, nil
 	}
 	defer answer.Body.Close()
-	refused := readRefusal(answer)
-	if refused.passes() {
-		return nil, retry.Passing(refused, retry.After(answer.Header))
+	refused := readAPIError(answer)
+	if refused.isTransient() {
+		return nil, retry.Transient(refused, retry.After(answer.Header))
 	}
 	if refused.status == http.StatusUnauthorized && c.credentials != nil {
 		c.credentials.forget()
@@ -104,7 +104,7 @@ func (c *client) noAnswer(err error) error {
 		err = e.Err
 	}
 	where := c.endpoint
-	if where != everywhere {
+	if where != defaultEndpoint {
 		where += ", where STORAGE_EMULATOR_HOST says that the store is"
 	}
 	return fmt.Errorf("no answer from %s: %w", where, err)

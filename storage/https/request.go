@@ -74,8 +74,8 @@ func unreachable(host string, err error) error {
 func refused(answer *http.Response) error {
 	err := fmt.Errorf("the server answers %s", answer.Status)
 	switch status := answer.StatusCode; {
-	case retry.Status(status):
-		return retry.Passing(err, retry.After(answer.Header))
+	case retry.IsTransientStatus(status):
+		return retry.Transient(err, retry.After(answer.Header))
 	case status == http.StatusPreconditionFailed, status == http.StatusRequestedRangeNotSatisfiable:
 		return object.ErrChanged
 	case status == http.StatusUnauthorized, status == http.StatusForbidden, status == http.StatusProxyAuthRequired:

@@ -32,7 +32,7 @@ func (s *slow) RoundTrip(*http.Request) (*http.Response, error) {
 type late struct{}
 
 func (late) Read([]byte) (int, error) {
-	time.Sleep(2 * retry.Patience)
+	time.Sleep(2 * retry.MaxElapsed)
 	return 0, io.ErrUnexpectedEOF
 }
 

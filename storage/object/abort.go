@@ -64,8 +64,8 @@ func (o *output) fence(ctx context.Context, version string) error {
 	return err
 }
 
-// recall removes the job's manifest if the parts that it names were removed. Then the error is errEnded.
-func (o *output) recall(ctx context.Context) error {
+// retractManifest removes the job's manifest if the parts that it names were removed. Then the error is errEnded.
+func (o *output) retractManifest(ctx context.Context) error {
 	m, version, err := o.readManifest(ctx)
 	if err != nil || m.Job != o.jobID {
 		return err

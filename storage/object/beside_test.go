@@ -31,17 +31,17 @@ func TestQuarantine(t *testing.T) {
 		if mode == plan.Replace {
 			want = ""
 		}
-		var aside []plan.Part
+		var quarantine []plan.Part
 		for task, text := range []string{strings.Repeat("a line\n", 10), fmt.Sprintln("the last of", job)} {
 			p, err := write(o, attempt(job, task, 1)+"-quarantine", task, text)
 			if err != nil {
 				t.Fatal(err)
 			}
-			aside = append(aside, p)
+			quarantine = append(quarantine, p)
 			want += text
 		}
 		adopted, err := storage.AdoptOutput(job, b.location(mode))
-		if err = errors.Join(err, adopted.Publish(parts, aside...), adopted.Publish(parts, aside...)); err != nil {
+		if err = errors.Join(err, adopted.Publish(parts, quarantine...), adopted.Publish(parts, quarantine...)); err != nil {
 			t.Fatal(err)
 		}
 		text, _ := b.text(t, "dir/out/_quarantine.jsonl")

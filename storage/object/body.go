@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// maxCuts is how many bodies in a row may end too early, each after few bytes.
-	maxCuts = 10
-	// fewBytes is how much a body has to bring to count as progress.
-	fewBytes = 64 << 10
+	// maxTruncations is how many bodies in a row may end too early, each after few bytes.
+	maxTruncations = 10
+	// minProgressBytes is how much a body has to bring to count as progress.
+	minProgressBytes = 64 << 10
 	// firstPause and longestPause bound the backoff between these bodies. Together the pauses last at least 40 seconds.
 	firstPause   = 200 * time.Millisecond
 	longestPause = 20 * time.Second
@@ -24,10 +24,10 @@ type body struct {
 	source  *source
 	at, end int64
 
-	open   io.ReadCloser // nil: the next read sends a request
-	got    int64         // since the last cut
-	cuts   int           // in a row, each after few bytes
-	pauses backoff.Backoff
+	open        io.ReadCloser // nil: the next read sends a request
+	got         int64         // since the last cut
+	truncations int           // in a row, each after few bytes
+	pauses      backoff.Backoff
 }
 
 func (f *source) body(at, end int64) *body {
@@ -67,16 +67,16 @@ func (b *body) Read(p []byte) (int, error) {
 
 // pause waits before the next request. It returns an error if there should be none.
 func (b *body) pause(why error) error {
-	if b.got >= fewBytes {
-		b.cuts = 0
+	if b.got >= minProgressBytes {
+		b.truncations = 0
 		b.pauses.Reset()
 	}
 	b.got = 0
-	if b.cuts++; b.cuts > maxCuts {
+	if b.truncations++; b.truncations > maxTruncations {
 		if errors.Is(why, io.EOF) {
 			why = io.ErrUnexpectedEOF
 		}
-		return fmt.Errorf("the store ended its answer too early %d times, last at byte %d of %d: %w", maxCuts, b.at, b.source.in.Size, why)
+		return fmt.Errorf("the store ended its answer too early %d times, last at byte %d of %d: %w", maxTruncations, b.at, b.source.in.Size, why)
 	}
 	return b.pauses.Wait(b.source.ctx)
 }

@@ -41,7 +41,7 @@ func (o *output) clean(ctx context.Context) error {
 	if holder.Job == o.jobID { // the master of another job may have found this reservation
 		mode = holder.Mode
 	}
-	left := o.leftParts(there, m, mode, reserved)
+	left := o.orphanedParts(there, m, mode, reserved)
 	aborted := holder.Aborted && !o.isPublished(m) && len(left) > 0
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
@@ -54,7 +54,7 @@ func (o *output) clean(ctx context.Context) error {
 		return err
 	}
 	if aborted {
-		if err := o.recall(ctx); err != nil && !errors.Is(err, errEnded) {
+		if err := o.retractManifest(ctx); err != nil && !errors.Is(err, errEnded) {
 			return err
 		}
 	}
@@ -80,13 +80,13 @@ func (o *output) clean(ctx context.Context) error {
 	return o.clean(ctx)
 }
 
-// leftParts returns the keys of files that do not count. If the output is not reserved, only those of this job are certain.
-func (o *output) leftParts(there contents, m manifest.Manifest, mode plan.Mode, reserved bool) (keys []string) {
+// orphanedParts returns the keys of files that do not count. If the output is not reserved, only those of this job are certain.
+func (o *output) orphanedParts(there contents, m manifest.Manifest, mode plan.Mode, reserved bool) (keys []string) {
 	named := namesIn(m)
 	replaced := reserved && mode == plan.Replace && m.Job == o.jobID
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
-		left := old || there.isLeft(name, named)
+		left := old || there.isOrphan(name, named)
 		switch name {
 		case manifest.Name:
 			left = false

@@ -56,8 +56,8 @@ func (c *contents) add(name string, f Object, own string) {
 	}
 }
 
-// isLeft reports whether a job has left a file without making it count. named are the names in the manifest.
-func (c *contents) isLeft(name string, named map[string]bool) bool {
+// isOrphan reports whether a job has left a file without making it count. named are the names in the manifest.
+func (c *contents) isOrphan(name string, named map[string]bool) bool {
 	if _, complete := c.files[manifestName]; name == manifest.QuarantineName && !complete {
 		return true
 	}
@@ -102,7 +102,7 @@ func (o *output) vacant(ctx context.Context) (version string, err error) {
 	if err := o.check(c, namesIn(m)); err != nil {
 		return "", err
 	}
-	return version, m.CheckAlike(o.name.String(), o.loc)
+	return version, m.CheckCompatible(o.name.String(), o.loc)
 }
 
 // check returns an error if the job may not change what is there: see storage/previous.go.
@@ -110,7 +110,7 @@ func (o *output) check(c contents, named map[string]bool) error {
 	const verb = "output %s exists, and the job may not %s it: %s"
 	there := false
 	for _, name := range slices.Sorted(maps.Keys(c.files)) {
-		if c.isLeft(name, named) {
+		if c.isOrphan(name, named) {
 			continue
 		}
 		there = true

@@ -47,7 +47,7 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 		if err != nil {
 			return nil, nil, err
 		}
-		objects, again, err := l.settle(ctx, objects, before)
+		objects, again, err := l.dropUnpublished(ctx, objects, before)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -144,7 +144,7 @@ func (l *listing) read(ctx context.Context) error {
 				return nil
 			}
 			prefix, from, after = dir, Cursor{}, "" // pass over names such as texts-old
-		} else if end := l.passOver(after); end > after {
+		} else if end := l.skippableUntil(after); end > after {
 			from.After, after = end, end
 		}
 	}
@@ -168,8 +168,8 @@ const lastName = "\U0010FFFD"
 // beforeReserved follows all names that come before reservedName.
 const beforeReserved = stagingName + "fletcg" + lastName
 
-// passOver returns the end of the largest directory with a key in which nothing has to be looked at. It is empty if there is none.
-func (l *listing) passOver(key string) string {
+// skippableUntil returns the end of the largest directory with a key in which nothing has to be looked at. It is empty if there is none.
+func (l *listing) skippableUntil(key string) string {
 	for i := len(l.fixedDirectory()); ; {
 		n := strings.IndexByte(key[i:], '/')
 		if n < 0 {
@@ -227,7 +227,7 @@ func within(p *glob.Pattern, dir string) (in bool, ignored string) {
 		switch {
 		case !enters && !p.Matches(dir[:i-1]):
 			return false, ""
-		case p.LeavesOutDir(name):
+		case p.IgnoresDir(name):
 			return false, dir[:i]
 		case !enters:
 			return false, ""
@@ -244,14 +244,14 @@ func (l *listing) add(o Object, covers func(key string) bool) {
 	case o.Key == l.name.key:
 		l.exact = &o
 	case strings.HasPrefix(o.Key, dir):
-		l.sift(&l.below, everything, dir, o)
+		l.addIfMatch(&l.below, everything, dir, o)
 	case l.glob != nil && strings.HasPrefix(o.Key, l.base):
-		l.sift(&l.matches, l.glob, l.base, o)
+		l.addIfMatch(&l.matches, l.glob, l.base, o)
 	}
 }
 
-// sift adds an object to others if it matches a pattern, and is neither hidden nor something that is no data.
-func (l *listing) sift(to *[]Object, p *glob.Pattern, base string, o Object) {
+// addIfMatch adds an object to others if it matches a pattern, and is neither hidden nor something that is no data.
+func (l *listing) addIfMatch(to *[]Object, p *glob.Pattern, base string, o Object) {
 	end := strings.LastIndexByte(o.Key, '/') + 1
 	if dir := o.Key[:end]; dir != l.last.name || end == 0 {
 		in, ignored := within(p, dir[len(base):])
@@ -262,7 +262,7 @@ func (l *listing) sift(to *[]Object, p *glob.Pattern, base string, o Object) {
 	}
 	switch {
 	case !l.last.in || !p.Matches(o.Key[len(base):]):
-	case p.LeavesOut(o.Key[end:]):
+	case p.Ignores(o.Key[end:]):
 		l.leaveOut(o.Key)
 	default:
 		*to = append(*to, o)

@@ -25,7 +25,7 @@ type absent struct {
 func (a *absent) reach(ctx context.Context) error {
 	return retry.Do(ctx, func() error {
 		if back := a.back.Load(); back != nil && time.Now().Before(*back) {
-			return retry.Connection(retry.Silent(ctx, &net.DNSError{IsNotFound: true}))
+			return retry.Connection(retry.NeverReached(ctx, &net.DNSError{IsNotFound: true}))
 		}
 		return nil
 	})

@@ -15,8 +15,8 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// unlist replaces each list among the parts by its files.
-func (o *output) unlist(ctx context.Context, parts []plan.Part) (files []plan.Part, err error) {
+// expandLists replaces each list among the parts by its files.
+func (o *output) expandLists(ctx context.Context, parts []plan.Part) (files []plan.Part, err error) {
 	for _, p := range parts {
 		name, isList := strings.CutSuffix(p.Name, plan.ListMark)
 		if !isList {
@@ -44,8 +44,8 @@ func (o *output) unlist(ctx context.Context, parts []plan.Part) (files []plan.Pa
 	return files, nil
 }
 
-// showPart completes the upload of a committed part, and returns the part's name.
-func (o *output) showPart(ctx context.Context, record Object, p plan.Part) (name string, err error) {
+// completePart completes the upload of a committed part, and returns the part's name.
+func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (name string, err error) {
 	if record.Key == "" {
 		return "", fmt.Errorf("part %s is missing in %s", p.Name, o.name.with(o.staged("")))
 	}
@@ -74,8 +74,8 @@ func (o *output) showPart(ctx context.Context, record Object, p plan.Part) (name
 	return c.Part, o.complete(ctx, o.key(c.Part), c, Condition{Absent: true})
 }
 
-// showQuarantine puts the records together that attempts have set aside, after those that are there already.
-func (o *output) showQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
+// completeQuarantine puts the records together that attempts have set aside, after those that are there already.
+func (o *output) completeQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
 	if len(parts) == 0 || m.Quarantine == nil {
 		return nil
 	}

@@ -25,7 +25,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	ctx := context.Background()
 	m, version, err := o.readManifest(ctx)
 	for tries := 0; err == nil && !o.isPublished(m); tries++ {
-		next, failed := o.show(ctx, m, version, parts, quarantine)
+		next, failed := o.commitParts(ctx, m, version, parts, quarantine)
 		if failed == nil {
 			m = next
 			break
@@ -36,7 +36,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		}
 	}
 	if err == nil && o.loc.Mode != plan.Create {
-		if err = o.showQuarantine(ctx, m, quarantine); errors.Is(err, ErrNotFound) { // it was done, and what had been staged was removed
+		if err = o.completeQuarantine(ctx, m, quarantine); errors.Is(err, ErrNotFound) { // it was done, and what had been staged was removed
 			err = nil
 		}
 	}
@@ -58,13 +58,13 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 	return m.Job == o.jobID || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
 }
 
-// show makes the parts appear, and then count. m is the manifest that is there, in this version.
-func (o *output) show(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
+// commitParts makes the parts appear, and then count. m is the manifest that is there, in this version.
+func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
 	there, err := o.unchanged(ctx, m, version)
 	if err != nil {
 		return m, err
 	}
-	files, err := o.unlist(ctx, parts)
+	files, err := o.expandLists(ctx, parts)
 	if err != nil {
 		return m, err
 	}
@@ -73,7 +73,7 @@ func (o *output) show(ctx context.Context, m manifest.Manifest, version string, 
 	g.SetLimit(parallel)
 	for i, p := range files {
 		g.Go(func() (err error) {
-			names[i], err = o.showPart(within, there.staged[p.Name], p)
+			names[i], err = o.completePart(within, there.staged[p.Name], p)
 			return err
 		})
 	}
@@ -89,7 +89,7 @@ func (o *output) show(ctx context.Context, m manifest.Manifest, version string, 
 	next := manifest.New(o.jobID, func(i int) string { return names[i] }, files, quarantine)
 	switch o.loc.Mode {
 	case plan.Create:
-		err = o.showQuarantine(ctx, next, quarantine)
+		err = o.completeQuarantine(ctx, next, quarantine)
 	case plan.Append:
 		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
 	}
@@ -104,7 +104,7 @@ func (o *output) show(ctx context.Context, m manifest.Manifest, version string, 
 	}
 	if err == nil {
 		if _, err = o.held(ctx); errors.Is(err, errEnded) {
-			err = o.recall(ctx)
+			err = o.retractManifest(ctx)
 		}
 	}
 	return next, err

@@ -64,12 +64,12 @@ func outputOf(part string) string {
 	}
 }
 
-// settle leaves out those objects that do not count, because a job is publishing or replacing their output. If something has changed since
+// dropUnpublished leaves out those objects that do not count, because a job is publishing or replacing their output. If something has changed since
 // the listing began, it returns again.
 //
 // An output has not changed if its manifest has the same version after the listing as at a moment before it, and there is no reservation at
 // both times. The first moment is one that before tells, unless the listing itself has begun with it.
-func (l *listing) settle(ctx context.Context, objects []Object, before versions) (settled []Object, again bool, err error) {
+func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before versions) (settled []Object, again bool, err error) {
 	if len(objects) == 1 && objects[0].Key == l.name.key {
 		return objects, false, nil
 	}
@@ -119,8 +119,8 @@ func (l *listing) settle(ctx context.Context, objects []Object, before versions)
 	return objects, again, nil
 }
 
-// counted are the files of a reserved output that count now.
-type counted struct {
+// visibleFiles are the files of a reserved output that count now.
+type visibleFiles struct {
 	dir     string
 	parts   map[string]bool // those in the manifest
 	others  bool            // files that no job of ours has written count as well
@@ -128,32 +128,32 @@ type counted struct {
 }
 
 // published returns which files of a reserved output count now.
-func (l *listing) published(ctx context.Context, dir string, r reservation) (counted, error) {
+func (l *listing) published(ctx context.Context, dir string, r reservation) (visibleFiles, error) {
 	text, version, err := l.content(ctx, dir+manifestName)
 	if err != nil {
-		return counted{}, err
+		return visibleFiles{}, err
 	}
 	if text == nil && r.Mode != plan.Append {
 		if strings.HasPrefix(l.fixedDirectory(), dir) {
-			return counted{}, permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
+			return visibleFiles{}, permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
 		}
 		l.leaveOut(dir)
-		return counted{}, nil
+		return visibleFiles{}, nil
 	}
 	m := manifest.Parse(text)
-	c := counted{dir: dir, parts: map[string]bool{}, others: r.Mode == plan.Append || m.Job == "", version: version}
+	c := visibleFiles{dir: dir, parts: map[string]bool{}, others: r.Mode == plan.Append || m.Job == "", version: version}
 	for _, p := range m.Parts {
 		c.parts[p.Name] = true
 	}
 	return c, nil
 }
 
-func (c *counted) has(name string) bool {
+func (c *visibleFiles) has(name string) bool {
 	return c.parts[name] || c.others && !isPart(path.Base(name))
 }
 
 // complete reports whether a listing has all parts that it should have.
-func (c *counted) complete(l *listing, objects []Object) bool {
+func (c *visibleFiles) complete(l *listing, objects []Object) bool {
 	for name := range c.parts {
 		if !has(objects, c.dir+name) && l.means(c.dir+name) {
 			return false

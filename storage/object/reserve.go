@@ -44,7 +44,7 @@ func (o *output) Reserve(shared bool) error {
 		return o.reservedError(holder)
 	}
 	var rights errgroup.Group
-	rights.Go(func() error { return o.mayEnd(ctx) })
+	rights.Go(func() error { return o.checkPermissions(ctx) })
 	mine.Previous, err = o.vacant(ctx)
 	if err = cmp.Or(err, o.wrap(rights.Wait())); err != nil {
 		return err
@@ -57,14 +57,14 @@ func (o *output) Reserve(shared bool) error {
 		return o.Reserve(shared)
 	}
 	if err == nil && !fs.ValidPath(o.name.key) {
-		err = o.keepsName(ctx)
+		err = o.checkKeyPreserved(ctx)
 	}
 	return o.wrap(err)
 }
 
-// keepsName gives up the reservation if the store has put it under another name. Stores that keep objects as files make a/b of a//b, so the
+// checkKeyPreserved gives up the reservation if the store has put it under another name. Stores that keep objects as files make a/b of a//b, so the
 // master would not find the parts in the end.
-func (o *output) keepsName(ctx context.Context) error {
+func (o *output) checkKeyPreserved(ctx context.Context) error {
 	page, err := o.client.List(ctx, o.key(reservedName), Cursor{})
 	if err == nil && has(page.Objects, o.key(reservedName)) {
 		return nil
@@ -75,8 +75,8 @@ func (o *output) keepsName(ctx context.Context) error {
 	return errors.Join(err, o.client.Delete(ctx, o.key(reservedName)))
 }
 
-// mayEnd returns an error if the credentials lack a right that only the end of the job needs. Otherwise all its work would be lost.
-func (o *output) mayEnd(ctx context.Context) error {
+// checkPermissions returns an error if the credentials lack a right that only the end of the job needs. Otherwise all its work would be lost.
+func (o *output) checkPermissions(ctx context.Context) error {
 	nothing := o.staged("nothing")
 	_, err := o.client.Unfinished(ctx, nothing)
 	if err == nil {

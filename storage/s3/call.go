@@ -22,13 +22,13 @@ func (c *client) call(ctx context.Context, action, key string, try func(context.
 		case err == nil || ctx.Err() != nil:
 			return err
 		case c.moved(region, err):
-			return retry.Passing(err, 0)
+			return retry.Transient(err, 0)
 		case !renewed && (expired[code(err)] || refused[code(err)]):
 			renewed = true
 			c.credentials.Invalidate() // somebody may have logged in again
-			return retry.Passing(err, 0)
+			return retry.Transient(err, 0)
 		}
-		return passing(err)
+		return markTransient(err)
 	})
 	return c.explain(ctx, action, key, err)
 }
@@ -47,8 +47,8 @@ func (c *client) moved(from string, err error) bool {
 	return true
 }
 
-// passing marks errors that a further try may not have.
-func passing(err error) error {
+// markTransient marks errors that a further try may not have.
+func markTransient(err error) error {
 	if _, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
 		return retry.Connection(err)
 	}
@@ -56,15 +56,15 @@ func passing(err error) error {
 		error
 		RetryableError() bool
 	}](err); ok && e.RetryableError() {
-		return retry.Passing(err, 0) // the clock was off, and the SDK corrects it from now on
+		return retry.Transient(err, 0) // the clock was off, and the SDK corrects it from now on
 	}
 	switch code(err) {
 	case "ConditionalRequestConflict", "OperationAborted", "RequestTimeout", "SlowDown", "InternalError", "ServiceUnavailable":
-		return retry.Passing(err, 0)
+		return retry.Transient(err, 0)
 	}
 	e, ok := errors.AsType[*smithyhttp.ResponseError](err)
-	if ok && (retry.Status(e.Response.StatusCode) || e.Response.StatusCode/100 == 2) { // a success whose text was cut
-		return retry.Passing(err, retry.After(e.Response.Header))
+	if ok && (retry.IsTransientStatus(e.Response.StatusCode) || e.Response.StatusCode/100 == 2) { // a success whose text was cut
+		return retry.Transient(err, retry.After(e.Response.Header))
 	}
 	return err
 }

@@ -68,7 +68,7 @@ func TestUnreachable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		began := time.Now()
 		err := read(t, asked(t, url.Values{"endpoint": {"http://127.0.0.1:1"}}, func(r *http.Request) (*http.Response, error) {
-			return nil, retry.Silent(r.Context(), &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED})
+			return nil, retry.NeverReached(r.Context(), &net.OpError{Op: "dial", Net: "tcp", Err: syscall.ECONNREFUSED})
 		}))
 		if err == nil || !strings.Contains(err.Error(), "can't reach the store at http://127.0.0.1:1: check the endpoint") || !errors.Is(err, syscall.ECONNREFUSED) {
 			t.Error(err)

@@ -32,7 +32,7 @@ func (c *client) Delete(ctx context.Context, keys ...string) error {
 }
 
 func (c *client) deleteBatch(ctx context.Context, keys []string) error {
-	if len(keys) == 1 || c.noBatches.Load() || slices.ContainsFunc(keys, unfit) {
+	if len(keys) == 1 || c.noBatches.Load() || slices.ContainsFunc(keys, invalidInXML) {
 		return c.deleteEach(ctx, keys)
 	}
 	err := c.call(ctx, "s3:DeleteObject", keys[0], func(ctx context.Context) error {
@@ -63,8 +63,8 @@ func (c *client) deleteBatch(ctx context.Context, keys []string) error {
 	return err
 }
 
-// unfit tells whether a key has characters that XML can't hold.
-func unfit(key string) bool {
+// invalidInXML tells whether a key has characters that XML can't hold.
+func invalidInXML(key string) bool {
 	return strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r == '\uFFFD' || r == '\uFFFE' || r == '\uFFFF' })
 }
 

@@ -73,13 +73,13 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 		if action == "s3:GetObject" {
 			hint = ", or the object does not exist: only with the right s3:ListBucket the store says so"
 		}
-		return machine("the credentials lack the right %s on the bucket %q%s%s", action, c.bucket, hint, c.said(ctx, err))
+		return machine("the credentials lack the right %s on the bucket %q%s%s", action, c.bucket, hint, c.storeMessage(ctx, err))
 	case status == http.StatusNotFound:
 		return c.fail(key, &callError{object.ErrNotFound.Error(), errors.Join(object.ErrNotFound, err)})
 	case status == http.StatusPreconditionFailed:
 		return c.fail(key, &callError{object.ErrChanged.Error(), errors.Join(object.ErrChanged, err)})
 	case code != "":
-		return c.fail(key, &callError{fmt.Sprintf("%s failed%s", action, c.said(ctx, err)), err})
+		return c.fail(key, &callError{fmt.Sprintf("%s failed%s", action, c.storeMessage(ctx, err)), err})
 	}
 	if e, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
 		return c.fail(key, fmt.Errorf("can't reach %s: check the endpoint, the network and the proxies: %w", c.store(), e.Err))
@@ -104,8 +104,8 @@ func (c *client) store() string {
 // signature is what a signature looks like.
 var signature = regexp.MustCompile(`[0-9a-f]{64}`)
 
-// said returns what the store has said. Some stores repeat parts of the request.
-func (c *client) said(ctx context.Context, err error) string {
+// storeMessage returns what the store has said. Some stores repeat parts of the request.
+func (c *client) storeMessage(ctx context.Context, err error) string {
 	e, ok := errors.AsType[smithy.APIError](err)
 	if !ok {
 		return ""

@@ -28,12 +28,12 @@ const bufferBytes = 128 << 10
 
 // newStream returns the text of a file that begins with head. It refuses a file that does not contain text.
 func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
-	if is := content.Foreign(head); is != "" {
-		return nil, foreign(path, "is", is)
+	if is := content.NotText(head); is != "" {
+		return nil, notTextError(path, "is", is)
 	}
 	if content.NamedCompressed(path) && content.Broken(head) {
 		if program := content.UnsupportedProgram(path); program != "" {
-			return nil, foreign(path, "is", fmt.Sprintf("compressed by %s, which Fletch can't read: decompress it, or compress it with zstd", program))
+			return nil, notTextError(path, "is", fmt.Sprintf("compressed by %s, which Fletch can't read: decompress it, or compress it with zstd", program))
 		}
 		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the compressed file is truncated, or its beginning is damaged: write it again", Position(path, 0)))
 	}
@@ -43,8 +43,8 @@ func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
 	return s, nil
 }
 
-// foreign returns the error for a file that does not contain text.
-func foreign(path, verb, is string) error {
+// notTextError returns the error for a file that does not contain text.
+func notTextError(path, verb, is string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("input %s %s %s", path, verb, is))
 }
 
@@ -78,12 +78,12 @@ func (s *stream) open() error {
 	s.release = release
 	buf := bufio.NewReaderSize(plain, content.HeadBytes)
 	head, _ := buf.Peek(content.HeadBytes) //nolint:errcheck // the reader returns the error after the bytes before it
-	is := content.Foreign(head)
+	is := content.NotText(head)
 	if content.CompressionOf(head) != content.Uncompressed {
 		is = "another compressed file: decompress it once"
 	}
 	if is != "" {
-		s.refused = foreign(s.path, "is compressed and holds", is)
+		s.refused = notTextError(s.path, "is compressed and holds", is)
 		return s.refused
 	}
 	s.text, s.converted = decoded(buf)

@@ -36,19 +36,19 @@ func isIgnored(name string) bool {
 	return false
 }
 
-// LeavesOut reports whether a file or directory is left out, with everything below it. As in a shell, a part of the
+// Ignores reports whether a file or directory is left out, with everything below it. As in a shell, a part of the
 // pattern names an ignored name only if it begins with the same character.
-func (p *Pattern) LeavesOut(name string) bool {
+func (p *Pattern) Ignores(name string) bool {
 	if !isIgnored(name) {
 		return false
 	}
 	return !slices.ContainsFunc(p.parts, func(part string) bool { return names(part, name) || namesEnd(part, name) })
 }
 
-// LeavesOutDir is LeavesOut for a directory. One such as user=a~ has a value of a column in its name, which may look like anything.
-func (p *Pattern) LeavesOutDir(name string) bool {
+// IgnoresDir is Ignores for a directory. One such as user=a~ has a value of a column in its name, which may look like anything.
+func (p *Pattern) IgnoresDir(name string) bool {
 	_, _, isValue := where.Directory(name)
-	return p.LeavesOut(name) && (!isValue || strings.HasPrefix(name, "."))
+	return p.Ignores(name) && (!isValue || strings.HasPrefix(name, "."))
 }
 
 // namesEnd reports whether a part of a pattern names an ignored name by its end, as *.bak does.

@@ -19,8 +19,8 @@ type occupied string
 func (e occupied) Error() string      { return string(e) }
 func (occupied) Is(target error) bool { return target == fs.ErrExist }
 
-// CheckAlike refuses to add parts to those of another format, or to mix parts with directories of parts: nothing could read them all.
-func (m Manifest) CheckAlike(path string, loc plan.Location) error {
+// CheckCompatible refuses to add parts to those of another format, or to mix parts with directories of parts: nothing could read them all.
+func (m Manifest) CheckCompatible(path string, loc plan.Location) error {
 	if loc.Mode != plan.Append || len(m.Parts) == 0 {
 		return nil
 	}

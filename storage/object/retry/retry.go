@@ -15,44 +15,44 @@ import (
 	"fletch/internal/backoff"
 )
 
-// Patience is how long Do goes on trying. A store that is gone for a minute fails no job.
-const Patience = 2 * time.Minute
+// MaxElapsed is how long Do goes on trying. A store that is gone for a minute fails no job.
+const MaxElapsed = 2 * time.Minute
 
-// firstContact is how long Do goes on trying if the host has never answered this process. An address with a mistake should not cost minutes.
-const firstContact = 20 * time.Second
+// maxElapsedUnreached is how long Do goes on trying if the host has never answered this process. An address with a mistake should not cost minutes.
+const maxElapsedUnreached = 20 * time.Second
 
 const (
 	firstPause   = 250 * time.Millisecond
 	longestPause = 16 * time.Second
 )
 
-// passing is an error that a further try may not have.
-type passing struct {
+// transientError is an error that a further try may not have.
+type transientError struct {
 	error
 	pause time.Duration // which the store has asked for
 }
 
-func (e *passing) Unwrap() error { return e.error }
+func (e *transientError) Unwrap() error { return e.error }
 
-// Passing marks err as one that Do tries again after. It waits for at least the pause.
-func Passing(err error, pause time.Duration) error { return &passing{err, pause} }
+// Transient marks err as one that Do tries again after. It waits for at least the pause.
+func Transient(err error, pause time.Duration) error { return &transientError{err, pause} }
 
-// silent is an error of a request to a host that has never answered.
-type silent struct{ error }
+// neverReachedError is an error of a request to a host that has never answered.
+type neverReachedError struct{ error }
 
-func (e *silent) Unwrap() error { return e.error }
+func (e *neverReachedError) Unwrap() error { return e.error }
 
-// Silent marks the error of a request to a host that has never answered this process, unless the store was Reached.
-func Silent(ctx context.Context, err error) error {
+// NeverReached marks the error of a request to a host that has never answered this process, unless the store was Reached.
+func NeverReached(ctx context.Context, err error) error {
 	if ctx.Value(reachedKey{}) != nil {
 		return err
 	}
-	return &silent{err}
+	return &neverReachedError{err}
 }
 
-// IsSilent reports whether an error has this mark.
-func IsSilent(err error) bool {
-	_, ok := errors.AsType[*silent](err)
+// IsNeverReached reports whether an error has this mark.
+func IsNeverReached(err error) bool {
+	_, ok := errors.AsType[*neverReachedError](err)
 	return ok
 }
 
@@ -68,16 +68,16 @@ func Do(ctx context.Context, try func() error) error {
 	begin, pauses := time.Now(), backoff.Backoff{First: firstPause, Max: longestPause}
 	for {
 		err := try()
-		p, ok := errors.AsType[*passing](err)
+		p, ok := errors.AsType[*transientError](err)
 		if !ok {
 			return err
 		}
 		wait := max(p.pause, pauses.Next())
-		patience := Patience
-		if IsSilent(err) {
-			patience = firstContact
+		limit := MaxElapsed
+		if IsNeverReached(err) {
+			limit = maxElapsedUnreached
 		}
-		if time.Since(begin)+wait > patience {
+		if time.Since(begin)+wait > limit {
 			return fmt.Errorf("%w (tried for %s)", err, time.Since(begin).Round(time.Second))
 		}
 		if cause := backoff.Sleep(ctx, wait); cause != nil {
@@ -86,8 +86,8 @@ func Do(ctx context.Context, try func() error) error {
 	}
 }
 
-// Status tells whether an HTTP status is that of a failure that may pass.
-func Status(code int) bool {
+// IsTransientStatus tells whether an HTTP status is that of a failure that may pass.
+func IsTransientStatus(code int) bool {
 	switch code {
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
 		http.StatusServiceUnavailable, http.StatusGatewayTimeout:
@@ -99,7 +99,7 @@ func Status(code int) bool {
 // After returns the pause that an answer asks for, or 0.
 func After(header http.Header) time.Duration {
 	seconds, err := strconv.Atoi(header.Get("Retry-After"))
-	if err != nil || seconds < 0 || seconds > int(Patience/time.Second) {
+	if err != nil || seconds < 0 || seconds > int(MaxElapsed/time.Second) {
 		return 0
 	}
 	return time.Duration(seconds) * time.Second
@@ -111,11 +111,11 @@ func Connection(err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return err
 	}
-	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound && IsSilent(err) {
+	if dns, ok := errors.AsType[*net.DNSError](err); ok && dns.IsNotFound && IsNeverReached(err) {
 		return err
 	}
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
 		return err
 	}
-	return Passing(err, 0)
+	return Transient(err, 0)
 }

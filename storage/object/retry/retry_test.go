@@ -20,9 +20,9 @@ func TestDo(t *testing.T) {
 		begin, tries := time.Now(), 0
 		err := Do(t.Context(), func() error {
 			tries++
-			return Passing(errBusy, 0)
+			return Transient(errBusy, 0)
 		})
-		if took := time.Since(begin); !errors.Is(err, errBusy) || took < Patience-2*longestPause || took > Patience || tries < 10 || tries > 30 {
+		if took := time.Since(begin); !errors.Is(err, errBusy) || took < MaxElapsed-2*longestPause || took > MaxElapsed || tries < 10 || tries > 30 {
 			t.Errorf("%d tries in %s: %v", tries, took, err)
 		}
 	})
@@ -33,7 +33,7 @@ func TestDoWaitsAsLongAsTheStoreAsks(t *testing.T) {
 		begin, tries := time.Now(), 0
 		err := Do(t.Context(), func() error {
 			if tries++; tries == 1 {
-				return Passing(errBusy, After(http.Header{"Retry-After": {"20"}}))
+				return Transient(errBusy, After(http.Header{"Retry-After": {"20"}}))
 			}
 			return nil
 		})
@@ -49,7 +49,7 @@ func TestDoEnds(t *testing.T) {
 	err := Do(ctx, func() error {
 		tries++
 		cancel()
-		return Passing(errBusy, 0)
+		return Transient(errBusy, 0)
 	})
 	if !errors.Is(err, context.Canceled) || tries != 1 {
 		t.Errorf("cancelled: %v after %d tries", err, tries)
@@ -62,11 +62,11 @@ func TestDoEnds(t *testing.T) {
 // TestFirstContact tries to reach a host that has never answered.
 func TestFirstContact(t *testing.T) {
 	for err, most := range map[error]time.Duration{
-		syscall.ECONNREFUSED: firstContact, &net.DNSError{IsNotFound: true}: 0, http.ErrSchemeMismatch: 0, tls.RecordHeaderError{Msg: "no TLS"}: 0,
+		syscall.ECONNREFUSED: maxElapsedUnreached, &net.DNSError{IsNotFound: true}: 0, http.ErrSchemeMismatch: 0, tls.RecordHeaderError{Msg: "no TLS"}: 0,
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
-			got := Do(t.Context(), func() error { return Connection(fmt.Errorf("can't reach it: %w", Silent(t.Context(), err))) })
+			got := Do(t.Context(), func() error { return Connection(fmt.Errorf("can't reach it: %w", NeverReached(t.Context(), err))) })
 			if took := time.Since(begin); !errors.Is(got, err) || took > most || took < most/4 {
 				t.Errorf("%v after %s", got, took)
 			}

@@ -45,7 +45,7 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		if _, ok := errors.AsType[tls.RecordHeaderError](err); answered || ok { // http.Client explains the second one
 			return nil, err
 		}
-		return nil, retry.Silent(r.Context(), err)
+		return nil, retry.NeverReached(r.Context(), err)
 	}
 	c.answered.Store(r.URL.Host, true)
 	response.Body = &body{response.Body, c.counts}

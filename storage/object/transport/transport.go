@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// quiet is how long a connection may carry nothing while a request or an answer is under way. Stores send something at least every few
+	// stallTimeout is how long a connection may carry nothing while a request or an answer is under way. Stores send something at least every few
 	// seconds, even while they put a large object together.
-	quiet = time.Minute
+	stallTimeout = time.Minute
 	// idle is how long a connection waits for the next request. Stores close theirs after about as long.
 	idle = 20 * time.Second
 	// connections is how many idle ones are kept for each host: about as many as a process has ranges and pieces under way.
@@ -51,7 +51,7 @@ func New(store string, trust *tls.Config) http.RoundTripper {
 type conn struct{ net.Conn }
 
 func (c *conn) Read(b []byte) (int, error) {
-	if err := c.SetReadDeadline(time.Now().Add(quiet)); err != nil {
+	if err := c.SetReadDeadline(time.Now().Add(stallTimeout)); err != nil {
 		return 0, err
 	}
 	return c.Conn.Read(b)
@@ -59,7 +59,7 @@ func (c *conn) Read(b []byte) (int, error) {
 
 // Write also puts off the end of the read that waits for the answer. It began when the connection became idle.
 func (c *conn) Write(b []byte) (int, error) {
-	if err := c.SetDeadline(time.Now().Add(quiet)); err != nil {
+	if err := c.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 		return 0, err
 	}
 	return c.Conn.Write(b)

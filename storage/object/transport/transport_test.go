@@ -72,8 +72,8 @@ func TestCount(t *testing.T) {
 	}
 }
 
-// TestQuiet sees that a connection fails once it carries nothing, but not while its user does something else.
-func TestQuiet(t *testing.T) {
+// TestStall sees that a connection fails once it carries nothing, but not while its user does something else.
+func TestStall(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer ours.Close()
@@ -86,21 +86,21 @@ func TestQuiet(t *testing.T) {
 			}
 		}
 		for range 3 {
-			time.Sleep(2 * quiet) // the user's own pause
-			go answer(quiet - time.Second)
+			time.Sleep(2 * stallTimeout) // the user's own pause
+			go answer(stallTimeout - time.Second)
 			if _, err := c.Read(make([]byte, 1)); err != nil {
 				t.Fatal(err)
 			}
 		}
 		began := time.Now()
-		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(began) != quiet {
+		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(began) != stallTimeout {
 			t.Errorf("%v after %v", err, time.Since(began))
 		}
 	})
 }
 
-// TestSilent tells a host that has answered before from one that never has.
-func TestSilent(t *testing.T) {
+// TestNeverReached tells a host that has answered before from one that never has.
+func TestNeverReached(t *testing.T) {
 	l, err := net.Listen("tcp", loopback.Address()) // no other process takes the address after Close
 	if err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestSilent(t *testing.T) {
 	}
 	server.Close()
 	for url, want := range map[string]bool{server.URL: false, "http://" + loopback.Address(): true} {
-		if _, err := client.Get(url); err == nil || retry.IsSilent(err) != want { //nolint:bodyclose // there is none
+		if _, err := client.Get(url); err == nil || retry.IsNeverReached(err) != want { //nolint:bodyclose // there is none
 			t.Errorf("%s: %v", url, err)
 		}
 	}

@@ -31,8 +31,8 @@ const (
 	deadSuffix   = ".dead"
 )
 
-// owned is a directory that exists as long as its lock is held.
-type owned struct {
+// lockedDir is a directory that exists as long as its lock is held.
+type lockedDir struct {
 	dir  string
 	lock *os.File
 }
@@ -64,15 +64,15 @@ func release(lock *os.File) {
 const maxClaims = 100
 
 // claim makes and locks a directory. mkdir must make a new one at each call.
-func claim(mkdir func() (dir string, err error)) (*owned, error) {
+func claim(mkdir func() (dir string, err error)) (*lockedDir, error) {
 	var err error
 	for range maxClaims {
 		var dir string
 		if dir, err = mkdir(); err != nil {
 			return nil, err
 		}
-		var o *owned
-		if o, err = own(dir); err == nil {
+		var o *lockedDir
+		if o, err = lockNewDir(dir); err == nil {
 			return o, nil
 		}
 		if !errors.Is(err, errSwept) {
@@ -90,8 +90,8 @@ func mkdirRandom(prefix string) (string, error) {
 
 var errSwept = errors.New("removed by another process while it was being made")
 
-// own locks a directory that was just made.
-func own(dir string) (*owned, error) {
+// lockNewDir locks a directory that was just made.
+func lockNewDir(dir string) (*lockedDir, error) {
 	lock, err := os.OpenFile(filepath.Join(dir, lockName), os.O_CREATE|os.O_EXCL|os.O_RDWR, 0o600)
 	if isMissing(err) {
 		return nil, fmt.Errorf("directory %s: %w", dir, errSwept)
@@ -111,7 +111,7 @@ func own(dir string) (*owned, error) {
 		return nil, errors.Join(fmt.Errorf("directory %s: %w", dir, errSwept), lock.Close())
 	}
 	hold(lock)
-	return &owned{dir: dir, lock: lock}, nil
+	return &lockedDir{dir: dir, lock: lock}, nil
 }
 
 // isLockless reports whether err says that the file system has no locks, like some network and FUSE file systems.
@@ -147,7 +147,7 @@ func takeLock(lock *os.File) (bool, error) {
 // remove releases the lock and removes the directory. A second call does nothing. The lock file must be closed first,
 // because NFS keeps an open file under another name, so that the directory would not be empty. The directory gets the
 // name of a dead one first. So if the process dies before the last file is removed, the next sweep removes the rest.
-func (o *owned) remove() error {
+func (o *lockedDir) remove() error {
 	if o.lock == nil {
 		return nil
 	}

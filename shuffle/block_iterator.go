@@ -18,9 +18,9 @@ type piece struct {
 	query     Query          // that fetched it
 }
 
-// walker walks the blocks of a Reader in their order, one piece at a time, and reads those on this machine. One goroutine at a time uses
+// blockIterator walks the blocks of a Reader in their order, one piece at a time, and reads those on this machine. One goroutine at a time uses
 // it: the one that runs the coroutine, or an I/O goroutine that reads ahead.
-type walker struct {
+type blockIterator struct {
 	store     *Store
 	producers []Producer
 	exchange  int
@@ -31,7 +31,7 @@ type walker struct {
 }
 
 // at returns the producer of the next piece, if there is one.
-func (w *walker) at() (Producer, bool) {
+func (w *blockIterator) at() (Producer, bool) {
 	if w.rest != nil || w.done() {
 		return Producer{}, false
 	}
@@ -39,14 +39,14 @@ func (w *walker) at() (Producer, bool) {
 }
 
 // step moves to the next block.
-func (w *walker) step() {
+func (w *blockIterator) step() {
 	if w.producer++; w.producer == len(w.producers) {
 		w.producer, w.partition = 0, w.partition+1
 	}
 }
 
 // next returns the next piece, which may have no frame, and io.EOF after the last one. An error is a LostError or one of this process.
-func (w *walker) next() (piece, error) {
+func (w *blockIterator) next() (piece, error) {
 	if w.rest != nil {
 		return w.read()
 	}
@@ -75,7 +75,7 @@ func (w *walker) next() (piece, error) {
 }
 
 // needsIO reports whether the following call of next may block.
-func (w *walker) needsIO() bool {
+func (w *blockIterator) needsIO() bool {
 	if w.rest != nil {
 		return true
 	}
@@ -87,10 +87,10 @@ func (w *walker) needsIO() bool {
 	return out != nil && out.file != nil
 }
 
-func (w *walker) done() bool { return w.partition >= w.hi || len(w.producers) == 0 }
+func (w *blockIterator) done() bool { return w.partition >= w.hi || len(w.producers) == 0 }
 
 // open begins a block in a file and returns its first piece.
-func (w *walker) open(p piece, file *File) (piece, error) {
+func (w *blockIterator) open(p piece, file *File) (piece, error) {
 	index, err := file.loadIndex()
 	if err != nil {
 		return piece{}, w.lost(p, err)
@@ -107,7 +107,7 @@ func (w *walker) open(p piece, file *File) (piece, error) {
 }
 
 // read returns the next piece of the current block.
-func (w *walker) read() (piece, error) {
+func (w *blockIterator) read() (piece, error) {
 	b := w.rest
 	p := piece{attempt: b.file.attempt, partition: b.partition, file: b.file, rows: b.rows}
 	var err error
@@ -120,6 +120,6 @@ func (w *walker) read() (piece, error) {
 	return p, nil
 }
 
-func (w *walker) lost(p piece, err error) error {
+func (w *blockIterator) lost(p piece, err error) error {
 	return lost([]string{p.attempt}, w.exchange, p.partition, err)
 }

@@ -2,8 +2,8 @@ package shuffle
 
 import "sync"
 
-// counter counts bytes in memory.
-type counter struct {
+// byteBudget counts bytes in memory.
+type byteBudget struct {
 	mu struct {
 		sync.Mutex
 		limit int64
@@ -12,14 +12,14 @@ type counter struct {
 }
 
 // set changes the limit. Bytes taken beyond the new limit stay taken until they are returned.
-func (c *counter) set(limit int64) {
+func (c *byteBudget) set(limit int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.limit = limit
 }
 
 // take takes n bytes if the limit allows it.
-func (c *counter) take(n int64) bool {
+func (c *byteBudget) take(n int64) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.mu.used+n > c.mu.limit {
@@ -30,7 +30,7 @@ func (c *counter) take(n int64) bool {
 }
 
 // give returns n bytes. A negative n takes them, even beyond the limit.
-func (c *counter) give(n int64) {
+func (c *byteBudget) give(n int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.used -= n

@@ -12,8 +12,8 @@ import (
 // writeBytes is how many bytes of small frames are collected for one write.
 const writeBytes = 256 << 10
 
-// draft is the file of one attempt while it is being written. Its methods run on I/O goroutines, one call at a time.
-type draft struct {
+// pendingFile is the file of one attempt while it is being written. Its methods run on I/O goroutines, one call at a time.
+type pendingFile struct {
 	files     *files
 	temporary string
 	final     string
@@ -24,12 +24,12 @@ type draft struct {
 }
 
 // place makes everything go to f, which has no name.
-func (d *draft) place(f *os.File) {
+func (d *pendingFile) place(f *os.File) {
 	d.f, d.w, d.placed = f, bufio.NewWriterSize(io.NewOffsetWriter(f, 0), writeBytes), f
 }
 
 // append appends chunks and hands them to the operating system. The first call creates the file.
-func (d *draft) append(chunks [][]byte) error {
+func (d *pendingFile) append(chunks [][]byte) error {
 	if d.f == nil {
 		f, err := d.files.create(d.temporary)
 		if err != nil {
@@ -49,7 +49,7 @@ func (d *draft) append(chunks [][]byte) error {
 
 // commit appends the end of the file and gives the file its final name, if it has one. It does not sync: if the machine crashes, the output
 // is lost like the process that would have served it, and a torn file fails verification.
-func (d *draft) commit(tail [][]byte) error {
+func (d *pendingFile) commit(tail [][]byte) error {
 	if err := d.append(tail); err != nil {
 		return err
 	}
@@ -65,7 +65,7 @@ func (d *draft) commit(tail [][]byte) error {
 }
 
 // remove closes and deletes the file, under its temporary or its final name.
-func (d *draft) remove() error {
+func (d *pendingFile) remove() error {
 	if d.f == nil {
 		return nil
 	}

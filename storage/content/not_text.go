@@ -2,9 +2,9 @@ package content
 
 import "bytes"
 
-// foreign lists formats that are not text, with the beginning of their files. If binary is set, a text may begin with
+// binaryFormats lists formats that are not text, with the beginning of their files. If binary is set, a text may begin with
 // the same letters. A control character must then follow soon.
-var foreign = []struct {
+var binaryFormats = []struct {
 	magic  string
 	offset int
 	binary bool
@@ -40,10 +40,10 @@ var foreign = []struct {
 // follow.
 const binaryWithin = 64
 
-// Foreign returns what a file that begins with head is and what to do about it, if the file is known not to be text.
+// NotText returns what a file that begins with head is and what to do about it, if the file is known not to be text.
 // Otherwise it returns an empty string.
-func Foreign(head []byte) string {
-	for _, f := range foreign {
+func NotText(head []byte) string {
+	for _, f := range binaryFormats {
 		if len(head) < f.offset || !bytes.HasPrefix(head[f.offset:], []byte(f.magic)) {
 			continue
 		}

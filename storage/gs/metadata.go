@@ -14,8 +14,8 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// machine gets tokens for the service account of a machine in Google's cloud. Only such a machine answers.
-type machine struct {
+// metadataSource gets tokens for the service account of a machine in Google's cloud. Only such a machine answers.
+type metadataSource struct {
 	credentials *credentials
 	found       bool // whether there was a token before: then a failure passes
 }
@@ -28,11 +28,11 @@ func (e *noAccount) Error() string {
 		"name a file with a key. A bucket that is open to everybody needs none: write gs://bucket/dir?anonymous=true (%v)", e.reason)
 }
 
-// lookup is how long the machine may take to answer. It is next door, if it is there at all.
-const lookup = 3 * time.Second
+// metadataTimeout is how long the machine may take to answer. It is next door, if it is there at all.
+const metadataTimeout = 3 * time.Second
 
 // Token implements oauth2.TokenSource. Google's libraries heed the same variables.
-func (m *machine) Token() (*oauth2.Token, error) {
+func (m *metadataSource) Token() (*oauth2.Token, error) {
 	if os.Getenv("NO_GCE_CHECK") == "true" {
 		return nil, &noAccount{fmt.Errorf("NO_GCE_CHECK forbids to look for the machine's service account")}
 	}
@@ -42,15 +42,15 @@ func (m *machine) Token() (*oauth2.Token, error) {
 	}
 	token, err := m.ask(host)
 	if err != nil {
-		m.credentials.passing = m.credentials.passing || m.found
+		m.credentials.transient = m.credentials.transient || m.found
 		return nil, &noAccount{fmt.Errorf("this machine has no service account: %w", err)}
 	}
 	m.found = true
 	return token, nil
 }
 
-func (m *machine) ask(host string) (*oauth2.Token, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), lookup)
+func (m *metadataSource) ask(host string) (*oauth2.Token, error) {
+	ctx, cancel := context.WithTimeout(context.Background(), metadataTimeout)
 	defer cancel()
 	r, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+host+"/computeMetadata/v1/instance/service-accounts/default/token", http.NoBody)
 	if err != nil {
@@ -63,12 +63,12 @@ func (m *machine) ask(host string) (*oauth2.Token, error) {
 		return nil, err
 	}
 	defer answer.Body.Close()
-	m.credentials.passing = retry.Status(answer.StatusCode)
+	m.credentials.transient = retry.IsTransientStatus(answer.StatusCode)
 	if answer.StatusCode != http.StatusOK || answer.Header.Get("Metadata-Flavor") != "Google" {
 		return nil, fmt.Errorf("its metadata server answers %s", answer.Status)
 	}
 	token := new(oauth2.Token)
-	if err := json.NewDecoder(io.LimitReader(answer.Body, maxRefusal)).Decode(token); err != nil || token.AccessToken == "" {
+	if err := json.NewDecoder(io.LimitReader(answer.Body, maxErrorBytes)).Decode(token); err != nil || token.AccessToken == "" {
 		return nil, fmt.Errorf("its metadata server sends no token")
 	}
 	token.Expiry = time.Now().Add(time.Duration(token.ExpiresIn) * time.Second)
