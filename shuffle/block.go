@@ -17,7 +17,7 @@ type Block struct {
 	length  int64
 }
 
-// Section is a stretch of a file.
+// Section is a byte range of a file.
 type Section struct{ Offset, Length int64 }
 
 // Block returns a block of the output. It may have to read the file's index.

@@ -18,8 +18,8 @@ type piece struct {
 	query     Query          // that fetched it
 }
 
-// blockIterator walks the blocks of a Reader in their order, one piece at a time, and reads those on this machine. One goroutine at a time uses
-// it: the one that runs the coroutine, or an I/O goroutine that reads ahead.
+// blockIterator iterates over the blocks of a Reader in order, one piece at a time, and reads those on this machine. One goroutine at a time
+// uses it: the one that runs the coroutine, or an I/O goroutine that reads ahead.
 type blockIterator struct {
 	store     *Store
 	producers []Producer

@@ -2,7 +2,7 @@ package shuffle
 
 import "sync"
 
-// byteBudget counts bytes in memory.
+// byteBudget limits a number of bytes in memory.
 type byteBudget struct {
 	mu struct {
 		sync.Mutex

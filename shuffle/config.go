@@ -8,9 +8,9 @@ import (
 	"fletch/engine/coro"
 )
 
-// Config sets a Store up.
+// Config configures a Store.
 type Config struct {
-	// Dir is where attempts write what memory does not hold. The Store creates it if it is missing.
+	// Dir is where attempts spill what does not fit in memory. The Store creates it if it is missing.
 	Dir string
 	// MemoryBytes limits the encoded frames in memory, for all outputs and writers together. If it is zero, all frames go to Dir.
 	MemoryBytes int64
@@ -37,7 +37,7 @@ type Config struct {
 	AheadBytes int64
 	// TryTimeout limits one attempt to fetch something. Each MiB to be transferred adds a second. Default: 10 s.
 	TryTimeout time.Duration
-	// RetryTimeout is how long a Reader keeps asking a failing worker before it considers the worker's outputs lost. Default: 30 s.
+	// RetryTimeout is how long a Reader keeps retrying a failing worker before it considers the worker's outputs lost. Default: 30 s.
 	RetryTimeout time.Duration
 }
 

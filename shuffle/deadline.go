@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// deadline ends a transfer that takes too long.
+// deadline cancels a transfer that takes too long.
 type deadline struct {
 	ctx   context.Context
 	stop  context.CancelFunc
@@ -15,7 +15,7 @@ type deadline struct {
 	limit time.Duration
 }
 
-// startDeadline returns a context that ends after limit, and the pace that can extend it.
+// startDeadline returns a context that ends after limit, and the deadline that can extend it.
 func startDeadline(ctx context.Context, limit time.Duration) (context.Context, *deadline) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	p := &deadline{ctx: ctx, limit: limit, timer: time.AfterFunc(limit, func() { cancel(errSlow) })}

@@ -21,7 +21,7 @@
 // # Concurrency
 //
 // A Writer and a Reader each belong to one coroutine. Everything that touches a file or another worker runs on the scheduler's I/O
-// goroutines, while the coroutine is parked or ahead of it. The Store may be used from anywhere.
+// goroutines, while the coroutine is parked or ahead of it. The Store is safe for concurrent use.
 //
 // A Reader has one stream for each other worker that holds outputs it reads. A stream requests its blocks in the Reader's order, so the
 // Reader never waits for anything but the stream's next chunk. Each attempt to fetch is one call on an I/O goroutine, with a deadline. The

@@ -38,7 +38,7 @@ func TestEpochEnds(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newRemoteFixture(t)
-				f.twin.reply = reply
+				f.fake.reply = reply
 				f.reader.SetEpochs([]uint64{5, 3}, 5)
 				start := time.Now()
 				c := f.sched.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error {
@@ -52,12 +52,12 @@ func TestEpochEnds(t *testing.T) {
 				if took := time.Since(start); took != 0 {
 					t.Errorf("it took %v", took)
 				}
-				queries := len(f.twin.queries)
+				queries := len(f.fake.queries)
 				wantOver(t, f.sched.run(func(c *coro.Coroutine) error {
 					_, err := readFrom(c, f.reader, f.in(3), 0, 1)
 					return err
 				}))
-				if len(f.twin.queries) != queries {
+				if len(f.fake.queries) != queries {
 					t.Error("a worker was asked for what is known to be lost")
 				}
 			})
@@ -69,7 +69,7 @@ func TestEpochEnds(t *testing.T) {
 func TestEpochOfAnotherWorkerEnds(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
-		f.twin.reply = func(int, Query, []byte) (io.Reader, error) { return errReader{errStuck}, nil }
+		f.fake.reply = func(int, Query, []byte) (io.Reader, error) { return errReader{errStuck}, nil }
 		producers := append([]Producer{{Attempt: "a", Worker: "here:1", Epoch: 4}}, f.in(3)...)
 		c := f.sched.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error {
 			_, err := readFrom(c, f.reader, producers, 0, 1)
@@ -82,7 +82,7 @@ func TestEpochOfAnotherWorkerEnds(t *testing.T) {
 	})
 }
 
-// An epoch that ends changes nothing for who has all that was held in it, and neither do epochs that are not known.
+// The end of an epoch does not affect a Reader that has fetched all of its outputs. Unknown epochs have no effect either.
 func TestEpochsThatDoNotMatter(t *testing.T) {
 	f := newRemoteFixture(t)
 	want := slices.Concat(of(f.rows, 0), of(f.rows, 0))
@@ -123,16 +123,16 @@ func TestEpochsThatDoNotMatter(t *testing.T) {
 func TestEpochEndsDuringRefetch(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
-		f.twin.intact = func(string, int) error {
+		f.fake.intact = func(string, int) error {
 			f.reader.SetEpochs([]uint64{4}, 4)
 			return nil
 		}
 		start := time.Now()
 		for at := range f.length(t) {
-			f.twin.reply = flip(at, 1)
+			f.fake.reply = flip(at, 1)
 			f.reader.SetEpochs(nil, 0)
 			wantOver(t, f.sched.run(func(c *coro.Coroutine) error {
-				_, err := readFrom(c, f.reader, f.in(3), 0, afarPartitions)
+				_, err := readFrom(c, f.reader, f.in(3), 0, remotePartitions)
 				return err
 			}))
 			synctest.Wait() // for what the reader had under way

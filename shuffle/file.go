@@ -14,7 +14,7 @@ import (
 )
 
 // File is a committed output in a file. A file with a path is open only while something is read. A file without one, a memfd, stays open. A
-// File may be used from anywhere. Its methods block.
+// File is safe for concurrent use. Its methods block.
 type File struct {
 	attempt string
 	name    string   // for messages: the path or a description

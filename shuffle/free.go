@@ -7,8 +7,8 @@ import (
 )
 
 // Free gives back the disk space, and the page cache, of the partitions lo to hi-1 of an exchange, which nothing reads any more. The kernel
-// can then use the same memory for what the readers write, and Close has less to do. Outputs in memory stay, and so does what the file
-// system can't free, until the outputs are removed.
+// can then reuse that memory for the readers' output, and Close has less to do. Outputs in memory stay, and so does what the file system
+// can't free, until the outputs are removed.
 func (s *Store) Free(producers []Producer, exchange, lo, hi int) {
 	for _, p := range producers {
 		if out := s.output(p.Attempt); out != nil && out.file != nil {

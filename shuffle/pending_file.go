@@ -23,7 +23,7 @@ type pendingFile struct {
 	size      int64 // of what append has taken
 }
 
-// place makes everything go to f, which has no name.
+// place directs all writes to f, which has no name.
 func (d *pendingFile) place(f *os.File) {
 	d.f, d.w, d.placed = f, bufio.NewWriterSize(io.NewOffsetWriter(f, 0), writeBytes), f
 }
@@ -83,7 +83,7 @@ func (d *pendingFile) remove() error {
 	return nil
 }
 
-// closedFile takes the place of a file after its end.
+// closedFile stands in for a file after commit or remove.
 type closedFile struct{}
 
 func (closedFile) Write([]byte) (int, error) { return 0, fs.ErrClosed }

@@ -12,7 +12,7 @@ import (
 )
 
 // maxStepBytes is the size up to which a record is scattered in one step, unless the buffers are smaller. A larger record is cut in halves,
-// and these again. So between two looks at its size, a builder grows by no more than this, or by one larger row.
+// and these again. So between two checks of its size, a builder grows by no more than this, or by one larger row.
 const maxStepBytes = 4 << 20
 
 // Port writes rows into the partitions of one exchange.
@@ -37,7 +37,7 @@ type block struct {
 	rowBytes  int64           // of all encoded rows, as they were before
 }
 
-// What lists take in addition to their elements, with the capacity that they have in reserve.
+// The memory overhead of lists, including their unused capacity.
 const (
 	// blockBytes is for one block, with its place in the selection and in the index.
 	blockBytes = int64(unsafe.Sizeof(block{})) + 4 + int64(unsafe.Sizeof([]extent.Extent{}))

@@ -14,8 +14,8 @@ type Producer struct {
 	Epoch   uint64 // the worker's epoch in which it holds the output: see Store.SetEpochs; zero never ends
 }
 
-// Fetcher asks other workers for outputs of this Store's job. Each method makes one try, blocks, ends with its context and may be called
-// from anywhere. An error is a *GoneError, a *RefusedError, or one that may not occur in another try.
+// Fetcher asks other workers for outputs of this Store's job. Each method makes one try, blocks, ends with its context and is safe for
+// concurrent use. An error is a *GoneError, a *RefusedError, or transient.
 type Fetcher interface {
 	// Fetch returns what q names and its length, which is known before the first byte arrives.
 	Fetch(ctx context.Context, worker string, q Query) (io.ReadCloser, int64, error)

@@ -16,8 +16,8 @@ import (
 type Reader struct {
 	c      *coro.Coroutine
 	schema *arrow.Schema
-	iter   blockIterator       // while ahead is not nil, it may use and change what walk points to
-	ahead  *coro.Future[piece] // the pending call of walk.next
+	iter   blockIterator       // while ahead is not nil, it may use and change what iter points to
+	ahead  *coro.Future[piece] // the pending call of iter.next
 	remote *remote             // nil if all outputs are on this machine
 	piece  piece               // its frames are those not returned yet
 	rows   int64               // read of the current block
@@ -117,8 +117,8 @@ func (r *Reader) fetchRemote(from workerEpoch) (piece, error) {
 	return p, nil
 }
 
-// decode verifies and decodes a frame. It reads a damaged frame again, from the file or from the other worker: damage in memory or on the
-// way may be gone by then, damage on the disk stays.
+// decode verifies and decodes a frame. It reads a damaged frame again, from the file or from the other worker: damage in memory or in
+// transit may be transient, but damage on the disk is not.
 func (r *Reader) decode(f extent.Frame) (arrow.Record, error) {
 	rec, err := frame.Decode(f.Bytes, r.schema)
 	if err == nil {

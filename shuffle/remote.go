@@ -16,7 +16,7 @@ const (
 	readerAheadBytes = 8 << 20
 	maxChunkBytes    = 2 << 20
 	minChunkBytes    = 64 << 10
-	// maxInFlight is how many requests a Reader makes in advance at the same time.
+	// maxInFlight limits a Reader's concurrent prefetch requests.
 	maxInFlight = 4
 )
 
@@ -33,7 +33,7 @@ type remote struct {
 	chunk     int64               // how many bytes one request asks for
 }
 
-// prefetch is the Reader's end of a stream.
+// prefetch is the part of a stream that belongs to the Reader's coroutine.
 type prefetch struct {
 	pieces   []piece
 	held     int64 // of the Store's budget, for pieces
@@ -161,7 +161,7 @@ func (r *remote) request(s *stream, limit int64) {
 	})
 }
 
-// accept takes over a chunk that has arrived. If it is on the budget, land corrects the amount to the chunk's length.
+// accept takes over a chunk that has arrived. If it is charged to the budget, accept corrects the amount to the chunk's length.
 func (r *remote) accept(s *stream, got arrival) {
 	s.pieces = got.pieces
 	if s.taken > 0 && len(s.pieces) > 0 {

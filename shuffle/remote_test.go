@@ -18,8 +18,8 @@ import (
 	"fletch/fault"
 )
 
-// twin is a Fetcher without a network: it serves what a store has written, and lets a test break the way.
-type twin struct {
+// fakeFetcher is a Fetcher without a network: it serves what a store has written, and lets a test damage it in transit.
+type fakeFetcher struct {
 	store *Store
 	// reply, if set, changes an answer: its bytes, and how it ends. It is told how many answers went before.
 	reply func(n int, q Query, b []byte) (io.Reader, error)
@@ -31,12 +31,12 @@ type twin struct {
 	checks  int
 }
 
-func (f *twin) Fetch(ctx context.Context, _ string, q Query) (io.ReadCloser, int64, error) {
+func (f *fakeFetcher) Fetch(ctx context.Context, _ string, q Query) (io.ReadCloser, int64, error) {
 	f.mu.Lock()
 	n := len(f.queries)
 	f.queries = append(f.queries, q)
 	f.mu.Unlock()
-	b, err := f.stretch(q)
+	b, err := f.chunk(q)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -50,8 +50,8 @@ func (f *twin) Fetch(ctx context.Context, _ string, q Query) (io.ReadCloser, int
 	return untilDone{ctx, r}, int64(len(b)), nil
 }
 
-// stretch returns the bytes that q names.
-func (f *twin) stretch(q Query) ([]byte, error) {
+// chunk returns the bytes that q names.
+func (f *fakeFetcher) chunk(q Query) ([]byte, error) {
 	if len(q.Attempts) > MaxAttempts || len(q.Attempts)*(q.Hi-q.Lo) > MaxBlocks || q.Lo >= q.Hi || q.Limit < 1 {
 		return nil, &RefusedError{Reason: fmt.Sprintf("query %+v", q)}
 	}
@@ -83,7 +83,7 @@ func (f *twin) stretch(q Query) ([]byte, error) {
 	return all[q.Offset:end], nil
 }
 
-func (f *twin) Verify(_ context.Context, _ string, _, partition int, attempt string) error {
+func (f *fakeFetcher) Verify(_ context.Context, _ string, _, partition int, attempt string) error {
 	f.mu.Lock()
 	f.checks++
 	f.mu.Unlock()
@@ -119,22 +119,22 @@ var errStuck = errors.New("nothing comes")
 type remoteFixture struct {
 	sched     scheduler
 	rows      []row
-	twin      *twin
+	fake      *fakeFetcher
 	reader    *Store
 	producers []Producer
 }
 
-const afarPartitions = 3
+const remotePartitions = 3
 
 // newRemoteFixture writes two attempts, of two segments, with a partition that is empty. They are the producers a, b, a.
 func newRemoteFixture(t *testing.T) *remoteFixture {
 	f := &remoteFixture{sched: startScheduler(t), rows: rows(24, 2)}
 	writer := newStore(t, Config{Durable: true, FrameBytes: 300, BufferBytes: 2000})
-	f.twin = &twin{store: writer}
-	f.reader = newStore(t, Config{Fetch: f.twin})
+	f.fake = &fakeFetcher{store: writer}
+	f.reader = newStore(t, Config{Fetch: f.fake})
 	err := f.sched.run(func(c *coro.Coroutine) error {
 		for _, a := range []string{"a", "b"} {
-			if _, err := write(c, writer, a, f.rows, 7, afarPartitions); err != nil {
+			if _, err := write(c, writer, a, f.rows, 7, remotePartitions); err != nil {
 				return err
 			}
 		}
@@ -162,12 +162,12 @@ func newRemoteFixture(t *testing.T) *remoteFixture {
 // read reads all partitions and returns errWhole if they are what was written.
 func (f *remoteFixture) read() error {
 	return f.sched.run(func(c *coro.Coroutine) error {
-		got, err := readFrom(c, f.reader, f.producers, 0, afarPartitions)
+		got, err := readFrom(c, f.reader, f.producers, 0, remotePartitions)
 		if err != nil {
 			return err
 		}
 		var want []string
-		for p := range afarPartitions {
+		for p := range remotePartitions {
 			for range f.producers {
 				want = append(want, of(f.rows, p)...)
 			}
@@ -181,7 +181,7 @@ func (f *remoteFixture) read() error {
 
 // length returns the bytes of the whole stream.
 func (f *remoteFixture) length(t *testing.T) int {
-	b, err := f.twin.stretch(Query{Exchange: 1, Hi: afarPartitions, Attempts: []string{"a", "b"}, Limit: 1 << 40})
+	b, err := f.fake.chunk(Query{Exchange: 1, Hi: remotePartitions, Attempts: []string{"a", "b"}, Limit: 1 << 40})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -203,12 +203,12 @@ func flip(at, times int) func(int, Query, []byte) (io.Reader, error) {
 func TestEveryByteFlippedInTransitIsRefetched(t *testing.T) {
 	f := newRemoteFixture(t)
 	for at := range f.length(t) {
-		f.twin.reply, f.twin.checks, f.twin.queries = flip(at, 1), 0, nil
+		f.fake.reply, f.fake.checks, f.fake.queries = flip(at, 1), 0, nil
 		if err := f.read(); err != errWhole {
 			t.Errorf("byte %d: %v", at, err)
 		}
-		if f.twin.checks != 1 || len(f.twin.queries) != 2 {
-			t.Errorf("byte %d: the worker was asked to check %d times and for %d stretches, want 1 and 2", at, f.twin.checks, len(f.twin.queries))
+		if f.fake.checks != 1 || len(f.fake.queries) != 2 {
+			t.Errorf("byte %d: the worker was asked to check %d times and for %d chunks, want 1 and 2", at, f.fake.checks, len(f.fake.queries))
 		}
 	}
 }
@@ -217,7 +217,7 @@ func TestEveryByteFlippedInTransitIsRefetched(t *testing.T) {
 func TestEveryByteFlippedTwiceIsAnError(t *testing.T) {
 	f := newRemoteFixture(t)
 	for at := range f.length(t) {
-		f.twin.reply = flip(at, 2)
+		f.fake.reply = flip(at, 2)
 		err := f.read()
 		if !errors.Is(err, errInTransit) || fault.ClassOf(err) != fault.Retryable {
 			t.Errorf("byte %d: error is %v of class %v, want %v", at, err, fault.ClassOf(err), errInTransit)
@@ -228,11 +228,11 @@ func TestEveryByteFlippedTwiceIsAnError(t *testing.T) {
 // What the worker finds damaged on its disk is lost.
 func TestEveryByteFlippedOnDiskIsALoss(t *testing.T) {
 	f := newRemoteFixture(t)
-	f.twin.intact = func(attempt string, _ int) error {
+	f.fake.intact = func(attempt string, _ int) error {
 		return &GoneError{Attempts: []string{attempt}, Reason: "the disk has it so"}
 	}
 	for at := range f.length(t) {
-		f.twin.reply = flip(at, 1)
+		f.fake.reply = flip(at, 1)
 		err := f.read()
 		lost, ok := errors.AsType[*LostError](err)
 		if !ok || len(lost.Attempts) != 1 || fault.ClassOf(err) != fault.FetchFailed || !strings.Contains(err.Error(), "worker there:1: ") {
@@ -246,8 +246,8 @@ func TestEveryCutIsResumed(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
 		for at := range f.length(t) {
-			f.twin.queries = nil
-			f.twin.reply = func(n int, q Query, b []byte) (io.Reader, error) {
+			f.fake.queries = nil
+			f.fake.reply = func(n int, q Query, b []byte) (io.Reader, error) {
 				if n == 0 {
 					return bytes.NewReader(b[:at]), nil
 				}
@@ -256,7 +256,7 @@ func TestEveryCutIsResumed(t *testing.T) {
 			if err := f.read(); err != errWhole {
 				t.Errorf("cut at %d: %v", at, err)
 			}
-			if q := f.twin.queries; len(q) != 2 || q[1].Offset != int64(at) {
+			if q := f.fake.queries; len(q) != 2 || q[1].Offset != int64(at) {
 				t.Errorf("cut at %d: the queries are %+v, want one that goes on at %d", at, q, at)
 			}
 		}
@@ -265,14 +265,14 @@ func TestEveryCutIsResumed(t *testing.T) {
 
 // misled is a worker that answers other queries than it was asked.
 type misled struct {
-	*twin
+	fake   *fakeFetcher
 	change func(*Query)
 }
 
 func (f misled) Fetch(ctx context.Context, worker string, q Query) (io.ReadCloser, int64, error) {
 	q.Attempts = slices.Clone(q.Attempts)
 	f.change(&q)
-	return f.twin.Fetch(ctx, worker, q)
+	return f.fake.Fetch(ctx, worker, q)
 }
 
 // Blocks of another order, attempt or partition than was asked for are not taken for those.
@@ -283,7 +283,7 @@ func TestForeignBlocks(t *testing.T) {
 		"partition": func(q *Query) { q.Lo, q.Hi = q.Lo+1, q.Hi+1 },
 		"fewer":     func(q *Query) { q.Attempts = q.Attempts[1:] },
 	} {
-		f.reader.config.Fetch = misled{f.twin, change}
+		f.reader.config.Fetch = misled{f.fake, change}
 		err := f.sched.run(func(c *coro.Coroutine) error {
 			_, err := readFrom(c, f.reader, f.producers, 0, 1)
 			return err
@@ -294,7 +294,7 @@ func TestForeignBlocks(t *testing.T) {
 	}
 }
 
-// A worker that is not there for all of a reader's patience has lost its outputs, all of them.
+// A worker that is not there for the whole RetryTimeout has lost its outputs, all of them.
 func TestWorkerStaysDown(t *testing.T) {
 	stuck := func(int, Query, []byte) (io.Reader, error) { return errReader{errStuck}, nil }
 	for name, test := range map[string]struct {
@@ -308,7 +308,7 @@ func TestWorkerStaysDown(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newRemoteFixture(t)
-				f.twin.reply = test.reply
+				f.fake.reply = test.reply
 				start := time.Now()
 				err := f.read()
 				lost, ok := errors.AsType[*LostError](err)
@@ -323,12 +323,12 @@ func TestWorkerStaysDown(t *testing.T) {
 	}
 }
 
-// A worker that comes back within a reader's patience is no trouble.
+// A worker that comes back within RetryTimeout is no trouble.
 func TestWorkerComesBack(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
 		back := time.Now().Add(defaultRetryTimeout - time.Second)
-		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
+		f.fake.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
 			if time.Now().Before(back) {
 				return nil, errors.New("connection refused")
 			}
@@ -345,7 +345,7 @@ func TestWorkerHasThreeTries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
 		f.reader.config.TryTimeout = 2 * defaultRetryTimeout
-		f.twin.reply = func(n int, _ Query, b []byte) (io.Reader, error) {
+		f.fake.reply = func(n int, _ Query, b []byte) (io.Reader, error) {
 			if n < minTries-1 {
 				return errReader{errStuck}, nil
 			}
@@ -362,12 +362,12 @@ func TestLongFrameExtendsDeadline(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
 		all := []row{{key: strings.Repeat("x", 20<<20)}}
-		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
+		f.fake.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
 			time.Sleep(defaultTryTimeout - time.Second)
 			return later{bytes.NewReader(b), new(bool)}, nil
 		}
 		err := f.sched.run(func(c *coro.Coroutine) error {
-			if _, err := write(c, f.twin.store, "long", all, 1, 1); err != nil {
+			if _, err := write(c, f.fake.store, "long", all, 1, 1); err != nil {
 				return err
 			}
 			got, err := readFrom(c, f.reader, []Producer{{Attempt: "long", Worker: "there:1"}}, 0, 1)
@@ -376,8 +376,8 @@ func TestLongFrameExtendsDeadline(t *testing.T) {
 			}
 			return err
 		})
-		if err != nil || len(f.twin.queries) != 1 {
-			t.Errorf("%d queries, error %v", len(f.twin.queries), err)
+		if err != nil || len(f.fake.queries) != 1 {
+			t.Errorf("%d queries, error %v", len(f.fake.queries), err)
 		}
 	})
 }
@@ -401,7 +401,7 @@ func TestTransfersAtOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		f := newRemoteFixture(t)
 		var inFlight, most atomic.Int64
-		f.twin.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
+		f.fake.reply = func(_ int, _ Query, b []byte) (io.Reader, error) {
 			most.Store(max(most.Load(), inFlight.Add(1)))
 			defer inFlight.Add(-1)
 			time.Sleep(time.Second)
@@ -436,15 +436,15 @@ func TestFinalAnswers(t *testing.T) {
 		{&GoneError{Attempts: []string{"somebody else's"}, Reason: "gone"}, nil, fault.Retryable},
 		{&RefusedError{Reason: "no"}, nil, fault.Retryable},
 	} {
-		f.twin.queries = nil
-		f.twin.reply = func(int, Query, []byte) (io.Reader, error) { return nil, test.err }
+		f.fake.queries = nil
+		f.fake.reply = func(int, Query, []byte) (io.Reader, error) { return nil, test.err }
 		err := f.read()
 		lost, _ := errors.AsType[*LostError](err)
 		if fault.ClassOf(err) != test.class || (lost == nil) != (test.lost == nil) || lost != nil && !slices.Equal(lost.Attempts, test.lost) {
 			t.Errorf("%v: error is %v of class %v, want class %v and %v lost", test.err, err, fault.ClassOf(err), test.class, test.lost)
 		}
-		if len(f.twin.queries) != 1 {
-			t.Errorf("%v: %d queries, want one", test.err, len(f.twin.queries))
+		if len(f.fake.queries) != 1 {
+			t.Errorf("%v: %d queries, want one", test.err, len(f.fake.queries))
 		}
 	}
 	f.reader.config.Fetch = nil
@@ -466,7 +466,7 @@ func TestCancelledFetch(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				f := newRemoteFixture(t)
-				f.twin.reply = reply
+				f.fake.reply = reply
 				start := time.Now()
 				c := f.sched.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error {
 					_, err := readFrom(c, f.reader, f.producers, 0, 1)
@@ -490,7 +490,7 @@ func TestReadAheadIsBounded(t *testing.T) {
 	writer := newStore(t, Config{Durable: true, FrameBytes: 20_000})
 	var taken atomic.Int64
 	reader := newStore(t, Config{AheadBytes: limit})
-	reader.config.Fetch = &twin{store: writer, reply: func(_ int, _ Query, b []byte) (io.Reader, error) {
+	reader.config.Fetch = &fakeFetcher{store: writer, reply: func(_ int, _ Query, b []byte) (io.Reader, error) {
 		taken.Store(max(taken.Load(), reader.aheadUsed()))
 		return bytes.NewReader(b), nil
 	}}
@@ -540,7 +540,7 @@ func TestQueriesStayInTheirBounds(t *testing.T) {
 	const partitions = 20
 	for _, attempts := range []int{1, MaxAttempts, MaxAttempts + 1, 2*MaxAttempts + 3} {
 		writer := newStore(t, Config{Durable: true})
-		fetch := &twin{store: writer}
+		fetch := &fakeFetcher{store: writer}
 		reader := newStore(t, Config{Fetch: fetch})
 		var want []string
 		err := sched.run(func(c *coro.Coroutine) error {

@@ -41,7 +41,7 @@ func (r *retries) wait(ctx context.Context, c *coro.Coroutine) (again bool, err 
 	return err == nil, err
 }
 
-// exhausted returns the error of an operation that has failed for too long.
+// exhausted returns the error of an operation that has run out of retries.
 func (r *retries) exhausted(err error) error {
 	return fmt.Errorf("%d tries in %v: %w", r.tries, time.Since(r.since).Round(time.Millisecond), err)
 }

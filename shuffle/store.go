@@ -160,8 +160,8 @@ func (s *Store) find(c *coro.Coroutine, attempt string) error {
 	return nil
 }
 
-// Remove deletes the committed output of an attempt. It is no error if there is none. Readers of the output fail with a LostError, or go on
-// with what they already hold.
+// Remove deletes the committed output of an attempt. It is not an error if there is none. Readers of the output fail with a LostError, or
+// go on with what they already hold.
 func (s *Store) Remove(attempt string) error {
 	s.mu.Lock()
 	out := s.mu.outputs[attempt]

@@ -235,7 +235,7 @@ func (s *stream) blame(err error, partition int) error {
 	return lost(attempts, s.exchange, partition, fmt.Errorf("worker %s: %w", s.worker, err))
 }
 
-// final reports whether another try would give the same error.
+// final reports whether an error is permanent.
 func final(err error) bool {
 	_, gone := errors.AsType[*GoneError](err)
 	_, refused := errors.AsType[*RefusedError](err)

@@ -7,7 +7,7 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// cut returns the pieces of the chunk and their length in bytes. It stops at the first damaged unit.
+// cut parses the chunk, and returns its pieces and their length in bytes. It stops at the first damaged unit.
 func (s *stream) cut() (pieces []piece, used int64, damage error) {
 	rest := s.chunk
 	for len(rest) > 0 && damage == nil {

@@ -82,7 +82,7 @@ func FuzzCut(f *testing.F) {
 	})
 }
 
-// A stretch ends with the first unit that reaches its limit.
+// A chunk ends with the first unit that reaches its limit.
 func TestBoundary(t *testing.T) {
 	for _, extents := range [][]extent.Extent{
 		nil,

@@ -165,7 +165,7 @@ func (w *Writer) holdRow(bytes int64) error {
 	return nil
 }
 
-// releaseBudget returns what the Writer holds of the Store's memory.
+// releaseBudget returns the Writer's memory to the Store's budget.
 func (w *Writer) releaseBudget() {
 	w.store.budget.give(w.held)
 	w.held = 0
@@ -257,7 +257,7 @@ func (w *Writer) segment() (chunks [][]byte, end int64) {
 	return chunks, end
 }
 
-// encodeLargest encodes builders, the largest first, until they hold at most half of what they may.
+// encodeLargest encodes builders, the largest first, until they hold at most half of their limit.
 func (w *Writer) encodeLargest() error {
 	type candidate struct {
 		port  *Port

@@ -33,15 +33,15 @@ func AbsoluteOutputs(g *plan.Graph) error {
 		if err != nil {
 			return fmt.Errorf("output %s: %w", sink.Path, err)
 		}
-		moved := *sink // do not change the sink of the job that described itself
+		moved := *sink // the original belongs to the job
 		moved.Path = path
 		g.Nodes[i].Sink = &moved
 	}
 	return nil
 }
 
-// AbsoluteInputs makes the patterns of a graph's sources independent of the working directory. With the new patterns,
-// List finds everywhere what it finds with the old ones here. URLs are not changed.
+// AbsoluteInputs makes the patterns of a graph's sources independent of the working directory. The new patterns match
+// the same files from any directory. URLs are not changed.
 func AbsoluteInputs(g *plan.Graph) error {
 	for i := range g.Nodes {
 		source := g.Nodes[i].Source
@@ -73,7 +73,7 @@ func AbsoluteInputs(g *plan.Graph) error {
 	return nil
 }
 
-// checkName refuses names that can't be meant, or must not be stored with a job.
+// checkName rejects names that are certainly mistakes, or that must not be stored with a job.
 func checkName(what, name string) error {
 	if err := checkHome(what, name); err != nil {
 		return err

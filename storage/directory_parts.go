@@ -21,7 +21,7 @@ import (
 //	<attempt>-<n>.<partition>   the nth file
 //	<attempt>.<partition>       a directoryPart on each line, as JSON; missing if there are no files
 //
-// It must end in Commit or Discard. Only one goroutine may use it at a time, except for Add.
+// The caller must call Commit or Discard. Only one goroutine may use it at a time, except for Add.
 type DirectoryParts struct {
 	output    Output
 	attempt   string
@@ -47,10 +47,10 @@ func NewDirectoryParts(o Output, attempt string, partition int) *DirectoryParts 
 	return &DirectoryParts{output: o, attempt: attempt, partition: partition}
 }
 
-// Create begins the next file, which belongs into a directory. It must end in Add or PartWriter.Discard.
+// Create begins the next file, which belongs in a directory. The caller must call Add or PartWriter.Discard.
 func (d *DirectoryParts) Create(directory string) (*PartWriter, error) {
 	if d.created == plan.MaxFiles {
-		return nil, permanentf("one task would write more than %d files: write larger ones, or directories by columns with fewer values", plan.MaxFiles)
+		return nil, permanentf("one task would write more than %d files: write larger ones, or give sink.By columns with fewer values", plan.MaxFiles)
 	}
 	var w *PartWriter
 	var err error
@@ -163,7 +163,7 @@ func readList(path string, sum uint32) (listed []directoryPart, err error) {
 			return nil, fmt.Errorf("read %s: %w", path, err)
 		}
 		if !nameForm.MatchString(p.Part.Name) || !filepath.IsLocal(p.Directory) {
-			return nil, permanentf("%s names %q in %q, which is no part of an output", path, p.Part.Name, p.Directory)
+			return nil, permanentf("%s names %q in %q, which is not a part of an output", path, p.Part.Name, p.Directory)
 		}
 		listed = append(listed, p)
 	}

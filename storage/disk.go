@@ -18,14 +18,14 @@ type disk struct {
 	link            func(from, to string) error
 	rename          func(from, to string) error // replaces an existing file or empty directory
 	renameNoReplace func(from, to string) error
-	exchange        func(a, b string) error // lets two directories change places, in one step
+	exchange        func(a, b string) error // swaps two directories atomically
 	syncDir         func(path string) error
 	remove          func(path string) error // removes a directory with its content
-	listed          func()                  // waits until no reader lists a directory that has lost its name
+	listed          func()                  // waits for readers to finish listing a replaced directory
 }
 
-// listTime is how long a reader may take to list a directory after that has lost its name. Then its files are removed one by
-// one, and the reader would see only some of them.
+// listTime is how long a reader may take to list a directory after it was replaced. Then its files are removed one by one,
+// and the reader would see only some of them.
 const listTime = 200 * time.Millisecond
 
 var systemDisk = disk{

@@ -11,8 +11,8 @@ import (
 // maxEmptyManifest is more than a manifest without parts has, in bytes.
 const maxEmptyManifest = 4 << 10
 
-// isEmptyOutput reports whether a manifest says that its output has no parts. That is so if a job has written no records by columns. Such a
-// directory is an input without records, where any other one without files is a mistake.
+// isEmptyOutput reports whether a manifest says that its output has no parts. That happens if a job with sink.By wrote no records. Such a
+// directory is a valid empty input; any other directory without files is an error.
 func isEmptyOutput(ctx context.Context, p Provider, manifestName string) bool {
 	f, err := p.Open(ctx, manifestName)
 	if err != nil {

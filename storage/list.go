@@ -30,7 +30,7 @@ type file struct {
 	// version is that of an Object. Local files have a stamp instead.
 	version string
 	whole   bool // as in Object
-	// multiline says that the records may go over several lines; once the file was inspected, that they do.
+	// multiline says that the records may span several lines; once the file was inspected, that they do.
 	multiline bool
 }
 
@@ -164,7 +164,7 @@ func (l *listing) whyEmpty(conditions []where.Condition) string {
 		l.left, l.example)
 }
 
-// whose adds to such a message that conditions may exclude all directories.
+// whose adds a note to such a message that conditions may exclude all directories.
 func whose(conditions []where.Condition) string {
 	if len(conditions) == 0 {
 		return ""

@@ -145,8 +145,8 @@ func takeLock(lock *os.File) (bool, error) {
 }
 
 // remove releases the lock and removes the directory. A second call does nothing. The lock file must be closed first,
-// because NFS keeps an open file under another name, so that the directory would not be empty. The directory gets the
-// name of a dead one first. So if the process dies before the last file is removed, the next sweep removes the rest.
+// because NFS keeps an open file under another name, so that the directory would not be empty. The directory is renamed
+// to <name>.dead first. So if the process dies before the last file is removed, the next sweep removes the rest.
 func (o *lockedDir) remove() error {
 	if o.lock == nil {
 		return nil

@@ -70,8 +70,8 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	}, nil
 }
 
-// prepare makes the directory for the staging directory of an output. It returns an error if something has the output's name that
-// the job may not change.
+// prepare makes the directory for the staging directory of an output. It returns an error if the output's path holds something
+// that the job may not change.
 func prepare(path string, mode plan.Mode) error {
 	if err := checkPrevious(path, mode); err != nil {
 		return err

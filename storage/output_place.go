@@ -30,8 +30,8 @@ func (o *dirOutput) place(p plan.Part, to string) error {
 // stagedForm matches the end of what partName returns.
 var stagedForm = regexp.MustCompile(`\.\d{5,}$`)
 
-// staged returns the path of a part. The code of a job names its parts, and may have replaced the staging directory by a link to one that is
-// hidden from it. No file there has the name of a part.
+// staged returns the path of a part. The code of a job names its parts, and may have replaced the staging directory with a symbolic link to
+// a path outside its sandbox. No file there has the name of a part.
 func (o *dirOutput) staged(name string) (string, error) {
 	if !stagedForm.MatchString(name) {
 		return "", permanentf("%q is not the name of a part", name)

@@ -21,14 +21,14 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// An output that replaces or extends a directory changes places with it, in one step (RENAME_EXCHANGE). So the name always
-// has a complete directory. What was there is removed with the staging directory:
+// An output that replaces or extends a directory is swapped with it atomically (RENAME_EXCHANGE), so the path always names
+// a complete directory. The old one is removed with the staging directory:
 //
 //	.<base>.fletch-<job>/previous                 identifies the directory that had the name when the job began
 //	.<base>.fletch-<job>/swap-<16 hex digits>/    gets the output's name, and then holds what was there before
 //
-// Each call assembles a directory of its own, of hard links. It changes places once, under a name that no other call knows.
-// So a master that comes late can't bring the old directory back: at worst, the output changes places with its equal.
+// Each call assembles a directory of its own, of hard links. It swaps once, from a name that no other call knows. So a
+// stale master can't bring the old directory back: at worst, it swaps the output with an identical copy.
 const (
 	previousName = "previous"
 	swapName     = "swap-"
@@ -39,8 +39,8 @@ const (
 // does that. Even then nothing is lost, but readers may miss what others have appended for a moment.
 const lockWait = 10 * time.Second
 
-// recordPrevious notes in a new staging directory what has the output's name. If there is something, it checks that the file system
-// can exchange directories, before any work is done.
+// recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file
+// system can exchange directories, before any work is done.
 func recordPrevious(staging, path string, loc plan.Location, d disk) error {
 	if loc.Mode == plan.Create {
 		return nil
@@ -62,7 +62,7 @@ func recordPrevious(staging, path string, loc plan.Location, d disk) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// checkCompatible refuses to add parts that nothing could read together with those that are there.
+// checkCompatible refuses to append parts that could not be read together with the existing ones.
 func checkCompatible(path string, loc plan.Location) error {
 	m, err := readManifest(path)
 	if err != nil {
@@ -71,8 +71,8 @@ func checkCompatible(path string, loc plan.Location) error {
 	return m.CheckCompatible(path, loc)
 }
 
-// probeSwap does with other directories what swap does. The kernel lets users link only the files that they own or may write to
-// (fs.protected_hardlinks), so it also links all files that are to stay.
+// probeSwap tries the steps of swap on scratch directories. The kernel lets users link only the files that they own or may
+// write to (fs.protected_hardlinks), so it also links all files that are to stay.
 func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
 	file, link := filepath.Join(a, "file"), filepath.Join(a, "link")
@@ -92,7 +92,7 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	return errors.Join(err, d.remove(a), d.remove(b))
 }
 
-// swap lets the output change places with the directory that has its name.
+// swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	previous, err := o.openPrevious()
 	if err != nil {
@@ -129,7 +129,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if o.mode == plan.Replace {
 		return o.disk.exchange(ready, o.path)
 	}
-	next, err := lockDir(ready) // or another output could take its place before the files of this one are complete, and get them
+	next, err := lockDir(ready) // or another append could swap it out before the late files below are linked
 	if err != nil {
 		return err
 	}
@@ -141,18 +141,18 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	return errors.Join(linkDirectory(ready, o.path, o.disk), o.disk.syncDir(o.path))
 }
 
-// hasSwapped reports whether the staging directory has what had the output's name before.
+// hasSwapped reports whether the staging directory holds the previous output.
 func (o *dirOutput) hasSwapped() bool {
 	entries, err := os.ReadDir(o.staging)
 	return err == nil && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), swapName) })
 }
 
-// openPrevious opens the directory that has the output's name. Until it is closed, no other process exchanges it.
+// openPrevious opens the existing output directory. Until it is closed, no other process exchanges it.
 func (o *dirOutput) openPrevious() (*os.File, error) {
 	for {
 		dir, err := lockDir(o.path)
 		if err != nil {
-			return nil, cmp.Or(checkPrevious(o.path, o.mode), err) // which says best what is there
+			return nil, cmp.Or(checkPrevious(o.path, o.mode), err) // checkPrevious has the better message
 		}
 		opened, failed := dir.Stat()
 		named, missing := os.Lstat(o.path)
@@ -177,8 +177,8 @@ func lockDir(path string) (*os.File, error) {
 	return dir, err
 }
 
-// checkUnchanged returns an error if something else has the output's name than when the job began, or if something was added to it
-// that is not part of an output.
+// checkUnchanged returns an error if the output directory was replaced since the job began, or has gained a file that is not part
+// of an output.
 func (o *dirOutput) checkUnchanged() error {
 	if err := checkPrevious(o.path, o.mode); err != nil || o.mode == plan.Append {
 		return err
@@ -217,7 +217,7 @@ func (o *dirOutput) extend(old *os.File, ready string, names partNames, parts, q
 	return added, all, quarantine, err
 }
 
-// linkDirectory is linkAll for a directory that a job could replace by a link to one that is hidden from it.
+// linkDirectory is linkAll for a directory that a job could replace with a symbolic link to a path outside its sandbox.
 func linkDirectory(from, to string, d disk) error {
 	dir, err := regular.OpenDir(from)
 	if err != nil {
@@ -226,7 +226,7 @@ func linkDirectory(from, to string, d disk) error {
 	defer dir.Close()
 	err = linkAll(regular.PathOf(dir), to, d)
 	if link, ok := errors.AsType[*os.LinkError](err); ok {
-		link.Old = strings.Replace(link.Old, regular.PathOf(dir)+"/", from+"/", 1) // the name that people know
+		link.Old = strings.Replace(link.Old, regular.PathOf(dir)+"/", from+"/", 1) // not the /proc path
 	}
 	return err
 }

@@ -27,7 +27,7 @@ type PartFile interface {
 	Remove() error
 }
 
-// PartWriter writes one part of an attempt. It must end in Commit or Discard. Only one goroutine may use it at a time.
+// PartWriter writes one part of an attempt. The caller must call Commit or Discard. Only one goroutine may use it at a time.
 type PartWriter struct {
 	file PartFile
 	buf  *bufio.Writer // writes to flushed, so that the checksum covers exactly what the file received

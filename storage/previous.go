@@ -16,7 +16,7 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// checkPrevious returns an error unless an output may take the place of what has its name, or extend it.
+// checkPrevious returns an error unless an output may replace or extend what is at its path.
 //
 // Replacing removes a directory with everything in it, so all of that must look like an output. Appending removes
 // nothing, but the directory may hold only files, and directories such as country=DE.
@@ -77,7 +77,7 @@ func isMounted(path string) bool {
 	return err == nil && stat.Attributes&unix.STATX_ATTR_MOUNT_ROOT != 0
 }
 
-// unexpectedEntry says what in a directory does not belong to an output. It returns an empty string if everything does.
+// unexpectedEntry describes the first entry of a directory that does not belong to an output. It returns an empty string if there is none.
 func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
 	entries, err := os.ReadDir(path)
 	if err != nil || len(entries) == 0 {

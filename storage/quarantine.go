@@ -12,7 +12,7 @@ import (
 	"fletch/internal/regular"
 )
 
-// QuarantineOf returns the path of that file in an output.
+// QuarantineOf returns the path of an output's quarantine file.
 func QuarantineOf(output string) string {
 	return strings.TrimSuffix(output, "/") + "/" + quarantineName
 }

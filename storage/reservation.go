@@ -105,7 +105,7 @@ func (r *reservation) remove() error {
 	return nil
 }
 
-// removePartial removes what processes left that died while making the reservation.
+// removePartial cleans up after processes that died while making the reservation.
 func (r *reservation) removePartial() error {
 	parent, prefix := filepath.Split(r.partial)
 	entries, err := os.ReadDir(parent)
@@ -124,7 +124,7 @@ func (r *reservation) removePartial() error {
 // directory was removed.
 var ErrNotVisible = errors.New("is not visible on this machine: masters and workers need the same file system under the same path")
 
-// check says why something in the staging directory is missing or can't be used. A file system that is not mounted
+// check explains why something in the staging directory is missing or can't be used. A file system that is not mounted
 // looks like an empty directory, so another machine may see the files.
 func (r *reservation) check() error {
 	info, err := os.Lstat(r.dir())

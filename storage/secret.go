@@ -2,7 +2,7 @@ package storage
 
 import "strings"
 
-// checkSecrets refuses a URL that opens something for everyone who sees it. It does not repeat the secret.
+// checkSecrets rejects a URL that contains credentials. The error omits the secret.
 func checkSecrets(what, name string) error {
 	scheme := schemeOf(name)
 	if scheme == "" {
@@ -25,15 +25,15 @@ func checkSecrets(what, name string) error {
 	}
 	for _, parameter := range strings.FieldsFunc(query, func(c rune) bool { return strings.ContainsRune("&;#", c) }) {
 		if parameter, _, _ = strings.Cut(parameter, "="); isSecret(parameter) {
-			return permanentf("%s %s: the parameter %s opens the file for everyone who sees it, and names are stored with the job and shown to others: "+
+			return permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
 				"download the file first, or name it as s3://, gs:// or az://, whose credentials come from the environment", what, address, parameter)
 		}
 	}
 	return nil
 }
 
-// checkOptions refuses secrets in what may be the options after an object's name. A question mark may also belong to the name, so only what can't be
-// anything else counts.
+// checkOptions refuses secrets in what may be the options after an object's name. A question mark may also belong to the name, so only unambiguous
+// secrets are rejected.
 func checkOptions(what, name string) error {
 	i := strings.LastIndexByte(name, '?')
 	if i < 0 {
@@ -46,14 +46,14 @@ func checkOptions(what, name string) error {
 				"and put the credentials where the store's own tools find them", what, name[:i])
 		}
 		if option == "sig" || strings.HasSuffix(option, "-signature") {
-			return permanentf("%s %s: the parameter %s opens the object for everyone who sees it, and names are stored with the job and shown to others: "+
+			return permanentf("%s %s: the parameter %s grants access to everyone who sees it, and names are stored with the job and shown to others: "+
 				"leave out everything from the question mark on, and put the credentials where the store's own tools find them", what, name[:i], option)
 		}
 	}
 	return nil
 }
 
-// isSecret reports whether a parameter of a URL is a signature, as in those that object stores make for sharing, or a password or the like.
+// isSecret reports whether a parameter of a URL is a signature, as in presigned URLs, or a password or similar.
 func isSecret(parameter string) bool {
 	parameter = strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(parameter))
 	for _, end := range []string{"signature", "token", "secret", "password", "apikey"} {

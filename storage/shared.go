@@ -13,8 +13,8 @@ import (
 // under the same path. A master stages the output. Executors join it and create parts. The leader adopts it and
 // publishes or aborts it; if the leader changes, the next one does the same.
 
-// Stage begins an output of a cluster's job and reserves it against other jobs. If something has its
-// name that the job may not change, the error says so. If another job has it, the error says which one. Stage may be called again for the same job.
+// Stage begins an output of a cluster's job and reserves it against other jobs. It fails if the path holds something that the job may not change,
+// or if another job has reserved it; the error then names that job. Stage may be called again for the same job.
 func Stage(jobID string, loc plan.Location) error {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
 		if err == nil {
@@ -89,13 +89,13 @@ func adoptOutput(jobID string, loc plan.Location, d disk) (*adoptedOutput, error
 	return &adoptedOutput{dirOutput: o, reservation: r}, nil
 }
 
-// Directory returns the directory that the name of an output stands for on a cluster. ok is false if that is not in a file system.
+// Directory returns the directory that an output's name refers to on a cluster. ok is false if that is not in a file system.
 func Directory(name string) (dir string, ok bool) {
 	dir, err := localPath(name)
 	return dir, err == nil && filepath.IsAbs(dir)
 }
 
-// StagingDirectory returns where Stage begins the output that has such a directory.
+// StagingDirectory returns the staging directory that Stage creates for the output directory dir.
 func StagingDirectory(jobID, dir string) string { return reservationOf(dir, jobID, systemDisk).dir() }
 
 // sharedInStore returns an output in a store, or nil for a path in the file system.
@@ -177,8 +177,8 @@ func (f *durableFile) Sync() error {
 	return f.disk.syncDir(filepath.Dir(f.Name()))
 }
 
-// Vacant returns an error if a cluster's job can't begin an output: because something has its name that the job may
-// not change, or because its path is not one that several processes can share.
+// Vacant returns an error if a cluster's job can't begin an output: because its path holds something that the job may
+// not change, or can't be shared by several processes.
 func Vacant(loc plan.Location) error {
 	if strings.HasPrefix(loc.Path, memScheme) {
 		return permanentf("output %s: a cluster can't keep an output in memory: give a path", loc.Path)

@@ -43,7 +43,7 @@ func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
-		source := *n.Source // do not change the source of the job that described itself
+		source := *n.Source // the original belongs to the job
 		source.Found = &found
 		n.Source, splits[n.ID] = &source, cut
 	}
@@ -175,8 +175,8 @@ func deduplicate(files []file) ([]file, error) {
 // maxInspections is how many files are inspected in parallel.
 const maxInspections = 16
 
-// inspectAll finds out which of the files larger than a split are plain text, and what local files end in. The readers
-// of the other files find out what these hold, because they begin at the beginning.
+// inspectAll finds out which of the files larger than a split are plain text, and checksums the ends of local files.
+// Smaller files need no inspection, because their readers start at offset zero.
 func inspectAll(ctx context.Context, files []file, target int64) error {
 	g, ctx := errgroup.WithContext(ctx)
 	g.SetLimit(maxInspections)

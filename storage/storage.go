@@ -110,7 +110,7 @@ func shorter(name string, was, is int64) error {
 		fmt.Errorf("input %s was truncated while the job ran, from %d to %d bytes: run the job again once nothing writes to the file", name, was, is))
 }
 
-// Replaced returns the error for an input that no longer has the version that was listed.
+// Replaced returns the error for an input that has changed since it was listed.
 func Replaced(name string) error {
 	return fault.WithClass(fault.User, fmt.Errorf("input %s was replaced or rewritten while the job ran: run the job again", name))
 }
@@ -149,7 +149,7 @@ func schemeOf(name string) string {
 	return scheme
 }
 
-// permanentf returns an error that a further attempt would not fix.
+// permanentf returns an error that a retry would not fix.
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

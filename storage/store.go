@@ -7,12 +7,12 @@ import (
 	"fletch/engine/plan"
 )
 
-// Object is a file whose provider can tell whether something else has taken its place.
+// Object is a file with a version, so that its provider can detect when it is replaced.
 type Object struct {
 	Info
-	// Version differs for each content that the name has had. Only its provider knows what is in it.
+	// Version changes whenever the content does. It is opaque to all but the provider.
 	Version string
-	// Whole means that the file can only be read from its beginning to its end. So one task reads it.
+	// Whole means that the file can only be read sequentially, so one task reads all of it.
 	Whole bool
 }
 
@@ -20,13 +20,13 @@ type Object struct {
 type Versioned interface {
 	Provider
 	// Find returns the files that a pattern names, and the names of those files and directories that it leaves out because they are hidden or
-	// no data. It need not look at files below a directory for which skip returns true. A directory's name ends in a slash.
+	// are not data. It need not look at files below a directory for which skip returns true. A directory's name ends in a slash.
 	Find(ctx context.Context, pattern string, skip func(directory string) bool) (found []Object, left []string, err error)
-	// OpenRange opens a file that Find returned, to read mainly the bytes of a range. The range's stamp is the version. If the file has another
-	// one by now, that or a read returns an error.
+	// OpenRange opens a file that Find returned, to read mainly the bytes of a range. The range's stamp is the version. If the file has changed
+	// since, OpenRange or a later read returns an error.
 	OpenRange(ctx context.Context, r plan.FileRange) (File, error)
-	// Expect says that these ranges will be opened in their order, with the context that it returns. So the next ones can be read ahead. What
-	// that takes is released when the context ends.
+	// Expect announces that the ranges will be opened in order, with the returned context, so that later ones can be prefetched. Prefetched
+	// data is released when the context ends.
 	Expect(ctx context.Context, ranges []plan.FileRange) context.Context
 }
 
@@ -54,11 +54,11 @@ type Store interface {
 	Output(jobID string, loc plan.Location) (StoreOutput, error)
 }
 
-// StoreOutput is an Output in a Store. Each process that writes it has a value of its own: masters, executors, or the one process of an
-// embedded job.
+// StoreOutput is an Output in a Store. Each process that writes it has a separate StoreOutput: masters, executors, or the one process
+// of an embedded job.
 type StoreOutput interface {
 	Output
-	// Vacant returns an error if something is there that the job may not change.
+	// Vacant returns an error if the output's path holds something that the job may not change.
 	Vacant() error
 	// Reserve begins the output, which no other job can begin until Publish or Abort has ended. If another job has it, the error is a
 	// ReservedError. It may be called again for the same job, by any process. If the output is not shared, it belongs to this process:
@@ -83,7 +83,7 @@ const (
 	azureForm = "az://container/dir?account=NAME"
 )
 
-// otherNames has our form of a name for the schemes, in lower case, that Hadoop, Spark and others have for the same stores.
+// otherNames maps the schemes that Hadoop, Spark and others use, in lower case, to Fletch's form of the name.
 var otherNames = map[string]string{
 	"s3": s3Form, "s3a": s3Form, "s3n": s3Form, "gs": gsForm, "gcs": gsForm,
 	"az": azureForm, "azure": azureForm, "abfs": azureForm, "abfss": azureForm, "wasb": azureForm, "wasbs": azureForm,

@@ -41,7 +41,7 @@ var billed = struct {
 	byScheme map[string]Traffic
 }{byScheme: map[string]Traffic{}}
 
-// The ends of the names of counters that Bill returns, after a scheme.
+// The suffixes of the counter names that Bill returns. Each follows a scheme.
 const (
 	requests     = " requests"
 	bytesRead    = " bytes read"
@@ -68,7 +68,7 @@ func Bill() map[string]int64 {
 	return counters
 }
 
-// Billed returns the traffic that is in the counters of a task, by scheme.
+// Billed extracts the traffic from a task's counters, by scheme.
 func Billed(counters map[string]int64) map[string]Traffic {
 	var all map[string]Traffic
 	for name, n := range counters {

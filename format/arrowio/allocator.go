@@ -8,8 +8,8 @@ import (
 	"fletch/format/internal/input"
 )
 
-// allocator takes the memory of batches from the task's share before it allocates. Arrow's interface has no way to refuse but a panic. The memory
-// is on the Go heap and is never used again, because user code may keep strings that point into it.
+// allocator takes the memory of batches from the task's share before it allocates. Arrow's interface can refuse only by panicking. The memory is
+// on the Go heap and is never reused, because user code may keep strings that point into it.
 type allocator struct {
 	hold     *input.Hold // for the largest two batches in succession
 	kept     int         // bytes of the file's schema and dictionaries
@@ -18,7 +18,7 @@ type allocator struct {
 	missing  int64       // what the hold lacks; the current batch can't be read
 }
 
-// least is how many bytes are taken at once if memory is missing, because the batch is read again then.
+// least is the minimum to request when memory is short, because each request rereads the batch.
 const least = 8 << 20
 
 // begin begins a new batch, or the same again if memory was missing.
@@ -29,14 +29,14 @@ func (a *allocator) begin() {
 	a.used, a.missing = 0, 0
 }
 
-// keep makes what was allocated for the batch last longer, and returns its size.
+// keep retains the current batch's allocations beyond the batch, and returns their size.
 func (a *allocator) keep() int {
 	n := a.used
 	a.kept, a.used = a.kept+n, 0
 	return n
 }
 
-// drop is for n bytes that were kept.
+// drop releases n bytes that keep retained.
 func (a *allocator) drop(n int) { a.kept -= n }
 
 func (a *allocator) take(n int) {

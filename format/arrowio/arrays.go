@@ -11,7 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 )
 
-// loader makes arrays of what messages hold.
+// loader builds arrays from message bodies.
 type loader struct {
 	*source
 	mem          allocator

@@ -24,7 +24,7 @@ type run struct {
 	data []byte
 }
 
-// gapBytes is how much is read in vain rather than to begin another read.
+// gapBytes is the largest gap between two buffers that is read through instead of starting another read.
 const gapBytes = 32 << 10
 
 // fetch reads pieces of the body that begins at an offset of the file.

@@ -10,7 +10,7 @@ import (
 	"github.com/pierrec/lz4/v4"
 )
 
-// decompressor decompresses buffers. It keeps what it can use again.
+// decompressor decompresses buffers. It reuses its decoders and buffers.
 type decompressor struct {
 	whole  *zstd.Decoder // for buffers with the usual ratio, which is faster
 	stream *zstd.Decoder
@@ -25,8 +25,8 @@ const (
 
 var errSize = errors.New("it does not have the size that it says")
 
-// all returns what packed holds. That a buffer is much larger than packed is only believed as far as it has been decompressed, because a damaged one
-// may say anything.
+// all decompresses packed. A damaged buffer may declare any size, so if that is much larger than packed, memory is allocated only as data is
+// decompressed.
 func (u *decompressor) all(packed []byte, size int64, codec int, mem *allocator) ([]byte, error) {
 	room := min(size, int64(len(packed))*usualRatio+64<<10)
 	if room == size && codec == codecZstd {

@@ -8,13 +8,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// dictionary has the values that the batches of some columns refer to by their places.
+// dictionary has the values that the batches of some columns refer to by index.
 type dictionary struct {
 	pieces []arrow.Array // the first one and what was added to it; joined before they are used
 	bytes  int           // that they take
 }
 
-// errReplaced is for files alone: in a stream, the batches that follow use the new dictionary.
+// errReplaced applies only to files: in a stream, the batches that follow use the new dictionary.
 var errReplaced = errors.New("it has two dictionaries for one column, which only a stream may have")
 
 // addDictionary reads a message with a dictionary, or with an addition to one, unless no column in wanted needs it.
@@ -45,7 +45,7 @@ func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool
 	return nil
 }
 
-// values returns the values of a column with places. If all places are null, there may be no dictionary.
+// values returns the values of a dictionary-encoded column. If all indices are null, there may be no dictionary.
 func (l *loader) values(c *column) arrow.Array {
 	d := l.dictionaries[c.dictionary]
 	if d == nil {

@@ -18,11 +18,11 @@
 //	Optional             with nulls        columns without any value
 //
 // A type whose values may not fit is an error that names the column. A null fails the job, unless its field is an Optional, a slice or a []byte, or
-// --max-failed-records sets the record aside. So does a decimal or a duration that is too large. A column that a file lacks may be in the names of its
-// directories: year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is an error.
+// --max-failed-records quarantines the record. So does a decimal or a duration that is too large. A column that a file lacks may come from its
+// directory names, as in year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is an error.
 //
 // # Files
 //
 // Only the columns that T names are read. Buffers may be compressed with lz4 or zstd. A large file is divided among tasks, each of which reads some of
-// its record batches. A stream has no list of them, so one task reads it. Version 1 of Feather is not supported.
+// its record batches. A stream has no index of its batches, so one task reads it. Version 1 of Feather is not supported.
 package arrowio

@@ -28,14 +28,14 @@ type file struct {
 	begun      bool
 	footer     *footer // nil: the file is a stream
 	columns    *schema
-	stored     *arrow.Schema     // of the records, without what the names of directories give
-	dirColumns *dirs.Columns     // what they give; nil if that is nothing
+	stored     *arrow.Schema     // of the records, without the columns from directory names
+	dirColumns *dirs.Columns     // nil if there are none
 	places     []int             // of the columns in the file, by field of stored: see foreign.Match
 	needed     map[int64]*column // the values of their dictionaries
 
 	index int   // of the next batch
 	at    int64 // where a stream's next message is
-	rows  int64 // before the next batch; unknownRows if batches were passed over
+	rows  int64 // before the next batch; unknownRows if batches were skipped
 }
 
 const unknownRows = -1
@@ -139,7 +139,7 @@ func whatIs(head []byte) string {
 	if content.CompressionOf(head) != content.Uncompressed {
 		return "is compressed as a whole: decompress it; buffers within an Arrow file may be compressed with lz4 or zstd"
 	}
-	if is := content.Foreign(head); is != "" {
+	if is := content.NotText(head); is != "" {
 		return "is " + is
 	}
 	return "is neither an Arrow file nor an Arrow stream"
@@ -191,7 +191,7 @@ func (f *file) batch() (result, error) {
 	}
 }
 
-// find returns the next batch of the range. It passes over those of a file that the task does not need.
+// find returns the next batch of the range. It skips those that the task does not need.
 func (f *file) find() (*message, chosen, error) {
 	if f.footer == nil {
 		return f.findInStream()

@@ -6,8 +6,8 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 )
 
-// The metadata of Arrow files consists of flatbuffers. These are the places of the fields that are read: see Arrow's format/Schema.fbs,
-// Message.fbs and File.fbs. The functions panic if a field is not within the metadata, and nothing is allocated before it was seen there.
+// The metadata of Arrow files consists of flatbuffers. These are the slots of the fields that are read: see Arrow's format/Schema.fbs,
+// Message.fbs and File.fbs. The functions panic if a field is not within the metadata, and they check bounds before they allocate.
 const (
 	slotMessageVersion = 4
 	slotMessageKind    = 6

@@ -8,7 +8,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 )
 
-// part is what a record batch has of a column: so many values, in some buffers.
+// part is one column of a record batch: its length and its buffers.
 type part struct {
 	*column
 	rows, nulls int64

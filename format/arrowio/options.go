@@ -6,18 +6,18 @@ import (
 	"fletch/engine/plan/where"
 )
 
-// Option says how ReadWith reads files.
+// Option configures how ReadWith reads files.
 type Option func(*options)
 
 type options struct {
 	patterns    []string
 	directories []where.Condition
-	err         error // what is wrong with the options
+	err         error // from invalid options
 }
 
-// InDirectories reads only the files in directories whose names match: InDirectories("year", ">=", 2025) for events/year=2026/. The comparisons
-// are = != < <= > >=. With = and != there may be several values: one of them, or none of them. The other directories are not even listed. Empty
-// strings and missing values, which nil stands for, have the same name. It is read if either matches.
+// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
+// comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
+// strings and missing values (nil) share one directory name, which is read if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)
@@ -25,7 +25,7 @@ func InDirectories(column, comparison string, values ...any) Option {
 	}
 }
 
-// Also adds patterns to that of ReadWith. A file that several of them match is read once.
+// Also adds further input patterns to ReadWith. A file that several of them match is read once.
 func Also(patterns ...string) Option {
 	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
 }

@@ -13,7 +13,7 @@ import (
 	"fletch/format/internal/input"
 )
 
-// settings are what a reader needs of its task.
+// settings are what a reader needs from its task.
 type settings struct {
 	ctx    context.Context
 	memory input.Memory
@@ -96,7 +96,7 @@ func (r *reader) next() error {
 
 func (r *reader) readAhead() { r.await, r.join = r.start(r.file.next) }
 
-// keep returns the rows of the last batch that belong to the sample, without those that are set aside.
+// keep returns the rows of the last batch that belong to the sample, without those that are quarantined.
 func (r *reader) keep() (arrow.Record, error) {
 	rec, badRows, n := r.last.rec, r.last.badRows, int(r.last.rec.NumRows())
 	r.kept = nil
@@ -105,15 +105,15 @@ func (r *reader) keep() (arrow.Record, error) {
 	}
 	kept := make([]uint32, 0, n)
 	for row := range n {
-		isFlawed := len(badRows) > 0 && badRows[0].Row == row
+		isBad := len(badRows) > 0 && badRows[0].Row == row
 		if r.last.chosen.has(row, n) {
-			if !isFlawed {
+			if !isBad {
 				kept = append(kept, uint32(row))
 			} else if err := r.quarantine(row, &badRows[0].Error); err != nil {
 				return nil, err
 			}
 		}
-		if isFlawed {
+		if isBad {
 			badRows = badRows[1:]
 		}
 	}
@@ -121,7 +121,7 @@ func (r *reader) keep() (arrow.Record, error) {
 	return gather.Rows(rec, kept)
 }
 
-// quarantine returns an error if a row of the last batch can't be set aside.
+// quarantine returns an error if a row of the last batch can't be quarantined.
 func (r *reader) quarantine(row int, why error) error {
 	path, at := r.Place(row)
 	quarantined, err := r.reject(path, at, nil, why)

@@ -16,7 +16,7 @@ const runBytes = 512 << 10
 // chosen says which runs of a batch belong to a sample: the first one, and each one that comes oneIn runs after another.
 type chosen struct{ first, oneIn, runs int64 }
 
-// choose returns what the sample has of a batch. Batches of which it has nothing need not be read.
+// choose returns the runs of a batch that are in the sample. A batch without any need not be read.
 func (s *sampler) choose(batchBytes int64) chosen {
 	c := chosen{oneIn: s.oneIn, runs: max(batchBytes/runBytes, 1)}
 	c.first = (s.oneIn/2 - s.runs%s.oneIn + s.oneIn) % s.oneIn

@@ -21,14 +21,14 @@ type column struct {
 	widths []int
 	views  bool // more buffers follow, whose number the batch says
 	inner  []*column
-	// values is set if a batch has only the places of the values in a dictionary, which this ID names.
+	// values is set if a batch has only indices into the dictionary with this ID.
 	values     *column
 	dictionary int64
 }
 
 const (
-	// A field takes at least minFieldBytes in the metadata, and is at most maxDepth levels deep. Damaged fields may hold each other, and so would
-	// have any number.
+	// A field takes at least minFieldBytes in the metadata, and is at most maxDepth levels deep. Without these limits, damaged fields that form a
+	// cycle would recurse forever.
 	minFieldBytes = 12
 	maxDepth      = 64
 	// version5 changed how unions are stored.

@@ -139,8 +139,8 @@ func (s *source) readFooter() (*footer, error) {
 	return &footer{schema: r.read(mustTable(t, slotFooterSchema)), dictionaries: blocks(t, slotFooterDictionaries), batches: blocks(t, slotFooterBatches)}, nil
 }
 
-// within reports whether a batch belongs to a range of its file: the one that has the byte in its middle. Whatever the footer says, ranges that cover
-// the file have each batch once.
+// within reports whether a batch belongs to a range of its file: the one that has the byte in its middle. Ranges that cover the file contain each
+// batch exactly once, even if the footer is wrong.
 func (b block) within(in plan.FileRange) bool {
 	middle := min(max(b.at+b.size/2, 0), in.Size-1)
 	return in.Offset <= middle && middle < in.Offset+in.Length
@@ -157,7 +157,7 @@ func blocks(t flatbuffers.Table, slot flatbuffers.VOffsetT) []block {
 	return out
 }
 
-// rowsBefore counts the rows of a file before a batch. The footer does not tell, so the beginning of each batch has to be read.
+// rowsBefore counts the rows of a file before a batch. The footer has no row counts, so the beginning of each batch has to be read.
 func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, err error) {
 	opened, err := storage.OpenRange(ctx, in)
 	if err != nil {

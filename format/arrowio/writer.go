@@ -25,7 +25,7 @@ func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
 }
 
 func (w *writer) Write(rec arrow.Record) error {
-	if rec.NumRows() == 0 { // the library stumbles over empty columns of strings
+	if rec.NumRows() == 0 { // the library fails on empty columns of strings
 		return nil
 	}
 	rec, err := foreign.Export(rec, w.schema)

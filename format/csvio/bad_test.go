@@ -193,7 +193,7 @@ func TestCutFile(t *testing.T) {
 		}
 		r := newTestReader(t, codec.Schema(), 1<<20, []plan.FileRange{{Path: path, Length: int64(len(content)), Size: int64(len(content))}})
 		r.blocks.readSize = 100_000
-		rec, err := r.Next() // this also reads the second piece ahead
+		rec, err := r.Next() // this also reads the second chunk ahead
 		if err != nil {
 			t.Fatal(err)
 		}

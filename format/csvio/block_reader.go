@@ -19,15 +19,15 @@ type settings struct {
 	start   input.Start[chunk]
 	do      func(f func() error) error // runs f, which may block
 	alive   func()                     // see engine.Task.Alive
-	reject  rejecter                   // see engine.Task.Reject; nil: no record is set aside
+	reject  rejecter                   // see engine.Task.Reject; nil: no record is quarantined
 
 	readSize int // bytes to read at once
 	// lookBack is how many bytes before a range are read first to find the range's first record.
 	lookBack int64
 }
 
-// blockReader finds the records of file ranges in order, one piece of text at a time. It reads the next piece while the
-// caller works on the current one.
+// blockReader finds the records of file ranges in order, one chunk at a time. It reads the next chunk while the caller
+// works on the current one.
 type blockReader struct {
 	*settings
 	scanner *scanner
@@ -39,7 +39,7 @@ type blockReader struct {
 	await, join func() (chunk, error)
 	pending     bool        // await and join belong to a read whose result was not taken
 	incomplete  bool        // the last text did not hold a whole record
-	guess       bool        // it is not proven where the records of the section begin
+	guess       bool        // it is not proven where the records of the range begin
 	buf         []byte      // holds rest
 	rest        []byte      // the end of the last text: the beginning of a record
 	text        *input.Hold // the memory of buf
@@ -55,11 +55,11 @@ func newBlockReader(files []plan.FileRange, r *settings) *blockReader {
 	}
 }
 
-// block is a text and the records found in it.
+// block is a chunk, preceded by the unparsed rest of the previous one, with the records found in it.
 type block struct {
 	in    plan.FileRange
 	from  *rangeReader
-	guess bool  // it is not proven where the records of the section begin
+	guess bool  // it is not proven where the records of the range begin
 	head  *head // of the file
 	start int64 // offset of the text
 	text  []byte
@@ -67,8 +67,8 @@ type block struct {
 	wrong *badRecord // of the record after them
 }
 
-// next returns the next block, or io.EOF. The block is valid until the following call. No block follows one with a
-// flaw.
+// next returns the next block, or io.EOF. The block is valid until the following call. No block follows one with a bad
+// record.
 func (b *blockReader) next() (block, error) {
 	if b.current == nil {
 		b.nextFile()
@@ -94,7 +94,7 @@ func (b *blockReader) next() (block, error) {
 	return block{}, io.EOF
 }
 
-// take scans a piece together with the rest of the text before it, and starts the next read.
+// take scans a chunk together with the rest of the text before it, and starts the next read.
 func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
 	if p.head != nil {
@@ -139,7 +139,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 	return found, nil
 }
 
-// scan finds the records of a block. It skips records that are set aside.
+// scan finds the records of a block. It skips records that are quarantined.
 func (b *blockReader) scan(found *block, last bool) error {
 	limit := int(min(int64(len(found.text)), found.from.end-found.start))
 	found.end, found.wrong = b.scanner.scan(found.text, limit, last)
@@ -164,7 +164,7 @@ func (b *blockReader) reserve(n int, at int64) (int, error) {
 	return more, b.ahead.Await(b.ahead.Grow(more), input.Position(b.current.in.Path, at)+": to read the record")
 }
 
-// joinRest returns the rest of the last text followed by that of a piece, and the offset of both.
+// joinRest returns the rest of the last text followed by that of a chunk, and the offset of both.
 func (b *blockReader) joinRest(p chunk) (text []byte, start int64, err error) {
 	used, start := b.buf, p.start-int64(len(b.rest))
 	b.buf, text = p.buf, p.text
@@ -205,7 +205,7 @@ func (b *blockReader) nextFile() {
 	}
 }
 
-// skip skips the remainder of a block's section.
+// skip skips the remainder of a block's range.
 func (b *blockReader) skip(of block) error {
 	if b.current != of.from {
 		return nil

@@ -8,7 +8,7 @@ import (
 	"fletch/format/internal/input"
 )
 
-// maxPeekBytes is how much of a range is kept at most until it is known where its first record begins.
+// maxPeekBytes limits how much of a range is buffered while its first record is being located.
 const maxPeekBytes = 16 << 20
 
 // boundary finds where the first record of a range begins.
@@ -26,7 +26,7 @@ const maxPeekBytes = 16 << 20
 //
 // A sample relies on less: if there is no quote shortly before the range and the lines there are records, it assumes
 // that the line is not within quotes. If that is wrong, what the sample reads is wrong, too. At the first error it
-// continues with its next piece.
+// continues with its next range.
 //
 // Ruling out one of two assumptions is from C. Ge et al., Speculative Distributed CSV Data Parsing for Big Data
 // Analytics, SIGMOD 2019. Unlike there, a task whose records count never uses a guess.

@@ -66,7 +66,7 @@ func TestBytesReadWithoutQuotes(t *testing.T) {
 	}
 }
 
-// A sample drops a piece whose beginning it has guessed wrongly. Reading the same file as a whole is correct.
+// A sample drops a range whose beginning it has guessed wrongly. Reading the same file as a whole is correct.
 func TestWrongGuess(t *testing.T) {
 	long := `"` + strings.Repeat("a,b\n", 100_000) + `"`
 	content := "1,2\n" + long + ",c\n" + strings.Repeat("3,4\n", 10)

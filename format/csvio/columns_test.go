@@ -147,7 +147,7 @@ func TestPositions(t *testing.T) {
 	}
 }
 
-// Records of all lengths up to the limit, across many pieces.
+// Records of all lengths up to the limit, across many chunks.
 func TestLongRecords(t *testing.T) {
 	const limit = 300_000
 	var want []string
@@ -173,7 +173,7 @@ func TestLongRecords(t *testing.T) {
 	}
 }
 
-// The rest of a piece may just fit before the next one, or just not.
+// The rest of a chunk may just fit before the next one, or just not.
 func TestHeadroom(t *testing.T) {
 	const header = "value\n"
 	in := storagetest.Put("room", []byte(header+strings.Repeat("x", 3*headroom)))

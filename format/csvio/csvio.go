@@ -15,7 +15,7 @@ import (
 // Read returns the records of the CSV files that a pattern names: a path, a directory (all files below it) or a glob,
 // in which ** matches any directories. Records come in the order of the files' names. Only the columns that T names are
 // read. A field that does not fit its column's type fails the job, and so does a record longer than --max-line, unless
-// --max-failed-records sets the record aside.
+// --max-failed-records quarantines the record.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
 	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.patterns, Where: o.directories}, Err: o.err}

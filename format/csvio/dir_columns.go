@@ -2,7 +2,7 @@ package csvio
 
 import "fletch/format/internal/dirs"
 
-// dirColumns has the columns that a file lacks, by cell, because the names of its directories have their values.
+// dirColumns holds, by cell, the columns whose values come from a file's directory names.
 type dirColumns map[int]*dirs.Column
 
 func dirColumnsOf(path string, cells []*node, lacks []int) (dirColumns, error) {

@@ -16,7 +16,7 @@
 //	bytes             base64; a hexadecimal digest of 32 or more lower-case digits is an error
 //	time.Time         RFC 3339 in UTC, with as many digits of the second as necessary; also read: a date, also as 2024/5/1 or 1 May 2024,
 //	                  a space in place of the T, no seconds, zones such as +0200 and +02, and no zone, which means UTC;
-//	                  20240501T100000Z, and what Go prints of a time
+//	                  20240501T100000Z, and the output of Time.String
 //	time.Duration     as its String method writes it, such as 1h15m30.5s; also read: 1:15:30
 //	slices, arrays    their JSON
 //
@@ -26,9 +26,9 @@
 //
 // # Reading
 //
-// The names in a file's header say which column is which. Spaces around a name are ignored. If no name matches exactly,
-// one that differs only in case is used. Columns that T does not name are ignored, whatever they contain. The order of the
-// columns may differ between files. A column that a file lacks may be in the names of its directories: year=2026/month=01.
+// The names in a file's header say which column is which. Spaces around a name are ignored. If no name matches exactly, one
+// that differs only in case is used. Columns that T does not name are ignored, whatever they contain. The order of the columns
+// may differ between files. A column that a file lacks may come from its directory names, as in year=2026/month=01.
 //
 // An empty field is an empty string, a nil slice, or an Optional without a value. An Optional struct has no value if all
 // of its fields are empty. For any other type, an empty field is an error. Spaces around a value belong to it only if it
@@ -39,7 +39,7 @@
 //
 // # Files that differ from RFC 4180
 //
-// What has only one meaning is read, whatever RFC 4180 says:
+// Unambiguous deviations from RFC 4180 are accepted:
 //
 //   - Empty lines and lines of spaces are ignored. If T has a field that can't be empty or is not text, so are rows without
 //     any value, and repeated headers.
@@ -47,13 +47,13 @@
 //     several lines must have all its fields. Rows may have more fields than the header if these are empty.
 //   - In a field that does not begin with a quote, a quote is a plain character: 3" nail. Spaces may surround a field's
 //     quotes.
-//   - A quote in a quoted field may have a backslash before it instead of being doubled, if its record makes no sense with
+//   - A quote in a quoted field may have a backslash before it instead of being doubled, if its record does not parse with
 //     doubled quotes.
 //   - A first line such as sep=; names the delimiter.
 //
-// What has two meanings is an error that names the option to use: Delimiter, NoHeader, SkipLines for text above the
-// header, Comment, Partial for files that lack a column, Encoding, NoQuotes, DecimalMark for 1,250, TimeLayout for
-// 01/05/2024, and Null for words such as NULL.
+// Ambiguous input is an error that names the option to use: Delimiter, NoHeader, SkipLines for text above the header,
+// Comment, Partial for files that lack a column, Encoding, NoQuotes, DecimalMark for 1,250, TimeLayout for 01/05/2024,
+// and Null for words such as NULL.
 //
 // In four cases the file looks right either way, so there is no error:
 //
@@ -63,10 +63,10 @@
 //   - If quotes are plain characters, those at the beginning of two fields may turn everything between them into one text.
 //     For files without quoting, use NoQuotes.
 //
-// A record that can't be read fails the job with the file, the line and the column, unless --max-failed-records sets it
-// aside. If the quotes of a record make no sense, the record ends with its line. So every following line of its text that
-// is not a record counts as another failed one. To find the line number, the file is read a second time.
+// A record that can't be read fails the job with the file, the line and the column, unless --max-failed-records
+// quarantines it. If a record's quoting is malformed, the record ends with its line. So each of its further lines that
+// does not parse counts as another failed record. To find the line number, the file is read a second time.
 //
-// A large file is split into ranges. A range holds the records that begin in it. Which record is the first depends on the
-// text before the range; boundary finds it without reading all of that text.
+// A large file is split into ranges. A range holds the records that begin in it. Where its first record begins depends on
+// the text before the range, but usually only a little of that text has to be read.
 package csvio

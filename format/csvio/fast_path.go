@@ -7,16 +7,16 @@ import (
 	"fletch/storage/content"
 )
 
-// fastPathBytes is how much text is searched for marks at once. Their offsets fit into 16 bits, and stay in the
-// processor's fastest cache until the fields are taken from them.
+// fastPathBytes is how much text the fast path searches for marks (delimiters and newlines) at once. Their offsets fit
+// into 16 bits, and stay in the L1 cache until the fields are extracted.
 const fastPathBytes = 16 << 10
 
 // scanPlain finds the records at start if they are plain: lines with one field for each column, in which quotes enclose
 // whole fields and occur nowhere else. It returns where the next record begins. This is start if the first record is not
 // plain or does not end before limit.
 //
-// Unlike record, it finds the marks of many records before it looks at any of them. So no decision depends on the length
-// of a field. A processor would guess that wrong for every other field, which takes longer than all the rest.
+// Unlike record, it finds the marks of many records before it looks at any of them. So no branch depends on the length
+// of a field. Such a branch would be mispredicted for every other field, which costs more than all the other work.
 func (s *scanner) scanPlain(text []byte, start, limit int) (next int) {
 	columns := len(s.wanted)
 	if columns < 2 || s.maxLine < fastPathBytes {
@@ -51,7 +51,7 @@ func (s *scanner) scanPlain(text []byte, start, limit int) (next int) {
 	return start + len(lines)
 }
 
-// takeStarts stores where the rows of a stretch begin.
+// takeStarts stores where the rows of lines begin.
 func (s *scanner) takeStarts(lines []byte, start uint32, marks []uint16) (ok bool) {
 	columns := len(s.wanted)
 	for row := s.rows; len(marks) > columns; row++ {
@@ -151,7 +151,7 @@ type wordMarks struct {
 	count       int
 }
 
-// marksIn holds the marks in a word by the bytes that are none: bit 0 stands for the first byte.
+// marksIn is indexed by the bitmask of a word's bytes that are not marks: bit 0 stands for the first byte.
 var marksIn = func() (table [256]wordMarks) {
 	for others := range table {
 		f := &table[others]

@@ -14,7 +14,7 @@ import (
 	"fletch/format/sink"
 )
 
-// Option says how Read reads files.
+// Option configures how Read reads files.
 type Option func(*options)
 
 type options struct {
@@ -33,7 +33,7 @@ type options struct {
 	partial     bool // see Partial
 	encoding    encoding.Encoding
 	directories []where.Condition
-	err         error // what is wrong with the options
+	err         error // from invalid options
 }
 
 func newOptions(pattern string, set []Option) *options {
@@ -70,8 +70,8 @@ func Delimiter(c rune) Option {
 	}
 }
 
-// NoHeader says that the files have no header. Their first record is like any other. The columns belong to the fields
-// of T in order, from the left. A file may have more columns than T has fields.
+// NoHeader reads files that have no header, so their first record is data. Columns map to the fields of T by position.
+// A file may have more columns than T has fields.
 func NoHeader() Option { return func(o *options) { o.noHeader = true } }
 
 // SkipLines skips the first n lines of each file, such as a title above the header.
@@ -84,17 +84,17 @@ func SkipLines(n int) Option {
 	}
 }
 
-// NoQuotes says that a quote is a plain character. A field then ends at the next delimiter or at the end of its line,
+// NoQuotes treats quotes as ordinary characters. A field then ends at the next delimiter or at the end of its line,
 // whatever it holds. Databases and logs write such files.
 func NoQuotes() Option { return func(o *options) { o.noQuotes = true } }
 
-// EmptyLines says that an empty line of a file with one column is a record with an empty field. Without this option,
-// empty lines are ignored.
+// EmptyLines reads an empty line of a single-column file as a record with an empty field. Without this option, empty
+// lines are ignored.
 func EmptyLines() Option { return func(o *options) { o.emptyLines = true } }
 
 // DecimalMark makes c, a point or a comma, the character before the fraction of a number. The other one may then
 // separate groups of three digits: with DecimalMark(','), 1.250,5 is 1250.5 and 1.250 is 1250. Without this option the
-// mark is a point, and a number such as 1,250 is an error, because some write it for 1.25.
+// mark is a point, and a number such as 1,250 is an error, because it means 1.25 in some locales.
 func DecimalMark(c rune) Option {
 	return func(o *options) {
 		if c != '.' && c != ',' {
@@ -104,9 +104,9 @@ func DecimalMark(c rune) Option {
 	}
 }
 
-// Null lists words that mean no value, such as NULL or NA. A field with such a word is read as an empty one. Upper and
-// lower case matter. For strings and bytes, a word in quotes is text. A string that is not Optional keeps the word in
-// any case, because it may be meant: NA is also Namibia.
+// Null lists words that mean no value, such as NULL or NA. A field with such a word is read as an empty one. Matching
+// is case-sensitive. For strings and bytes, a word in quotes is text. A string that is not Optional always keeps the
+// word, because it may be real data: NA is also Namibia.
 func Null(words ...string) Option {
 	return func(o *options) {
 		if o.nulls == nil {
@@ -120,7 +120,7 @@ func Null(words ...string) Option {
 
 // TimeLayout adds a layout in which dates may be written, in the form of package time: "02/01/2006" for a day before
 // its month. The day and the month may lack their leading zeros, and a time of day may follow. A time that two layouts
-// read differently is an error. Times with only one meaning are read without any layout.
+// read differently is an error. Unambiguous times are read without any layout.
 func TimeLayout(layout string) Option {
 	return func(o *options) {
 		if time.Unix(0, 0).UTC().Format(layout) == time.Unix(4e9, 0).UTC().Format(layout) {
@@ -140,8 +140,8 @@ func Comment(c rune) Option {
 	}
 }
 
-// Partial says that a file may lack the columns of Optional fields. This is common for files that are older than the
-// column. Their records have no value there. A file must have either all columns of an Optional struct or none.
+// Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those
+// fields then have no value. A file must have either all columns of an Optional struct or none.
 func Partial() Option { return func(o *options) { o.partial = true } }
 
 // Encoding names the encoding of files whose non-ASCII characters are neither UTF-8 nor UTF-16, for example
@@ -149,9 +149,9 @@ func Partial() Option { return func(o *options) { o.partial = true } }
 // order mark, the mark decides.
 func Encoding(e encoding.Encoding) Option { return func(o *options) { o.encoding = e } }
 
-// InDirectories reads only the files in directories whose names match: InDirectories("year", ">=", 2025) for events/year=2026/. The comparisons
-// are = != < <= > >=. With = and != there may be several values: one of them, or none of them. The other directories are not even listed. Empty
-// strings and missing values, which nil stands for, have the same name. It is read if either matches.
+// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
+// comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
+// strings and missing values (nil) share one directory name, which is read if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)
@@ -159,7 +159,7 @@ func InDirectories(column, comparison string, values ...any) Option {
 	}
 }
 
-// Also adds patterns to that of Read. A file that several of them match is read once.
+// Also adds further input patterns to Read. A file that several of them match is read once.
 func Also(patterns ...string) Option {
 	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
 }
@@ -169,7 +169,7 @@ const (
 	inertFormulas = "csvio.InertFormulas"
 )
 
-// InertFormulas is an option for WriteWith: it puts a ' before texts that begin with =, +, -, @, a tab or a carriage return. Spreadsheets compute
-// such texts when somebody opens the file, and what strangers have entered may then send data away. The ' becomes part of the text for all
-// other readers.
+// InertFormulas is an option for WriteWith: it prevents CSV injection by putting a ' before strings that begin with =, +, -, @, a tab or a
+// carriage return. Spreadsheets evaluate such strings as formulas, so untrusted input could leak data. Other readers see the ' as part of the
+// string.
 func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }

@@ -28,7 +28,7 @@ func (f *peekedFile) peek(n int) ([]byte, error) {
 	return chunk, err
 }
 
-// Fill works as that of the file. Chunks are released once they have been passed.
+// Fill is like input.File.Fill. Chunks are released once they have been passed.
 func (f *peekedFile) Fill(p []byte) (n int, eof bool, err error) {
 	for len(f.chunks) > 0 && f.start+int64(len(f.chunks[0])) <= f.Pos() {
 		f.drop()

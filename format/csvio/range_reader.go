@@ -16,12 +16,12 @@ const (
 	headroom = 4 << 10
 )
 
-// rangeReader reads one range of a file in pieces. Only one goroutine may use it at a time.
+// rangeReader reads one range of a file in chunks. Only one goroutine may use it at a time.
 type rangeReader struct {
 	*settings
 	in plan.FileRange
 
-	file *peekedFile // nil before the first piece and after close
+	file *peekedFile // nil before the first chunk and after close
 	zip  *input.Hold // the memory for decompression
 	// beginning is the text read from the beginning of the file. It is nil once the range's first record is known.
 	beginning *beginning
@@ -33,14 +33,14 @@ func newRangeReader(r *settings, in plan.FileRange) *rangeReader {
 	return &rangeReader{settings: r, in: in, zip: input.NewHold(r.memory)}
 }
 
-// chunk is a part of a file's text.
+// chunk is the text that one read returns.
 type chunk struct {
 	buf   []byte
-	text  []byte // in buf, after at least room bytes and before the padding
+	text  []byte // in buf, after at least headroom bytes and before the padding
 	start int64  // offset of the text
 	last  bool   // the file ends with it, or none of its records is in the range
-	guess bool   // of a range's first piece: it is not proven where its records begin
-	head  *head  // of a range's first piece; nil in the others
+	guess bool   // of a range's first chunk: it is not proven where its records begin
+	head  *head  // of a range's first chunk; nil in the others
 	// If missing is not zero, there is no text. The caller must add this number of bytes to wanting and call next
 	// again.
 	missing int64
@@ -50,13 +50,13 @@ type chunk struct {
 
 // beginning is the text at the beginning of a file.
 type beginning struct {
-	buf  []byte // the text is where a piece has it
+	buf  []byte // the text is at the same offset as in a chunk
 	size int
 	more int         // how much to read next
 	hold *input.Hold // the memory of buf, and later that of boundary
 }
 
-// next reads up to n bytes into buf, or into a larger buffer if necessary. A range's first piece may have any size. It
+// next reads up to n bytes into buf, or into a larger buffer if necessary. A range's first chunk may have any size. It
 // begins with a record.
 func (s *rangeReader) next(buf []byte, n int) (chunk, error) {
 	if s.file == nil {

@@ -73,7 +73,7 @@ func (r *reader) next() (arrow.Record, error) {
 	}
 }
 
-// batch makes a batch of a block's records. If a record is wrong and is not set aside, batch describes the first one.
+// batch makes a batch of a block's records. If a record is wrong and is not quarantined, batch describes the first one.
 func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 	s := r.blocks.scanner
 	for _, cell := range b.head.lacks {
@@ -109,7 +109,7 @@ func (r *reader) BytesRead() int64 { return r.blocks.bytes }
 // text.
 func (r *reader) Position(row int) string { return input.Position(r.Place(row)) }
 
-// Place returns the same as Position, in two values.
+// Place is like Position, but returns the file and the offset separately.
 func (r *reader) Place(row int) (file string, offset int64) {
 	return r.last.in.Path, r.last.start + int64(r.blocks.scanner.starts[row])
 }

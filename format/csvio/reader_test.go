@@ -130,11 +130,11 @@ type setup struct {
 // outcome is the result of reading some ranges.
 type outcome struct {
 	rows        [][]string
-	quarantined []string // the records that were set aside, with their places
+	quarantined []string // the records that were quarantined, with their places
 	size        int64
 }
 
-func (o outcome) String() string { return fmt.Sprintf("%q, set aside %q", o.rows, o.quarantined) }
+func (o outcome) String() string { return fmt.Sprintf("%q, quarantined %q", o.rows, o.quarantined) }
 
 // checkLikeReference reads a file as a whole, like encoding/csv if that can read it. Then it reads the file's ranges,
 // each with a new reader.
@@ -163,7 +163,7 @@ func checkLikeReference(t tester, content []byte, how setup) {
 	switch {
 	case wantErr != nil, len(how.options) > 0, bytes.Contains(content, []byte("\r\r")): // two carriage returns are part of a line end only in this package
 	case err != nil || len(got.quarantined) > 0:
-		t.Fatalf("error %v, records set aside: %q, want %q", err, got.quarantined, want)
+		t.Fatalf("error %v, quarantined records: %q, want %q", err, got.quarantined, want)
 	case fmt.Sprintf("%q", withoutMarks(withoutReturns(got.rows))) != fmt.Sprintf("%q", withoutMarks(want)):
 		t.Fatalf("got  %q\nwant %q", got.rows, want)
 	}
@@ -231,7 +231,7 @@ var messyText = rapid.Custom(func(t *rapid.T) []byte {
 	return []byte(b.String())
 })
 
-// However a file is split, each of its records is read once or set aside once. If encoding/csv can read the file, the
+// However a file is split, each of its records is read once or quarantined once. If encoding/csv can read the file, the
 // records are the same.
 func TestLikeEncodingCSV(t *testing.T) {
 	for name, texts := range map[string]*rapid.Generator[[]byte]{"any": csvText, "valid": validText, "messy": messyText} {

@@ -9,8 +9,8 @@ import (
 	"fletch/format/internal/input"
 )
 
-// recordError returns the error for a flaw in a block. It reads the file from the beginning to count lines, because
-// nothing else counts them. Meanwhile it reports that the task makes progress.
+// recordError returns the error for a bad record in a block. It reads the file from the beginning to count lines,
+// because nothing else counts them. Meanwhile it reports that the task makes progress.
 func (r *reader) recordError(b block, wrong *badRecord) error {
 	at := b.start + int64(wrong.from)
 	where := input.Position(b.in.Path, at)
@@ -24,7 +24,7 @@ func (r *reader) recordError(b block, wrong *badRecord) error {
 	if err != nil && r.blocks.ctx.Err() != nil {
 		return err
 	}
-	// If the file could not be read again, the flaw is still the more useful error.
+	// If the file could not be read again, the bad record is still the more useful error.
 	return fault.WithClass(fault.User, errors.New(describe(b, wrong, where)))
 }
 
@@ -52,8 +52,8 @@ func (b *block) column(i int) string {
 // rejecter is engine.Task.Reject.
 type rejecter func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 
-// quarantine reports whether a record with a flaw was set aside. The record begins at an offset of the block's text. It
-// is not set aside if the beginnings of the block's records are only guessed.
+// quarantine reports whether a bad record was quarantined. The record begins at an offset of the block's text. It is
+// not quarantined if the beginnings of the block's records are only guessed.
 func (r *settings) quarantine(b *block, wrong *badRecord, begin int, record []byte) (quarantined bool, err error) {
 	if r.reject == nil || b.guess {
 		return false, nil

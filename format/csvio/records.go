@@ -65,8 +65,8 @@ func newColumn(n *node, o *options, cells *int, outer []int) *column {
 	return c
 }
 
-// batch makes a batch of the records that s has found in text, with the cells that the file lacks because they are given. If any record is
-// wrong, batch describes the first one.
+// batch makes a batch of the records that s has found in text, adding the columns that come from directory names. If any record is wrong,
+// batch describes the first one.
 func (r *records) batch(text []byte, s *scanner, dirColumns dirColumns) (arrow.Record, *badRecord) {
 	r.text, r.spans, r.dirColumns, r.rows, r.wrong = text, s.spans, dirColumns, s.rows, nil
 	if len(r.nulls) > 0 {

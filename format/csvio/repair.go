@@ -19,8 +19,8 @@ type looseRecord struct {
 	wrong     string // what is wrong with that field; empty: nothing is
 }
 
-// repair finds the fields of a record that is incomplete or differs from RFC 4180. It accepts only what has one
-// meaning:
+// repair finds the fields of a record that is incomplete or differs from RFC 4180. It accepts only unambiguous
+// deviations:
 //
 //   - In a field that does not begin with a quote, a quote is a plain character: 3" nail.
 //   - Spaces may surround a field's quotes.
@@ -29,8 +29,7 @@ type looseRecord struct {
 //   - Fields may be missing at the end.
 //   - A line of spaces is an empty line.
 //
-// If the quotes of a record make no sense, it ends with its first line, so that a surplus quote damages no other
-// record.
+// If a record's quoting is malformed, it ends with its first line, so that a surplus quote damages no other record.
 func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	fits := func(l *looseRecord) bool { return s.fits(text, start, l) }
 	l, complete := s.parse(text, start, eof, fits, func(l *looseRecord) bool { return len(l.fields) >= s.columns() })

@@ -67,25 +67,25 @@ func newScanner(r *settings, columns int) *scanner {
 // badRecord is what is wrong with a text.
 type badRecord struct {
 	from, to int    // the field if it is known, else the record
-	column   int    // of the file; below zero: the flaw is in the record as a whole
+	column   int    // of the file; below zero: the error is in the record as a whole
 	why      string // follows the field or the record in a message
 	begin    int    // where the record begins
 	next     int    // where the next record begins; zero: the scan can't continue
 }
 
 // scan finds the records of a text that begin before limit. Padding follows the text. Unless the file ends with the
-// text, the last record may be incomplete and is left. end is where the first record that is left begins. A flaw ends
-// the scan at its record.
+// text, the last record may be incomplete and is left. end is where the first record that is left begins. A bad record
+// ends the scan at its record.
 func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *badRecord) {
 	s.rows = 0
 	return s.resume(text, 0, limit, eof)
 }
 
-// resume continues a scan with the record at start and keeps the records found before. It takes whole stretches of plain
-// records where there are any.
+// resume continues a scan with the record at start and keeps the records found before. It uses the fast path for runs of
+// plain records.
 func (s *scanner) resume(text []byte, start, limit int, eof bool) (end int, wrong *badRecord) {
 	limit = min(limit, len(text))
-	again, wait := start, fastPathBytes // where to try a stretch, and how long not to after the next failure
+	again, wait := start, fastPathBytes // where to try the fast path next, and how many bytes to back off if it fails
 	for end = start; end < limit; {
 		if end >= again {
 			if next := s.scanPlain(text, end, limit); next > end {
@@ -223,7 +223,7 @@ func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong
 		end = len(text) - start
 	}
 	switch {
-	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its pieces end
+	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its chunks end
 		return 0, &badRecord{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
 	case ended:
 		return min(start+end+1, len(text)), nil

@@ -14,9 +14,9 @@ type timeParser struct {
 	unusual bool
 }
 
-func newTimeParser(dirColumns []string) *timeParser {
+func newTimeParser(given []string) *timeParser {
 	const usual = "2006-02-01"
-	p := &timeParser{layouts: newTimeLayouts(dirColumns)}
+	p := &timeParser{layouts: newTimeLayouts(given)}
 	want, _ := timetext.ParseUTC([]byte(usual))
 	v, err := p.layouts.parse(usual)
 	p.unusual = !errors.Is(err, errOtherLayout) && (err != nil || !v.Equal(want))

@@ -12,7 +12,7 @@ import (
 
 // timeLayout is a layout that was given to Read.
 type timeLayout struct {
-	dirColumns string
+	given string
 	// whole is the given layout, and date its part before the time of day. Both accept days and months with or without
 	// a leading zero.
 	whole, date string
@@ -25,19 +25,19 @@ type timeLayout struct {
 // dayOrMonth finds a numeric day or month without digits or letters next to it.
 var dayOrMonth = regexp.MustCompile(`\b0?[12]\b`)
 
-func newTimeLayout(dirColumns string) timeLayout {
+func newTimeLayout(given string) timeLayout {
 	unpadded := func(layout string) string {
 		return dayOrMonth.ReplaceAllStringFunc(layout, func(part string) string { return strings.TrimPrefix(part, "0") })
 	}
-	l := timeLayout{dirColumns: dirColumns, whole: unpadded(dirColumns)}
+	l := timeLayout{given: given, whole: unpadded(given)}
 	l.date = l.whole
-	if date, _ := timetext.CutClock(dirColumns); strings.Contains(date, "06") { // else the year follows the time of day
+	if date, _ := timetext.CutClock(given); strings.Contains(date, "06") { // else the year follows the time of day
 		l.date = unpadded(date)
 	}
-	if mark := markOf(dirColumns); strings.IndexByte("/.-", mark) >= 0 && dirColumns[0] != mark {
+	if mark := markOf(given); strings.IndexByte("/.-", mark) >= 0 && given[0] != mark {
 		l.mark = mark
 	}
-	l.abbreviates = strings.Contains(dirColumns, "MST") && !strings.Contains(dirColumns, "07")
+	l.abbreviates = strings.Contains(given, "MST") && !strings.Contains(given, "07")
 	return l
 }
 
@@ -53,7 +53,7 @@ func markOf(text string) byte {
 
 // swapped returns the layout with day and month exchanged.
 func (l *timeLayout) swapped() timeLayout {
-	return newTimeLayout(dayOrMonth.ReplaceAllStringFunc(l.dirColumns, func(part string) string {
+	return newTimeLayout(dayOrMonth.ReplaceAllStringFunc(l.given, func(part string) string {
 		if zero, isDay := strings.CutSuffix(part, "2"); isDay {
 			return zero + "1"
 		}
@@ -88,9 +88,9 @@ func (l *timeLayout) parse(text string) (time.Time, error) {
 // timeLayouts are the layouts given to Read, each with its swapped one.
 type timeLayouts []struct{ layout, swapped timeLayout }
 
-func newTimeLayouts(dirColumns []string) timeLayouts {
-	layouts := make(timeLayouts, len(dirColumns))
-	for i, layout := range dirColumns {
+func newTimeLayouts(given []string) timeLayouts {
+	layouts := make(timeLayouts, len(given))
+	for i, layout := range given {
 		layouts[i].layout = newTimeLayout(layout)
 		layouts[i].swapped = layouts[i].layout.swapped()
 	}
@@ -116,7 +116,7 @@ func (ls timeLayouts) parse(text string) (v time.Time, err error) {
 			v, by, err = other, l, nil
 		case !v.Equal(other):
 			return v, hint(fmt.Sprintf("the layouts %q and %q read it as different times: give csvio.TimeLayout only the one that the column is written in, "+
-				"and read columns written in the other one as strings, to convert them in the job", by.dirColumns, l.dirColumns))
+				"and read columns written in the other one as strings, to convert them in the job", by.given, l.given))
 		}
 	}
 	if !errors.Is(err, errOtherLayout) {
@@ -126,7 +126,7 @@ func (ls timeLayouts) parse(text string) (v time.Time, err error) {
 		l, swapped := &ls[i].layout, &ls[i].swapped
 		if _, err := swapped.parse(text); err == nil {
 			return v, hint(fmt.Sprintf("the layout %q does not read it, but %q does: if the column is written so, replace the first with the second in csvio.TimeLayout; "+
-				"with both, other fields would have two meanings", l.dirColumns, swapped.dirColumns))
+				"with both, other fields would have two meanings", l.given, swapped.given))
 		}
 	}
 	return v, errOtherLayout

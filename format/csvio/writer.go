@@ -49,7 +49,7 @@ type nulls struct{ column arrow.Array } // nil: every row has a value
 
 func (n *nulls) at(row int) bool { return n.column != nil && n.column.IsNull(row) }
 
-// branch sets the cells of one column, or of one field of a struct, to a new batch.
+// branch binds the cells of one column, or of one field of a struct, to a new batch.
 type branch func(column arrow.Array)
 
 func newRowEncoder(schema *arrow.Schema) (*rowEncoder, error) {
@@ -92,7 +92,7 @@ func (t *rowEncoder) branch(n *node, above []*nulls) branch {
 	}
 }
 
-// escapeFormulas writes texts so that spreadsheets don't compute them.
+// escapeFormulas makes the encoder write strings so that spreadsheets don't evaluate them.
 func (t *rowEncoder) escapeFormulas() {
 	for _, c := range t.cells {
 		c.inert = true

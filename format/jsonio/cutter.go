@@ -8,7 +8,7 @@ import (
 	"fletch/storage/content"
 )
 
-// cutter finds where records end in a file whose records may go over several lines: an array of records, or objects one
+// cutter finds where records end in a file whose records may span several lines: an array of records, or objects one
 // after another.
 type cutter struct {
 	depth   int  // of arrays and objects around the current byte
@@ -17,8 +17,8 @@ type cutter struct {
 	escaped bool
 }
 
-// cutterOf returns what cuts a file that begins with head, or nil if each line is a record. The file's first record tells
-// that.
+// cutterOf returns the cutter for a file that begins with head, or nil if each line is a record. It decides by the file's
+// first record.
 func cutterOf(head []byte) lines.Cutter {
 	if content.Multiline(head) {
 		return &cutter{}

@@ -21,17 +21,17 @@
 // # Reading
 //
 // A field of T has the name in its tag `fletch:"name"`, or else its own. If no name in an object matches exactly, one that
-// differs only in case is used. Names that T does not have are passed over. If an object has a name twice, the last one
-// counts. A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise a field
-// that is missing or null is an error, unless it is an Optional, a slice or a []byte.
+// differs only in case is used. Names that T does not have are skipped. If an object has a name twice, the last one wins.
+// A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise a field that is
+// missing or null is an error, unless it is an Optional, a slice or a []byte.
 //
 // Bytes in a string that are not UTF-8 stay as they are, and half a surrogate pair becomes \ufffd. Commas after the last
 // element, control characters in strings, and the floats NaN, Infinity and -Infinity are accepted.
 //
-// Empty lines are ignored. Some files have records that go over several lines, or several records in a line. The beginning
-// of the file tells this: a [, an object that does not end in its line, or one that another object follows. One task reads
-// such a file from its beginning, in little memory, while large files of JSON Lines are cut into ranges that many tasks read.
-// Records that are themselves arrays are always read from lines.
+// Empty lines are ignored. Records may also span several lines, or share a line. This is detected from how the file begins:
+// with a [, with an object that does not end on its line, or with two objects on one line. Such a file can't be split, so one
+// task streams all of it, while large files of JSON Lines are cut into ranges that many tasks read. Records that are
+// themselves arrays are always read from lines.
 //
-// A record that can't be read fails the job with the file, the line and the field, unless --max-failed-records sets it aside.
+// A record that can't be read fails the job with the file, the line and the field, unless --max-failed-records quarantines it.
 package jsonio

@@ -17,8 +17,8 @@ import (
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below
-// it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does
-// not fit T fails the job, unless --max-failed-records sets it aside. So does a record longer than --max-line, in any case.
+// it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does not
+// fit T fails the job, unless --max-failed-records quarantines it. A record longer than --max-line always fails the job.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
 	return read[T](job, &options{patterns: patterns})
 }
@@ -92,7 +92,7 @@ func isScalar(schema *arrow.Schema, t reflect.Type) bool {
 	return true // a time or an Optional
 }
 
-// mayBeMultiline reports whether files may have records that go over several lines. Records that are themselves arrays are always in lines.
+// mayBeMultiline reports whether files may have records that span several lines. Records that are themselves arrays are always in lines.
 func mayBeMultiline(schema *arrow.Schema, scalar bool) bool {
 	return !scalar || !isList(schema.Field(0))
 }

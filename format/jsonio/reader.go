@@ -16,10 +16,10 @@ import (
 	"fletch/format/internal/lines"
 )
 
-// batchBytes is the size of its columns from which on a batch gets no more records.
+// batchBytes is the total size of columns at which a batch is full.
 const batchBytes = 4 << 20
 
-// settings are what a reader needs of its task.
+// settings are what a reader needs from its task.
 type settings struct {
 	ctx     context.Context
 	maxLine int  // the longest record, in bytes
@@ -95,7 +95,7 @@ func (r *reader) next() (arrow.Record, error) {
 	}
 }
 
-// setMissing lets the names of a file's directories give the values of fields that records lack.
+// setMissing makes a file's directory names supply the fields that its records lack.
 func (r *reader) setMissing(path string) {
 	if r.scalar || r.block.In.Path == path {
 		return
@@ -169,7 +169,7 @@ func (r *reader) isBetween(c byte) bool {
 	return c == ','
 }
 
-// quarantine passes over the record at an offset of the text, which can't be read.
+// quarantine skips the record at an offset of the text, which can't be read.
 func (r *reader) quarantine(start int, err error) error {
 	wrong, ok := errors.AsType[*jsontext.Error](err)
 	if !ok {
@@ -187,7 +187,7 @@ func (r *reader) quarantine(start int, err error) error {
 	return r.fail(start, r.at, wrong)
 }
 
-// recordEnd returns the length of a record that may go over several lines and can't be read.
+// recordEnd returns the length of a record that may span several lines and can't be read.
 func (r *reader) recordEnd(text []byte) int {
 	c := cutter{array: r.array}
 	if r.array {
@@ -203,7 +203,7 @@ func (r *reader) recordEnd(text []byte) int {
 	}
 }
 
-// fail returns the error for a part of the text, or nil if it was set aside.
+// fail returns the error for a part of the text, or nil if it was quarantined.
 func (r *reader) fail(from, to int, wrong *jsontext.Error) error {
 	path, offset := r.block.In.Path, r.block.Start+int64(from)
 	if quarantined, err := r.reject(path, offset, bytes.TrimRight(r.text.Bytes[from:to], " \t\r\n,"), wrong); err != nil || quarantined {
@@ -242,7 +242,7 @@ func (r *reader) BytesRead() int64 { return r.bytes }
 // text.
 func (r *reader) Position(row int) string { return input.Position(r.Place(row)) }
 
-// Place returns the same as Position, in two values.
+// Place is like Position, but returns the file and the offset separately.
 func (r *reader) Place(row int) (file string, offset int64) {
 	return r.block.In.Path, r.block.Start + int64(r.starts[row])
 }

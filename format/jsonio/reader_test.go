@@ -35,7 +35,7 @@ func now(read func() (lines.Block, error)) (await, join func() (lines.Block, err
 type test struct {
 	settings
 	chunk       int
-	quarantined []string // what was set aside, with its place and reason; nil: nothing is
+	quarantined []string // what was quarantined, with its place and reason; nil: nothing is
 }
 
 func newTest() *test {
@@ -46,7 +46,7 @@ func newTest() *test {
 	}}
 }
 
-// quarantine makes a test set all wrong records aside.
+// quarantine makes a test quarantine all bad records.
 func (s *test) quarantine() {
 	s.reject = func(file string, offset int64, record []byte, why error) (bool, error) {
 		s.quarantined = append(s.quarantined, fmt.Sprintf("%d %s: %v", offset, record, why))
@@ -191,7 +191,7 @@ func TestQuarantine(t *testing.T) {
 			t.Errorf("%q: %v, error %v", text, got, err)
 		}
 		if quarantined := strings.Join(s.quarantined, "\n"); quarantined != want {
-			t.Errorf("%q\n set aside %s\n      want %s", text, quarantined, want)
+			t.Errorf("%q\n quarantined %s\n      want %s", text, quarantined, want)
 		}
 	}
 }

@@ -13,15 +13,16 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// assembler builds the columns of a batch from portions of as many rows. Parquet stores a nested field as the levels of the columns below it:
-// the repetition level of an entry says which list it continues, the definition level how much of the path to its value is there.
+// assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the
+// columns below it: the repetition level of an entry says which list it continues, the definition level how much of the path to its value is
+// present.
 type assembler struct {
 	batches []*columnBatch // by column of the table
 	wrong   []badRow
 	uneven  bool // columns of one group differ in how many elements there are
 }
 
-// badRow is why a row can't be a record.
+// badRow says why a row can't be converted to a record.
 type badRow struct {
 	row  int
 	path string
@@ -97,7 +98,7 @@ func (a *assembler) structure(f *field, s slots) arrow.ArrayData {
 	return array.NewData(f.Type, n, []*memory.Buffer{valid}, children, nulls, 0)
 }
 
-// validity returns the bitmap of a field's slots; nil if each has a value. A null in a field that can't have one is a flaw of its row.
+// validity returns the bitmap of a field's slots; nil if each has a value. A null in a field that can't have one makes its row bad.
 func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nulls int) {
 	p := a.batches[f.of]
 	if p.def == nil || f.node.MaxDef <= s.def {
@@ -157,7 +158,7 @@ func (a *assembler) list(f *field, s slots) arrow.ArrayData {
 	return array.NewData(f.Type, n, []*memory.Buffer{valid, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets))}, []arrow.ArrayData{child}, nulls, 0)
 }
 
-// array builds lists of a fixed length. A list with another length is a flaw of its row.
+// array builds lists of a fixed length. A list with another length makes its row bad.
 func (a *assembler) array(f *field, elements slots, offsets []int32, rows []int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	length := f.Type.(*arrow.FixedSizeListType).Len()
 	before := len(a.wrong)
@@ -289,7 +290,7 @@ func spreadFixed[E any](dst *parquet.Values, p *columnBatch, s slots, most uint8
 	}
 }
 
-// dataOf turns n values into an array. Once that is released, spare gets the memory of its numbers or offsets.
+// dataOf turns n values into an array. Once that is released, the recycler gets the memory of its numbers or offsets.
 func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int, recycler *recycler) arrow.ArrayData {
 	switch t := t.(type) {
 	case *arrow.StringType, *arrow.BinaryType:
@@ -321,7 +322,7 @@ func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nu
 	return array.NewData(t, n, []*memory.Buffer{valid, numbers}, nil, nulls, 0)
 }
 
-// firstPerRow returns the flaws in the order of their rows, the first one of each row.
+// firstPerRow returns the first error of each bad row, in row order.
 func (a *assembler) firstPerRow() []badRow {
 	byRow := map[int]badRow{}
 	lowest := math.MaxInt

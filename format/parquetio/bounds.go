@@ -15,9 +15,9 @@ const maxBoundBytes = 64
 // boundsOf returns the least and the greatest of the values, as statistics have them. They are nil if the values have no order, or none
 // that readers agree on. used says which values count; nil: all.
 func boundsOf(n *parquet.Node, v *parquet.Values, used []bool) (lo, hi []byte) {
-	unsigned := n.Logical.Meaning == parquet.Integer && !n.Logical.Signed
+	unsigned := n.Logical.Kind == parquet.Integer && !n.Logical.Signed
 	switch {
-	case n.Logical.Meaning == parquet.Decimal || v.Len() == 0:
+	case n.Logical.Kind == parquet.Decimal || v.Len() == 0:
 		return nil, nil
 	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
 		return textBounds(v, used)
@@ -126,7 +126,7 @@ func above(s []byte) []byte {
 	}
 	short := bytes.Clone(s[:maxBoundBytes])
 	for i := len(short) - 1; i >= 0; i-- {
-		// A letter of ASCII stays one, so that the bound is still valid UTF-8.
+		// An ASCII character stays ASCII, so that the bound is still valid UTF-8.
 		if short[i] < 0x7f {
 			short[i]++
 			return short[:i+1]

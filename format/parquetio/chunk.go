@@ -120,7 +120,7 @@ func (c *chunkWriter) endPage(rows int64) {
 	c.def, c.rep, c.entries, c.rows = c.def[:0], c.rep[:0], 0, rows
 }
 
-// numbers returns the page's values as numbers of dictionary entries. It returns false if the page is to be written without.
+// numbers returns the page's values as dictionary indices. It returns false if the page must be written without a dictionary.
 func (c *chunkWriter) numbers() ([]uint32, bool) {
 	if c.dict == nil || c.closed || c.values.Len() == 0 {
 		return nil, false

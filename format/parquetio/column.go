@@ -39,7 +39,7 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) erro
 	return c.stream.open(f, chunk, int(min(int64(piece), chunk.Bytes+maxUnderstatedBytes)))
 }
 
-// newColumnBatch returns an empty portion with room for n rows.
+// newColumnBatch returns an empty columnBatch with room for n rows.
 func (c *column) newColumnBatch(n int) *columnBatch {
 	p := &columnBatch{Values: parquet.NewValues(c.codec.width), recycler: &c.recycler}
 	switch {

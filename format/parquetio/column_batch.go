@@ -6,7 +6,7 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// columnBatch is what was read of a column. An entry is a value, a null or an empty list.
+// columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list.
 type columnBatch struct {
 	*parquet.Values
 	def      []uint8 // by entry; nil: each has a value
@@ -44,7 +44,7 @@ func (p *columnBatch) addLevels(def []uint8, n int, most uint8) {
 	p.def = append(p.def, def...)
 }
 
-// split divides a portion after n rows. There is no second part if it has no more.
+// split divides a columnBatch after n rows. There is no second part if it has no more.
 func (p *columnBatch) split(n int, most uint8) (head, tail *columnBatch) {
 	if p.rows == n {
 		return p, nil

@@ -34,7 +34,7 @@ func (t *table) filters(root *parquet.Node, path string, conditions []where.Cond
 			return nil, fmt.Errorf("the condition on column %q: there is no such column (the columns are %s): correct its name; if only some files have it, "+
 				"give Read the option parquetio.Partial()", c.Column, columnNames(root))
 		}
-		if node.Logical.Meaning == parquet.Decimal && node.MaxRep == 0 && validDecimal(node) {
+		if node.Logical.Kind == parquet.Decimal && node.MaxRep == 0 && validDecimal(node) {
 			f, err := t.decimalFilter(node, c)
 			if err != nil {
 				return nil, err
@@ -66,7 +66,7 @@ func (t *table) columnOf(n *parquet.Node) int {
 	var as arrow.DataType
 	s, isNumber := sourceOf(n)
 	switch _, isTime := timesOf(n); {
-	case n.IsGroup() || n.MaxRep > 0 || n.Logical.Meaning == parquet.Decimal:
+	case n.IsGroup() || n.MaxRep > 0 || n.Logical.Kind == parquet.Decimal:
 		return -1
 	case isTime:
 		as = timeType
@@ -145,7 +145,7 @@ func float[E number](v *parquet.Values, i int) where.Value {
 	return where.Value{Kind: where.Float, Float: float64(parquet.Cast[E](v.Fixed)[i])}
 }
 
-// matches unmarks the rows of a portion that do not match.
+// matches unmarks the rows of a columnBatch that do not match.
 func (f *filter) matches(p *columnBatch, most uint8, keep []bool) {
 	at := 0
 	for row := range keep {

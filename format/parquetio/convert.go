@@ -15,8 +15,8 @@ import (
 // conversion turns the values of a column as they are stored into those of the records.
 type conversion struct {
 	width int // of a converted value, as in parquet.Values
-	// convert appends all of src to dst. It calls bad with the number of each value that has no equal, and appends anything for it. It is
-	// nil if the values stay as they are.
+	// convert appends all of src to dst. It calls bad with the number of each value that can't be represented, and appends a placeholder
+	// for it. It is nil if the values stay as they are.
 	convert func(dst, src *parquet.Values, bad func(i int, why string))
 }
 
@@ -75,11 +75,11 @@ type numbers struct {
 func sourceOf(n *parquet.Node) (s numbers, ok bool) {
 	l := n.Logical
 	switch {
-	case l.Meaning == parquet.Float16 && n.Type == parquet.FixedLenByteArray && n.Length == 2:
+	case l.Kind == parquet.Float16 && n.Type == parquet.FixedLenByteArray && n.Length == 2:
 		return numbers{16, true, true}, true
-	case l.Meaning == parquet.Integer && (n.Type == parquet.Int32 && l.Bits <= 32 || n.Type == parquet.Int64 && l.Bits <= 64) && l.Bits >= 8:
+	case l.Kind == parquet.Integer && (n.Type == parquet.Int32 && l.Bits <= 32 || n.Type == parquet.Int64 && l.Bits <= 64) && l.Bits >= 8:
 		return numbers{bits: int(l.Bits), signed: l.Signed}, true
-	case l.Meaning != parquet.Plain && l.Meaning != parquet.Unknown:
+	case l.Kind != parquet.Plain && l.Kind != parquet.Unknown:
 		return numbers{}, false
 	}
 	switch n.Type {
@@ -111,11 +111,11 @@ func (s numbers) fit(in numbers) bool {
 
 // conversionOf returns how the values of a column become those of an Arrow type. It returns false if they would lose something.
 func conversionOf(n *parquet.Node, t arrow.DataType, hasArrowSchema bool) (conversion, bool) {
-	if n.Logical.Meaning == parquet.Null {
+	if n.Logical.Kind == parquet.Null {
 		return conversion{width: widthOf(t), convert: neverThere}, true
 	}
 	if size, ok := bytesOf(t); ok {
-		return conversion{width: size}, n.Type == parquet.FixedLenByteArray && int(n.Length) == size && n.Logical.Meaning != parquet.Decimal
+		return conversion{width: size}, n.Type == parquet.FixedLenByteArray && int(n.Length) == size && n.Logical.Kind != parquet.Decimal
 	}
 	switch t := t.(type) {
 	case *arrow.BooleanType:
@@ -123,18 +123,18 @@ func conversionOf(n *parquet.Node, t arrow.DataType, hasArrowSchema bool) (conve
 	case *arrow.StringType:
 		return stringsOf(n)
 	case *arrow.BinaryType:
-		if n.Type == parquet.FixedLenByteArray && n.Logical.Meaning != parquet.Decimal {
+		if n.Type == parquet.FixedLenByteArray && n.Logical.Kind != parquet.Decimal {
 			return conversion{convert: cutFixed}, true
 		}
-		return conversion{}, n.Type == parquet.ByteArray && n.Logical.Meaning != parquet.Decimal
+		return conversion{}, n.Type == parquet.ByteArray && n.Logical.Kind != parquet.Decimal
 	case *arrow.Decimal128Type:
 		return decimalsOf(n, t.Scale)
 	case *arrow.DurationType:
-		if n.Logical.Meaning == parquet.Time {
+		if n.Logical.Kind == parquet.Time {
 			return durationsOf(n), true
 		}
 		// A plain number may be nanoseconds, as Write stores a duration. With an Arrow schema it may also have another unit.
-		return conversion{width: 8}, n.Type == parquet.Int64 && n.Logical.Meaning == parquet.Plain && !hasArrowSchema
+		return conversion{width: 8}, n.Type == parquet.Int64 && n.Logical.Kind == parquet.Plain && !hasArrowSchema
 	case *arrow.StructType:
 		return timesOf(n)
 	}
@@ -182,16 +182,16 @@ func cutFixed(dst, src *parquet.Values, _ func(int, string)) {
 // stringsOf reads text, and what has one form as text.
 func stringsOf(n *parquet.Node) (conversion, bool) {
 	switch {
-	case n.Logical.Meaning == parquet.Decimal:
+	case n.Logical.Kind == parquet.Decimal:
 		return decimalTexts(n)
-	case n.Logical.Meaning == parquet.UUID && n.Length == 16:
+	case n.Logical.Kind == parquet.UUID && n.Length == 16:
 		return conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
 			for at := 0; at < len(src.Fixed); at += 16 {
 				dst.Append(uuidText(src.Fixed[at:]))
 			}
 		}}, true
 	}
-	return conversion{}, n.Type == parquet.ByteArray && n.Logical.Meaning != parquet.BSON
+	return conversion{}, n.Type == parquet.ByteArray && n.Logical.Kind != parquet.BSON
 }
 
 func uuidText(id []byte) []byte {
@@ -225,9 +225,9 @@ func timesOf(n *parquet.Node) (conversion, bool) {
 			t := time.Unix((day-epoch)*daySeconds, nanos)
 			return instant{sec: t.Unix(), nano: int32(t.Nanosecond())}
 		}), true
-	case n.Logical.Meaning == parquet.Date && n.Type == parquet.Int32:
+	case n.Logical.Kind == parquet.Date && n.Type == parquet.Int32:
 		return each(instantBytes, func(v int32) instant { return instant{sec: int64(v) * daySeconds} }), true
-	case n.Logical.Meaning == parquet.Timestamp && n.Type == parquet.Int64:
+	case n.Logical.Kind == parquet.Timestamp && n.Type == parquet.Int64:
 		nanos := n.Logical.Nanos
 		units := int64(time.Second) / nanos
 		return each(instantBytes, func(v int64) instant {

@@ -57,7 +57,7 @@ func validDecimal(n *parquet.Node) bool {
 // decimalsOf reads decimals, and whole numbers, as decimals with scale digits after the point.
 func decimalsOf(n *parquet.Node, scale int32) (conversion, bool) {
 	from := n.Logical.Scale
-	if n.Logical.Meaning != parquet.Decimal {
+	if n.Logical.Kind != parquet.Decimal {
 		s, ok := sourceOf(n)
 		if !ok || s.float || !s.signed {
 			return conversion{}, false

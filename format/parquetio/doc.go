@@ -2,7 +2,7 @@
 //
 // # Types
 //
-// A column is read into a field that holds each of its values exactly. Otherwise the job fails with an error that names a type that does:
+// A field's type must represent every value of its column exactly. Otherwise the job fails with an error that names a suitable type:
 //
 //	BOOLEAN                       bool
 //	INT(8) to INT(64)             int8 to int64, or a wider type; also a float that has as many digits: int32 fits into float64
@@ -20,17 +20,17 @@
 //	group                         a struct
 //	a column that can be null     engine.Optional[T]; a slice is then nil
 //
-// A null in a field that can't have one is an error, as no value of the field means null.
+// A null is an error unless the field can represent it.
 //
 // # Reading
 //
 // Only the columns that T names are read from the disk. Names are those of the fields or of their tags. If no name matches exactly, one that
-// differs only in case is used. A record of a scalar type has the column "value", and a KV has "key" and "value". A
-// column that a file lacks may be in the names of its directories: year=2026/month=01.
+// differs only in case is used. A record of a scalar type has the column "value", and a KV has "key" and "value". A column that a file lacks
+// may come from its directory names, as in year=2026/month=01.
 //
-// All encodings are read, and all codecs but LZO. What a file says is checked: a damaged one is an error.
+// All encodings are read, and all codecs but LZO. Metadata is validated, so a damaged file is an error.
 //
-// A record that can't be read fails the job with the file, the row and the column, unless --max-failed-records sets it aside.
+// A record that can't be read fails the job with the file, the row and the column, unless --max-failed-records quarantines it.
 //
 // # Writing
 //
@@ -38,8 +38,8 @@
 // TIMESTAMP(MICROS) in UTC, and a slice of KV is a MAP. A time.Duration is an INT64 of nanoseconds, because Parquet has no type for it. Fields
 // that are Optional or slices can be null, others can't.
 //
-// A time that is more exact than a microsecond fails the job, because it would be rounded. Round it before, or use the option Nanoseconds.
+// A time with sub-microsecond precision fails the job, because it would be rounded. Round it first, or use the option Nanoseconds.
 //
-// Pages are compressed with zstd. They have checksums, statistics and an index, by which others can skip them. A row group has about 128 MiB in
+// Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
 // the file, or less if the job has little memory. There is a file for each task, and no _metadata file.
 package parquetio

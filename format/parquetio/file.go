@@ -16,7 +16,7 @@ import (
 	"fletch/storage/content"
 )
 
-// taskEnv is what the reader of a task needs besides its files.
+// taskEnv is what a reader needs from its task.
 type taskEnv struct {
 	ctx    context.Context
 	start  input.Start[[]byte]
@@ -30,7 +30,7 @@ type memoryAccount struct {
 	used int
 }
 
-// take waits for n bytes. If the task can never have so many, the error begins with their purpose.
+// take waits for n bytes. If the task can never get that much, the error begins with purpose.
 func (l *memoryAccount) take(n int, purpose string) error {
 	if err := l.hold.Await(l.hold.Grow(l.used+n), purpose); err != nil {
 		return err
@@ -90,13 +90,13 @@ func (f *file) readFooter(want func(*parquet.Footer) ([]int, error)) error {
 	return err
 }
 
-// whatIs returns the error for a file without a footer. It says what the file is, if its beginning tells that.
+// whatIs returns the error for a file without a footer. It names the file's format if its first bytes identify it.
 func (f *file) whatIs(err error) error {
 	head, readErr := f.readNow(0, int(min(f.in.Size, content.HeadBytes)))
 	if readErr != nil {
 		return readErr
 	}
-	is := content.Foreign(head)
+	is := content.NotText(head)
 	switch {
 	case bytes.HasPrefix(head, []byte("PAR")): // it was not written to its end, or is encrypted
 		return err
@@ -129,7 +129,7 @@ func (f *file) fetch(at int64, n int) ([]byte, error) {
 	return data, nil
 }
 
-// storageError is an error of the storage, for which the file's content is not to blame.
+// storageError is a failure of the storage, not of the file's content.
 type storageError struct{ error }
 
 func (e *storageError) Unwrap() error { return e.error }

@@ -168,7 +168,7 @@ func (t *table) within(out *field, node *parquet.Node, inner arrow.Field) error 
 }
 
 func (t *table) structure(out *field, typ *arrow.StructType) (*field, error) {
-	if !out.node.IsGroup() || out.node.Logical.Meaning == parquet.List || out.node.Logical.Meaning == parquet.Map {
+	if !out.node.IsGroup() || out.node.Logical.Kind == parquet.List || out.node.Logical.Kind == parquet.Map {
 		return nil, t.mismatch(out)
 	}
 	out.kind, out.of = ofStruct, -1
@@ -211,17 +211,17 @@ func (t *table) listGroup(out *field) (*field, error) {
 	}
 	repeated := node.Children[0]
 	element := repeated
-	if node.Logical.Meaning == parquet.Map || !isElement(node, repeated) {
+	if node.Logical.Kind == parquet.Map || !isElement(node, repeated) {
 		element = repeated.Children[0]
 	}
-	if node.Logical.Meaning == parquet.Map {
+	if node.Logical.Kind == parquet.Map {
 		return t.entries(out, repeated)
 	}
 	return t.list(out, repeated, element)
 }
 
-// isElement tells older lists, whose elements are the repeated field itself, from those that have a group around each element. The rules are
-// those of the format's definition.
+// isElement distinguishes legacy lists, whose elements are the repeated field itself, from those that have a group around each element. It
+// follows the backward-compatibility rules of the Parquet specification.
 func isElement(list, repeated *parquet.Node) bool {
 	return !repeated.IsGroup() || len(repeated.Children) != 1 || repeated.Children[0].Repetition == parquet.Repeated ||
 		repeated.Name == "array" || repeated.Name == list.Name+"_tuple"
@@ -296,7 +296,7 @@ func (t *table) advice(n *parquet.Node) string {
 		return "make the field a slice"
 	}
 	if n.IsGroup() {
-		switch n.Logical.Meaning {
+		switch n.Logical.Kind {
 		case parquet.Map:
 			return "make the field a slice of engine.KV"
 		case parquet.List:

@@ -7,7 +7,7 @@ import (
 	"fletch/format/sink"
 )
 
-// Option says how Read reads files.
+// Option configures how Read reads files.
 type Option func(*options)
 
 type options struct {
@@ -16,7 +16,7 @@ type options struct {
 	conditions []where.Condition
 	// directories are conditions on columns in the names of directories.
 	directories []where.Condition
-	err         error // what is wrong with the options
+	err         error // from invalid options
 }
 
 func newOptions(pattern string, set []Option) *options {
@@ -27,9 +27,9 @@ func newOptions(pattern string, set []Option) *options {
 	return o
 }
 
-// Where reads only the rows whose column compares with a value as said: Where("price", ">", 9.5). The comparisons are = != < <= > >=. With =
-// and != there may be several values: one of them, or none of them. A row without a value matches only Where(column, "=", nil). If there are
-// several such options, a row has to match all of them. T need not have the column. If a file lacks it, the names of its directories count.
+// Where reads only the rows that satisfy a comparison: Where("price", ">", 9.5). The comparisons are = != < <= > >=. With several values, =
+// matches any of them and != none of them. A null matches only Where(column, "=", nil). A row must match all Where options. T need not have
+// the column. If a file lacks it, its value comes from the file's directory names.
 //
 // Parts of a file that can't match, by their statistics or Bloom filters, are not read. So this is faster than engine.Filter where the rows
 // are sorted or clustered by the column.
@@ -40,9 +40,9 @@ func Where(column, comparison string, values ...any) Option {
 	}
 }
 
-// InDirectories reads only the files in directories whose names match: InDirectories("year", ">=", 2025) for events/year=2026/. It takes the
-// same arguments as Where. The other directories are not even listed. Empty strings and missing values have the same name, which is read if
-// either matches.
+// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. It takes
+// the same arguments as Where. The other directories are not even listed. Empty strings and missing values have the same name, which is read
+// if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)
@@ -50,11 +50,11 @@ func InDirectories(column, comparison string, values ...any) Option {
 	}
 }
 
-// Partial says that a file may lack the columns of Optional fields. This is common for files that are older than the column. Their records
-// have no value there.
+// Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those fields then have no
+// value.
 func Partial() Option { return func(o *options) { o.partial = true } }
 
-// Also adds patterns to that of Read. A file that several of them match is read once.
+// Also adds further input patterns to Read. A file that several of them match is read once.
 func Also(patterns ...string) Option {
 	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
 }
@@ -64,8 +64,8 @@ const (
 	nanoseconds = "parquetio.Nanoseconds"
 )
 
-// Nanoseconds writes times in nanoseconds since 1970 instead of microseconds. Such columns reach from 1677 to 2262, and Spark does not read
-// them.
+// Nanoseconds writes times in nanoseconds since 1970 instead of microseconds. Such columns cover the years 1677 to 2262, and Spark does not
+// read them.
 func Nanoseconds() sink.Option { return sink.Own(writeOp, nanoseconds) }
 
 // timeNanos returns the unit in which times are written.

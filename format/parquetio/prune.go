@@ -9,7 +9,7 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// mayMatch compares the condition with statistics of a number of rows, or of as many that the number is not known.
+// mayMatch compares the condition with the statistics of a set of rows, whose count may be unknown.
 func (f *filter) mayMatch(s *source, stats parquet.Statistics, rows int64) bool {
 	r := where.Range{Nulls: stats.Nulls != 0, AllNull: stats.AllNull || stats.Nulls == rows && rows > 0}
 	if !r.AllNull && (!stats.Old || oldOrder(s.node)) {
@@ -22,12 +22,12 @@ func (f *filter) mayMatch(s *source, stats parquet.Statistics, rows int64) bool 
 // signed.
 func oldOrder(n *parquet.Node) bool {
 	s, ok := sourceOf(n)
-	return ok && s.signed || n.Type == parquet.Boolean || n.Logical.Meaning == parquet.Date || n.Logical.Meaning == parquet.Timestamp
+	return ok && s.signed || n.Type == parquet.Boolean || n.Logical.Kind == parquet.Date || n.Logical.Kind == parquet.Timestamp
 }
 
 // bound decodes a bound. It returns Null if there is none, or one of no use.
 func (f *filter) bound(s *source, stored []byte) where.Value {
-	if stored == nil || s.node.Type == parquet.Int96 || s.node.Logical.Meaning == parquet.Float16 {
+	if stored == nil || s.node.Type == parquet.Int96 || s.node.Logical.Kind == parquet.Float16 {
 		return where.Value{}
 	}
 	v := parquet.NewValues(s.node.Width())
@@ -70,7 +70,7 @@ func storedAs(n *parquet.Node, v where.Value) ([]byte, bool) {
 	}
 	whole := v.Kind == where.Int || v.Kind == where.Uint && v.Uint <= math.MaxInt64
 	switch {
-	case v.Kind == where.Text && n.Type == parquet.ByteArray && n.Logical.Meaning != parquet.Decimal:
+	case v.Kind == where.Text && n.Type == parquet.ByteArray && n.Logical.Kind != parquet.Decimal:
 		return v.Text, true
 	case whole && n.Type == parquet.Int64 && i >= 0:
 		return binary.LittleEndian.AppendUint64(nil, uint64(i)), true
@@ -126,7 +126,7 @@ func (f *file) prune(t *table, filters []*filter, g *parquet.Group, within rows)
 	return out, nil
 }
 
-// intersect returns the rows that are in both lists, which are in order. Neighbours become one.
+// intersect returns the rows that are in both lists, which are in order. Adjacent ranges are merged.
 func intersect(a, b []rows) (out []rows) {
 	for len(a) > 0 && len(b) > 0 {
 		both := rows{max(a[0].from, b[0].from), min(a[0].to, b[0].to)}
@@ -147,7 +147,7 @@ func intersect(a, b []rows) (out []rows) {
 // maxIndexBytes is more than the indexes and Bloom filters of a chunk take. Larger ones are not used.
 const maxIndexBytes = 64 << 20
 
-// part returns a part of the file that helps to skip. The caller gives the memory back with its length.
+// part reads a page index or a Bloom filter. The caller releases as much memory as the result is long.
 func (f *file) part(s parquet.Span) ([]byte, error) {
 	if s.Bytes > maxIndexBytes {
 		return nil, errors.New("an index is larger than any that makes sense: the file is damaged")

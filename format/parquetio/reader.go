@@ -281,7 +281,7 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	return p, nil
 }
 
-// assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are set aside.
+// assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are quarantined.
 func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Record, error) {
 	size := 0
 	for _, p := range batches {
@@ -327,7 +327,7 @@ func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Rec
 
 var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
 
-// quarantine returns an error if a row can't be set aside.
+// quarantine returns an error if a row can't be quarantined.
 func (r *reader) quarantine(w badRow) error {
 	row := r.last.row + int64(w.row)
 	why := fmt.Errorf("column %q %s", w.path, w.why)

@@ -44,7 +44,7 @@ func atOnce(read func() ([]byte, error)) (await, join func() ([]byte, error)) {
 	return done, done
 }
 
-// readSplit reads a split and checks that all memory is returned. Rows that are set aside count.
+// readSplit reads a split and checks that all memory is returned. Rows that are quarantined count.
 func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split plan.Split, options ...Option) (records []arrow.Record, quarantined int, err error) {
 	const mostBatches = 1000 // a damaged file may claim to have any number of equal rows
 	r := newReader(&taskEnv{

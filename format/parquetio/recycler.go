@@ -6,10 +6,10 @@ import (
 	"fletch/format/internal/input"
 )
 
-// recycler is the memory of a column's numbers or offsets from the last batch that was released. The next batch uses it again: it is still in
-// the processor's cache, and the garbage collector runs less often. The bytes of strings are never used again, as records refer to them.
+// recycler keeps the buffer of a column's numbers or offsets from the last released batch. The next batch reuses it: it is still in the
+// processor's cache, and the garbage collector runs less often. The bytes of strings are never reused, as records refer to them.
 //
-// It is the allocator of Arrow's buffers, of which only Free is called.
+// It implements Arrow's allocator interface, but only Free is called.
 type recycler struct {
 	memory.Allocator
 	bytes []byte

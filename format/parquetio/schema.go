@@ -72,12 +72,12 @@ func (s *schemaWriter) child(group *parquet.Node, name string, r parquet.Repetit
 // list adds what is below a list. A list of keys with values is a map.
 func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 	element, _ := elementOf(t)
-	n.Logical.Meaning = parquet.List
+	n.Logical.Kind = parquet.List
 	repeated := s.child(n, "list", parquet.Repeated)
 	repeated.MaxDef++
 	repeated.MaxRep++
 	if pair, ok := isPair(element); ok {
-		n.Logical.Meaning, repeated.Name = parquet.Map, "key_value"
+		n.Logical.Kind, repeated.Name = parquet.Map, "key_value"
 		for _, f := range pair.Fields() {
 			s.add(repeated, f)
 		}
@@ -108,7 +108,7 @@ func (s *schemaWriter) column(n *parquet.Node, t arrow.DataType) {
 	case *arrow.BooleanType:
 		n.Type = parquet.Boolean
 	case *arrow.StringType:
-		n.Type, n.Logical.Meaning = parquet.ByteArray, parquet.String
+		n.Type, n.Logical.Kind = parquet.ByteArray, parquet.String
 	case *arrow.BinaryType:
 		n.Type = parquet.ByteArray
 	case *arrow.Float32Type:
@@ -120,10 +120,10 @@ func (s *schemaWriter) column(n *parquet.Node, t arrow.DataType) {
 	case *arrow.Int32Type:
 		n.Type = parquet.Int32
 	case *arrow.StructType:
-		n.Type, n.Logical = parquet.Int64, parquet.Logical{Meaning: parquet.Timestamp, Nanos: s.timeNanos, UTC: true}
+		n.Type, n.Logical = parquet.Int64, parquet.Logical{Kind: parquet.Timestamp, Nanos: s.timeNanos, UTC: true}
 	case *arrow.Decimal128Type:
 		n.Type, n.Length = parquet.FixedLenByteArray, 16
-		n.Logical = parquet.Logical{Meaning: parquet.Decimal, Precision: t.Precision, Scale: t.Scale}
+		n.Logical = parquet.Logical{Kind: parquet.Decimal, Precision: t.Precision, Scale: t.Scale}
 	default:
 		s.integer(n, t)
 	}
@@ -138,5 +138,5 @@ func (s *schemaWriter) integer(n *parquet.Node, t arrow.DataType) {
 	if n.Type = parquet.Int32; fixed.BitWidth() == 64 {
 		n.Type = parquet.Int64
 	}
-	n.Logical = parquet.Logical{Meaning: parquet.Integer, Bits: int8(fixed.BitWidth()), Signed: !arrow.IsUnsignedInteger(t.ID())}
+	n.Logical = parquet.Logical{Kind: parquet.Integer, Bits: int8(fixed.BitWidth()), Signed: !arrow.IsUnsignedInteger(t.ID())}
 }

@@ -5,12 +5,12 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// blockBytes is the size of a block. A row group that is larger has several, of as many rows each, so that the tasks of a file with a single row
-// group have equal parts of it. A smaller one is a block.
+// blockBytes is the size of a block. A larger row group is divided into blocks with equal row counts, so that the tasks of a file with a single
+// row group have equal parts of it. A smaller one is a block.
 const blockBytes = 4 << 20
 
-// rowsIn returns the rows of a group whose blocks belong to a range of the file: those with the byte in their middle. Whatever the metadata
-// says, ranges that cover the file have each row once.
+// rowsIn returns the rows of a group whose blocks belong to a range of the file: those whose middle byte is in the range. Ranges that cover
+// the file contain each row exactly once, even if the metadata is wrong.
 func rowsIn(g *parquet.Group, in plan.FileRange) rows {
 	blocks := max(min(g.Bytes/blockBytes, g.Rows), 1)
 	middle := func(block int64) int64 {

@@ -45,7 +45,7 @@ func typeName(t arrow.DataType) string {
 
 // fits names a Go type that takes the values of a column.
 func fits(n *parquet.Node) string {
-	switch n.Logical.Meaning {
+	switch n.Logical.Kind {
 	case parquet.String, parquet.Enum, parquet.JSON:
 		return "a string"
 	case parquet.Date, parquet.Timestamp:

@@ -20,7 +20,7 @@ const (
 	holdAtOnce    = 4 << 20
 )
 
-// createdBy tells other programs who is to blame for what they find in a file.
+// createdBy identifies the writer in the footer's created_by field.
 const createdBy = "Fletch"
 
 // tryHolder is the part of input.Memory that does not wait.
@@ -132,7 +132,7 @@ func (w *writer) Buffered() (bytes int64) {
 	return bytes
 }
 
-// hold takes memory for size bytes if it is available. A row group that can't have more ends.
+// hold takes memory for size bytes if it is available. Otherwise the row group ends.
 func (w *writer) hold(size int64) bool {
 	if size <= w.held {
 		return true

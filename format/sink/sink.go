@@ -1,4 +1,4 @@
-// Package sink has the options of all formats for their outputs, such as csvio.WriteWith(rows, dir, sink.Replace(),
+// Package sink provides the output options that all formats share, as in csvio.WriteWith(rows, dir, sink.Replace(),
 // sink.Zstd()). Formats of your own can have the same options: see Apply.
 package sink
 
@@ -36,11 +36,11 @@ func newOptions(set []Option) *options {
 	return o
 }
 
-// Replace lets the output take the place of an earlier one when the job has succeeded. Readers see the old output or the new
-// one, whole. The names of the parts contain the job's ID, so that nobody mixes the parts of two jobs.
+// Replace atomically replaces an existing output when the job succeeds: readers see all of the old output or all of the new
+// one. Part names contain the job's ID, so that readers can't mix the parts of two jobs.
 func Replace() Option { return exists(plan.Replace) }
 
-// Append adds the parts to the files that are there, all at once. Their names contain the job's ID.
+// Append atomically adds the parts to an existing output. Their names contain the job's ID.
 func Append() Option { return exists(plan.Append) }
 
 func exists(mode plan.Mode) Option {
@@ -52,14 +52,14 @@ func exists(mode plan.Mode) Option {
 	}
 }
 
-// By writes the values of some columns into the names of directories, and not into the files, as Hive, Spark, DuckDB and Polars
-// write and read them: dir/country=DE/year=2026/part-00000.csv. They are strings, whole numbers, bools, or Optionals of these.
+// By partitions the output by columns, in the Hive layout that Spark, DuckDB and Polars also use: dir/country=DE/year=2026/part-00000.csv.
+// The values are stored in the directory names, not in the files. The columns must be strings, integers, bools, or Optionals of these.
 func By(columns ...string) Option {
 	return func(o *options) { o.by = append(o.by, columns...) }
 }
 
-// FileSize makes files of about so many bytes: FileSize(128<<20) for 128 MiB. Without it, each task writes one file, however large or small.
-// A task begins another file once the last one has the size, and records are not cut. Tasks with little to write become one task.
+// FileSize sets the target size of files in bytes: FileSize(128<<20) for 128 MiB. Without it, each task writes one file, however large or
+// small. A task starts a new file once the current one reaches the size; records are never split. Tasks with little to write are merged.
 func FileSize(bytes int64) Option {
 	return func(o *options) {
 		if bytes <= 0 {
@@ -69,10 +69,10 @@ func FileSize(bytes int64) Option {
 	}
 }
 
-// formatOption is an option that one format has.
+// formatOption is an option specific to one format.
 type formatOption struct{ op, name string }
 
-// Own returns an option of a single format, whose sinks are named op. The other formats refuse it.
+// Own returns an option specific to the format whose sinks are named op. Other formats reject it.
 func Own(op, name string) Option {
 	return func(o *options) { o.formatOption = append(o.formatOption, formatOption{op, name}) }
 }
@@ -82,7 +82,7 @@ func Has(op, name string, set ...Option) bool {
 	return slices.Contains(newOptions(set).formatOption, formatOption{op, name})
 }
 
-// Columns returns the columns of the files for records with the given ones: those that By does not name.
+// Columns returns the schema of the written files: the records' columns, except those that By names.
 func Columns(records *arrow.Schema, set ...Option) *arrow.Schema {
 	return engine.FileColumns(records, newOptions(set).by)
 }

@@ -100,7 +100,7 @@ func TestCompressedTwice(t *testing.T) {
 	}
 }
 
-// A compressor takes no more memory than the task has set aside for it, and its bytes don't depend on the pieces in which it is given the text.
+// A compressor takes no more memory than the task has reserved for it, and its bytes don't depend on the pieces in which it is given the text.
 func TestMemoryAndPieces(t *testing.T) {
 	const seed = 1
 	r := rand.New(rand.NewPCG(seed, 0))

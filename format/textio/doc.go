@@ -1,8 +1,8 @@
 // Package textio reads and writes lines of text, as strings or together with their file and offset.
 //
 // A line ends at a newline. A carriage return before the newline is dropped. If the beginning of a file contains no
-// newline, a carriage return ends a line. The last line of a file may lack its end. An empty rest after the last
-// newline is not a line.
+// newline, a carriage return ends a line. The last line of a file may lack its end. A final newline does not begin
+// another line.
 //
 // The content of a file decides how it is read, not its name: gzip, zstd, bzip2, xz and zlib are decompressed, UTF-16
 // is decoded, and a byte order mark is not part of the text. Other bytes stay as they are. Archives, Parquet files and

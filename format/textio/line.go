@@ -10,7 +10,7 @@ import (
 	"fletch/storage"
 )
 
-// Line is a line of text with its place.
+// Line is a line of text with its file and offset.
 type Line struct {
 	File   string `fletch:"file"`   // the absolute path or the URL
 	Offset int64  `fletch:"offset"` // of its first byte; in a compressed file, the offset in the text
@@ -97,7 +97,7 @@ func (r *lineReader) repeat(rows int) error {
 // Position returns the file and offset of a line of the last batch.
 func (r *lineReader) Position(row int) string { return r.reader.Position(r.first + row) }
 
-// Place returns the same as Position, in two values.
+// Place is like Position, but returns the file and the offset separately.
 func (r *lineReader) Place(row int) (file string, offset int64) {
 	return r.reader.Place(r.first + row)
 }

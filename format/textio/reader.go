@@ -96,7 +96,7 @@ func (r *reader) BytesRead() int64 { return r.bytes }
 // text.
 func (r *reader) Position(row int) string { return input.Position(r.Place(row)) }
 
-// Place returns the same as Position, in two values.
+// Place is like Position, but returns the file and the offset separately.
 func (r *reader) Place(row int) (file string, offset int64) {
 	return r.last.In.Path, r.last.Start + int64(r.starts[row])
 }

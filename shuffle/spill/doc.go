@@ -1,4 +1,4 @@
-// Package spill keeps on disk what an attempt's operators can't hold in memory: runs of batches, in one file for each attempt.
+// Package spill stores what an attempt's operators can't hold in memory: runs of batches, in one file for each attempt.
 //
 //	Writer.Write   batch -> frame -> buffer                 (bounded: one buffer fills while another is written)
 //	   full        buffer -> an extent of the file           (on an I/O goroutine)

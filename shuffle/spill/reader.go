@@ -88,7 +88,7 @@ func (r *Reader) send() {
 	})
 }
 
-// decodeAgain reads a damaged frame once more: damage in memory or on the way may be gone by then, damage on the disk stays.
+// decodeAgain reads a damaged frame once more: damage in memory or in transit may be transient, but damage on the disk is not.
 func (r *Reader) decodeAgain(damaged extent.Frame) (arrow.Record, error) {
 	f := r.run.file
 	return await(f, coro.Go(f.c, func() (arrow.Record, error) {

@@ -12,7 +12,7 @@ const pageBytes = 4 << 10
 // space knows which bytes of a file are free.
 type space struct {
 	end   int64  // of all bytes that were ever taken
-	holes []span // free stretches below it, by offset; no two are adjacent
+	holes []span // free spans below it, by offset; no two are adjacent
 }
 
 type span struct{ offset, length int64 }

@@ -172,7 +172,7 @@ func TestReadAtOnce(t *testing.T) {
 			t.Errorf("the first reader has %d more batches: %v", len(rest), err)
 		}
 		if _, err := first.Next(); err != io.EOF {
-			t.Errorf("behind the end is %v", err)
+			t.Errorf("after the end is %v", err)
 		}
 		if err := first.Close(); err != nil {
 			return err
@@ -192,7 +192,7 @@ func TestReadAtOnce(t *testing.T) {
 	}
 }
 
-// TestMisuse tells who uses what has ended.
+// TestMisuse checks that using anything after its end is an error.
 func TestMisuse(t *testing.T) {
 	b := newBench(t, coro.Config{Runners: 1})
 	var f *File
@@ -290,7 +290,7 @@ func TestMemoryIsCounted(t *testing.T) {
 	}
 }
 
-// TestSpace takes and gives stretches at random: those that are taken never overlap.
+// TestSpace takes and gives spans at random: those that are taken never overlap.
 func TestSpace(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		var s space

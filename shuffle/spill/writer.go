@@ -31,8 +31,8 @@ type Writer struct {
 	held   int64 // rows in frames
 
 	// The pending write. It belongs to the I/O goroutine until flight is complete.
-	flight *coro.Future[struct{}] // nil if there is none
-	flying []byte
+	flight  *coro.Future[struct{}] // nil if there is none
+	writing []byte
 }
 
 // Write appends a batch, which still belongs to the caller. It waits for the disk only if an earlier write is pending.
@@ -82,7 +82,7 @@ func (w *Writer) flush() error {
 	w.bytes += int64(len(b))
 	f.metrics.SpilledBytes += int64(len(b))
 	w.buffer, w.frames, w.held = f.buffer(), nil, 0
-	w.flying = b
+	w.writing = b
 	w.flight = coro.Go(f.c, func() (struct{}, error) { return struct{}{}, f.write(b, offset) })
 	return nil
 }
@@ -96,8 +96,8 @@ func (w *Writer) awaitWrite() error {
 		return fmt.Errorf("spill: %w", err)
 	}
 	w.flight = nil
-	w.file.recycle(w.flying)
-	w.flying = nil
+	w.file.recycle(w.writing)
+	w.writing = nil
 	return nil
 }
 
@@ -124,9 +124,9 @@ func (w *Writer) Close() (*Run, error) {
 // abandon ends a Writer whose run is not needed. It waits for the pending write.
 func (w *Writer) abandon() {
 	if w.flight != nil {
-		coro.Join(w.file.c, w.flight) //nolint:errcheck // nobody asks whether what is thrown away was written
+		coro.Join(w.file.c, w.flight) //nolint:errcheck // the run is discarded
 	}
-	w.file.share.Give(int64(cap(w.buffer) + cap(w.flying)))
-	w.err, w.buffer, w.flying, w.flight = errClosed, nil, nil, nil
+	w.file.share.Give(int64(cap(w.buffer) + cap(w.writing)))
+	w.err, w.buffer, w.writing, w.flight = errClosed, nil, nil, nil
 	delete(w.file.writers, w)
 }

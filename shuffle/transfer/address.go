@@ -11,7 +11,7 @@ import (
 	"fletch/shuffle"
 )
 
-// Patterns of the addresses, as http.ServeMux knows them.
+// The routes, as http.ServeMux patterns.
 const (
 	blocksPattern = "GET /v1/jobs/{job}/shuffle/{exchange}/{partitions}"
 	verifyPattern = "GET /v1/jobs/{job}/shuffle/{exchange}/{partitions}/verify"

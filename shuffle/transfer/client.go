@@ -31,7 +31,7 @@ type Client struct {
 
 var _ shuffle.Fetcher = (*Client)(nil)
 
-// Access is how a client proves that it may have the blocks of its job. The zero value is for a cluster without a secret.
+// Access holds the credentials with which a client fetches the blocks of its job. The zero value is for a cluster without a secret.
 type Access struct {
 	Tickets []string // go with each request
 	// Protect encrypts a new connection if necessary.

@@ -111,7 +111,7 @@ type refusal struct {
 	Reason string `json:"reason"`
 }
 
-// Refuse answers a request in a way that a Client understands: it doesn't ask again.
+// Refuse rejects a request so that a Client does not retry it.
 func Refuse(w http.ResponseWriter, status int, err error) {
 	answer(w, status, refusal{Reason: err.Error()})
 }
@@ -119,5 +119,5 @@ func Refuse(w http.ResponseWriter, status int, err error) {
 func answer(w http.ResponseWriter, status int, body any) {
 	w.Header().Set("Content-Type", "application/json")
 	w.WriteHeader(status)
-	json.NewEncoder(w).Encode(body) //nolint:errcheck // who does not hear it asks again
+	json.NewEncoder(w).Encode(body) //nolint:errcheck // a client that misses the response retries
 }

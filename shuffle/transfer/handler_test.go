@@ -37,7 +37,7 @@ func (b *bench) get(path string) (status int, header http.Header, body []byte) {
 
 const allBlocks = "/v1/jobs/job/shuffle/1/0-3?attempts=a0,a1,a2"
 
-// However a stream is asked for, its stretches make up the whole, and each ends with a whole unit.
+// However a stream is asked for, its chunks make up the whole, and each ends with a whole unit.
 func TestRanges(t *testing.T) {
 	b := newBench(t, 5000, 100, shuffle.Config{})
 	_, header, whole := b.get(allBlocks)
@@ -56,11 +56,11 @@ func TestRanges(t *testing.T) {
 			if limit == 1 {
 				ends[int64(len(got))] = true
 			} else if !ends[int64(len(got))] {
-				t.Fatalf("limit %d: a stretch ends at %d, within a unit", limit, len(got))
+				t.Fatalf("limit %d: a chunk ends at %d, within a unit", limit, len(got))
 			}
 		}
 		if string(got) != string(whole) {
-			t.Errorf("limit %d: the stretches are not the whole", limit)
+			t.Errorf("limit %d: the chunks are not the whole", limit)
 		}
 	}
 	for _, offset := range []int{1, 17, 1000, 65_537, len(whole) - 1} { // of a transfer that broke off anywhere

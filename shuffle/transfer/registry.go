@@ -10,8 +10,8 @@ import (
 	"fletch/shuffle"
 )
 
-// Registry holds the committed outputs of one worker, by job and attempt. It may be used from anywhere. An output's index
-// is read when the output is first asked for, and kept.
+// Registry holds the committed outputs of one worker, by job and attempt. It is safe for concurrent use. An output's
+// index is read when the output is first asked for, and kept.
 type Registry struct {
 	mu struct {
 		sync.RWMutex
@@ -62,7 +62,7 @@ func (r *Registry) file(job, attempt string) *shuffle.File {
 }
 
 // Drop makes outputs unavailable. The caller then calls remove, which may take long: it deletes the files, and the memory of others even if
-// they are open elsewhere, so that their transfers break off. Missing outputs are no error.
+// they are open elsewhere, so that their transfers break off. Missing outputs are not an error.
 func (r *Registry) Drop(job string, attempts ...string) (remove func() error) {
 	var dropped []*shuffle.File
 	r.mu.Lock()

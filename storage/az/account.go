@@ -15,7 +15,7 @@ import (
 	"fletch/fault"
 )
 
-// account is a storage account and what opens it: its key, a SAS token, or if it has neither, an identity that azidentity finds.
+// account is a storage account and its credentials: its key, a SAS token, or if it has neither, an identity that azidentity finds.
 type account struct {
 	name     string
 	endpoint string // the URL of its blob service
@@ -24,7 +24,7 @@ type account struct {
 
 const development = "UseDevelopmentStorage=true"
 
-// emulator is what development stands for. Every emulator has this account and its key.
+// emulator is the connection string that UseDevelopmentStorage=true stands for. Every emulator has this account and its key.
 const emulator = "AccountName=devstoreaccount1;BlobEndpoint=http://127.0.0.1:10000/devstoreaccount1;" +
 	"AccountKey=Eby8vdM02xNOcqFlqUwJPLlmEtlCDXJ1OUzFT50uSRZ6IFsuFq2UVErCz4I6tq/K1SZFPTOtr/KBHBeksoGMGw=="
 
@@ -37,7 +37,7 @@ func accountOf(options url.Values) (account, error) {
 	a := known
 	if name := options.Get("account"); name != "" {
 		if known.name != "" && known.name != name {
-			a = account{} // what opens one account does not open another
+			a = account{} // credentials are valid for one account only
 		}
 		a.name = name
 	}

@@ -1,15 +1,15 @@
-// Package az lets jobs read from and write to Azure Blob Storage, as in az://container/dir. Import it for its effect:
+// Package az lets jobs read from and write to Azure Blob Storage, as in az://container/dir. Import it for its side effect:
 //
 //	import _ "fletch/storage/az"
 //
 // The storage account is that of AZURE_STORAGE_ACCOUNT or AZURE_STORAGE_CONNECTION_STRING, or it is named at the end of an input or output, as in
 // az://container/dir?account=NAME. Another endpoint than Azure's is named there too: ?endpoint=http://127.0.0.1:10000/devstoreaccount1.
 //
-// Credentials are those of Azure's own tools: the connection string, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN, or else what azidentity finds: a
+// Credentials are found as by Azure's tools: the connection string, AZURE_STORAGE_KEY, AZURE_STORAGE_SAS_TOKEN, or else what azidentity finds: a
 // service principal in the environment, a workload identity, the machine's managed identity, or the user of az login. These need the role Storage
 // Blob Data Reader for inputs, and Storage Blob Data Contributor for outputs.
 //
-// Pieces of uploads that nobody completes or abandons cost money until Azure deletes them, after a week.
+// Incomplete uploads cost money until Azure deletes them, after a week.
 package az
 
 import (

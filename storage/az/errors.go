@@ -18,7 +18,7 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// right is what a request needs.
+// right is the permission that a request needs.
 type right struct{ verb, role, letters string }
 
 var (
@@ -28,7 +28,7 @@ var (
 	toDelete = right{"delete", "Storage Blob Data Contributor", "d"}
 )
 
-// do sends a request for a key, again and again while that may help.
+// do sends a request for a key, and retries transient failures.
 func (c *client) do(ctx context.Context, need right, key string, request func() error) error {
 	return retry.Do(ctx, func() error {
 		err := request()
@@ -130,7 +130,7 @@ func expiry(sas string) (time.Time, bool) {
 
 func notFound(what string) error { return fmt.Errorf("%s: %w", what, object.ErrNotFound) }
 
-// permanentf returns an error that a further attempt would not fix.
+// permanentf returns an error that a retry would not fix.
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

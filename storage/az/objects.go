@@ -45,8 +45,8 @@ func (c *client) list(ctx context.Context, prefix, token string, include contain
 	return page, nil
 }
 
-// isDirectory tells an empty blob that stands for a directory from a file. Accounts with a hierarchical namespace have them, and so do those to
-// which Hadoop has written.
+// isDirectory reports whether a blob is an empty placeholder for a directory. Accounts with a hierarchical namespace have them, and so do those
+// to which Hadoop has written.
 func isDirectory(metadata map[string]*string) bool {
 	for name, v := range metadata {
 		if strings.EqualFold(name, "hdi_isfolder") {

@@ -26,7 +26,7 @@ func Plain(head []byte, more bool) bool {
 	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes && !ReturnsOnly(head, more) && NotText(head) == ""
 }
 
-// Multiline reports whether the records of a JSON text go over several lines: it is one array, or its first line does not end what it begins.
+// Multiline reports whether the records of a JSON text span several lines: it is one array, or its first line leaves a value open.
 func Multiline(head []byte) bool {
 	head = bytes.TrimLeft(bytes.TrimPrefix(head, []byte(Mark)), " \t\r\n")
 	line, _, more := bytes.Cut(head, []byte{'\n'})

@@ -40,8 +40,8 @@ var binaryFormats = []struct {
 // follow.
 const binaryWithin = 64
 
-// NotText returns what a file that begins with head is and what to do about it, if the file is known not to be text.
-// Otherwise it returns an empty string.
+// NotText describes the format of a file that begins with head, and what to do about it, if the file is known not to be
+// text. Otherwise it returns an empty string.
 func NotText(head []byte) string {
 	for _, f := range binaryFormats {
 		if len(head) < f.offset || !bytes.HasPrefix(head[f.offset:], []byte(f.magic)) {

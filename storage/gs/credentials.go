@@ -30,7 +30,7 @@ type credentials struct {
 	mu        sync.Mutex
 	tokens    oauth2.TokenSource
 	project   string // which pays for requests, if the credentials name one
-	transient bool   // whether the last request for a token has failed for a moment only
+	transient bool   // whether the last token request failed transiently
 }
 
 // sign adds a token to a request.
@@ -128,7 +128,7 @@ func (c *credentials) read(path string, text []byte) error {
 	return nil
 }
 
-// RoundTrip sends a request for a token. It notes whether a failure may pass, which the errors of the token's source do not tell.
+// RoundTrip sends a request for a token. It records whether a failure is transient, because the token source's errors don't show that.
 func (c *credentials) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := http.DefaultTransport.RoundTrip(r)
 	c.transient = err != nil || retry.IsTransientStatus(answer.StatusCode)

@@ -18,7 +18,7 @@ import (
 // maxErrorBytes is how much of the text of an error is read.
 const maxErrorBytes = 64 << 10
 
-// apiError is an answer that is not a success.
+// apiError is an error response.
 type apiError struct {
 	status  int
 	code    string // such as forbidden in the JSON API and NoSuchUpload in the XML API
@@ -27,7 +27,7 @@ type apiError struct {
 
 func (e *apiError) Error() string { return e.message }
 
-// readAPIError reads what the store says of an error. Both APIs, and what stands before them, may have their say.
+// readAPIError parses an error response, which may come from either API or from a proxy.
 func readAPIError(r *http.Response) *apiError {
 	e := &apiError{status: r.StatusCode}
 	text, _ := io.ReadAll(io.LimitReader(r.Body, maxErrorBytes)) //nolint:errcheck // the status says enough if the text is cut
@@ -61,7 +61,7 @@ func readAPIError(r *http.Response) *apiError {
 // secret matches what may be a token or a key.
 var secret = regexp.MustCompile(`[\w.~+=-]{60,}`)
 
-// redact removes what may be a secret from a text that somebody else has written, and shortens it.
+// redact removes possible secrets from an untrusted text, and shortens it.
 func redact(text string) string {
 	const most = 1000
 	text = secret.ReplaceAllString(text, "(hidden)") // before the text is cut, which could leave the beginning of a secret
@@ -71,12 +71,12 @@ func redact(text string) string {
 	return text
 }
 
-// isTransient tells whether a further try may succeed. Some limits on requests have the status of missing rights.
+// isTransient reports whether a retry may succeed. Some rate limits use the same status as missing permissions.
 func (e *apiError) isTransient() bool {
 	return retry.IsTransientStatus(e.status) || slices.Contains([]string{"rateLimitExceeded", "userRateLimitExceeded"}, e.code)
 }
 
-// explain makes an error of a request one that says what to do.
+// explain adds advice to the error of a request.
 func (c *client) explain(r request, err error) error {
 	if err == nil {
 		return nil
@@ -117,7 +117,7 @@ const (
 // errGone means that there is nothing to remove.
 var errGone = errors.New("it is gone")
 
-// ignore returns err unless it is one that is as good as a success.
+// ignore returns err, unless it is equivalent to success.
 func ignore(err, unless error) error {
 	if errors.Is(err, unless) {
 		return nil
@@ -125,7 +125,7 @@ func ignore(err, unless error) error {
 	return err
 }
 
-// permanentf returns an error that a further attempt would not fix.
+// permanentf returns an error that a retry would not fix.
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -1,14 +1,13 @@
-// Package gs lets jobs read from and write to Google Cloud Storage, as in gs://bucket/dir. Import it for its effect:
+// Package gs lets jobs read from and write to Google Cloud Storage, as in gs://bucket/dir. Import it for its side effect:
 //
 //	import _ "fletch/storage/gs"
 //
-// Credentials are those of Google's own tools: the file that GOOGLE_APPLICATION_CREDENTIALS names, that of gcloud auth application-default
-// login, or the machine's service account. gs://bucket/dir?anonymous=true reads a bucket that is open to everybody without any. If
-// STORAGE_EMULATOR_HOST is set, the store is there, and gets no credentials.
+// Credentials are found as by Google's tools: the file that GOOGLE_APPLICATION_CREDENTIALS names, that of gcloud auth application-default
+// login, or the machine's service account. gs://bucket/dir?anonymous=true reads a public bucket without credentials. If
+// STORAGE_EMULATOR_HOST is set, requests go there, without credentials.
 //
 // Objects are read and listed by the store's JSON API, and uploaded in pieces by its XML API, which is the only one that keeps them invisible
-// until they are complete. Pieces that nobody completes or abandons cost money until a rule of the bucket's life cycle deletes them
-// (AbortIncompleteMultipartUpload).
+// until they are complete. Incomplete uploads cost money until a lifecycle rule of the bucket deletes them (AbortIncompleteMultipartUpload).
 package gs
 
 import (

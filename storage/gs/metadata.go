@@ -17,7 +17,7 @@ import (
 // metadataSource gets tokens for the service account of a machine in Google's cloud. Only such a machine answers.
 type metadataSource struct {
 	credentials *credentials
-	found       bool // whether there was a token before: then a failure passes
+	found       bool // whether there was a token before: then a failure is transient
 }
 
 // noAccount means that there are no credentials anywhere.
@@ -28,7 +28,7 @@ func (e *noAccount) Error() string {
 		"name a file with a key. A bucket that is open to everybody needs none: write gs://bucket/dir?anonymous=true (%v)", e.reason)
 }
 
-// metadataTimeout is how long the machine may take to answer. It is next door, if it is there at all.
+// metadataTimeout is how long the metadata server may take to answer. If there is one, it is on the local link.
 const metadataTimeout = 3 * time.Second
 
 // Token implements oauth2.TokenSource. Google's libraries heed the same variables.
@@ -57,7 +57,7 @@ func (m *metadataSource) ask(host string) (*oauth2.Token, error) {
 		return nil, err
 	}
 	r.Header.Set("Metadata-Flavor", "Google")
-	// No proxy has this address.
+	// Bypass proxies, which can't reach this address.
 	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r)
 	if err != nil {
 		return nil, err

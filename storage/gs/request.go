@@ -19,7 +19,7 @@ const (
 	maxAnswer = 16 << 20
 	// tryTimeout is how long a try may take, in addition to what the bytes that it sends need.
 	tryTimeout = time.Minute
-	// minBytesPerSecond is the speed at which these are expected to go at least, in bytes a second.
+	// minBytesPerSecond is the lowest expected speed of an upload.
 	minBytesPerSecond = 64 << 10
 )
 
@@ -39,7 +39,7 @@ type request struct {
 // escape returns a name as a single element of a path.
 func escape(name string) string { return strings.ReplaceAll(url.QueryEscape(name), "+", "%20") }
 
-// call sends a request, again if it fails for a moment, and returns the whole answer.
+// call sends a request, retries transient failures, and returns the whole response.
 func (c *client) call(ctx context.Context, r request) (body []byte, header http.Header, err error) {
 	err = retry.Do(ctx, func() error {
 		ctx, cancel := context.WithTimeout(ctx, tryTimeout+time.Duration(len(r.body)/minBytesPerSecond)*time.Second)
@@ -62,7 +62,7 @@ func (c *client) call(ctx context.Context, r request) (body []byte, header http.
 	return body, header, c.explain(r, err)
 }
 
-// send sends a request once. An answer that is not a success is an error: a refusal.
+// send sends a request once. An error response becomes an apiError.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	address := c.endpoint + r.path
 	if len(r.query) > 0 {

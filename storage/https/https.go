@@ -1,6 +1,5 @@
-// Package https reads single files from web servers, by names such as https://host/data.csv. Programs import it for this effect alone. A web
-// server can't list its files, and an output can't be written there. What a file's name may not contain, because it opens the file for others,
-// is refused by package storage.
+// Package https reads single files from web servers, by names such as https://host/data.csv. Import it for its side effect. A web server can't
+// list its files, and an output can't be written there. Package storage rejects URLs that contain credentials.
 package https
 
 import (
@@ -90,7 +89,7 @@ func (provider) OpenRange(ctx context.Context, r plan.FileRange) (storage.File, 
 // Expect implements storage.Versioned. There are never many files, because each has to be named.
 func (provider) Expect(ctx context.Context, _ []plan.FileRange) context.Context { return ctx }
 
-// parts is an object.Getter for files that a server sends in parts.
+// parts is an object.Getter for files on a server that supports range requests.
 type parts struct{}
 
 // Get implements object.Getter.
@@ -102,7 +101,7 @@ func (parts) Get(ctx context.Context, name, version string, offset, length int64
 	return body, err
 }
 
-// permanentf returns an error that a further attempt would not fix.
+// permanentf returns an error that a retry would not fix.
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -42,7 +42,7 @@ func parseVersion(text string) (v version) {
 	return v
 }
 
-// ask lets the server refuse a request if the file has another version. It can't do that for weak ETags, and not for those that break the rules.
+// ask makes a request conditional on the version. That is impossible with weak or malformed ETags.
 func (v version) ask(request http.Header) {
 	switch {
 	case v.header == "Last-Modified":

@@ -52,7 +52,7 @@ func (w *whole) ReadAt(p []byte, at int64) (int, error) {
 	return w.copy.ReadAt(p, at)
 }
 
-// progress is how much has to arrive for a cut answer to count as a success, after which the next cuts are tolerated for as long as the first.
+// progress is how much a truncated response must deliver to restart the retry period.
 const progress = 1 << 20
 
 // download waits until the copy has the bytes before an offset.

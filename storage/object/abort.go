@@ -10,14 +10,13 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// On a cluster, a master may abort a job while another one, which was stopped for a while, still publishes it. The manifest decides who was
-// first:
+// On a cluster, a master may abort a job while a stale master still publishes it. The manifest decides who was first:
 //
 //   - The aborting master marks the reservation, before it looks for parts. A master that sees the mark publishes nothing, and removes what it
 //     has made appear since. So all other parts are among those that the aborting master sees.
 //   - If there are any, the other master may be about to write the manifest. If one is there already, the aborting master changes its version,
 //     so that this fails. If that was too late, the output is published, and stays.
-//   - If there was none, nothing can prevent it for good. So whoever comes last finds that the manifest names removed parts, and removes it.
+//   - If there was none, the write can't be fenced. So the last master finds that the manifest names removed parts, and removes it.
 
 // Abort implements storage.Output.
 func (o *output) Abort() error {
@@ -52,7 +51,8 @@ func (o *output) markAborted(ctx context.Context) error {
 	return err
 }
 
-// fence changes the version of the manifest, but not its meaning. The error is ErrChanged if it had another version already.
+// fence rewrites the manifest with equivalent content, so that conditional writes against the old version fail. The error is ErrChanged if
+// it had another version already.
 func (o *output) fence(ctx context.Context, version string) error {
 	text, is, err := o.read(ctx, o.key(manifestName))
 	if err == nil && is != version {

@@ -12,7 +12,7 @@ import (
 const (
 	// maxTruncations is how many bodies in a row may end too early, each after few bytes.
 	maxTruncations = 10
-	// minProgressBytes is how much a body has to bring to count as progress.
+	// minProgressBytes is how much a body must deliver to count as progress.
 	minProgressBytes = 64 << 10
 	// firstPause and longestPause bound the backoff between these bodies. Together the pauses last at least 40 seconds.
 	firstPause   = 200 * time.Millisecond
@@ -25,7 +25,7 @@ type body struct {
 	at, end int64
 
 	open        io.ReadCloser // nil: the next read sends a request
-	got         int64         // since the last cut
+	got         int64         // since the last truncation
 	truncations int           // in a row, each after few bytes
 	pauses      backoff.Backoff
 }
@@ -76,7 +76,7 @@ func (b *body) pause(why error) error {
 		if errors.Is(why, io.EOF) {
 			why = io.ErrUnexpectedEOF
 		}
-		return fmt.Errorf("the store ended its answer too early %d times, last at byte %d of %d: %w", maxTruncations, b.at, b.source.in.Size, why)
+		return fmt.Errorf("the store ended its response too early %d times, last at byte %d of %d: %w", maxTruncations, b.at, b.source.in.Size, why)
 	}
 	return b.pauses.Wait(b.source.ctx)
 }

@@ -112,7 +112,7 @@ func TestClientAgain(t *testing.T) {
 	must(t, err)
 }
 
-// TestClosedConnection reads from a store that closes its connections for good. That must not look like the end of the file.
+// TestClosedConnection reads from a store that closes its connections every time. That must not look like the end of the file.
 func TestClosedConnection(t *testing.T) {
 	for _, closed := range []error{io.EOF, io.ErrUnexpectedEOF} {
 		m := new(objecttest.Memory)

@@ -12,11 +12,11 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// clean removes what does not count according to the manifest: parts and uploads of this job, and of ended ones before it; what it has replaced;
-// what was staged; and in the end its reservation.
+// clean removes what the manifest does not name: parts and uploads of this job, and of ended ones before it; what it has replaced; what was
+// staged; and in the end its reservation.
 //
-// Another master may have done that already, and another job may have begun. Its parts are safe: they are not in a list that was made before
-// the reservation was looked at.
+// Another master may have done that already, and another job may have begun. Its parts are safe: the listing was made before the reservation
+// was read, so it does not contain them.
 func (o *output) clean(ctx context.Context) error {
 	there, err := o.list(ctx, nil)
 	if err != nil {
@@ -72,7 +72,7 @@ func (o *output) clean(ctx context.Context) error {
 	if err := o.client.DeleteVersion(ctx, o.key(reservedName), version); err != nil { // by now another job may have the output
 		return err
 	}
-	// An attempt that has lost may have committed its part since the list was made. If it does so from now on, it notices that it is late.
+	// A losing attempt may have committed its part since the list was made. If it does so from now on, it notices that it is late.
 	late, err := o.client.List(ctx, o.staged(""), Cursor{})
 	if err != nil || len(late.Objects) == 0 {
 		return err
@@ -80,7 +80,8 @@ func (o *output) clean(ctx context.Context) error {
 	return o.clean(ctx)
 }
 
-// orphanedParts returns the keys of files that do not count. If the output is not reserved, only those of this job are certain.
+// orphanedParts returns the keys of parts that the manifest does not name. If the output is not reserved, only those of this job are
+// certain.
 func (o *output) orphanedParts(there contents, m manifest.Manifest, mode plan.Mode, reserved bool) (keys []string) {
 	named := namesIn(m)
 	replaced := reserved && mode == plan.Replace && m.Job == o.jobID

@@ -10,35 +10,36 @@ import (
 
 // Client talks to one bucket. All its methods may be called by several goroutines at once.
 //
-// A method tries again by itself, with growing pauses, while the store throttles, fails or can't be reached. So each error is for good, or
-// has lasted for as long as a job should wait. Errors say which right or setting is missing, and what to do. They wrap one of the errors
-// below if it applies, and never contain credentials.
+// Each method retries with backoff while the store throttles, fails or can't be reached. So an error is either permanent or has lasted as
+// long as a job should wait. Errors say which permission or setting is missing, and what to do. They wrap one of the errors below if it
+// applies, and never contain credentials.
 type Client interface {
 	// List returns at most one page of the objects whose keys begin with prefix, in the order of their keys' bytes. The first call has the zero
 	// Cursor.
 	List(ctx context.Context, prefix string, from Cursor) (Page, error)
 	// Get returns the bytes of an object from offset on, at most length of them. If the object does not have the version, the error is
-	// ErrChanged. An empty version is any. The reader may fail: its bytes can end too early. It fails if nothing comes for a minute.
+	// ErrChanged. An empty version matches any. The returned reader may end early, and fails if no data arrives for a minute.
 	Get(ctx context.Context, key, version string, offset, length int64) (io.ReadCloser, error)
 	// Stat returns an object, or ErrNotFound.
 	Stat(ctx context.Context, key string) (Object, error)
-	// Put stores a small object in one step and returns its version. If the condition does not hold, the error is ErrChanged. That may also
-	// be so because an earlier try of the same call has succeeded, whose answer was lost.
+	// Put stores a small object in one step and returns its version. If the condition does not hold, the error is ErrChanged. That also
+	// happens if an earlier try of the same call succeeded but its response was lost.
 	Put(ctx context.Context, key string, content []byte, when Condition) (version string, err error)
-	// Delete removes objects. Those that don't exist are no error.
+	// Delete removes objects. Missing objects are not an error.
 	Delete(ctx context.Context, keys ...string) error
-	// DeleteVersion removes an object only if it has this version. Otherwise it does nothing, which is no error.
+	// DeleteVersion removes an object only if it has this version. Otherwise it does nothing, which is not an error.
 	DeleteVersion(ctx context.Context, key, version string) error
 
-	// Begin begins to upload an object in pieces. Nobody sees the object before Complete.
+	// Begin starts a multipart upload. Its parts are called pieces here, because an output has parts too. The object is invisible until
+	// Complete.
 	Begin(ctx context.Context, key string) (upload string, err error)
 	// Upload stores a piece. Pieces are numbered from 0. Each has at least MinPiece bytes, except the last one, which may be empty. A piece that is
-	// stored again replaces the earlier one. It returns what Complete needs to know of the piece.
+	// stored again replaces the earlier one. It returns the piece's tag, which Complete needs.
 	Upload(ctx context.Context, key, upload string, number int, content []byte) (tag string, err error)
-	// Complete makes the object of all pieces. If it does not know the upload, the error is ErrNotFound: it was abandoned, or completed by an
-	// earlier call.
+	// Complete assembles the object from all pieces. If it does not know the upload, the error is ErrNotFound: it was abandoned, or completed
+	// by an earlier call.
 	Complete(ctx context.Context, key, upload string, tags []string) error
-	// Abandon removes the pieces of an upload that was not completed. An unknown upload is no error.
+	// Abandon removes the pieces of an upload that was not completed. An unknown upload is not an error.
 	Abandon(ctx context.Context, key, upload string) error
 	// Unfinished returns uploads below a prefix that were neither completed nor abandoned. A store that removes them by itself may return none.
 	Unfinished(ctx context.Context, prefix string) ([]Upload, error)
@@ -68,13 +69,13 @@ type Page struct {
 // Upload is an upload that was begun.
 type Upload struct{ Key, ID string }
 
-// Condition says when Put replaces an object. The zero value: always.
+// Condition says when Put replaces an object. The zero value means always.
 type Condition struct {
 	Absent  bool   // only if there is none
 	Version string // only if it has this version
 }
 
-// MinPiece is the least size of a piece that all stores accept, in bytes, and MaxPieces the most pieces that an object may have.
+// MinPiece is the smallest size of a piece that all stores accept, in bytes, and MaxPieces the most pieces that an object may have.
 const (
 	MinPiece  = 5 << 20
 	MaxPieces = 10_000
@@ -84,6 +85,6 @@ const (
 var (
 	ErrNotFound = errors.New("it does not exist")
 	ErrChanged  = errors.New("it has changed")
-	// ErrDamaged is that of a reader which notices at the end that some of its bytes are wrong.
+	// ErrDamaged is returned by a reader whose checksum does not match at the end.
 	ErrDamaged = errors.New("the bytes were damaged on their way")
 )

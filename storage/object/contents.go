@@ -56,7 +56,7 @@ func (c *contents) add(name string, f Object, own string) {
 	}
 }
 
-// isOrphan reports whether a job has left a file without making it count. named are the names in the manifest.
+// isOrphan reports whether a job has written a file without publishing it. named holds the names in the manifest.
 func (c *contents) isOrphan(name string, named map[string]bool) bool {
 	if _, complete := c.files[manifestName]; name == manifest.QuarantineName && !complete {
 		return true

@@ -5,8 +5,8 @@ import (
 	"io"
 )
 
-// Failed returns the error of a read that did not get its bytes. It is err, but matches neither io.EOF nor io.ErrUnexpectedEOF. A closed connection
-// causes these, and formats would take them for the end of the file.
+// Failed wraps the error of an incomplete read. The result matches neither io.EOF nor io.ErrUnexpectedEOF. A closed connection causes these, and
+// formats would take them for the end of the file.
 func Failed(err error) error {
 	if err == nil {
 		return nil

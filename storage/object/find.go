@@ -143,7 +143,7 @@ func (l *listing) read(ctx context.Context) error {
 			if after > dir {
 				return nil
 			}
-			prefix, from, after = dir, Cursor{}, "" // pass over names such as texts-old
+			prefix, from, after = dir, Cursor{}, "" // skip names such as texts-old
 		} else if end := l.skippableUntil(after); end > after {
 			from.After, after = end, end
 		}
@@ -168,7 +168,7 @@ const lastName = "\U0010FFFD"
 // beforeReserved follows all names that come before reservedName.
 const beforeReserved = stagingName + "fletcg" + lastName
 
-// skippableUntil returns the end of the largest directory with a key in which nothing has to be looked at. It is empty if there is none.
+// skippableUntil returns the end of the largest directory around a key that the listing can skip. It is empty if there is none.
 func (l *listing) skippableUntil(key string) string {
 	for i := len(l.fixedDirectory()); ; {
 		n := strings.IndexByte(key[i:], '/')
@@ -250,7 +250,7 @@ func (l *listing) add(o Object, covers func(key string) bool) {
 	}
 }
 
-// addIfMatch adds an object to others if it matches a pattern, and is neither hidden nor something that is no data.
+// addIfMatch adds an object to others if it matches a pattern and is not ignored.
 func (l *listing) addIfMatch(to *[]Object, p *glob.Pattern, base string, o Object) {
 	end := strings.LastIndexByte(o.Key, '/') + 1
 	if dir := o.Key[:end]; dir != l.last.name || end == 0 {

@@ -9,8 +9,8 @@ import (
 
 // Names in the directory of an output. docs/format/output.md describes them.
 //
-// A job writes reservedName first. Then its parts appear one by one, and manifestName makes them count, all at once. What it replaces is
-// removed after that, and reservedName last of all. So while there is no reservation, all files of the directory count.
+// A job writes reservedName first. Then its parts appear one by one, and manifestName commits them atomically. What it replaces is
+// removed after that, and reservedName last of all. So while there is no reservation, all files of the directory are published.
 const (
 	manifestName = "_SUCCESS"
 	stagingName  = "_temporary/"
@@ -33,6 +33,6 @@ func partName(attempt string, partition int, suffix string) string {
 // partForm matches what partName returns: an attempt's name ends in numbers, as in wordcount-7f3a_1.0_17_1.42.
 var partForm = regexp.MustCompile(`^part-[0-9]{5,}-[^/]+_[0-9]+\.[0-9]+_[0-9]+_[0-9]+\.[0-9]+(\.[A-Za-z0-9]+)*$`)
 
-// isPart reports whether the last element of a key is the name of an attempt's part. While there is a reservation, such a file counts
-// only if the manifest names it.
+// isPart reports whether the last element of a key is the name of an attempt's part. While there is a reservation, such a file is
+// published only if the manifest names it.
 func isPart(name string) bool { return partForm.MatchString(name) }

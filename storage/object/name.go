@@ -98,7 +98,7 @@ func listed(path, stamp string) (n name, version string, err error) {
 	return n, version, err
 }
 
-// permanentf returns an error that a further attempt would not fix.
+// permanentf returns an error that a retry would not fix.
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -57,7 +57,7 @@ func (o *output) Create(attempt string, partition int) (*storage.PartWriter, err
 	return o.create(&file{name: stagedName(attempt, partition), part: partName(attempt, partition, o.loc.Suffix)}, partition)
 }
 
-// quarantineMark ends the name of an attempt that writes records which were set aside.
+// quarantineMark ends the name of an attempt that writes quarantined records.
 const quarantineMark = "-quarantine"
 
 // CreateIn implements storage.StoreOutput. The number comes first in the part's name, so that the names sort in the order of the files. The list of

@@ -74,7 +74,7 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 	return c.Part, o.complete(ctx, o.key(c.Part), c, Condition{Absent: true})
 }
 
-// completeQuarantine puts the records together that attempts have set aside, after those that are there already.
+// completeQuarantine concatenates the records that attempts have quarantined, after the existing ones.
 func (o *output) completeQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
 	if len(parts) == 0 || m.Quarantine == nil {
 		return nil

@@ -58,7 +58,7 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 	return m.Job == o.jobID || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
 }
 
-// commitParts makes the parts appear, and then count. m is the manifest that is there, in this version.
+// commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
 	there, err := o.unchanged(ctx, m, version)
 	if err != nil {

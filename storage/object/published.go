@@ -15,8 +15,8 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// suspect is a directory in a listing whose files may not all count: there is a reservation, or its name was not in the same page as the files,
-// so that a job may have published something in between.
+// suspect is a directory in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the
+// files, so that a job may have published something in between.
 type suspect struct {
 	// unseen is false if the listing has seen, before any part, that there was no reservation.
 	unseen bool
@@ -64,11 +64,11 @@ func outputOf(part string) string {
 	}
 }
 
-// dropUnpublished leaves out those objects that do not count, because a job is publishing or replacing their output. If something has changed since
-// the listing began, it returns again.
+// dropUnpublished removes the objects that are not published, because a job is publishing or replacing their output. It sets again if something has
+// changed since the listing began.
 //
 // An output has not changed if its manifest has the same version after the listing as at a moment before it, and there is no reservation at
-// both times. The first moment is one that before tells, unless the listing itself has begun with it.
+// both times. The earlier version comes from before, unless the listing itself began with the manifest.
 func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before versions) (settled []Object, again bool, err error) {
 	if len(objects) == 1 && objects[0].Key == l.name.key {
 		return objects, false, nil
@@ -119,7 +119,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 	return objects, again, nil
 }
 
-// visibleFiles are the files of a reserved output that count now.
+// visibleFiles are the files of a reserved output that readers may see.
 type visibleFiles struct {
 	dir     string
 	parts   map[string]bool // those in the manifest
@@ -127,7 +127,7 @@ type visibleFiles struct {
 	version string          // of the manifest
 }
 
-// published returns which files of a reserved output count now.
+// published returns the files of a reserved output that readers may see.
 func (l *listing) published(ctx context.Context, dir string, r reservation) (visibleFiles, error) {
 	text, version, err := l.content(ctx, dir+manifestName)
 	if err != nil {

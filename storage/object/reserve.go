@@ -62,8 +62,8 @@ func (o *output) Reserve(shared bool) error {
 	return o.wrap(err)
 }
 
-// checkKeyPreserved gives up the reservation if the store has put it under another name. Stores that keep objects as files make a/b of a//b, so the
-// master would not find the parts in the end.
+// checkKeyPreserved gives up the reservation if the store has put it under another name. Stores that keep objects as files turn a//b into a/b, so
+// the master would not find the parts.
 func (o *output) checkKeyPreserved(ctx context.Context) error {
 	page, err := o.client.List(ctx, o.key(reservedName), Cursor{})
 	if err == nil && has(page.Objects, o.key(reservedName)) {
@@ -75,7 +75,8 @@ func (o *output) checkKeyPreserved(ctx context.Context) error {
 	return errors.Join(err, o.client.Delete(ctx, o.key(reservedName)))
 }
 
-// checkPermissions returns an error if the credentials lack a right that only the end of the job needs. Otherwise all its work would be lost.
+// checkPermissions returns an error if the credentials lack a permission that only the end of the job needs. Otherwise all its work would be
+// lost.
 func (o *output) checkPermissions(ctx context.Context) error {
 	nothing := o.staged("nothing")
 	_, err := o.client.Unfinished(ctx, nothing)

@@ -54,7 +54,7 @@ func (s *store) client(ctx context.Context, n name) (Client, error) {
 	if err == nil {
 		o.client, err = s.open(context.WithoutCancel(ctx), n.bucket, options)
 	}
-	if err != nil { // it is not kept, because it may pass
+	if err != nil { // not cached, because it may be transient
 		o.client = nil
 		return nil, fmt.Errorf("%s://%s: %w", n.scheme, n.bucket, err)
 	}

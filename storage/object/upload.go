@@ -15,7 +15,7 @@ import (
 type committed struct {
 	Part  string `json:"part"` // its name in the output
 	Bytes int64  `json:"bytes"`
-	// Content is that of a small part, which so needs no upload.
+	// Content holds a small part inline, so that it needs no upload.
 	Content []byte `json:"content,omitempty"`
 	// Upload and Tags are those of the pieces that are stored.
 	Upload string   `json:"upload,omitempty"`
@@ -186,7 +186,7 @@ func (f *file) Remove() error {
 	return errors.Join(err, f.output.client.Delete(ctx, f.output.staged(f.name)))
 }
 
-// complete makes the object of what was committed. It succeeds if that was already done.
+// complete creates the object from the committed content or pieces. It succeeds if that was already done.
 func (o *output) complete(ctx context.Context, key string, c committed, when Condition) error {
 	if c.Upload == "" {
 		_, err := o.client.Put(ctx, key, c.Content, when)

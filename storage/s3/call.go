@@ -11,8 +11,8 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// call lets try talk to the store until it succeeds or no further try would help. The SDK has a retryer too, but gives up sooner. action is the
-// right that the request needs.
+// call runs try until it succeeds or a retry would not help. The SDK has a retryer too, but gives up sooner. action is the permission
+// that the request needs.
 func (c *client) call(ctx context.Context, action, key string, try func(context.Context) error) error {
 	renewed := false
 	err := retry.Do(ctx, func() error {
@@ -33,7 +33,7 @@ func (c *client) call(ctx context.Context, action, key string, try func(context.
 	return c.explain(ctx, action, key, err)
 }
 
-// moved tells whether an answer says that the bucket is in another region, and remembers which.
+// moved reports whether an answer says that the bucket is in another region, and remembers which.
 func (c *client) moved(from string, err error) bool {
 	e, ok := errors.AsType[*smithyhttp.ResponseError](err)
 	if !ok || e.Response.StatusCode != http.StatusBadRequest && e.Response.StatusCode/100 != 3 {
@@ -47,7 +47,7 @@ func (c *client) moved(from string, err error) bool {
 	return true
 }
 
-// markTransient marks errors that a further try may not have.
+// markTransient marks the errors that a retry may fix.
 func markTransient(err error) error {
 	if _, ok := errors.AsType[*smithyhttp.RequestSendError](err); ok {
 		return retry.Connection(err)
@@ -69,7 +69,7 @@ func markTransient(err error) error {
 	return err
 }
 
-// code returns what the store calls its error, or nothing.
+// code returns the store's error code, or an empty string.
 func code(err error) string {
 	if e, ok := errors.AsType[smithy.APIError](err); ok {
 		return e.ErrorCode()

@@ -117,7 +117,7 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 	}{io.LimitReader(found.Body, length), found.Body}, nil
 }
 
-// differs tells whether an answer is certainly of another version. A proxy may drop the ETag, or make it a weak one.
+// differs reports whether an answer is certainly of another version. A proxy may drop the ETag, or make it a weak one.
 func differs(etag *string, wanted string) bool {
 	is := version(etag)
 	return wanted != "" && is != "" && !strings.HasPrefix(is, "W/") && !strings.EqualFold(is, wanted)
@@ -132,7 +132,7 @@ func (c *client) Stat(ctx context.Context, key string) (object.Object, error) {
 		if code := status(err); code != http.StatusBadRequest && code != http.StatusForbidden {
 			return err
 		}
-		// The answer to this request has no text that says what is wrong. That to another one has.
+		// The response to HEAD has no body that explains the error, so send a request whose response has one.
 		out, err := c.s3.GetObject(ctx, &s3.GetObjectInput{Bucket: &c.bucket, Key: &key, Range: aws.String("bytes=0-0")})
 		if err != nil {
 			return err

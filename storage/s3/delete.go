@@ -63,7 +63,7 @@ func (c *client) deleteBatch(ctx context.Context, keys []string) error {
 	return err
 }
 
-// invalidInXML tells whether a key has characters that XML can't hold.
+// invalidInXML reports whether a key has characters that XML can't hold.
 func invalidInXML(key string) bool {
 	return strings.ContainsFunc(key, func(r rune) bool { return r < ' ' || r == '\uFFFD' || r == '\uFFFE' || r == '\uFFFF' })
 }

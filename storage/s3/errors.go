@@ -16,7 +16,7 @@ import (
 	"fletch/storage/object"
 )
 
-// What stores call errors of credentials: those that were good once, and others.
+// The error codes for expired and for invalid credentials.
 var (
 	expired = map[string]bool{"ExpiredToken": true, "ExpiredTokenException": true, "TokenRefreshRequired": true}
 	refused = map[string]bool{"InvalidAccessKeyId": true, "SignatureDoesNotMatch": true, "InvalidToken": true, "InvalidClientTokenId": true}
@@ -36,7 +36,7 @@ func (c *client) fail(key string, err error) error {
 	return fmt.Errorf("s3://%s/%s: %w", c.bucket, key, err)
 }
 
-// explain says what an error of a call means for the user, and what to do about it. action is the right that the call needed.
+// explain says what an error of a call means for the user, and what to do about it. action is the permission that the call needed.
 func (c *client) explain(ctx context.Context, action, key string, err error) error {
 	if err == nil {
 		return nil
@@ -104,7 +104,7 @@ func (c *client) store() string {
 // signature is what a signature looks like.
 var signature = regexp.MustCompile(`[0-9a-f]{64}`)
 
-// storeMessage returns what the store has said. Some stores repeat parts of the request.
+// storeMessage returns the store's error message. Some stores repeat parts of the request.
 func (c *client) storeMessage(ctx context.Context, err error) string {
 	e, ok := errors.AsType[smithy.APIError](err)
 	if !ok {

@@ -27,7 +27,7 @@ func (r *regional) ResolveEndpoint(ctx context.Context, p s3.EndpointParameters)
 // regionHeader names the bucket's region in most answers to requests that went to another one.
 const regionHeader = "X-Amz-Bucket-Region"
 
-// nameRegion sees that an answer which refuses the region has the header. Some have the region only in their text.
+// nameRegion adds regionHeader to a response that rejects the region. Some responses name the region only in their body.
 func nameRegion(response *http.Response) error {
 	if response.StatusCode != http.StatusBadRequest && response.StatusCode/100 != 3 || response.Header.Get(regionHeader) != "" {
 		return nil

@@ -3,7 +3,7 @@
 //
 //	import _ "fletch/storage/s3"
 //
-// Options at the end of a name go before what the environment says, as in s3://bucket/dir?endpoint=http://127.0.0.1:7070&region=eu-west-1:
+// Options at the end of a name override the environment, as in s3://bucket/dir?endpoint=http://127.0.0.1:7070&region=eu-west-1:
 //
 //   - endpoint: the URL of the store
 //   - region: the region of the bucket; it is rarely needed, because stores correct a wrong one
@@ -101,7 +101,7 @@ func trusted(settings aws.Config) *tls.Config {
 	return nil
 }
 
-// Do sends a request for the SDK. It follows no redirection: the signature holds for one host.
+// Do sends a request for the SDK. It follows no redirects, because the signature is valid for one host.
 func (c *client) Do(r *http.Request) (*http.Response, error) {
 	response, err := c.http.RoundTrip(r)
 	if err != nil {

@@ -8,8 +8,9 @@ import (
 	"fletch/fault"
 )
 
-// Choose returns the files whose directories match the conditions of a format's option InDirectories. The listing has left out the others,
-// unless a master made it that knows no conditions. It is an error if the directories of a file do not decide a condition.
+// Choose returns the files whose directories match the conditions of a format's option InDirectories. The listing has already excluded the
+// others, unless it came from a master that does not support conditions. It is an error if the directories of a file do not decide a
+// condition.
 func Choose(files []plan.FileRange, conditions []where.Condition) ([]plan.FileRange, error) {
 	if len(conditions) == 0 {
 		return files, nil

@@ -9,15 +9,15 @@ import (
 	"fletch/fault"
 )
 
-// Columns are the columns of records that a file lacks and that the names of its directories have.
+// Columns are the columns that a file lacks and that its directory names supply.
 type Columns struct {
 	Files   *arrow.Schema // the other columns, which are in the file
 	schema  *arrow.Schema // of the records
 	columns []*Column     // by field of schema; nil for those in the file
 }
 
-// For returns what the directories of a file give records of a schema; nil if that is nothing. The function has tells whether the file has a
-// column.
+// For returns the columns of a schema that a file's directory names supply, or nil if there are none. The function has reports whether the
+// file has a column.
 func For(path string, schema *arrow.Schema, has func(column string) bool) (*Columns, error) {
 	g := &Columns{schema: schema, columns: make([]*Column, schema.NumFields())}
 	var rest []arrow.Field
@@ -42,7 +42,7 @@ func For(path string, schema *arrow.Schema, has func(column string) bool) (*Colu
 	return g, nil
 }
 
-// Complete adds the given columns to a batch of Files, which it releases.
+// Complete adds the columns to a batch of Files, which it releases.
 func (g *Columns) Complete(rec arrow.Record) arrow.Record {
 	defer rec.Release()
 	all, next := make([]arrow.Array, len(g.columns)), 0

@@ -51,7 +51,7 @@ func Has(path, column string) bool {
 type Column struct {
 	text   []byte // the value as JSON
 	parser *jsontext.Parser
-	rows   *array.Data // the value as often as it was needed at most
+	rows   *array.Data // the value, repeated for the largest batch so far
 }
 
 // JSON returns the value that the directories of a file give a field, or nil if they don't name it. It may not fit the field.

@@ -20,20 +20,20 @@ func ExportSchema(schema *arrow.Schema) *arrow.Schema {
 func outwards(fields []arrow.Field) []arrow.Field {
 	out := make([]arrow.Field, len(fields))
 	for i, f := range fields {
-		out[i] = outward(f)
+		out[i] = exportField(f)
 	}
 	return out
 }
 
-func outward(f arrow.Field) arrow.Field {
+func exportField(f arrow.Field) arrow.Field {
 	if inner, ok := jsontext.Boxed(f); ok {
-		return outward(inner)
+		return exportField(inner)
 	}
 	switch t := f.Type.(type) {
 	case *arrow.ListType:
-		f.Type = arrow.ListOfField(outward(t.ElemField()))
+		f.Type = arrow.ListOfField(exportField(t.ElemField()))
 	case *arrow.FixedSizeListType:
-		f.Type = arrow.FixedSizeListOfField(t.Len(), outward(t.ElemField()))
+		f.Type = arrow.FixedSizeListOfField(t.Len(), exportField(t.ElemField()))
 	case *arrow.StructType:
 		if jsontext.IsTime(t) {
 			f.Type = arrow.FixedWidthTypes.Timestamp_ns
@@ -44,8 +44,8 @@ func outward(f arrow.Field) arrow.Field {
 	return f
 }
 
-// Export returns a record with the schema that Outward has returned for its own.
-func Export(rec arrow.Record, outward *arrow.Schema) (arrow.Record, error) {
+// Export returns a record converted to the schema that ExportSchema returned for it.
+func Export(rec arrow.Record, schema *arrow.Schema) (arrow.Record, error) {
 	columns := make([]arrow.Array, rec.NumCols())
 	for i, f := range rec.Schema().Fields() {
 		data, err := write(rec.Column(i), f, f.Name)
@@ -54,7 +54,7 @@ func Export(rec arrow.Record, outward *arrow.Schema) (arrow.Record, error) {
 		}
 		columns[i] = array.MakeFromData(data)
 	}
-	return array.NewRecord(outward, columns, rec.NumRows()), nil
+	return array.NewRecord(schema, columns, rec.NumRows()), nil
 }
 
 func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
@@ -67,7 +67,7 @@ func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
 		valid, nulls := bitmap(a.Len(), func(i int) bool { return a.IsNull(i) || value.IsNull(i) })
 		return array.NewData(data.DataType(), data.Len(), append([]*memory.Buffer{valid}, data.Buffers()[1:]...), data.Children(), nulls, 0), nil
 	}
-	t := outward(f).Type
+	t := exportField(f).Type
 	switch a := a.(type) {
 	case *array.List:
 		child, err := write(a.ListValues(), f.Type.(*arrow.ListType).ElemField(), name+"[]")

@@ -1,6 +1,6 @@
-// Package foreign turns Arrow columns that other programs wrote into those of records, and those of records into columns
-// that other programs understand. Package engine/batch says which columns records have. A conversion never loses anything:
-// a type that could is an error. Damaged columns are an error or a panic, never a column that can't be read.
+// Package foreign converts between the Arrow columns of other programs and those of Fletch's records, which package
+// engine/batch defines. Conversions are lossless: a type that could lose data is an error. A damaged column causes an
+// error or a panic, never an invalid result.
 //
 //	record            also read from
 //	integers          integers of any type whose values all fit
@@ -36,13 +36,13 @@ type Error struct {
 
 func (e *Error) Error() string { return fmt.Sprintf("column %s: %s", e.Column, e.Why) }
 
-// BadRow is why a row can't be a record: it has no value where a field needs one, or a value that is too large for its field.
+// BadRow says why a row can't be converted to a record: it has no value where a field needs one, or a value that is too large for its field.
 type BadRow struct {
 	Row int
 	Error
 }
 
-// maxBadRows is how many rows Record reports for one field. It is more than a job may set aside.
+// maxBadRows is how many rows Record reports for one field. It is more than a job may quarantine.
 const maxBadRows = 20_000
 
 // Match returns for each field of records the index of its column among those of a file. It is -1 if the file lacks the column and the field
@@ -98,8 +98,8 @@ func find(columns []string, name, prefix string) (int, error) {
 }
 
 // Record makes n records of columns, one for each field of a schema; nil stands for a column that the file lacks. It may share the memory of the
-// columns, which must never be changed or used again. What it needs itself comes from mem. The rows with flaws are in the result, with arbitrary
-// values there. They are in order, and each is named once.
+// columns, which must never be changed or used again. What it needs itself comes from mem. Bad rows stay in the result with arbitrary values.
+// They are reported in order, once each.
 func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow, error) {
 	c := &converter{mem: mem, row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))

@@ -25,7 +25,7 @@ func column(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 	return a
 }
 
-// converted makes records of one column, and returns their values as JSON, the flaws and the error.
+// converted makes records of one column, and returns their values as JSON, the bad rows and the error.
 func converted(t *testing.T, a arrow.Array, to arrow.DataType, optional bool) string {
 	t.Helper()
 	schema := arrow.NewSchema([]arrow.Field{{Name: "v", Type: to, Nullable: optional}}, nil)
@@ -42,7 +42,7 @@ func converted(t *testing.T, a arrow.Array, to arrow.DataType, optional bool) st
 		if err != nil {
 			t.Fatal(err)
 		}
-		out.Export(text)
+		out.Write(text)
 	}
 	return out.String()
 }
@@ -65,7 +65,7 @@ func TestRecord(t *testing.T) {
 		{tenths, `["1.5",null]`, cents, true, `["1.5",null]`},
 		{cents, `["1.50"]`, tenths, false, "column v: it has the type decimal(38, 2), which can't be read as decimal(38, 1) without loss: make its field an engine.Decimal with 2 places or more, or a string"},
 		{arrow.FixedWidthTypes.Duration_s, `["1s"]`, arrow.FixedWidthTypes.Duration_ns, false, `["1000000000ns"]`},
-		// In a list, the row of the record counts. Only its first flaw is named.
+		// In a list, the row of the record counts. Only its first error is reported.
 		{arrow.ListOf(pairs), `[[],[{"a":1}],[{"a":2},{"a":null},{"a":null}],null]`, arrow.ListOf(wanted), true, `2 column v[].A: it has no value: make its field an Optional; `},
 		{arrow.ListOf(pairs), `[[],[{"a":1}],null]`, arrow.ListOf(wanted), true, `[[],[{"A":1,"new":null}],null]`},
 		// Below a null, nothing has a value, and nothing has to.

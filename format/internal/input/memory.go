@@ -43,8 +43,8 @@ func (h *Hold) Grow(size int) (missing int64) {
 	return 0
 }
 
-// Await takes n bytes and waits for them. It must be called on the task's coroutine. If the task can never have so
-// many, the error begins with their purpose.
+// Await takes n bytes and waits for them. It must be called on the task's coroutine. If the task can never get that
+// much, the error begins with purpose.
 func (h *Hold) Await(n int64, purpose string) error {
 	if n == 0 {
 		return nil

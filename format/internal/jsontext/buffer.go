@@ -10,7 +10,7 @@ import (
 // the columns that Take returns next.
 type Reserve func(bytes int) error
 
-// buffer collects values of a fixed size. What it hands over is never used again, because user code may keep strings that
+// buffer collects values of a fixed size. What it hands over is never reused, because user code may keep strings that
 // point into it.
 type buffer[E any] struct {
 	values  []E

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// members are objects. The members that no field names are passed over. If an object has a member twice, the last one
+// members are objects. The members that no field names are skipped. If an object has a member twice, the last one
 // counts.
 type members struct {
 	typ    arrow.DataType
@@ -29,13 +29,12 @@ type member struct {
 	name     string
 	nullable bool
 	missing  []byte // the JSON that takes the place of a missing value, with a newline; nil: there is none
-	// seen is the serial number of the last object with the field. It is one more if the name was that of the field in upper
-	// and lower case, too.
+	// seen is the serial number of the last object with the field, plus one if the name's case matched too.
 	seen uint64
 }
 
 // name is the name of a member as a file writes it. Objects usually have the same names in the same order. So comparing
-// the text with the expected one replaces a look into a map.
+// the text with the expected one avoids a map lookup.
 type name struct {
 	text  []byte // in quotes, with the colon and the spaces after it
 	first uint64 // the first bytes of text, up to eight
@@ -50,7 +49,7 @@ const (
 	// Longer names, and those after so many others, are not kept.
 	maxNameBytes = 64
 	maxNames     = 256
-	// tried is with how many expected names a name is compared. It allows for fields that are missing now and then.
+	// tried is how many expected names a name is compared with. It allows for fields that are missing now and then.
 	tried = 4
 )
 

@@ -65,7 +65,7 @@ func newIntegers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint
 	return &integers[E]{*newScalars(typ, typ.String(), reserve, integerAt[E])}
 }
 
-// read has the usual integers in place, because a call for each digit's check takes longer than the digit.
+// read parses common integers inline, because a call would cost more than the parsing.
 func (c *integers[E]) read(t *Text, at int) (int, error) {
 	const few = 18 // digits that always fit
 	i, v := at, int64(0)
@@ -212,7 +212,7 @@ func (c *bools) take(n int) *array.Data {
 
 type flags struct{ buffer[bool] }
 
-// pack hands over the flags as bits, and tells how many are set.
+// pack hands over the flags as bits, and returns how many are set.
 func (f *flags) pack() (bits *memory.Buffer, set int) {
 	packed := make([]byte, bitutil.BytesForBits(int64(len(f.values))))
 	for i, v := range f.values {
@@ -225,7 +225,7 @@ func (f *flags) pack() (bits *memory.Buffer, set int) {
 	return memory.NewBufferBytes(packed), set
 }
 
-// decimalAt parses exact decimals with a number of places. A number that needs more is none of them.
+// decimalAt parses exact decimals with a number of places. A number that needs more places is rejected.
 func decimalAt(places int) func(t *Text, at int) (decimal128.Num, int) {
 	return func(t *Text, at int) (decimal128.Num, int) {
 		_, next := t.number(at)

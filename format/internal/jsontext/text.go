@@ -45,8 +45,8 @@ func (t *Text) Space(at int) int {
 }
 
 // quoted returns the offset of the quote that ends the string at an offset, and whether the string has escapes. Control
-// characters in it are accepted, because programs that forget to escape them mean only one thing. If the string has no
-// end, quoted returns the offset of a newline.
+// characters in it are accepted, because they are unambiguous even if a program forgot to escape them. If the string
+// has no end, quoted returns the offset of a newline.
 func (t *Text) quoted(at int) (end int, escaped bool) {
 	const quotes, escapes, newlines = '"' * ones, '\\' * ones, '\n' * ones
 	for at++; ; {

@@ -2,7 +2,7 @@
 // can read a large file, each of them a range of it: a range holds the lines that begin in it. So its reader skips the
 // line that began before the range, and reads the last line to its end.
 //
-// A format may have files whose records go over several lines. Each of these is read as a whole, with the range at its
+// A format may have files whose records span several lines. Each of these is read as a whole, with the range at its
 // beginning. What is in the lines is up to the formats.
 package lines
 
@@ -41,7 +41,7 @@ type Config struct {
 	Records func(head []byte) Cutter
 }
 
-// Cutter finds where the records of a file end that may go over several lines.
+// Cutter finds where the records of a file end that may span several lines.
 type Cutter interface {
 	// Next returns the length of the text up to the end of the first record that ends in it, or zero if none does. The next
 	// text it is given follows there, or after the text.
@@ -54,9 +54,9 @@ type Block struct {
 	Start int64 // offset of the first byte; in a compressed file, the offset in the text
 	// Text has whole lines or records. The last line of a file may lack its end; the buffer then has room for it.
 	Text []byte
-	Cut  bool // the records may go over several lines
-	// Guess says that they may do so in the file, but that a sample assumes the opposite, to see more than its beginning. What is
-	// no record has to be ignored.
+	Cut  bool // the records may span several lines
+	// Guess means that records may span lines, but a sample assumes that they don't, so that it can read beyond the file's
+	// beginning. Text that does not parse must be ignored.
 	Guess bool
 	Last  bool // the file's last block
 

@@ -108,7 +108,7 @@ type semicolons struct{}
 
 func (semicolons) Next(text []byte) int { return bytes.IndexByte(text, ';') + 1 }
 
-// TestCutter reads records that go over several lines: all of them belong to the range at the beginning of their file. A sample looks for lines in the
+// TestCutter reads records that span several lines: all of them belong to the range at the beginning of their file. A sample looks for lines in the
 // others, too.
 func TestCutter(t *testing.T) {
 	const text = "a\nb;c\n;d\ne;"

@@ -47,7 +47,7 @@ func (c Codec) Check() error {
 
 var errSize = errors.New("it does not have the size that its header says")
 
-// Decompressor decompresses pages. It keeps what it can use again.
+// Decompressor decompresses pages. It reuses its decoders and buffers.
 type Decompressor struct {
 	zstd *zstd.Decoder
 	gzip *gzip.Reader

@@ -61,7 +61,7 @@ func (d *decoder) uvarint() uint64 {
 	return v
 }
 
-// want skips a value that has not the expected type, as programs do that Thrift generates: some writers use numbers of fields for their own.
+// want skips a value of an unexpected type, as Thrift's generated code does: some writers use field IDs for private extensions.
 func (d *decoder) want(is bool) bool {
 	if !is && d.err == nil {
 		d.skip()

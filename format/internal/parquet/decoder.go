@@ -54,7 +54,7 @@ func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *V
 	return nil, fmt.Errorf("the encoding %d of a %v column is not known", encoding, column.Type)
 }
 
-// entries are the numbers of dictionary entries.
+// entries decodes dictionary indices.
 type entries struct {
 	hybrid hybrid
 	dict   *Values
@@ -148,7 +148,7 @@ func (d *plainStrings) Decode(dst *Values, n, most int) (int, error) {
 	return i, nil
 }
 
-// split has the first bytes of all values first, then the second ones.
+// split decodes BYTE_STREAM_SPLIT: the first bytes of all values, then the second bytes, and so on.
 type split struct {
 	data      []byte
 	at, count int

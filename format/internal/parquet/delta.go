@@ -160,7 +160,7 @@ func (d *deltaNumbers) Decode(dst *Values, n, _ int) (int, error) {
 	return n, nil
 }
 
-// deltaLengths are strings after all their lengths.
+// deltaLengths decodes DELTA_LENGTH_BYTE_ARRAY: all lengths, then the strings.
 type deltaLengths struct {
 	lengths *delta
 	data    []byte
@@ -204,7 +204,8 @@ func (d *deltaLengths) Decode(dst *Values, n, most int) (done int, err error) {
 	return done, nil
 }
 
-// deltaStrings are strings that begin like the ones before them. They may also be the values of a FixedLenByteArray.
+// deltaStrings decodes DELTA_BYTE_ARRAY: strings that share a prefix with the previous one. They may also be the values of a
+// FixedLenByteArray.
 type deltaStrings struct {
 	prefixes *delta
 	suffixes *deltaLengths

@@ -41,56 +41,56 @@ func (d *decoder) schemaElement() (e element) {
 		case 10:
 			scale, precision := e.node.Logical.Scale, e.node.Logical.Precision
 			e.node.Logical = d.logical()
-			if e.node.Logical.Meaning == Plain {
-				e.node.Logical = Logical{Meaning: Unknown, Scale: scale, Precision: precision}
+			if e.node.Logical.Kind == Plain {
+				e.node.Logical = Logical{Kind: Unknown, Scale: scale, Precision: precision}
 			}
 		default:
 			return false
 		}
 		return true
 	})
-	if l := &e.node.Logical; l.Meaning == Plain || l.Meaning == Unknown && converted >= 0 {
+	if l := &e.node.Logical; l.Kind == Plain || l.Kind == Unknown && converted >= 0 {
 		l.convert(converted)
 	}
 	return e
 }
 
-// convert sets the meaning that older files give as a number.
+// convert sets the logical type from the converted type of older files.
 func (l *Logical) convert(converted int32) {
-	simple := map[int32]Meaning{0: String, 1: Map, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 19: JSON, 20: BSON, 21: Interval}
+	simple := map[int32]LogicalKind{0: String, 1: Map, 2: Map, 3: List, 4: Enum, 5: Decimal, 6: Date, 19: JSON, 20: BSON, 21: Interval}
 	switch {
 	case converted == 7 || converted == 8:
-		*l = Logical{Meaning: Time, Nanos: []int64{1e6, 1e3}[converted-7], UTC: true}
+		*l = Logical{Kind: Time, Nanos: []int64{1e6, 1e3}[converted-7], UTC: true}
 	case converted == 9 || converted == 10:
-		*l = Logical{Meaning: Timestamp, Nanos: []int64{1e6, 1e3}[converted-9], UTC: true}
+		*l = Logical{Kind: Timestamp, Nanos: []int64{1e6, 1e3}[converted-9], UTC: true}
 	case converted >= 11 && converted <= 18:
-		*l = Logical{Meaning: Integer, Bits: 8 << ((converted - 11) & 3), Signed: converted >= 15}
+		*l = Logical{Kind: Integer, Bits: 8 << ((converted - 11) & 3), Signed: converted >= 15}
 	default:
-		l.Meaning = simple[converted]
+		l.Kind = simple[converted]
 	}
 }
 
-// logical reads a union, which has one field. Its number is the meaning.
+// logical reads the LogicalType union. The ID of its only field is the kind.
 func (d *decoder) logical() (l Logical) {
 	d.structure(func(id int) bool {
-		meanings := [...]Meaning{1: String, Map, List, Enum, Decimal, Date, Time, Timestamp, 10: Integer, Null, JSON, BSON, UUID, Float16}
-		l.Meaning = Unknown
-		if id > 0 && id < len(meanings) && meanings[id] != Plain {
-			l.Meaning = meanings[id]
+		kinds := [...]LogicalKind{1: String, Map, List, Enum, Decimal, Date, Time, Timestamp, 10: Integer, Null, JSON, BSON, UUID, Float16}
+		l.Kind = Unknown
+		if id > 0 && id < len(kinds) && kinds[id] != Plain {
+			l.Kind = kinds[id]
 		}
 		d.structure(func(id int) bool {
 			switch {
-			case l.Meaning == Decimal && id == 1:
+			case l.Kind == Decimal && id == 1:
 				l.Scale = d.int32()
-			case l.Meaning == Decimal && id == 2:
+			case l.Kind == Decimal && id == 2:
 				l.Precision = d.int32()
-			case (l.Meaning == Time || l.Meaning == Timestamp) && id == 1:
+			case (l.Kind == Time || l.Kind == Timestamp) && id == 1:
 				l.UTC = d.bool()
-			case (l.Meaning == Time || l.Meaning == Timestamp) && id == 2:
+			case (l.Kind == Time || l.Kind == Timestamp) && id == 2:
 				l.Nanos = d.unit()
-			case l.Meaning == Integer && id == 1:
+			case l.Kind == Integer && id == 1:
 				l.Bits = int8(d.int32())
-			case l.Meaning == Integer && id == 2:
+			case l.Kind == Integer && id == 2:
 				l.Signed = d.bool()
 			default:
 				return false
@@ -99,7 +99,7 @@ func (d *decoder) logical() (l Logical) {
 		})
 		return true
 	})
-	if (l.Meaning == Time || l.Meaning == Timestamp) && l.Nanos == 0 {
+	if (l.Kind == Time || l.Kind == Timestamp) && l.Nanos == 0 {
 		d.fail(errors.New("a time has no known unit"))
 	}
 	return l

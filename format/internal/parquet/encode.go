@@ -82,17 +82,17 @@ func (e *encoder) schemaElement(n *Node, isRoot bool) {
 		if n.IsGroup() {
 			e.i32(5, int32(len(n.Children)))
 		}
-		if n.Logical.Meaning != Plain {
-			e.meaning(n.Logical)
+		if n.Logical.Kind != Plain {
+			e.logicalType(n.Logical)
 		}
 	})
 }
 
-// meaning writes a meaning in the new form, and in the older one if there is one.
-func (e *encoder) meaning(l Logical) {
-	older := map[Meaning]int32{String: 0, Map: 1, List: 3, Decimal: 5}
-	converted, ok := older[l.Meaning]
-	switch l.Meaning {
+// logicalType writes a logical type, and the equivalent converted type if there is one.
+func (e *encoder) logicalType(l Logical) {
+	older := map[LogicalKind]int32{String: 0, Map: 1, List: 3, Decimal: 5}
+	converted, ok := older[l.Kind]
+	switch l.Kind {
 	case Timestamp:
 		converted, ok = 10, l.Nanos == 1e3
 	case Integer:
@@ -104,14 +104,14 @@ func (e *encoder) meaning(l Logical) {
 	if ok {
 		e.i32(6, converted)
 	}
-	if l.Meaning == Decimal {
+	if l.Kind == Decimal {
 		e.i32(7, l.Scale)
 		e.i32(8, l.Precision)
 	}
-	numbers := map[Meaning]int{String: 1, Map: 2, List: 3, Decimal: 5, Timestamp: 8, Integer: 10}
+	numbers := map[LogicalKind]int{String: 1, Map: 2, List: 3, Decimal: 5, Timestamp: 8, Integer: 10}
 	e.structure(10, func() {
-		e.structure(numbers[l.Meaning], func() {
-			switch l.Meaning {
+		e.structure(numbers[l.Kind], func() {
+			switch l.Kind {
 			case Decimal:
 				e.i32(1, l.Scale)
 				e.i32(2, l.Precision)

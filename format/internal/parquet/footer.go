@@ -209,7 +209,7 @@ func (r *groupReader) chunk() (c Chunk) {
 	}
 	for _, s := range []*Span{&c.Bloom, &c.ColumnIndex, &c.OffsetIndex} {
 		if s.Start > r.size || s.Bytes > r.size-s.Start {
-			*s = Span{} // what only helps to skip can be done without
+			*s = Span{} // indexes and Bloom filters are optional
 		}
 	}
 	return c

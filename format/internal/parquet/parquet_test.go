@@ -27,7 +27,7 @@ func readFooter(data []byte) (*parquet.Footer, error) {
 func footer() []byte {
 	root := &parquet.Node{Name: "schema", Column: -1}
 	list := &parquet.Node{Name: "list", Column: -1, Repetition: parquet.Repeated}
-	list.Children = []*parquet.Node{{Name: "n", Type: parquet.Int32, Logical: parquet.Logical{Meaning: parquet.Integer, Bits: 16, Signed: true}}}
+	list.Children = []*parquet.Node{{Name: "n", Type: parquet.Int32, Logical: parquet.Logical{Kind: parquet.Integer, Bits: 16, Signed: true}}}
 	root.Children = []*parquet.Node{list}
 	return parquet.AppendFooter(nil, root, []parquet.GroupPages{{Rows: 3, Columns: []parquet.ChunkPages{{
 		Codec: parquet.Zstd, Data: parquet.Span{Start: 4, Bytes: 99}, Values: 5, Stats: parquet.Statistics{Min: []byte{1, 0, 0, 0}, Max: []byte{9, 0, 0, 0}, Nulls: 1},

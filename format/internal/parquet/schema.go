@@ -53,12 +53,12 @@ const (
 	Repeated
 )
 
-// Meaning is what the values of a column are.
-type Meaning uint8
+// LogicalKind is the kind of a column's logical type.
+type LogicalKind uint8
 
-// The meanings. Plain is that of the physical type. Unknown is one that this package does not know.
+// The kinds of logical types. Plain means that there is none. Unknown is one that this package does not know.
 const (
-	Plain Meaning = iota
+	Plain LogicalKind = iota
 	String
 	Map
 	List
@@ -77,9 +77,9 @@ const (
 	Unknown
 )
 
-// Logical is a meaning with its arguments.
+// Logical is a logical type with its parameters.
 type Logical struct {
-	Meaning
+	Kind             LogicalKind
 	Scale, Precision int32 // of a Decimal
 	Nanos            int64 // of a Time or a Timestamp: the length of its unit
 	UTC              bool  // of a Time or a Timestamp: not a local time
@@ -104,13 +104,13 @@ type Node struct {
 // Width returns the bytes of a decoded value. It is zero for a ByteArray.
 func (n *Node) Width() int { return n.Type.width(n.Length) }
 
-// IsGroup tells a group from a column.
+// IsGroup reports whether the node is a group rather than a column.
 func (n *Node) IsGroup() bool { return n.Column < 0 }
 
 // String returns the type as in the text form of a schema.
 func (n *Node) String() string {
 	if n.IsGroup() {
-		switch n.Logical.Meaning {
+		switch n.Logical.Kind {
 		case List:
 			return "LIST"
 		case Map:
@@ -129,12 +129,12 @@ func (n *Node) String() string {
 }
 
 func (l Logical) String() string {
-	names := map[Meaning]string{
+	names := map[LogicalKind]string{
 		String: "STRING", Enum: "ENUM", Date: "DATE", Null: "NULL", JSON: "JSON", BSON: "BSON", UUID: "UUID", Float16: "FLOAT16",
 		Interval: "INTERVAL", Unknown: "of an unknown kind",
 	}
 	units := map[int64]string{1e6: "MILLIS", 1e3: "MICROS", 1: "NANOS"}
-	switch l.Meaning {
+	switch l.Kind {
 	case Decimal:
 		return fmt.Sprintf("DECIMAL(%d,%d)", l.Precision, l.Scale)
 	case Time:
@@ -148,5 +148,5 @@ func (l Logical) String() string {
 		}
 		return fmt.Sprintf("%sINT(%d)", sign, l.Bits)
 	}
-	return names[l.Meaning]
+	return names[l.Kind]
 }

@@ -1,5 +1,5 @@
-// Package timetext reads times as people, databases and programs write them, for all text formats. It accepts what has only
-// one meaning.
+// Package timetext reads times as people, databases and programs write them, for all text formats. It accepts only
+// unambiguous forms.
 package timetext
 
 import (
@@ -21,8 +21,8 @@ const (
 	OtherZone   Hint = "its zone is an abbreviation, which may mean several offsets: write the offset from UTC instead, such as +02:00, or read it as a string and convert it in the job"
 )
 
-// dateLayouts and clockLayouts are the forms of dates and times of day that have only one meaning. All clockLayouts
-// accept a fraction of the second.
+// dateLayouts and clockLayouts are the forms of dates and times of day that are unambiguous. All clockLayouts accept a
+// fraction of the second.
 var (
 	dateLayouts  = [...]string{time.DateOnly, "2006-1-2", "2006/1/2", "2006.1.2", "20060102", "2 Jan 2006", "2-Jan-2006", "Jan 2, 2006", "2 January 2006", "January 2, 2006", "Mon, 2 Jan 2006"}
 	clockLayouts = [...]string{"15:04:05", "15:04", "3:04:05 PM", "3:04 PM", "150405", "1504"}

@@ -1,5 +1,5 @@
-// Package manifest has what all outputs share, wherever they are: _SUCCESS, which says that an output is complete and what belongs to it, the
-// names of the files, and the errors if something else is there. The format is in docs/format/output.md.
+// Package manifest defines what outputs share on every kind of storage: the _SUCCESS file, which marks an output as complete and lists its
+// parts, the file names, and the errors for an occupied path. The format is in docs/format/output.md.
 package manifest
 
 import (
@@ -14,7 +14,7 @@ import (
 // The names of files that an output has beside its parts.
 const (
 	Name           = "_SUCCESS"          // its presence proves that the output is complete
-	QuarantineName = "_quarantine.jsonl" // the records that the job has set aside
+	QuarantineName = "_quarantine.jsonl" // the job's quarantined records
 )
 
 // MaxBytes limits how much of a manifest is read. A part takes about 150 bytes.
@@ -26,7 +26,7 @@ type Manifest struct {
 	Parts []Part `json:"parts"`
 	Rows  int64  `json:"rows"`
 	Bytes int64  `json:"bytes"`
-	// Quarantine is the file with the records that the job has set aside. It is nil if there are none.
+	// Quarantine is the file with the job's quarantined records. It is nil if there are none.
 	Quarantine *Part `json:"quarantine,omitempty"`
 }
 
@@ -101,8 +101,8 @@ func PartNumber(name string) (number int, rest string, ok bool) {
 	return number, rest, ok && err == nil
 }
 
-// IsWritten reports whether jobs give a file that name: those of Fletch, or of Spark and Hadoop, which write checksums
-// next to the parts.
+// IsWritten reports whether a file name is one that Fletch, Spark or Hadoop write into an output. The latter two put
+// checksum files next to the parts.
 func IsWritten(name string) bool {
 	if hidden, ok := strings.CutPrefix(name, "."); ok {
 		name, ok = strings.CutSuffix(hidden, ".crc")

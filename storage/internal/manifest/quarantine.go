@@ -28,12 +28,12 @@ func newQuarantine(parts []plan.Part) *Part {
 // joinCRC returns the checksum of two texts, one after the other, from their checksums. n is the length of the second
 // text. A CRC is linear: that of the first text followed by n zeros, xor that of n zeros and that of the second text,
 // is the result.
-func joinCRC(text, behind uint32, n int64) uint32 {
+func joinCRC(first, second uint32, n int64) uint32 {
 	zeros := make([]byte, min(n, 64<<10))
 	none := uint32(0)
 	for ; n > 0; n -= int64(len(zeros)) {
 		zeros = zeros[:min(n, int64(len(zeros)))]
-		text, none = crc32.Update(text, castagnoli, zeros), crc32.Update(none, castagnoli, zeros)
+		first, none = crc32.Update(first, castagnoli, zeros), crc32.Update(none, castagnoli, zeros)
 	}
-	return text ^ none ^ behind
+	return first ^ none ^ second
 }

@@ -1,5 +1,4 @@
-// Package retry repeats what fails for a moment: requests to a store that throttles, is overloaded or can't be reached. It knows HTTP, but no
-// store.
+// Package retry retries transient failures of requests to a store: throttling, overload and lost connections. It knows HTTP, but no store.
 package retry
 
 import (
@@ -15,10 +14,10 @@ import (
 	"fletch/internal/backoff"
 )
 
-// MaxElapsed is how long Do goes on trying. A store that is gone for a minute fails no job.
+// MaxElapsed is how long Do keeps retrying. An outage of a minute must not fail a job.
 const MaxElapsed = 2 * time.Minute
 
-// maxElapsedUnreached is how long Do goes on trying if the host has never answered this process. An address with a mistake should not cost minutes.
+// maxElapsedUnreached replaces MaxElapsed if the host has never answered this process, so that a mistyped address fails soon.
 const maxElapsedUnreached = 20 * time.Second
 
 const (
@@ -26,15 +25,15 @@ const (
 	longestPause = 16 * time.Second
 )
 
-// transientError is an error that a further try may not have.
+// transientError is an error that a retry may fix.
 type transientError struct {
 	error
-	pause time.Duration // which the store has asked for
+	pause time.Duration // requested by the store
 }
 
 func (e *transientError) Unwrap() error { return e.error }
 
-// Transient marks err as one that Do tries again after. It waits for at least the pause.
+// Transient marks err as retryable. Do waits for at least pause before it retries.
 func Transient(err error, pause time.Duration) error { return &transientError{err, pause} }
 
 // neverReachedError is an error of a request to a host that has never answered.
@@ -58,12 +57,12 @@ func IsNeverReached(err error) bool {
 
 type reachedKey struct{}
 
-// Reached returns a context for requests to a store that has answered another process of the job. Its address has no mistake, so Do keeps all
-// its patience.
+// Reached returns a context for requests to a store that has answered another process of the job. Its address is known to be right, so Do
+// retries for the full MaxElapsed.
 func Reached(ctx context.Context) context.Context { return context.WithValue(ctx, reachedKey{}, true) }
 
-// Do calls try until it succeeds, fails with an error that is not marked as Passing, or Patience is over. That is shorter if the error is Silent.
-// The pauses grow, and differ at random, so that many tasks do not come back at the same moment.
+// Do calls try until it succeeds, fails with an error that is not marked Transient, or MaxElapsed has passed. It gives up sooner on a
+// NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once.
 func Do(ctx context.Context, try func() error) error {
 	begin, pauses := time.Now(), backoff.Backoff{First: firstPause, Max: longestPause}
 	for {
@@ -86,7 +85,7 @@ func Do(ctx context.Context, try func() error) error {
 	}
 }
 
-// IsTransientStatus tells whether an HTTP status is that of a failure that may pass.
+// IsTransientStatus reports whether a request that failed with an HTTP status is worth retrying.
 func IsTransientStatus(code int) bool {
 	switch code {
 	case http.StatusRequestTimeout, http.StatusTooManyRequests, http.StatusInternalServerError, http.StatusBadGateway,
@@ -96,7 +95,7 @@ func IsTransientStatus(code int) bool {
 	return false
 }
 
-// After returns the pause that an answer asks for, or 0.
+// After returns the pause in a response's Retry-After header, or 0.
 func After(header http.Header) time.Duration {
 	seconds, err := strconv.Atoi(header.Get("Retry-After"))
 	if err != nil || seconds < 0 || seconds > int(MaxElapsed/time.Second) {
@@ -105,8 +104,8 @@ func After(header http.Header) time.Duration {
 	return time.Duration(seconds) * time.Second
 }
 
-// Connection marks the error of a request that got no answer, or only a part of one, as Passing. A certificate that this machine does not trust
-// stays so. So does an endpoint with a mistake: a host that has never answered and that nobody knows, or one that does not speak TLS.
+// Connection marks the error of a request without a complete response as Transient. The exceptions are an untrusted certificate and a wrong
+// endpoint: a host that has never answered and does not resolve, or one that does not speak TLS.
 func Connection(err error) error {
 	if _, ok := errors.AsType[tls.RecordHeaderError](err); ok || errors.Is(err, http.ErrSchemeMismatch) {
 		return err

@@ -1,5 +1,5 @@
-// Package transport carries the requests of all clients of object stores. It keeps connections for many parallel ranges, notices those that
-// no longer carry anything, and counts what each store was asked for. It knows HTTP, not what a store means by it.
+// Package transport is the HTTP transport of all object store clients. It pools connections for many parallel range reads, detects stalled
+// ones, and counts each store's traffic. It knows HTTP, not what a store means by it.
 package transport
 
 import (
@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// stallTimeout is how long a connection may carry nothing while a request or an answer is under way. Stores send something at least every few
-	// seconds, even while they put a large object together.
+	// stallTimeout is how long a connection may be silent during a request or a response. Stores send something at least every few seconds, even
+	// while they put a large object together.
 	stallTimeout = time.Minute
 	// idle is how long a connection waits for the next request. Stores close theirs after about as long.
 	idle = 20 * time.Second
@@ -20,8 +20,8 @@ const (
 	connections = 256
 )
 
-// New returns what sends the requests to a store, such as "s3", and counts them. It has connections of its own. Proxies come from the
-// environment. trust says which certificates are accepted; nil: those that the system trusts.
+// New returns a transport that counts its requests under the name of a store, such as "s3". It has a separate connection pool.
+// Proxies come from the environment. trust says which certificates are accepted; nil: those that the system trusts.
 func New(store string, trust *tls.Config) http.RoundTripper {
 	dialer := &net.Dialer{Timeout: 10 * time.Second, KeepAlive: 15 * time.Second}
 	protocols := new(http.Protocols)
@@ -47,7 +47,7 @@ func New(store string, trust *tls.Config) http.RoundTripper {
 	}
 }
 
-// conn is a connection that fails once it has carried nothing for too long. A pause of its user between two reads does not count.
+// conn is a connection that fails once it has carried nothing for too long. Time between two reads does not count.
 type conn struct{ net.Conn }
 
 func (c *conn) Read(b []byte) (int, error) {
@@ -57,7 +57,7 @@ func (c *conn) Read(b []byte) (int, error) {
 	return c.Conn.Read(b)
 }
 
-// Write also puts off the end of the read that waits for the answer. It began when the connection became idle.
+// Write also extends the deadline of the read that waits for the response. That read began when the connection became idle.
 func (c *conn) Write(b []byte) (int, error) {
 	if err := c.SetDeadline(time.Now().Add(stallTimeout)); err != nil {
 		return 0, err
