@@ -263,16 +263,16 @@ func TestEveryCutIsResumed(t *testing.T) {
 	})
 }
 
-// misled is a worker that answers other queries than it was asked.
-type misled struct {
-	fake   *fakeFetcher
+// misdirected is a worker that answers other queries than it was asked.
+type misdirected struct {
+	*fakeFetcher
 	change func(*Query)
 }
 
-func (f misled) Fetch(ctx context.Context, worker string, q Query) (io.ReadCloser, int64, error) {
+func (f misdirected) Fetch(ctx context.Context, worker string, q Query) (io.ReadCloser, int64, error) {
 	q.Attempts = slices.Clone(q.Attempts)
 	f.change(&q)
-	return f.fake.Fetch(ctx, worker, q)
+	return f.fakeFetcher.Fetch(ctx, worker, q)
 }
 
 // Blocks of another order, attempt or partition than was asked for are not taken for those.
@@ -283,7 +283,7 @@ func TestForeignBlocks(t *testing.T) {
 		"partition": func(q *Query) { q.Lo, q.Hi = q.Lo+1, q.Hi+1 },
 		"fewer":     func(q *Query) { q.Attempts = q.Attempts[1:] },
 	} {
-		f.reader.config.Fetch = misled{f.fake, change}
+		f.reader.config.Fetch = misdirected{f.fake, change}
 		err := f.sched.run(func(c *coro.Coroutine) error {
 			_, err := readFrom(c, f.reader, f.producers, 0, 1)
 			return err

@@ -170,12 +170,15 @@ func acceptRoundTrip(t *testing.T, places map[string]Place) {
 func acceptLongBlocks(t *testing.T, place Place) {
 	sched := startScheduler(t)
 	s := place(t, Config{BufferBytes: 4 << 20})
-	all := rows(100_000, 2)
+	all := rows(6000, 2)
+	for i := range all {
+		all[i].key += strings.Repeat("x", pieceBytes/2500) // so that each block is longer than a piece
+	}
 	err := sched.run(func(c *coro.Coroutine) error {
 		var producers []Producer
 		var want []string
 		for i, a := range []string{"a", "b", "c", "d"} {
-			_, p, err := s.write(c, i, a, all, 8192, 2)
+			_, p, err := s.write(c, i, a, all, 500, 2)
 			if err != nil {
 				return err
 			}

@@ -73,7 +73,7 @@ func TestDirectoriesAreChecked(t *testing.T) {
 	defer o.Abort()
 	list := filepath.Join(o.(*dirOutput).staging, "a.00000")
 	part := writeDirectories(t, o, "a", 0, "../escape")
-	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, `"../escape"`, "no part of an output")
+	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, `"../escape"`, "not a part of an output")
 	must(t, os.WriteFile(list, nil, 0o666))
 	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, list, "checksum")
 }
@@ -98,7 +98,8 @@ func TestTooManyDirectories(t *testing.T) {
 	o, err := NewOutput("job-1", plan.Location{Path: "mem:" + t.Name()})
 	must(t, err)
 	d := NewDirectoryParts(o, "a", 0)
-	for range plan.MaxFiles {
+	d.created = plan.MaxFiles - 2 // each file allocates a large buffer
+	for range 2 {
 		w, err := d.Create(".")
 		must(t, err)
 		must(t, d.Add("x=1", w))

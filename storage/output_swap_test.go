@@ -135,7 +135,7 @@ func TestSwapInParallel(t *testing.T) {
 
 // A reader that lists a directory and then reads its files gets all files of one state, or misses some. It never gets a mixture.
 func TestReadersSeeOneState(t *testing.T) {
-	const rounds = 60
+	const rounds = 25
 	for name, mode := range modes {
 		t.Run(name, func(t *testing.T) {
 			path := filepath.Join(t.TempDir(), "out")

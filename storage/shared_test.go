@@ -22,27 +22,27 @@ import (
 )
 
 // pair is a shared output, as seen by its executors and its master.
-type pair struct{ joinedOutput, adoptedOutput Output }
+type pair struct{ joined, adopted Output }
 
 func openShared(job string, loc plan.Location) (Output, error) {
 	if err := Stage(job, loc); err != nil {
 		return nil, err
 	}
-	joinedOutput, err := JoinOutput(job, loc)
+	joined, err := JoinOutput(job, loc)
 	if err != nil {
 		return nil, err
 	}
-	adoptedOutput, err := AdoptOutput(job, loc)
-	return &pair{joinedOutput, adoptedOutput}, err
+	adopted, err := AdoptOutput(job, loc)
+	return &pair{joined, adopted}, err
 }
 
 func (p *pair) Create(attempt string, partition int) (*PartWriter, error) {
-	return p.joinedOutput.Create(attempt, partition)
+	return p.joined.Create(attempt, partition)
 }
 func (p *pair) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	return p.adoptedOutput.Publish(parts, quarantine...)
+	return p.adopted.Publish(parts, quarantine...)
 }
-func (p *pair) Abort() error { return p.adoptedOutput.Abort() }
+func (p *pair) Abort() error { return p.adopted.Abort() }
 
 func at(path string) plan.Location { return plan.Location{Path: path, Suffix: ".txt"} }
 
@@ -449,9 +449,9 @@ func TestJoinedOutput(t *testing.T) {
 	must(t, o.Abort())
 	open, err := o.Create("b", 0)
 	must(t, err)
-	adoptedOutput, err := AdoptOutput("job-1", at(path))
+	adopted, err := AdoptOutput("job-1", at(path))
 	must(t, err)
-	must(t, adoptedOutput.Abort())
+	must(t, adopted.Abort())
 	_, err = o.Create("c", 0)
 	faulttest.Want(t, err, fault.Retryable, "not visible")
 	if _, err := open.Commit(); err == nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"testing"
 
@@ -51,11 +52,14 @@ func TestBytesReadWithoutQuotes(t *testing.T) {
 		for _, in := range c.ranges {
 			r := newTestReader(t, textColumns(2), maxLine, []plan.FileRange{in}, NoHeader())
 			r.blocks.sample, r.blocks.memory = c.sample, memory
-			got, err := readText(t, r)
-			if err != nil {
-				t.Fatal(err)
+			rec, err := r.Next()
+			for ; err == nil; rec, err = r.Next() {
+				rows += int(rec.NumRows())
+				rec.Release()
 			}
-			rows += len(got)
+			if closeErr := r.Close(); err != io.EOF || closeErr != nil {
+				t.Fatal(err, closeErr)
+			}
 		}
 		if n := storagetest.BytesRead(whole) - before; n > c.most {
 			t.Errorf("%s: %d bytes of %d were read, want at most %d", name, n, whole.Size, c.most)

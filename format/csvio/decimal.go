@@ -11,7 +11,7 @@ import (
 	"fletch/engine/batch/decimal"
 )
 
-// parseUnits returns the parser of decimals with a number of places. It reads those that most files have.
+// parseUnits returns the parser of decimals with a number of places. It handles only the common forms.
 func parseUnits(places int) parser[decimal128.Num] {
 	return func(p unsafe.Pointer, from, to int) (units decimal128.Num, err error) {
 		digits, fraction, negative, ok := parseDecimal(p, from, to)

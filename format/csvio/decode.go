@@ -106,8 +106,8 @@ type (
 	lenient[E any] func(o *options, field string) (E, error)
 )
 
-// shorts parses fields of the text at p into values, up to the first one that is not in the form that most fields have.
-// It returns how many it has parsed. It is one loop without calls, which take longer than parsing such a field.
+// shorts parses fields of the text at p into values, up to the first one that is not in the form that most fields have. It
+// returns how many it has parsed. It is one loop without calls, because a call would cost more than parsing such a field.
 type shorts[E any] func(p unsafe.Pointer, fields []span, values []E) (n int)
 
 // pointed returns a parser of floats with a decimal point. It refuses all fields if the decimal mark is a comma.

@@ -15,7 +15,7 @@ import (
 	"fletch/format/internal/jsontext"
 )
 
-// newEncoder returns the encoder of a column whose type values has no short way for. Its caller handles nulls. Types that CSV writes as
+// newEncoder returns the encoder of a column whose type has no fast path in values. Its caller handles nulls. Types that CSV writes as
 // in JSON are left to jsontext.
 func newEncoder(f arrow.Field) jsontext.Encoder {
 	f.Nullable = false

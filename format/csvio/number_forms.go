@@ -7,7 +7,7 @@ import (
 )
 
 // This file reads the numbers, bools and durations that the fast parsers refuse: those written by people, databases and
-// spreadsheets, if they have only one meaning.
+// spreadsheets, if they are unambiguous.
 
 // number returns a number in the form that strconv reads: with a decimal point, and without separators between digits.
 func (o *options) number(field string) (string, error) {

@@ -139,6 +139,11 @@ func (o outcome) String() string { return fmt.Sprintf("%q, quarantined %q", o.ro
 // checkLikeReference reads a file as a whole, like encoding/csv if that can read it. Then it reads the file's ranges,
 // each with a new reader.
 func checkLikeReference(t tester, content []byte, how setup) {
+	checkWhole(t, content, how)(how.lookBack, how.cuts...)
+}
+
+// checkWhole is the first half of checkLikeReference. It returns the second half, which may be called for many cuts.
+func checkWhole(t tester, content []byte, how setup) (checkRanges func(lookBack int64, cuts ...int64)) {
 	want, wantErr := reference(content, how.delimiter)
 	columns := 1
 	if len(want) > 0 {
@@ -168,14 +173,17 @@ func checkLikeReference(t tester, content []byte, how setup) {
 		t.Fatalf("got  %q\nwant %q", got.rows, want)
 	}
 	whole, wholeErr := read(how.maxLine, name)
-	got, err = read(how.maxLine, cutAt(name, how.cuts...)...)
-	switch {
-	case wholeErr != nil && err == nil:
-		t.Fatalf("cut at %d: read %q, want error %v", how.cuts, got.rows, wholeErr)
-	case wholeErr == nil && (err != nil || got.String() != whole.String()):
-		t.Fatalf("cut at %d:\n got %v, %v\nwant %v", how.cuts, got, err, whole)
-	case wholeErr == nil && got.size != name.Size:
-		t.Fatalf("cut at %d: %d bytes were read of %d", how.cuts, got.size, name.Size)
+	return func(lookBack int64, cuts ...int64) {
+		how.lookBack, how.cuts = lookBack, cuts
+		got, err := read(how.maxLine, cutAt(name, how.cuts...)...)
+		switch {
+		case wholeErr != nil && err == nil:
+			t.Fatalf("cut at %d: read %q, want error %v", how.cuts, got.rows, wholeErr)
+		case wholeErr == nil && (err != nil || got.String() != whole.String()):
+			t.Fatalf("cut at %d:\n got %v, %v\nwant %v", how.cuts, got, err, whole)
+		case wholeErr == nil && got.size != name.Size:
+			t.Fatalf("cut at %d: %d bytes were read of %d", how.cuts, got.size, name.Size)
+		}
 	}
 }
 
@@ -263,11 +271,12 @@ func TestEveryCut(t *testing.T) {
 		"a,\"5\\\"\"\nb, \"6\"\n\n\"c\",d,\n", // a backslash escapes a quote
 		"a,\"b\nc,\"d\"\ne,\"f\" g\nh,i\n",    // with errors
 	} {
-		for cut := range int64(len(content)) {
-			for lookBack := range int64(12) {
-				for readSize := 1; readSize < 12; readSize++ {
-					for _, maxLine := range []int{1, 4, 8, 100} {
-						checkLikeReference(t, []byte(content), setup{',', readSize, maxLine, lookBack, 1 << 20, []int64{cut}, nil})
+		for readSize := 1; readSize < 12; readSize++ {
+			for _, maxLine := range []int{1, 4, 8, 100} {
+				checkRanges := checkWhole(t, []byte(content), setup{delimiter: ',', readSize: readSize, maxLine: maxLine, memory: 1 << 20})
+				for cut := range int64(len(content)) {
+					for lookBack := range int64(12) {
+						checkRanges(lookBack, cut)
 					}
 				}
 			}

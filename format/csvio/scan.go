@@ -47,7 +47,7 @@ type scanner struct {
 	starts []uint32 // where each record begins
 	spans  [][]span // by wanted column and row
 
-	fields []span   // see loose
+	fields []span   // see looseRecord
 	marks  []uint16 // see findMarks
 }
 
@@ -64,7 +64,7 @@ func newScanner(r *settings, columns int) *scanner {
 	}
 }
 
-// badRecord is what is wrong with a text.
+// badRecord says where a record is wrong, and why.
 type badRecord struct {
 	from, to int    // the field if it is known, else the record
 	column   int    // of the file; below zero: the error is in the record as a whole
@@ -75,7 +75,7 @@ type badRecord struct {
 
 // scan finds the records of a text that begin before limit. Padding follows the text. Unless the file ends with the
 // text, the last record may be incomplete and is left. end is where the first record that is left begins. A bad record
-// ends the scan at its record.
+// ends the scan.
 func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *badRecord) {
 	s.rows = 0
 	return s.resume(text, 0, limit, eof)

@@ -100,7 +100,7 @@ func newTimeLayouts(given []string) timeLayouts {
 // errOtherLayout says that no layout fits a time.
 var errOtherLayout = errors.New("the time is in another layout")
 
-// parse parses a time that has one meaning in the layouts. Any error except errOtherLayout is a hint.
+// parse parses a time on which the layouts agree. Any error except errOtherLayout is a hint.
 func (ls timeLayouts) parse(text string) (v time.Time, err error) {
 	var by *timeLayout
 	err = errOtherLayout

@@ -15,8 +15,8 @@ import (
 	"fletch/format/internal/jsontext"
 )
 
-// values are the values of a column in the current batch. Those of the common types are written in place, because a call of an encoder
-// takes as long as writing a short value.
+// values are the values of a column in the current batch. The common types are written inline, because calling an encoder costs as
+// much as writing a short value.
 type values struct {
 	kind    kind
 	offsets []int32 // of texts in data, and of the last one's end
@@ -29,7 +29,7 @@ type values struct {
 	encoder jsontext.Encoder // of all other types
 }
 
-// formulas are the first characters of what spreadsheets compute instead of showing it.
+// formulas are the characters that begin a spreadsheet formula.
 const formulas = "=+-@\t\r"
 
 type kind uint8
@@ -95,13 +95,13 @@ func (v *values) appendText(dst []byte, row int) []byte {
 
 func appendInt(dst []byte, v int64) []byte {
 	if v < 0 {
-		dst, v = append(dst, '-'), -v // the least one stays as it is, which is right without a sign
+		dst, v = append(dst, '-'), -v // negating MinInt64 overflows to the right unsigned value
 	}
 	return appendDigits(dst, uint64(v))
 }
 
-// appendDigits appends a number. It always writes eight bytes and keeps as many as the number has digits, because a
-// processor can't foresee where a loop over the digits would end.
+// appendDigits appends a number. It always writes eight bytes and keeps as many as the number has digits, because the
+// exit branch of a loop over the digits would be mispredicted.
 func appendDigits(dst []byte, v uint64) []byte {
 	const zeros = '0' * ones
 	if v >= 1e8 {

@@ -17,13 +17,11 @@ import (
 func TestNumbers(t *testing.T) {
 	r := seed.Rand(t)
 	float := func(v float64) {
-		t.Helper()
 		if have, want := string(appendFloat(nil, v)), strconv.FormatFloat(v, 'g', -1, 64); have != want {
 			t.Fatalf("%s is written as %s", want, have)
 		}
 	}
 	integer := func(v int64) {
-		t.Helper()
 		if have, want := string(appendInt(nil, v)), strconv.FormatInt(v, 10); have != want {
 			t.Fatalf("%s is written as %s", want, have)
 		}

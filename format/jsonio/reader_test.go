@@ -341,9 +341,9 @@ func TestMemory(t *testing.T) {
 	m := &inputtest.Memory{Limit: 64 << 20}
 	s := newTest()
 	s.memory = m
-	in := storagetest.Put("small records", bytes.Repeat([]byte("{}\n"), 50_000))
+	in := storagetest.Put("small records", bytes.Repeat([]byte("{}\n"), 12_000)) // 96 MB as columns
 	got, _, err := readFiles[wide](t, s, in)
-	if err != nil || len(got) != 50_000 || m.Used() != 0 {
+	if err != nil || len(got) != 12_000 || m.Used() != 0 {
 		t.Errorf("%d records, error %v, %d bytes are held at the end", len(got), err, m.Used())
 	}
 	s.memory = &inputtest.Memory{Limit: 8 << 20}

@@ -149,7 +149,7 @@ func numbersOfRows(t testing.TB, records []arrow.Record) (out []int64) {
 		rows := make([]numbered, d.Len())
 		d.Read(rows, 0)
 		for _, r := range rows {
-			if want := numberedRecord(int(r.N)); fmt.Sprint(r) != fmt.Sprint(want) {
+			if want := numberedRecord(int(r.N)); r.Text != want.Text || !slices.Equal(r.List, want.List) {
 				t.Fatalf("got %v, want %v", r, want)
 			}
 			out = append(out, r.N)

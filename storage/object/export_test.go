@@ -5,3 +5,6 @@ func AheadUsed() int64 { return ahead.used.Load() }
 
 // PartName returns the name of an attempt's part.
 var PartName = partName
+
+// InlineBytes is the size of the largest part that needs no upload.
+const InlineBytes = inlineBytes

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"net/url"
+	"os"
 	"slices"
 	"strings"
 	"sync"
@@ -18,6 +19,7 @@ import (
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
+	"fletch/test/seed"
 )
 
 // buckets are those of the scheme bucket, by name.
@@ -273,7 +275,11 @@ func TestFaults(t *testing.T) {
 // faulty runs a job with a fault at one of its requests. It returns false if there were fewer requests.
 func faulty(t *testing.T, mode plan.Mode, f failure, before int, abort bool) bool {
 	b := newBucket()
-	fresh := []string{"one", "", large}
+	// A part of two pieces costs most of the time, so only make soak combines it with every fault. The others upload one piece.
+	fresh := []string{"one", "", large[:object.InlineBytes+1]}
+	if f == fails && !abort || f == diesAfter && abort || os.Getenv(seed.Variable) != "" {
+		fresh[2] = large
+	}
 	var old []string
 	if mode != plan.Create {
 		old, fresh[2] = []string{"old", ""}, "two" // one mode is enough for large parts, which take more time

@@ -26,7 +26,7 @@ func (p *pieces) Write(b []byte) (int, error) {
 func TestBatches(t *testing.T) {
 	var out pieces
 	w := rows.New(&out, []byte("head\n"))
-	want := "head\n"
+	want := []byte("head\n")
 	for range 3 {
 		err := w.Batch(10_000, func(dst []byte, row int) ([]byte, error) {
 			return append(strconv.AppendInt(dst, int64(row), 10), '\n'), nil
@@ -35,13 +35,13 @@ func TestBatches(t *testing.T) {
 			t.Fatal(err)
 		}
 		for row := range 10_000 {
-			want += strconv.Itoa(row) + "\n"
+			want = append(want, strconv.Itoa(row)+"\n"...)
 		}
 	}
 	if err := w.Close(); err != nil {
 		t.Fatal(err)
 	}
-	if out.String() != want {
+	if out.String() != string(want) {
 		t.Errorf("%d bytes, want %d", out.Len(), len(want))
 	}
 	if most := len(want)/(64<<10) + 1; out.writes > most {
