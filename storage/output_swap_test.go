@@ -206,15 +206,29 @@ func TestReaderFinishesItsList(t *testing.T) {
 func TestAppendInParallel(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	const jobs, rounds = 4, 5
-	var wg sync.WaitGroup
+	// A job that begins reads the output without a lock, so no replaced directory is removed until all jobs have swapped.
+	var loops, publishers sync.WaitGroup
+	allSwapped := make(chan struct{})
 	for i := range jobs {
-		wg.Go(func() {
+		loops.Go(func() {
 			for k := range rounds {
-				publish(t, fmt.Sprintf("job-%d-%d", i, k), appending(path), fmt.Sprint(i, " ", k), "")
+				swapped := make(chan struct{})
+				next := sync.OnceFunc(func() { close(swapped) })
+				d := systemDisk
+				d.listed = func() { next(); <-allSwapped }
+				publishers.Go(func() {
+					defer next()
+					o, err := newDirOutput(fmt.Sprintf("job-%d-%d", i, k), appending(path), d)
+					must(t, err)
+					must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, fmt.Sprint(i, " ", k)), writePart(t, o, "a", 1, "")}))
+				})
+				<-swapped
 			}
 		})
 	}
-	wg.Wait()
+	loops.Wait()
+	close(allSwapped)
+	publishers.Wait()
 	got, _ := readDir(t, path)
 	slices.Sort(got)
 	if got = slices.Compact(got); len(got) != jobs*rounds+1 {
