@@ -22,8 +22,8 @@ func TestMain(m *testing.M) {
 
 func TestOpen(t *testing.T) {
 	for _, test := range []struct{ host, anonymous, endpoint, err string }{
-		{"", "", everywhere, ""},
-		{"", "true", everywhere, ""},
+		{"", "", defaultEndpoint, ""},
+		{"", "true", defaultEndpoint, ""},
 		{"localhost:9000", "", "http://localhost:9000", ""},
 		{"https://localhost:9000/", "", "https://localhost:9000", ""},
 		{"", "maybe", "", "anonymous=maybe: write anonymous=true, or leave it out"},

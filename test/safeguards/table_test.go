@@ -42,10 +42,10 @@ var quick = []file{
 		{"another attempt's file", `if «x.attempt != f.attempt» {`, "false", "TestMissingOutputs"},
 	}},
 	{"shuffle/block_header.go", []safeguard{
-		{"a damaged header", `if «checksum(b[:12]) != binary.LittleEndian.Uint32(b[12:])» {`, "false", "TestEveryByteFlippedOnTheWayIsMended"},
-		{"a damaged body", `if «checksum(body) != binary.LittleEndian.Uint32(b[8:])» {`, "false", "TestEveryByteFlippedOnTheWayIsMended"},
+		{"a damaged header", `if «checksum(b[:12]) != binary.LittleEndian.Uint32(b[12:])» {`, "false", "TestEveryByteFlippedInTransitIsRefetched"},
+		{"a damaged body", `if «checksum(body) != binary.LittleEndian.Uint32(b[8:])» {`, "false", "TestEveryByteFlippedInTransitIsRefetched"},
 	}},
-	{"shuffle/cut.go", []safeguard{
+	{"shuffle/stream_parser.go", []safeguard{
 		{"another block than was asked for", `if «h.attempt != s.attempts[s.attempt] || h.exchange != s.query.Exchange || h.partition != s.partition» {`, "false", "TestForeignBlocks"},
 	}},
 	{"shuffle/stream.go", []safeguard{
@@ -79,8 +79,8 @@ var quick = []file{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
 		{"parts that another process has added", `if err != nil || «o.isIn(m)» {`, "false", "TestSwapInParallel/append"},
 		{"files that others add meanwhile", `return errors.Join(«linkDirectory(ready, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
-		{"parts of another format", `if err = «checkAlike(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
-		{"a file system that can't exchange directories", `err = «trySwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
+		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
+		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
 		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != sum» {`, "false", "TestDirectoriesAreChecked"},
@@ -114,8 +114,8 @@ var quick = []file{
 		{"a damaged part", `if «n != p.Bytes || sum.Sum32() != p.CRC32C» {`, "false", "TestPublishChecksWhatItFinds"},
 		{"another attempt's part", `case «os.SameFile(part, there)»:`, "true", "TestPublishReplacesNoPart"},
 	}},
-	{"storage/held_locks.go", []safeguard{
-		{"a living owner's directory", `err := «unix.Flock(int(lock.Fd()), unix.LOCK_EX|unix.LOCK_NB)»`, "nil", "TestOutputSweepsTheDead"},
+	{"storage/locked_dir.go", []safeguard{
+		{"a living owner's directory", `if locked, err := flock.Try(lock); «!locked» {`, "false", "TestOutputSweepsTheDead"},
 		{"a directory that was half removed", `if «os.Rename(o.dir, dead) != nil» {`, "true", "TestHalfRemoved"},
 	}},
 	{"internal/sealed/sealed.go", []safeguard{
