@@ -84,17 +84,28 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 		err = copyPermissions(path, a)
 	}
 	if err == nil && mode == plan.Append {
-		d.syncDir = func(string) error { return nil } // the links are only a trial
-		if err = linkDirectory(path, b, d); err != nil {
-			err = permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
-		}
+		err = probeLinks(path, b, d)
 	}
 	return errors.Join(err, d.remove(a), d.remove(b))
 }
 
+// probeLinks links the output's files into a scratch directory. It holds the lock, or another append could remove them meanwhile.
+func probeLinks(path, scratch string, d disk) error {
+	previous, err := openPrevious(path, plan.Append)
+	if err != nil {
+		return err
+	}
+	defer previous.Close()
+	d.syncDir = func(string) error { return nil } // the links are only a trial
+	if err := linkDirectory(path, scratch, d); err != nil {
+		return permanentf("this user can't keep the files that are there, because they can't be linked: %w", err)
+	}
+	return nil
+}
+
 // swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
-	previous, err := o.openPrevious()
+	previous, err := openPrevious(o.path, o.mode)
 	if err != nil {
 		return err
 	}
@@ -148,14 +159,14 @@ func (o *dirOutput) hasSwapped() bool {
 }
 
 // openPrevious opens the existing output directory. Until it is closed, no other process exchanges it.
-func (o *dirOutput) openPrevious() (*os.File, error) {
+func openPrevious(path string, mode plan.Mode) (*os.File, error) {
 	for {
-		dir, err := lockDir(o.path)
+		dir, err := lockDir(path)
 		if err != nil {
-			return nil, cmp.Or(checkPrevious(o.path, o.mode), err) // checkPrevious has the better message
+			return nil, cmp.Or(checkPrevious(path, mode), err) // checkPrevious has the better message
 		}
 		opened, failed := dir.Stat()
-		named, missing := os.Lstat(o.path)
+		named, missing := os.Lstat(path)
 		if errors.Join(failed, missing) != nil || os.SameFile(opened, named) {
 			return dir, errors.Join(failed, missing)
 		}

@@ -206,7 +206,7 @@ func TestReaderFinishesItsList(t *testing.T) {
 func TestAppendInParallel(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	const jobs, rounds = 4, 5
-	// A job that begins reads the output without a lock, so no replaced directory is removed until all jobs have swapped.
+	// A job that begins reads the manifest without a lock, so no replaced directory is removed until all jobs have swapped.
 	var loops, publishers sync.WaitGroup
 	allSwapped := make(chan struct{})
 	for i := range jobs {
@@ -307,6 +307,31 @@ func TestAppendedOutputIsLocked(t *testing.T) {
 	must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "added")}))
 	if links == 0 {
 		t.Error("nothing was linked after the directories had changed places")
+	}
+}
+
+// A job that begins links the output's files as a trial. Without the lock, another append could remove them meanwhile.
+func TestProbeHoldsTheLock(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "out")
+	publish(t, "job-0", appending(path), "first")
+	d, links := systemDisk, 0
+	d.link = func(from, to string) error {
+		if strings.HasPrefix(filepath.Base(from), "part-") {
+			links++
+			dir, err := os.Open(path)
+			must(t, err)
+			defer dir.Close()
+			if err := unix.Flock(int(dir.Fd()), unix.LOCK_EX|unix.LOCK_NB); !errors.Is(err, unix.EWOULDBLOCK) {
+				t.Errorf("another job could lock the output: %v", err)
+			}
+		}
+		return os.Link(from, to)
+	}
+	o, err := newDirOutput("job-1", appending(path), d)
+	must(t, err)
+	must(t, o.Abort())
+	if links == 0 {
+		t.Error("no part was linked")
 	}
 }
 
