@@ -13,7 +13,7 @@ import (
 	"os/exec"
 	"path/filepath"
 
-	"golang.org/x/sys/unix"
+	"fletch/internal/flock"
 )
 
 //go:embed requirements.txt
@@ -31,8 +31,8 @@ func Install(ctx context.Context, dir string) (interpreter string, err error) {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, lock.Close()) }()
-	if err := unix.Flock(int(lock.Fd()), unix.LOCK_EX); err != nil {
-		return "", fmt.Errorf("lock %s: %w", lock.Name(), err)
+	if err := flock.Wait(ctx, lock); err != nil {
+		return "", err
 	}
 	interpreter = filepath.Join(dir, "bin", "python")
 	installed := filepath.Join(dir, "installed.txt") // the requirements, when all are met

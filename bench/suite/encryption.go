@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -16,6 +15,7 @@ import (
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
+	"fletch/test/loopback"
 )
 
 // encryption compares a cluster that has a secret with an open one, on this machine. Then it measures what encryption costs between
@@ -100,10 +100,7 @@ func (d *daemons) start(ctx context.Context, c Config, secret bool) (err error) 
 		d.env = append(d.env, "FLETCH_SECRET="+file)
 	}
 	for _, id := range []string{"m1", "w1", "w2"} {
-		address, err := freeAddress(ctx)
-		if err != nil {
-			return err
-		}
+		address := loopback.Address()
 		args := []string{"worker", "--parallelism", strconv.Itoa(max(1, runtime.GOMAXPROCS(0)/2))}
 		if len(d.running) == 0 {
 			args = []string{"master", "--peers", id + "=" + address}
@@ -143,13 +140,4 @@ func (d *daemons) end() (err error) {
 		return err
 	}
 	return errors.Join(err, os.RemoveAll(d.dir))
-}
-
-// freeAddress returns an address of this machine on which nothing listens.
-func freeAddress(ctx context.Context) (string, error) {
-	l, err := new(net.ListenConfig).Listen(ctx, "tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	return l.Addr().String(), l.Close()
 }

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"fletch/test/loopback"
 )
 
 const bucket = "bucket"
@@ -45,10 +47,7 @@ func (s *s3Server) files() string { return filepath.Join(s.root, bucket) }
 
 func (s *s3Server) start(ctx context.Context, program string) error {
 	const access, secret = "bench", "secret-of-the-benchmarks"
-	address, err := freeAddress(ctx)
-	if err != nil {
-		return err
-	}
+	address := loopback.Address()
 	s.endpoint = "http://" + address
 	for _, v := range os.Environ() {
 		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "AWS_") {

@@ -1,29 +1,17 @@
 package suite
 
-import "fmt"
+import (
+	"fmt"
+	"strings"
 
-var units = []struct {
-	name  string
-	bytes int64
-}{{"GB", 1e9}, {"MB", 1e6}, {"KB", 1e3}, {"B", 1}}
+	"fletch/internal/units"
+)
 
-// size returns an amount of data as text.
-func size(bytes int64) string {
-	for _, unit := range units {
-		if bytes >= unit.bytes {
-			return fmt.Sprintf("%g %s", float64(bytes)/float64(unit.bytes), unit.name)
-		}
-	}
-	return "0 B"
-}
+// size formats an amount of data for the name of a row: 1 GB, 2.5 MB.
+func size(bytes int64) string { return strings.Replace(units.Bytes(bytes), ".0 ", " ", 1) }
 
-// memorySize returns an amount of memory as text.
-func memorySize(bytes int64) string {
-	if bytes >= 1<<30 {
-		return fmt.Sprintf("%g GiB", float64(bytes)/(1<<30))
-	}
-	return fmt.Sprintf("%g MiB", float64(bytes)/(1<<20))
-}
+// memorySize formats an amount of memory for the name of a row: 256 MiB, 4 GiB.
+func memorySize(bytes int64) string { return strings.Replace(units.Memory(bytes), ".0 ", " ", 1) }
 
 // count returns a number of rows as text.
 func count(n int64) string {
