@@ -7,29 +7,55 @@ import (
 	"strings"
 )
 
-// WriteMarkdown writes the times and memory peaks as a table for docs/benchmarks.md. It has a row for each benchmark and
-// a column for each contestant. Fletch is the last contestant in each benchmark, and gets the first column.
+// fletch is the contestant that the Markdown table compares with the peers.
+const fletch = "fletch"
+
+// WriteMarkdown writes the times and memory peaks as a table for docs/benchmarks.md. It has a line for each benchmark and a column for
+// each contestant, the last contestant first. A contestant named "NAME, VARIANT" gets a separate line, and uses the column of NAME.
+// The first column has Fletch's time divided by that of the benchmark's fastest peer, in bold if Fletch is slower.
 func WriteMarkdown(w io.Writer, rows []Row) error {
-	var benchmarks, contestants []string
+	const ratio = fletch + " / fastest peer"
+	var lines, columns []string
 	cells := map[[2]string]string{}
-	for _, r := range slices.Backward(rows) {
-		if !slices.Contains(benchmarks, r.Benchmark) {
-			benchmarks = append(benchmarks, r.Benchmark)
+	for _, r := range rows {
+		line := r.Benchmark
+		column, variant, ok := strings.Cut(r.Contestant, ", ")
+		if ok {
+			line += ", " + variant
 		}
-		if !slices.Contains(contestants, r.Contestant) {
-			contestants = append(contestants, r.Contestant)
+		if !slices.Contains(lines, line) {
+			lines = append(lines, line)
 		}
-		cells[[2]string{r.Benchmark, r.Contestant}] = strings.TrimSuffix(measure(r)+", "+number("%.0f MB", r.PeakMB), ", ")
+		columns = slices.Insert(slices.DeleteFunc(columns, func(c string) bool { return c == column }), 0, column)
+		cells[[2]string{line, column}] = strings.TrimSuffix(measure(r)+", "+number("%.0f MB", r.PeakMB), ", ")
+		if column == fletch {
+			cells[[2]string{line, ratio}] = relativeToPeers(r, rows)
+		}
 	}
+	columns = slices.Insert(columns, 0, ratio)
 	var table strings.Builder
-	fmt.Fprintf(&table, "| | %s |\n|---|%s\n", strings.Join(contestants, " | "), strings.Repeat("---|", len(contestants)))
-	for _, benchmark := range slices.Backward(benchmarks) {
-		row := []string{benchmark}
-		for _, contestant := range contestants {
-			row = append(row, cells[[2]string{benchmark, contestant}])
+	fmt.Fprintf(&table, "| | %s |\n|---|%s\n", strings.Join(columns, " | "), strings.Repeat("---|", len(columns)))
+	for _, line := range lines {
+		row := []string{line}
+		for _, column := range columns {
+			row = append(row, cells[[2]string{line, column}])
 		}
 		fmt.Fprintf(&table, "| %s |\n", strings.Join(row, " | "))
 	}
 	_, err := io.WriteString(w, table.String())
 	return err
+}
+
+// relativeToPeers formats the time of r divided by that of the fastest peer in its benchmark. Without peers it returns "".
+func relativeToPeers(r Row, rows []Row) string {
+	ratio := 0.0
+	for _, other := range rows {
+		if other.Peer && other.Benchmark == r.Benchmark {
+			ratio = max(ratio, r.Seconds/other.Seconds)
+		}
+	}
+	if ratio > 1 {
+		return number("**%.2f**", ratio)
+	}
+	return number("%.2f", ratio)
 }

@@ -15,6 +15,7 @@ import (
 type Row struct {
 	Benchmark  string             `json:"benchmark"`
 	Contestant string             `json:"contestant"`
+	Peer       bool               `json:"peer,omitempty"`          // the contestant is a program that a user could take instead of Fletch
 	Seconds    float64            `json:"seconds,omitempty"`       // median
 	Rate       float64            `json:"mb_per_s,omitempty"`      // of input; 1 MB is 10^6 bytes
 	CoreRate   float64            `json:"mb_per_s_core,omitempty"` // input per second of CPU time, user and system
@@ -116,7 +117,7 @@ func measure(r Row) string {
 	case d >= time.Second:
 		return number("%.2f s", r.Seconds)
 	case d >= time.Millisecond:
-		return number("%.1f ms", r.Seconds*1e3)
+		return threeDigits(r.Seconds*1e3) + " ms"
 	default:
 		return number("%.1f ns", r.Seconds*1e9)
 	}

@@ -72,6 +72,7 @@ func rowsOf(name string, bytes int64, scores []contest.Score) []report.Row {
 		rows[i] = report.Row{
 			Benchmark:  name,
 			Contestant: s.Contestant,
+			Peer:       isPeer(s.Contestant),
 			Seconds:    s.Wall.Seconds(),
 			Rate:       float64(bytes) / 1e6 / s.Wall.Seconds(),
 			PeakMB:     float64(s.PeakBytes) / 1e6,

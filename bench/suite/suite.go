@@ -24,6 +24,8 @@ const (
 	datafusion = "datafusion"
 	gnuSort    = "sort"
 	fletch     = "fletch"
+	// tunedSplitter is the word count that passes strings.FieldsSeq itself to FlatMap, which replaces it with faster code.
+	tunedSplitter = fletch + ", tuned splitter"
 )
 
 // Config says what to measure and where.
@@ -53,8 +55,8 @@ type benchmark struct {
 
 var benchmarks = map[string]benchmark{
 	"wordcount":        {"word count of Zipf text", wordCount},
-	"terasort":         {"2 GB of lines sorted in little memory, against GNU sort", teraSort},
-	"sort":             {"1 GB of lines sorted in plenty of memory", sortInMemory},
+	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
+	"sort":             {"1 GB sorted by whole lines in plenty of memory, against all peers", sortInMemory},
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
 	"groupby":          {"db-benchmark's group-by of 10 million rows, from CSV to CSV", groupBy},

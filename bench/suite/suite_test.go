@@ -2,89 +2,27 @@ package suite
 
 import (
 	"context"
-	"log"
-	"os"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"fletch/bench/contest"
 	"fletch/bench/report"
-	"fletch/internal/machine"
 )
 
-// work holds the programs of the tests, so that each is linked only once.
-var work string
-
-func TestMain(m *testing.M) {
-	var err error
-	if work, err = os.MkdirTemp("", "suite-"); err != nil {
-		log.Fatal(err)
+func TestScoresBecomeRows(t *testing.T) {
+	got := rowsOf("count", 8e6, []contest.Score{
+		{Contestant: limit, Usage: contest.Usage{Wall: time.Second, CPU: 2 * time.Second, PeakBytes: 3e6}},
+		{Contestant: duckdb, Usage: contest.Usage{Wall: 4 * time.Second}},
+	})
+	want := []report.Row{
+		{Benchmark: "count", Contestant: limit, Seconds: 1, Rate: 8, CoreRate: 4, PeakMB: 3, Speed: map[string]float64{limit: 1, duckdb: 4}},
+		{Benchmark: "count", Contestant: duckdb, Peer: true, Seconds: 4, Rate: 2, Speed: map[string]float64{limit: 0.25, duckdb: 1}},
 	}
-	code := m.Run()
-	if err := os.RemoveAll(work); err != nil {
-		log.Fatal(err)
-	}
-	os.Exit(code)
-}
-
-func newConfig(t *testing.T) Config {
-	t.Helper()
-	return Config{
-		Module: "..", Repository: "../..", Work: work, Bytes: 1e6, Words: 10_000, MemoryBytes: machine.LeastMemory,
-		Rounds: 1, Timeout: time.Minute, Progress: t.Output(),
-	}
-}
-
-// The contestants that do not need Fletch count a small text, through all steps of a benchmark.
-func TestWordCountersAgree(t *testing.T) {
-	c := newConfig(t)
-	names := []string{limit, duckdb, polars, datafusion}
-	rows, err := countWords(context.Background(), c, "word count 1 MB", 1e6, names...)
-	if err != nil {
-		t.Fatal(err)
-	}
-	for i, name := range names {
-		r := rows[i]
-		if r.Contestant != name || r.Rate <= 0 || r.CoreRate <= 0 || r.PeakMB <= 0 || r.Speed[name] != 1 {
-			t.Errorf("row %d: %+v", i, r)
-		}
-	}
-	if product := rows[0].Speed[duckdb] * rows[1].Speed[limit]; product < 0.99 || product > 1.01 {
-		t.Errorf("speeds contradict each other: %v, %v", rows[0].Speed, rows[1].Speed)
-	}
-}
-
-// The benchmarks that compare Fletch with others run with very small inputs, to check that all results are the same.
-func TestSmallContests(t *testing.T) {
-	c := newConfig(t)
-	for name, contestants := range map[string][]string{
-		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
-		"wordcount-small": {"fletch 4 GiB", "fletch 64 MiB"},
-		"groupby":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(questions)),
-		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, 5),
-		"join":            {duckdb, polars, datafusion, fletch},
-		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
-		"terasort":        {gnuSort, fletch},
-		"linear":          slices.Repeat([]string{fletch}, 5),
-	} {
-		rows, err := Run(context.Background(), c, []string{name})
-		if err != nil {
-			t.Fatal(err)
-		}
-		var got []string
-		for _, r := range rows {
-			got = append(got, r.Contestant)
-			if r.Seconds <= 0 || r.PeakMB <= 0 {
-				t.Errorf("%s: %+v", name, r)
-			}
-		}
-		if !slices.Equal(got, contestants) {
-			t.Errorf("%s has the contestants %q, want %q", name, got, contestants)
-		}
-		if own := rows[len(rows)-1]; len(own.Targets) == 0 {
-			t.Errorf("%s has no target", name)
-		}
+	if !reflect.DeepEqual(got, want) {
+		t.Errorf("got %+v\nwant %+v", got, want)
 	}
 }
 

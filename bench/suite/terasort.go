@@ -13,7 +13,8 @@ import (
 // teraBytes is how much TeraSort sorts if the word count's text has 1 GB.
 const teraBytes = 2e9
 
-// teraSort compares Fletch's example with GNU sort, with the same memory. Both end when the result is on the disk.
+// teraSort compares Fletch's example with GNU sort, with the same memory. The example compares the first ten bytes of each line and GNU
+// sort whole lines. The results are equal, because these bytes are random. Both end when the result is on the disk.
 func teraSort(ctx context.Context, c Config) ([]report.Row, error) {
 	file, bytes, err := lines(ctx, c, teraBytes)
 	if err != nil {
@@ -28,7 +29,7 @@ func teraSort(ctx context.Context, c Config) ([]report.Row, error) {
 	return rows, nil
 }
 
-// sortInMemory compares the same example with all peers, with so much memory that nothing has to be spilled.
+// sortInMemory compares Fletch with all peers, with so much memory that nothing has to be spilled. All compare whole lines.
 func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 	c.MemoryBytes = plenty
 	file, bytes, err := lines(ctx, c, teraBytes/2)
@@ -36,7 +37,8 @@ func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	entrants := append([]entrant{gnuSorter(c, file)}, peers(c, "sort", file)...)
-	rows, err := compete(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, append(entrants, teraSorter(c, file))...)
+	own := entrant{name: fletch, module: c.Module, command: "./jobs/sortlines", args: inputOutput(file), env: withMemory(c.MemoryBytes)}
+	rows, err := compete(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, append(entrants, own)...)
 	if err != nil {
 		return nil, err
 	}

@@ -10,13 +10,14 @@ import (
 // memory is the memory limit for contestants that have a setting for it.
 const memory = 600e6
 
-// wordCount is the main contest. It compares Fletch's example job with a hand-written program and with other engines.
+// wordCount is the main contest. It compares Fletch with a hand-written program and with other engines. The targets apply to the
+// general path of FlatMap; the tuned splitter has none.
 func wordCount(ctx context.Context, c Config) ([]report.Row, error) {
-	rows, err := countWords(ctx, c, "word count "+size(c.Bytes), c.Bytes, limit, duckdb, polars, datafusion, fletch)
+	rows, err := countWords(ctx, c, "word count "+size(c.Bytes), c.Bytes, limit, duckdb, polars, datafusion, fletch, tunedSplitter)
 	if err != nil {
 		return nil, err
 	}
-	others, own := rows[1:len(rows)-1], &rows[len(rows)-1]
+	others, own := rows[1:4], &rows[4]
 	fastest := fastestOf(others)
 	own.Targets = []report.Target{
 		report.AtLeast("speed of the limit", own.Speed[limit], 0.8, "times"),
@@ -66,8 +67,9 @@ func small(ctx context.Context, c Config) ([]report.Row, error) {
 // wordCounters returns the contestants that count words.
 func wordCounters(c Config, input string) map[string]entrant {
 	counters := map[string]entrant{
-		limit:  {name: limit, module: c.Module, command: "./cmd/limit", args: inputOutput(input)},
-		fletch: {name: fletch, module: c.Repository, command: "./examples/wordcount", args: inputOutput(input)},
+		limit:         {name: limit, module: c.Module, command: "./cmd/limit", args: inputOutput(input)},
+		fletch:        {name: fletch, module: c.Module, command: "./jobs/words", args: inputOutput(input)},
+		tunedSplitter: {name: tunedSplitter, module: c.Repository, command: "./examples/wordcount", args: inputOutput(input)},
 	}
 	for _, peer := range peers(c, "wordcount", input) {
 		counters[peer.name] = peer

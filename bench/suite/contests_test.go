@@ -1,0 +1,87 @@
+//go:build integration
+
+package suite
+
+import (
+	"log"
+	"os"
+	"slices"
+	"testing"
+	"time"
+
+	"fletch/internal/machine"
+)
+
+// work holds the programs of the tests, so that each is linked only once.
+var work string
+
+func TestMain(m *testing.M) {
+	var err error
+	if work, err = os.MkdirTemp("", "suite-"); err != nil {
+		log.Fatal(err)
+	}
+	code := m.Run()
+	if err := os.RemoveAll(work); err != nil {
+		log.Fatal(err)
+	}
+	os.Exit(code)
+}
+
+func newConfig(t *testing.T) Config {
+	t.Helper()
+	return Config{
+		Module: "..", Repository: "../..", Work: work, Bytes: 1e6, Words: 10_000, MemoryBytes: machine.LeastMemory,
+		Rounds: 1, Timeout: 10 * time.Minute, Progress: t.Output(),
+	}
+}
+
+// The word count has Fletch twice. Only the general path has targets.
+func TestWordCount(t *testing.T) {
+	rows, err := wordCount(t.Context(), newConfig(t))
+	if err != nil {
+		t.Fatal(err)
+	}
+	var got []string
+	for _, r := range rows {
+		got = append(got, r.Contestant)
+		if r.Rate <= 0 || r.CoreRate <= 0 || r.PeakMB <= 0 || (len(r.Targets) > 0) != (r.Contestant == fletch) {
+			t.Errorf("%+v", r)
+		}
+	}
+	if want := []string{limit, duckdb, polars, datafusion, fletch, tunedSplitter}; !slices.Equal(got, want) {
+		t.Errorf("the contestants are %q, want %q", got, want)
+	}
+}
+
+// The benchmarks that compare Fletch with others run with very small inputs, to check that all results are the same.
+func TestSmallContests(t *testing.T) {
+	c := newConfig(t)
+	for name, contestants := range map[string][]string{
+		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
+		"wordcount-small": {"fletch 4 GiB", "fletch 64 MiB"},
+		"groupby":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(questions)),
+		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, 5),
+		"join":            {duckdb, polars, datafusion, fletch},
+		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
+		"terasort":        {gnuSort, fletch},
+		"linear":          slices.Repeat([]string{fletch}, 5),
+	} {
+		rows, err := Run(t.Context(), c, []string{name})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []string
+		for _, r := range rows {
+			got = append(got, r.Contestant)
+			if r.Seconds <= 0 || r.PeakMB <= 0 {
+				t.Errorf("%s: %+v", name, r)
+			}
+		}
+		if !slices.Equal(got, contestants) {
+			t.Errorf("%s has the contestants %q, want %q", name, got, contestants)
+		}
+		if own := rows[len(rows)-1]; len(own.Targets) == 0 {
+			t.Errorf("%s has no target", name)
+		}
+	}
+}
