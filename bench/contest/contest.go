@@ -20,8 +20,8 @@ type Contestant struct {
 	// Servers are the processes that do the work if Program only asks them to. Then their memory is measured, with that
 	// of their descendants, instead of the program's.
 	Servers []int
-	// Meanwhile runs in parallel with the program. Its context ends when the program does. It may be nil.
-	Meanwhile func(ctx context.Context) error
+	// Background runs in parallel with the program. Its context ends when the program does. It may be nil.
+	Background func(ctx context.Context) error
 }
 
 // Contest is one task for several contestants.
@@ -52,7 +52,7 @@ type Score struct {
 // Then the contestants take turns for the given number of rounds, and Run checks each result. Scores are in the order
 // of the contestants.
 //
-// Watching the memory of a cluster takes a fifth of a core. So if a contestant has Servers, nobody's memory is watched
+// Measuring the memory of a cluster takes a fifth of a core. So if a contestant has Servers, no memory is measured
 // in the rounds that are timed, and one more round follows for that.
 //
 // Each program gets a separate directory for temporary files in TMPDIR. If it leaves files there, that is an error.
@@ -72,7 +72,7 @@ func (c Contest) Run(ctx context.Context) (scores []Score, err error) {
 	for round := range r.last + 1 {
 		fmt.Fprintf(c.Progress, "%s: round %d of %d:", c.Name, round, r.last)
 		for i := range c.Contestants {
-			if round%2 == 1 { // or the same one would always follow another one's writes to the disk
+			if round%2 == 1 { // otherwise the same contestant would always run right after another one's disk writes
 				i = len(c.Contestants) - 1 - i
 			}
 			if err := r.run(ctx, round, i); err != nil {
@@ -91,10 +91,10 @@ func (c Contest) Run(ctx context.Context) (scores []Score, err error) {
 // rounds is the state of a running contest.
 type rounds struct {
 	Contest
-	scratch string
-	last    int       // the number of the last round: Rounds, or one more for the memory
-	kept    bool      // the first result exists
-	usages  [][]Usage // by contestant
+	scratch  string
+	last     int       // the number of the last round: Rounds, or one more for the memory
+	hasFirst bool      // the first result exists
+	usages   [][]Usage // by contestant
 }
 
 // run lets contestant i run once. Round 0 is the warm-up.
@@ -109,7 +109,7 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	defer cancel()
 	usage, err := run(limited, process{
 		program: contestant.Program, args: contestant.Args(output), env: append([]string{"TMPDIR=" + temporary}, contestant.Env...),
-		servers: contestant.Servers, meanwhile: contestant.Meanwhile, metered: r.metered(round),
+		servers: contestant.Servers, background: contestant.Background, metered: r.metered(round),
 	})
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	return r.check(output)
 }
 
-// metered tells whether memory is watched in a round.
+// metered reports whether memory is measured in a round.
 func (r *rounds) metered(round int) bool { return r.last == r.Rounds || round == r.last }
 
 // isEmpty returns an error if the directory contains a file.
@@ -141,8 +141,8 @@ func (r *rounds) check(output string) error {
 	if err := r.Judge.Check(output); err != nil {
 		return err
 	}
-	if !r.kept {
-		r.kept = true
+	if !r.hasFirst {
+		r.hasFirst = true
 		return nil
 	}
 	return os.RemoveAll(output)

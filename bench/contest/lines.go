@@ -68,7 +68,7 @@ func (s *Same) Check(result string) (err error) {
 		case atEnd && errB != nil:
 			return nil
 		case atEnd:
-			return fmt.Errorf("line %d is surplus: %q", number, b)
+			return fmt.Errorf("line %d is extra: %q", number, b)
 		case errB != nil:
 			return fmt.Errorf("ends before line %d: %q", number, a)
 		case !bytes.Equal(a, b):

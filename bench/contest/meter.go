@@ -6,11 +6,11 @@ import (
 	"fletch/bench/proc"
 )
 
-// meterEvery is the time between two measurements. A measurement takes a few hundred system calls.
-const meterEvery = 50 * time.Millisecond
+// meterInterval is the time between two measurements. A measurement takes a few hundred system calls.
+const meterInterval = 50 * time.Millisecond
 
 // meter measures how much memory processes and their descendants use together. It may miss a peak that is shorter than
-// meterEvery.
+// meterInterval.
 type meter struct {
 	roots []int
 	peak  int64
@@ -28,7 +28,7 @@ func startMeter(roots []int) *meter {
 
 func (m *meter) run() {
 	defer close(m.ended)
-	ticker := time.NewTicker(meterEvery)
+	ticker := time.NewTicker(meterInterval)
 	defer ticker.Stop()
 	for m.err == nil {
 		var bytes int64

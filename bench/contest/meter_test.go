@@ -32,7 +32,7 @@ func holder(t *testing.T, bytes string) (pid int) {
 		}
 	})
 	if line, err := bufio.NewReader(stderr).ReadString('\n'); err != nil {
-		t.Fatalf("the process says %q, %v", line, err)
+		t.Fatalf("the process printed %q, %v", line, err)
 	}
 	return cmd.Process.Pid
 }

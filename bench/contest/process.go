@@ -24,12 +24,12 @@ type Usage struct {
 
 // process is a program to run.
 type process struct {
-	program   string
-	args      []string
-	env       []string // in addition to this process's environment
-	servers   []int    // see Contestant
-	metered   bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
-	meanwhile func(context.Context) error
+	program    string
+	args       []string
+	env        []string // in addition to this process's environment
+	servers    []int    // see Contestant
+	metered    bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
+	background func(context.Context) error
 }
 
 // run runs a program to its end. If ctx ends first, run kills the program and everything that it has started.
@@ -46,20 +46,20 @@ func run(ctx context.Context, p process) (Usage, error) {
 		return Usage{}, err
 	}
 	meter := startMeter(p.watched(cmd.Process.Pid))
-	beside := p.startMeanwhile(ctx)
+	stopBackground := p.startBackground(ctx)
 	err := cmd.Wait()
 	wall := time.Since(begin)
-	besideErr := beside()
-	peak, wrong := meter.stop()
+	backgroundErr := stopBackground()
+	peak, meterErr := meter.stop()
 	switch {
 	case ctx.Err() != nil:
 		return Usage{}, fmt.Errorf("%s: %w", cmd, context.Cause(ctx))
 	case err != nil:
 		return Usage{}, fmt.Errorf("%s: %w\n%s", cmd, err, output.Bytes())
-	case besideErr != nil:
-		return Usage{}, besideErr
-	case wrong != nil:
-		return Usage{}, fmt.Errorf("measure the memory of %s: %w", cmd, wrong)
+	case backgroundErr != nil:
+		return Usage{}, backgroundErr
+	case meterErr != nil:
+		return Usage{}, fmt.Errorf("measure the memory of %s: %w", cmd, meterErr)
 	}
 	u := Usage{Wall: wall, PeakBytes: peak}
 	if len(p.servers) == 0 {
@@ -84,14 +84,14 @@ func (p *process) watched(program int) []int {
 	return []int{program}
 }
 
-// startMeanwhile starts the function that runs in parallel with the program. The returned function stops it.
-func (p *process) startMeanwhile(ctx context.Context) (end func() error) {
-	if p.meanwhile == nil {
+// startBackground starts the function that runs in parallel with the program. The returned function stops it.
+func (p *process) startBackground(ctx context.Context) (stop func() error) {
+	if p.background == nil {
 		return func() error { return nil }
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	done := make(chan error, 1)
-	go func() { done <- p.meanwhile(ctx) }()
+	go func() { done <- p.background(ctx) }()
 	return func() error {
 		cancel()
 		return <-done
@@ -102,11 +102,11 @@ func (p *process) startMeanwhile(ctx context.Context) (end func() error) {
 // the memory that this process had when it started the program. A peak below that is unknown, and exactPeak returns 0.
 // So this process must not hold much memory: a child makes the inputs, and results are read as streams.
 func exactPeak(state *os.ProcessState) (int64, error) {
-	own, err := proc.StatusOf(os.Getpid())
+	self, err := proc.StatusOf(os.Getpid())
 	if err != nil {
 		return 0, err
 	}
-	if peak := state.SysUsage().(*syscall.Rusage).Maxrss << 10; peak > own.Peak {
+	if peak := state.SysUsage().(*syscall.Rusage).Maxrss << 10; peak > self.Peak {
 		return peak, nil
 	}
 	return 0, nil

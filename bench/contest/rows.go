@@ -107,16 +107,16 @@ const maxBuckets = 100
 
 // difference returns an error that shows rows of the differing buckets. It holds these rows in memory.
 func (r *Rows) difference(result string, differing []int) error {
-	looked := map[int]bool{}
+	searched := map[int]bool{}
 	for _, bucket := range differing[:min(len(differing), maxBuckets)] {
-		looked[bucket] = true
+		searched[bucket] = true
 	}
 	split := r.splitter()
-	missing := map[string]int{} // by the text of a row: how often the row is missing; negative if it is surplus
+	missing := map[string]int{} // by the text of a row: how often the row is missing; negative if it is extra
 	count := func(result string, by int) error {
 		return r.each(result, func(row []string) error {
 			exact, floats, err := split.split(row)
-			if err != nil || !looked[bucketOf(new(multiset).add(exact))] {
+			if err != nil || !searched[bucketOf(new(multiset).add(exact))] {
 				return err
 			}
 			text := r.text(row, floats)

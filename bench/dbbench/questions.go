@@ -12,7 +12,7 @@ var questions embed.FS
 // Fletch's jobs, a key of one column is named key, and a single value is named value.
 //
 // The join names the smaller table first, because DataFusion keeps the first one in memory. In the other order, it takes
-// half as long again. DuckDB and Polars choose themselves.
+// 50% longer. DuckDB and Polars choose the order themselves.
 func Question(name string) (string, error) {
 	text, err := questions.ReadFile("questions/" + name + ".sql")
 	if err != nil {

@@ -1,6 +1,6 @@
-// Package distant makes an HTTP server on this machine look far away, by a proxy that delays each request.
+// Package distant makes an HTTP server on this machine behave like a remote one, through a proxy that delays each request.
 //
-// The proxy shares the cores with what is measured, so it does as little as it can: the kernel passes the answers on, without copying them.
+// The proxy shares the cores with what is measured, so it does as little as it can: the kernel forwards the responses without copying them.
 package distant
 
 import (
@@ -88,7 +88,7 @@ func (p *Proxy) relay(ctx context.Context, client net.Conn) {
 	}
 }
 
-// forward passes one request on, byte for byte. Clients wait for its answer before they send the next one.
+// forward forwards one request, byte for byte. Clients wait for its response before they send the next one.
 func (p *Proxy) forward(to io.Writer, from *bufio.Reader) error {
 	if _, err := from.Peek(1); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Package limit counts words as fast as a hand-written program for this purpose can. This is the limit in Fletch's word
-// count benchmark. The program maps the input into memory. Each core counts ranges of whole lines in a separate table,
+// Package limit counts words as fast as a hand-written program for this purpose can. It is the baseline, named limit, of
+// Fletch's word count benchmark. The program maps the input into memory. Each core counts ranges of whole lines in a separate table,
 // whose slots contain short words directly. Then each core merges one range of the hashes from all tables and writes it
 // as a CSV part.
 //

@@ -47,7 +47,7 @@ func readPart(t *testing.T, path string, counts map[string]int) {
 	}
 	for _, row := range rows[1:] {
 		if _, ok := counts[row[0]]; ok {
-			t.Errorf("%q stands in the result twice", row[0])
+			t.Errorf("%q is in the result twice", row[0])
 		}
 		n, err := strconv.Atoi(row[1])
 		if err != nil {

@@ -9,8 +9,9 @@ import (
 )
 
 // Memory returns how many bytes some processes and their descendants use now. It adds up their resident memory and the
-// memory files that they have open. They run the same program, so its pages and those of libraries count once: as
-// many as the process with the most has. So does a memory file, whether it is mapped or not. Processes that have ended use nothing.
+// memory files that they have open. They run the same program, so the pages of the program and its libraries count
+// once, as the maximum over all processes. Each memory file also counts once, whether it is mapped or not. Processes that have ended use
+// nothing.
 func Memory(roots ...int) (bytes int64, err error) {
 	files, program := memoryFiles{}, int64(0)
 	for _, root := range roots {

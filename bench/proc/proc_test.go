@@ -39,7 +39,7 @@ func shell(t *testing.T, script string, files ...*os.File) *exec.Cmd {
 		}
 	})
 	if line, err := bufio.NewReader(stdout).ReadString('\n'); err != nil || line != "ready\n" {
-		t.Fatalf("the script says %q, %v", line, err)
+		t.Fatalf("the script printed %q, %v", line, err)
 	}
 	return cmd
 }
@@ -101,7 +101,7 @@ func TestResidentMemoryCounts(t *testing.T) {
 		t.Errorf("resident %d, and %d with %d bytes more", before.Resident, with.Resident, held)
 	}
 	if after.Resident > with.Resident-held*9/10 || after.Peak < held {
-		t.Errorf("%d bytes are given back: %+v, then %+v", held, with, after)
+		t.Errorf("%d bytes are released: %+v, then %+v", held, with, after)
 	}
 }
 

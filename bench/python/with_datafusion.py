@@ -9,7 +9,7 @@ session = datafusion.SessionContext()
 
 
 def count_words(text, output):
-    register_lines(text, pa.string_view())  # with string, this takes half as long again
+    register_lines(text, pa.string_view())  # with string, this takes 50% longer
     copy("""
         select key, count(*) as value
         from (select unnest(string_to_array(line, ' ')) as key from text)

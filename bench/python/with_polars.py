@@ -1,6 +1,6 @@
 """The work of the benchmarks with Polars.
 
-Each result is one file. Several files take as long, and so does the engine in memory in place of the streaming one.
+Each result is one file. Writing several files is no faster, nor is using the in-memory engine instead of the streaming one.
 """
 
 import polars as pl

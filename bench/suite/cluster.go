@@ -43,7 +43,7 @@ type clusterStatus struct {
 	}
 }
 
-// startCluster starts a cluster in a new directory, with additional flags. end stops it.
+// startCluster starts a cluster in a new directory, with additional flags. The caller must stop it.
 func startCluster(ctx context.Context, c Config, masters, workers int, flags ...string) (*localCluster, error) {
 	if err := build(ctx, c, c.Repository, "./cmd/fletch"); err != nil {
 		return nil, err
@@ -62,7 +62,7 @@ func startCluster(ctx context.Context, c Config, masters, workers int, flags ...
 	}
 	l := &localCluster{program: program, dir: dir}
 	if err := l.up(ctx, append([]string{"--masters", strconv.Itoa(masters), "--workers", strconv.Itoa(workers)}, flags...)...); err != nil {
-		return nil, errors.Join(err, l.end())
+		return nil, errors.Join(err, l.stop())
 	}
 	return l, nil
 }
@@ -100,11 +100,11 @@ func (l *localCluster) runWith(ctx context.Context, env []string, args ...string
 	return string(out), nil
 }
 
-// downWait is how long the processes may take to end.
-const downWait = 30 * time.Second
+// stopTimeout is how long the processes may take to exit.
+const stopTimeout = 30 * time.Second
 
-func (l *localCluster) end() error {
-	ctx, cancel := context.WithTimeout(context.Background(), downWait)
+func (l *localCluster) stop() error {
+	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()
 	_, err := l.run(ctx, "cluster", "down", "--dir", l.dir)
 	return errors.Join(err, os.RemoveAll(l.dir))
@@ -127,7 +127,7 @@ func (l *localCluster) plugin(ctx context.Context, c Config, pkg string) (string
 }
 
 // benchPlugin builds a job of the benchmarks' module as a plugin. That needs a workspace with Fletch's module: otherwise
-// fletch build takes all packages below fletch/ for its own.
+// fletch build assumes that every package under fletch/ belongs to Fletch's module.
 func (l *localCluster) benchPlugin(ctx context.Context, c Config, job string) (string, error) {
 	var modules [2]string
 	for i, dir := range []string{c.Repository, c.Module} {
@@ -173,7 +173,7 @@ func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err err
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	idle, err := l.idle()
 	if err != nil {
 		return nil, err
@@ -216,7 +216,7 @@ func clusterGroupBy(ctx context.Context, c Config) (rows []report.Row, err error
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	plugin, err := l.benchPlugin(ctx, c, "groupby")
 	if err != nil {
 		return nil, err

@@ -63,7 +63,7 @@ func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *loc
 	if err != nil {
 		return err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	// The real worker must not take part, because there is no plugin that it could open.
 	if err := syscall.Kill(l.status.Workers[0].PID, syscall.SIGTERM); err != nil {
 		return fmt.Errorf("stop the worker: %w", err)
@@ -81,15 +81,15 @@ func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *loc
 	connected := make(chan struct{}, 100*simulatedWorkers) // receives one value for each Welcome
 	for i := range simulatedWorkers {
 		w := &fakeworker.Worker{
-			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Credentials: creds, Slots: 8, Inline: true, Attempt: nothing,
+			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Credentials: creds, Slots: 8, Inline: true, Attempt: succeed,
 			Connected: func(*api.Welcome) { connected <- struct{}{} },
 		}
 		g.Go(func() error { return w.Run(working) })
 	}
-	for late, i := time.After(time.Minute), 0; i < simulatedWorkers; i++ {
+	for deadline, i := time.After(time.Minute), 0; i < simulatedWorkers; i++ {
 		select {
 		case <-connected:
-		case <-late:
+		case <-deadline:
 			return fmt.Errorf("%d of %d workers have connected after a minute", i, simulatedWorkers)
 		case <-ctx.Done():
 			return context.Cause(ctx)
@@ -150,8 +150,8 @@ func (l *localCluster) manyTasks(ctx context.Context, cluster *client.Client, id
 // sources is the number of sources of the job, because one source has at most 10,000 tasks.
 const sources = 10
 
-// nothing ends an attempt immediately, with the result that the masters expect.
-func nothing(_ context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
+// succeed ends an attempt immediately, with the result that the masters expect.
+func succeed(_ context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
 	if start.GetTask().GetStage() < sources {
 		return fakeworker.Succeeded(start, &api.Result{Shuffles: []*api.ShuffleOutput{{Exchange: sources, Bytes: []int64{100}}}, Metrics: &api.Metrics{RowsIn: 1}})
 	}

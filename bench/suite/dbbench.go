@@ -35,7 +35,7 @@ func groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
 		return nil, err
 	}
 	for i := range questions {
-		more, err := ask(ctx, c, i, file, "")
+		more, err := groupByQuestion(ctx, c, i, file, "")
 		if err != nil {
 			return rows, err
 		}
@@ -44,15 +44,15 @@ func groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return rows, nil
 }
 
-// ask lets them answer one question about a file.
-func ask(ctx context.Context, c Config, i int, file, from string) ([]report.Row, error) {
+// groupByQuestion runs the contest for question i on a file. from is added to the name of its rows.
+func groupByQuestion(ctx context.Context, c Config, i int, file, from string) ([]report.Row, error) {
 	q := questions[i]
-	q.result.Header = slices.Clone(q.result.Header) // each contest has a judge of its own
+	q.result.Header = slices.Clone(q.result.Header) // each contest needs a separate judge
 	name := fmt.Sprintf("q%d%s: %s", q.number, from, q.about)
 	return query(ctx, c, name, &q.result, "groupby", file, "--question", strconv.Itoa(q.number))
 }
 
-// join lets them join a table with another one that has a tenth of its rows.
+// join lets Fletch and its peers join a table with another one that has a tenth of its rows.
 func join(ctx context.Context, c Config) ([]report.Row, error) {
 	flags := []string{"--rows", number(c.scaled(10e6)), "--medium", number(c.scaled(1e6))}
 	x, err := input(ctx, c, "x", flags...)
@@ -79,6 +79,6 @@ func query(ctx context.Context, c Config, name string, result *contest.Rows, job
 	if err != nil {
 		return nil, err
 	}
-	rows[len(rows)-1].Targets = asGoodAsPeers(rows)
+	rows[len(rows)-1].Targets = peerTargets(rows)
 	return rows, nil
 }

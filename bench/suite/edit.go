@@ -30,7 +30,7 @@ func edit(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if !found {
 		return nil, fmt.Errorf("the job chain has no line %q", editedLine)
 	}
-	dir, err := os.MkdirTemp(c.Repository, "chain-") // its name is new, so Go's cache has none of the versions
+	dir, err := os.MkdirTemp(c.Repository, "chain-") // a new directory, so that Go's build cache has no version of the job
 	if err != nil {
 		return nil, err
 	}

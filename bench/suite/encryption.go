@@ -37,9 +37,9 @@ func encryption(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if err != nil {
 		return nil, err
 	}
-	open, closed := &daemons{name: "open"}, &daemons{name: "encrypted"}
-	defer func() { err = errors.Join(err, open.end(), closed.end()) }()
-	if err := errors.Join(open.start(ctx, c, false), closed.start(ctx, c, true)); err != nil {
+	open, encrypted := &daemons{name: "open"}, &daemons{name: "encrypted"}
+	defer func() { err = errors.Join(err, open.stop(), encrypted.stop()) }()
+	if err := errors.Join(open.start(ctx, c, false), encrypted.start(ctx, c, true)); err != nil {
 		return nil, err
 	}
 	for _, job := range []struct {
@@ -47,7 +47,7 @@ func encryption(ctx context.Context, c Config) (rows []report.Row, err error) {
 		bytes               int64
 		judge               contest.Judge
 	}{{"word count", counter, words, c.Bytes, keysAndValues()}, {"sort", sorter, unsorted, bytes, &contest.Same{}}} {
-		both, err := run(ctx, c, job.name+" "+size(job.bytes), job.bytes, job.judge, open.contestant(job.plugin, job.input), closed.contestant(job.plugin, job.input))
+		both, err := run(ctx, c, job.name+" "+size(job.bytes), job.bytes, job.judge, open.contestant(job.plugin, job.input), encrypted.contestant(job.plugin, job.input))
 		if err != nil {
 			return rows, err
 		}
@@ -58,7 +58,7 @@ func encryption(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return append(rows, connection...), err
 }
 
-// connections measures how fast one connection carries blocks, with both of its ends on this machine.
+// connections measures how fast one connection carries blocks, with both ends on this machine.
 func connections(ctx context.Context, c Config) (rows []report.Row, err error) {
 	m := microBenchmark{pkg: "./internal/trust", metric: "MB/s"}
 	out, err := goRun(ctx, c.Repository, "test", "-run", "^$", "-bench", "^BenchmarkBytes$", "-count", strconv.Itoa(c.Rounds), m.pkg)
@@ -75,14 +75,14 @@ func connections(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return rows, nil
 }
 
-// daemons are a master and two workers that are started one by one: fletch cluster up makes no open cluster.
+// daemons are a master and two workers that are started one by one, because fletch cluster up can't start a cluster without a secret.
 type daemons struct {
 	name, program, dir string
 	env                []string
 	running            []*exec.Cmd // the master is the first
 }
 
-// start starts the processes. Call end afterwards, also after an error.
+// start starts the processes. Call stop afterwards, also after an error.
 func (d *daemons) start(ctx context.Context, c Config, secret bool) (err error) {
 	if d.dir, err = os.MkdirTemp(c.Work, "cluster-"); err != nil {
 		return err
@@ -91,7 +91,7 @@ func (d *daemons) start(ctx context.Context, c Config, secret bool) (err error) 
 		return err
 	}
 	d.program = c.bin("fletch")
-	d.env = []string{"XDG_CONFIG_HOME=" + d.dir, "XDG_STATE_HOME=" + d.dir, "FLETCH_INSECURE=" + strconv.FormatBool(!secret)} // without the user's own secret
+	d.env = []string{"XDG_CONFIG_HOME=" + d.dir, "XDG_STATE_HOME=" + d.dir, "FLETCH_INSECURE=" + strconv.FormatBool(!secret)} // ignores the user's secret
 	if secret {
 		file := filepath.Join(d.dir, "secret")
 		if out, err := d.command(ctx, "secret", "create", file).CombinedOutput(); err != nil {
@@ -113,7 +113,7 @@ func (d *daemons) start(ctx context.Context, c Config, secret bool) (err error) 
 		}
 		d.running = append(d.running, cmd)
 	}
-	return nil // the round that warms up waits for them
+	return nil // the warm-up round waits until they are ready
 }
 
 func (d *daemons) command(ctx context.Context, args ...string) *exec.Cmd {
@@ -129,12 +129,12 @@ func (d *daemons) contestant(plugin, input string) contest.Contestant {
 	}}
 }
 
-// end stops the workers and then the master, and removes their files.
-func (d *daemons) end() (err error) {
+// stop stops the workers and then the master, and removes their files.
+func (d *daemons) stop() (err error) {
 	for _, cmd := range slices.Backward(d.running) {
-		late := time.AfterFunc(downWait, func() { cmd.Process.Kill() }) //nolint:errcheck // Wait reports it
+		kill := time.AfterFunc(stopTimeout, func() { cmd.Process.Kill() }) //nolint:errcheck // Wait reports it
 		err = errors.Join(err, cmd.Process.Signal(syscall.SIGTERM), cmd.Wait())
-		late.Stop()
+		kill.Stop()
 	}
 	if d.dir == "" {
 		return err

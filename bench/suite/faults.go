@@ -14,21 +14,21 @@ import (
 
 // killedWorker measures the cost of losing one of four workers in the middle of a job. Its work has to be repeated.
 func killedWorker(ctx context.Context, c Config) (rows []report.Row, err error) {
-	l, quiet, err := wordCountOn(ctx, c, "quiet", 4)
+	l, undisturbed, err := wordCountOn(ctx, c, "undisturbed", 4)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	var took time.Duration // duration of the latest undisturbed run
-	quiet.Meanwhile = func(ctx context.Context) error {
+	undisturbed.Background = func(ctx context.Context) error {
 		began := time.Now()
 		<-ctx.Done()
 		took = time.Since(began)
 		return nil
 	}
-	killed := quiet
+	killed := undisturbed
 	killed.Name = "one killed"
-	killed.Meanwhile = func(ctx context.Context) error {
+	killed.Background = func(ctx context.Context) error {
 		select {
 		case <-time.After(took / 2):
 		case <-ctx.Done():
@@ -40,23 +40,23 @@ func killedWorker(ctx context.Context, c Config) (rows []report.Row, err error) 
 		<-ctx.Done()
 		return l.up(context.WithoutCancel(ctx)) // for the next round
 	}
-	return c.faulty(ctx, "time of the quiet run", 1.4, quiet, killed)
+	return c.compareDisturbed(ctx, "time of the undisturbed run", 1.4, undisturbed, killed)
 }
 
-// slowWorker shows that a slow worker is not worse than no worker, because its tasks get second attempts elsewhere.
+// slowWorker shows that a slow worker is not worse than no worker, because its tasks get speculative attempts on other workers.
 func slowWorker(ctx context.Context, c Config) (rows []report.Row, err error) {
 	three, without, err := wordCountOn(ctx, c, "three workers", 3)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, three.end()) }()
+	defer func() { err = errors.Join(err, three.stop()) }()
 	four, slowed, err := wordCountOn(ctx, c, "a slow fourth", 4)
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, four.end()) }()
-	slowed.Meanwhile = func(ctx context.Context) error { return slowDown(ctx, four.status.Workers[0].PID) }
-	return c.faulty(ctx, "time of three workers", 1.5, without, slowed)
+	defer func() { err = errors.Join(err, four.stop()) }()
+	slowed.Background = func(ctx context.Context) error { return slowDown(ctx, four.status.Workers[0].PID) }
+	return c.compareDisturbed(ctx, "time of three workers", 1.5, without, slowed)
 }
 
 // wordCountOn starts a cluster, and returns it with a contestant that counts words there. The memory of the workers is
@@ -72,23 +72,23 @@ func wordCountOn(ctx context.Context, c Config, name string, workers int) (*loca
 	}
 	plugin, err := l.plugin(ctx, c, "examples/wordcount")
 	if err != nil {
-		return nil, contest.Contestant{}, errors.Join(err, l.end())
+		return nil, contest.Contestant{}, errors.Join(err, l.stop())
 	}
 	contestant := l.contestant(name, plugin, inputOutput(input))
 	contestant.Servers = nil
 	return l, contestant, nil
 }
 
-// faulty compares the times of a disturbed and an undisturbed job.
-func (c Config) faulty(ctx context.Context, of string, most float64, quiet, disturbed contest.Contestant) ([]report.Row, error) {
-	rows, err := run(ctx, c, "word count "+size(c.Bytes), c.Bytes, keysAndValues(), quiet, disturbed)
+// compareDisturbed compares the times of a disturbed and an undisturbed job.
+func (c Config) compareDisturbed(ctx context.Context, of string, bound float64, undisturbed, disturbed contest.Contestant) ([]report.Row, error) {
+	rows, err := run(ctx, c, "word count "+size(c.Bytes), c.Bytes, keysAndValues(), undisturbed, disturbed)
 	if err != nil {
 		return nil, err
 	}
 	for i := range rows {
 		rows[i].PeakMB, rows[i].CoreRate = 0, 0 // these are the client's
 	}
-	rows[1].Targets = []report.Target{report.AtMost(of, rows[1].Seconds/rows[0].Seconds, most, "times")}
+	rows[1].Targets = []report.Target{report.AtMost(of, rows[1].Seconds/rows[0].Seconds, bound, "times")}
 	return rows, nil
 }
 

@@ -50,7 +50,7 @@ func latency(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	cluster, err := client.Dial(ctx, []string{l.status.Masters[0].Address})
 	if err != nil {
 		return nil, err
@@ -58,7 +58,7 @@ func latency(ctx context.Context, c Config) (rows []report.Row, err error) {
 	defer func() { err = errors.Join(err, cluster.Close()) }()
 	var fresh, known []time.Duration
 	for version := range plugins {
-		file, err := l.nothing(ctx, c, version)
+		file, err := l.buildEmptyJob(ctx, c, version)
 		if err != nil {
 			return nil, err
 		}
@@ -74,16 +74,16 @@ func latency(ctx context.Context, c Config) (rows []report.Row, err error) {
 			}
 		}
 	}
-	row := func(name string, times []time.Duration, most float64) report.Row {
+	row := func(name string, times []time.Duration, bound float64) report.Row {
 		slices.Sort(times)
 		median := times[len(times)/2].Seconds()
-		return report.Row{Benchmark: name, Contestant: onCluster, Seconds: median, Targets: []report.Target{report.AtMost("time", 1e3*median, most, "ms")}}
+		return report.Row{Benchmark: name, Contestant: onCluster, Seconds: median, Targets: []report.Target{report.AtMost("time", 1e3*median, bound, "ms")}}
 	}
 	return []report.Row{row("empty job, new plugin", fresh, 100), row("empty job, known plugin", known, 50)}, nil
 }
 
-// nothing builds one version of the job that does nothing, in a directory within the repository's module.
-func (l *localCluster) nothing(ctx context.Context, c Config, version int) (plugin string, err error) {
+// buildEmptyJob builds one version of the job that does nothing, in a directory within the repository's module.
+func (l *localCluster) buildEmptyJob(ctx context.Context, c Config, version int) (plugin string, err error) {
 	dir, err := os.MkdirTemp(c.Repository, "nothing-")
 	if err != nil {
 		return "", err

@@ -15,18 +15,18 @@ type microBenchmark struct {
 	pkg    string
 	name   string // includes the name of the sub-benchmark, but not the number of cores
 	metric string // the unit that go test prints after the value
-	// against is another benchmark. If it is set, most is the largest allowed ratio to that benchmark's value.
+	// against is another benchmark. If it is set, bound is the largest allowed ratio to that benchmark's value.
 	against string
-	most    float64
+	bound   float64
 }
 
 var microBenchmarks = []microBenchmark{
-	{pkg: "./engine/coro", name: "BenchmarkYield", metric: "ns/op", most: 150},
-	{pkg: "./engine/coro", name: "BenchmarkParked", metric: "bytes/coroutine", most: 4096},
-	{pkg: "./engine/batch", name: "BenchmarkEncodeInt64", metric: "ns/row", against: "BenchmarkByHandEncodeInt64", most: 1.5},
-	{pkg: "./engine/batch", name: "BenchmarkDecodeInt64", metric: "ns/row", against: "BenchmarkByHandDecodeInt64", most: 1.5},
-	{pkg: "./engine/batch", name: "BenchmarkEncodeString", metric: "ns/row", against: "BenchmarkByHandEncodeString", most: 1.5},
-	{pkg: "./engine/batch", name: "BenchmarkDecodeString", metric: "ns/row", against: "BenchmarkByHandDecodeString", most: 1.5},
+	{pkg: "./engine/coro", name: "BenchmarkYield", metric: "ns/op", bound: 150},
+	{pkg: "./engine/coro", name: "BenchmarkParked", metric: "bytes/coroutine", bound: 4096},
+	{pkg: "./engine/batch", name: "BenchmarkEncodeInt64", metric: "ns/row", against: "BenchmarkByHandEncodeInt64", bound: 1.5},
+	{pkg: "./engine/batch", name: "BenchmarkDecodeInt64", metric: "ns/row", against: "BenchmarkByHandDecodeInt64", bound: 1.5},
+	{pkg: "./engine/batch", name: "BenchmarkEncodeString", metric: "ns/row", against: "BenchmarkByHandEncodeString", bound: 1.5},
+	{pkg: "./engine/batch", name: "BenchmarkDecodeString", metric: "ns/row", against: "BenchmarkByHandDecodeString", bound: 1.5},
 }
 
 // micro runs the Go benchmarks, one package after the other.
@@ -84,14 +84,14 @@ func (m microBenchmark) row(out string) (report.Row, error) {
 		r.Bytes = value
 	}
 	if m.against == "" {
-		r.Targets = []report.Target{report.AtMost(unit+" per "+per, value, m.most, "")}
+		r.Targets = []report.Target{report.AtMost(unit+" per "+per, value, m.bound, "")}
 		return r, nil
 	}
 	other, err := m.median(out, m.against)
 	if err != nil {
 		return report.Row{}, err
 	}
-	r.Targets = []report.Target{report.AtMost("times "+strings.TrimPrefix(m.against, "Benchmark"), value/other, m.most, "")}
+	r.Targets = []report.Target{report.AtMost("times "+strings.TrimPrefix(m.against, "Benchmark"), value/other, m.bound, "")}
 	return r, nil
 }
 

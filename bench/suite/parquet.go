@@ -35,7 +35,7 @@ func parquet(ctx context.Context, c Config) (rows []report.Row, err error) {
 		if q.number == 2 || q.number == 4 {
 			continue
 		}
-		more, err := ask(ctx, c, i, file, " from Parquet")
+		more, err := groupByQuestion(ctx, c, i, file, " from Parquet")
 		if err != nil {
 			return rows, err
 		}
@@ -51,7 +51,7 @@ func parquet(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if err != nil {
 		return rows, err
 	}
-	more[len(more)-1].Targets = asGoodAsPeers(more)
+	more[len(more)-1].Targets = peerTargets(more)
 	return append(rows, more...), nil
 }
 
@@ -76,7 +76,7 @@ func (s *sameRows) Check(result string) error {
 		s.want = string(text)
 	}
 	if s.want != string(text) {
-		return fmt.Errorf("%s has other rows than the first result: %q instead of %q", result, text, s.want)
+		return fmt.Errorf("%s has different rows from the first result: %q instead of %q", result, text, s.want)
 	}
 	return nil
 }

@@ -25,15 +25,16 @@ func isPeer(name string) bool {
 	return slices.Contains([]string{duckdb, polars, datafusion, gnuSort}, name)
 }
 
-// asGoodAsPeers returns the targets that the last row is as fast as the fastest of the others, and that it needs as
+// peerTargets returns the targets that the last row is as fast as the fastest of the others, and that it needs as
 // little memory as the one that needs the least.
-func asGoodAsPeers(rows []report.Row) []report.Target {
+func peerTargets(rows []report.Row) []report.Target {
 	own, others := rows[len(rows)-1], rows[:len(rows)-1]
 	fastest := fastestOf(others)
-	return []report.Target{report.AtMost("time of "+fastest.Contestant, own.Seconds/fastest.Seconds, 1, "times"), leanAsPeers(own, others)}
+	return []report.Target{report.AtMost("time of "+fastest.Contestant, own.Seconds/fastest.Seconds, 1, "times"), memoryTarget(own, others)}
 }
 
-func leanAsPeers(own report.Row, others []report.Row) report.Target {
+// memoryTarget returns the target that a row needs no more memory than any of the others.
+func memoryTarget(own report.Row, others []report.Row) report.Target {
 	least := slices.MinFunc(others, func(a, b report.Row) int { return cmp.Compare(a.PeakMB, b.PeakMB) })
 	return report.AtMost("peak of "+least.Contestant, own.PeakMB/least.PeakMB, 1, "times")
 }

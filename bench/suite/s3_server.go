@@ -21,11 +21,11 @@ const bucket = "bucket"
 type s3Server struct {
 	endpoint string
 	root     string
-	env      []string // what a process needs to use the server, and what keeps it from looking for any other one
+	env      []string // points a process at this server, and disables all other AWS endpoints and credentials
 	process  *exec.Cmd
 }
 
-// startS3 starts a server with an empty bucket. end stops it.
+// startS3 starts a server with an empty bucket. The caller must stop it.
 func startS3(ctx context.Context, c Config) (*s3Server, error) {
 	program, err := goRun(ctx, c.Repository, "tool", "-modfile="+filepath.Join("tools", "versitygw", "go.mod"), "-n", "versitygw")
 	if err != nil {
@@ -37,7 +37,7 @@ func startS3(ctx context.Context, c Config) (*s3Server, error) {
 	}
 	s := &s3Server{root: root}
 	if err := errors.Join(os.Mkdir(s.files(), 0o755), s.start(ctx, strings.TrimSpace(program))); err != nil {
-		return nil, errors.Join(err, s.end())
+		return nil, errors.Join(err, s.stop())
 	}
 	return s, nil
 }
@@ -62,11 +62,11 @@ func (s *s3Server) start(ctx context.Context, program string) error {
 	if err := s.process.Start(); err != nil {
 		return err
 	}
-	return s.answers(ctx)
+	return s.waitReady(ctx)
 }
 
-// answers waits until the server answers.
-func (s *s3Server) answers(ctx context.Context) error {
+// waitReady waits until the server answers.
+func (s *s3Server) waitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
 	defer cancel()
 	for {
@@ -74,9 +74,9 @@ func (s *s3Server) answers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		answer, err := http.DefaultClient.Do(request)
+		response, err := http.DefaultClient.Do(request)
 		if err == nil {
-			return answer.Body.Close()
+			return response.Body.Close()
 		}
 		if wait(ctx, 20*time.Millisecond); ctx.Err() != nil {
 			return fmt.Errorf("versitygw does not answer: %w", err)
@@ -84,8 +84,8 @@ func (s *s3Server) answers(ctx context.Context) error {
 	}
 }
 
-// end stops the server and removes its objects.
-func (s *s3Server) end() error {
+// stop stops the server and removes its objects.
+func (s *s3Server) stop() error {
 	if s.process != nil && s.process.Process != nil {
 		s.process.Process.Kill() //nolint:errcheck // it may have ended
 		s.process.Wait()         //nolint:errcheck // it was killed

@@ -17,7 +17,7 @@ func TestUploadCutsAtLines(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer func() {
-		if err := s.end(); err != nil {
+		if err := s.stop(); err != nil {
 			t.Error(err)
 		}
 	}()

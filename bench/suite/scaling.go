@@ -17,7 +17,7 @@ func scaling(ctx context.Context, c Config) (rows []report.Row, err error) {
 		return nil, err
 	}
 	for _, workers := range []int{1, 2, 4} {
-		row, err := c.heldToHalfACore(ctx, workers, input, bytes)
+		row, err := c.throttledWordCount(ctx, workers, input, bytes)
 		if err != nil {
 			return rows, err
 		}
@@ -30,15 +30,15 @@ func scaling(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return rows, nil
 }
 
-// heldToHalfACore counts words on the given number of workers, each limited to half a core.
-func (c Config) heldToHalfACore(ctx context.Context, workers int, input string, bytes int64) (row report.Row, err error) {
+// throttledWordCount counts words on the given number of workers, each limited to half a core.
+func (c Config) throttledWordCount(ctx context.Context, workers int, input string, bytes int64) (row report.Row, err error) {
 	l, err := startCluster(ctx, c, 1, workers)
 	if err != nil {
 		return row, err
 	}
 	var release []func() error
 	defer func() {
-		err = errors.Join(err, l.end())
+		err = errors.Join(err, l.stop())
 		for _, r := range release {
 			err = errors.Join(err, r())
 		}

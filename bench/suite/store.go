@@ -17,10 +17,10 @@ import (
 
 // The contestants of the benchmark of an object store.
 const (
-	fromDisk   = "disk"
-	fromStore  = "store"
-	farStore   = "store, 20 ms away"
-	farLatency = 20 * time.Millisecond
+	fromDisk        = "disk"
+	fromStore       = "store"
+	fromRemoteStore = "store, 20 ms away"
+	remoteLatency   = 20 * time.Millisecond
 )
 
 // largeText is the name of the text that is one object. Its counts go to the store as well.
@@ -35,7 +35,7 @@ func objectStore(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, s.end()) }()
+	defer func() { err = errors.Join(err, s.stop()) }()
 	plugin, err := buildPlugin(ctx, c, "examples/wordcount")
 	if err != nil {
 		return nil, err
@@ -64,21 +64,21 @@ func largeObject(ctx context.Context, c Config, s *s3Server, counter storeCounte
 	if err := s.upload(ctx, c, file, "text"); err != nil {
 		return nil, err
 	}
-	far, err := distant.Start(ctx, s.endpoint, farLatency)
+	remote, err := distant.Start(ctx, s.endpoint, remoteLatency)
 	if err != nil {
 		return nil, err
 	}
-	defer far.Close()
+	defer remote.Close()
 	little, in := "--memory="+number(c.MemoryBytes), " in "+memorySize(c.MemoryBytes)
 	rows, err := run(ctx, c, "word count "+size(c.Bytes), c.Bytes, &inBucket{s.files(), keysAndValues()},
-		counter(fromDisk, file, s.endpoint), counter(fromStore, largeText, s.endpoint), counter(farStore, largeText, far.URL),
+		counter(fromDisk, file, s.endpoint), counter(fromStore, largeText, s.endpoint), counter(fromRemoteStore, largeText, remote.URL),
 		counter(fromDisk+in, file, s.endpoint, little), counter(fromStore+in, largeText, s.endpoint, little))
 	if err != nil {
 		return nil, err
 	}
 	rows[1].Targets = []report.Target{report.AtMost("time of "+fromDisk, rows[1].Seconds/rows[0].Seconds, 1.3, "times")}
 	rows[2].Targets = []report.Target{report.AtMost("time of "+fromDisk, rows[2].Seconds/rows[0].Seconds, 1.5, "times")}
-	rows[4].Targets = []report.Target{report.AtMost("more than "+rows[3].Contestant, rows[4].PeakMB-rows[3].PeakMB, aheadMB(c.MemoryBytes), "MB")}
+	rows[4].Targets = []report.Target{report.AtMost("more than "+rows[3].Contestant, rows[4].PeakMB-rows[3].PeakMB, readAheadMB(c.MemoryBytes), "MB")}
 	return rows, nil
 }
 
@@ -108,12 +108,12 @@ func smallObjects(ctx context.Context, c Config, s *s3Server, counter storeCount
 		return nil, err
 	}
 	each := float64(proxy.Requests()) / float64(c.Rounds+1) / float64(len(objects))
-	rows[1].Targets = []report.Target{report.AtMost("requests an object", each, 1.1, "")}
+	rows[1].Targets = []report.Target{report.AtMost("requests per object", each, 1.1, "")}
 	return rows, nil
 }
 
-// aheadMB is how much more memory a process with a budget may use if it reads from a store: what it may read ahead, and its connections.
-func aheadMB(budget int64) float64 { return float64((budget/16+32<<20)/1e5) / 10 }
+// readAheadMB is how much more memory a process with a budget may use if it reads from a store: its read-ahead buffers and connections.
+func readAheadMB(budget int64) float64 { return float64((budget/16+32<<20)/1e5) / 10 }
 
 // inBucket is a judge of results that are in the bucket of a server, or on the disk.
 type inBucket struct {

@@ -56,15 +56,15 @@ func TestMicroBenchmarksAreParsed(t *testing.T) {
 		want  report.Row
 	}{
 		{
-			microBenchmark{pkg: "./c", name: "BenchmarkYield", metric: "ns/op", most: 120},
+			microBenchmark{pkg: "./c", name: "BenchmarkYield", metric: "ns/op", bound: 120},
 			report.Row{Benchmark: "./c Yield", Seconds: 120.5e-9, Targets: []report.Target{{What: "ns per op <= 120", Value: 120.5, Met: false}}},
 		},
 		{
-			microBenchmark{pkg: "./c", name: "BenchmarkParked/100-way", metric: "bytes/coroutine", most: 4096},
+			microBenchmark{pkg: "./c", name: "BenchmarkParked/100-way", metric: "bytes/coroutine", bound: 4096},
 			report.Row{Benchmark: "./c Parked/100-way", Bytes: 2900, Targets: []report.Target{{What: "bytes per coroutine <= 4096", Value: 2900, Met: true}}},
 		},
 		{
-			microBenchmark{pkg: "./c", name: "BenchmarkYieldAmong/100", metric: "ns/op", against: "BenchmarkYield", most: 3},
+			microBenchmark{pkg: "./c", name: "BenchmarkYieldAmong/100", metric: "ns/op", against: "BenchmarkYield", bound: 3},
 			report.Row{Benchmark: "./c YieldAmong/100", Seconds: 400e-9, Targets: []report.Target{{What: "times Yield <= 3", Value: 400 / 120.5, Met: false}}},
 		},
 	}
@@ -75,7 +75,7 @@ func TestMicroBenchmarksAreParsed(t *testing.T) {
 			t.Errorf("got %+v (%v)\nwant %+v", got, err, test.want)
 		}
 	}
-	if _, err := (microBenchmark{pkg: "./c", name: "BenchmarkGone", metric: "ns/op", most: 1}).row(goTestOutput); err == nil {
+	if _, err := (microBenchmark{pkg: "./c", name: "BenchmarkGone", metric: "ns/op", bound: 1}).row(goTestOutput); err == nil {
 		t.Error("a benchmark that printed nothing is no error")
 	}
 }

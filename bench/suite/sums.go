@@ -7,8 +7,8 @@ import (
 	"fletch/bench/report"
 )
 
-// plenty is enough memory to spill nothing.
-const plenty = 4 << 30
+// largeMemory is enough memory to spill nothing.
+const largeMemory = 4 << 30
 
 // spill sums 100 million numbers by 20 million keys, with little memory and with plenty. The results are compared with
 // DuckDB's, which has plenty of memory.
@@ -22,16 +22,16 @@ func spill(ctx context.Context, c Config) ([]report.Row, error) {
 		}
 	}
 	peer := entrant{name: duckdb, module: c.Module, command: "./cmd/duck", args: func(output string) []string {
-		return append([]string{"--work", "sums", "--output", output, "--memory", memorySize(plenty)}, flags...)
+		return append([]string{"--work", "sums", "--output", output, "--memory", memorySize(largeMemory)}, flags...)
 	}}
 	name := fmt.Sprintf("sum %s rows by %s keys", count(rows), count(keys))
-	table, err := compete(ctx, c, name, 0, keysAndValues(), peer, sums(plenty), sums(c.MemoryBytes))
+	table, err := compete(ctx, c, name, 0, keysAndValues(), peer, sums(largeMemory), sums(c.MemoryBytes))
 	if err != nil {
 		return nil, err
 	}
-	ample, little := table[1], &table[2]
-	little.Targets = []report.Target{
-		report.AtMost("time of "+ample.Contestant, little.Seconds/ample.Seconds, 3, "times"), resident(*little, c.MemoryBytes),
+	large, limited := table[1], &table[2]
+	limited.Targets = []report.Target{
+		report.AtMost("time of "+large.Contestant, limited.Seconds/large.Seconds, 3, "times"), resident(*limited, c.MemoryBytes),
 	}
 	return table, nil
 }

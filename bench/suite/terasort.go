@@ -31,7 +31,7 @@ func teraSort(ctx context.Context, c Config) ([]report.Row, error) {
 
 // sortInMemory compares Fletch with all peers, with so much memory that nothing has to be spilled. All compare whole lines.
 func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
-	c.MemoryBytes = plenty
+	c.MemoryBytes = largeMemory
 	file, bytes, err := lines(ctx, c, teraBytes/2)
 	if err != nil {
 		return nil, err
@@ -42,7 +42,7 @@ func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows[len(rows)-1].Targets = asGoodAsPeers(rows)
+	rows[len(rows)-1].Targets = peerTargets(rows)
 	return rows, nil
 }
 
@@ -86,7 +86,7 @@ func clusterTeraSort(ctx context.Context, c Config) (rows []report.Row, err erro
 	if err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, l.end()) }()
+	defer func() { err = errors.Join(err, l.stop()) }()
 	plugin, err := l.plugin(ctx, c, "examples/terasort")
 	if err != nil {
 		return nil, err
@@ -128,13 +128,13 @@ func lines(ctx context.Context, c Config, n float64) (file string, bytes int64, 
 // withMemory returns the environment that gives Fletch's jobs the given memory.
 func withMemory(bytes int64) []string { return []string{"FLETCH_MEMORY=" + number(bytes)} }
 
-// resident returns the target that a process keeps to its budget, with an allowance for the runtime and the program.
+// resident returns the target that a process stays within its budget, with an allowance for the runtime and the program.
 func resident(r report.Row, budget int64) report.Target {
 	return atMostResident(r, budget*110/100+64<<20)
 }
 
-// idleWorkerBytes is what the five processes of a worker have before they do anything, without the program: its agent, and an
-// executor and a spare one, each with the first process of its namespace.
+// idleWorkerBytes is the memory of an idle worker's five processes, without the program's pages: the agent, two executors (one is
+// a spare), and the init process of each executor's namespace.
 const idleWorkerBytes = 32 << 20
 
 // residentWorkers is resident for workers that share a budget.

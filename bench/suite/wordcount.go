@@ -23,7 +23,7 @@ func wordCount(ctx context.Context, c Config) ([]report.Row, error) {
 		report.AtLeast("speed of the limit", own.Speed[limit], 0.8, "times"),
 		report.AtLeast("speed of "+fastest.Contestant, own.Speed[fastest.Contestant], 2.5, "times"),
 		report.AtMost("peak", own.PeakMB, memory/1e6, "MB"),
-		leanAsPeers(*own, others),
+		memoryTarget(*own, others),
 	}
 	return rows, nil
 }

@@ -25,13 +25,13 @@ func wordCountSmall(ctx context.Context, c Config) ([]report.Row, error) {
 		return e
 	}
 	result := keysAndValues()
-	rows, err := compete(ctx, c, fmt.Sprintf("word count %s, many words", size(c.Bytes)), c.Bytes, result, counter(plenty), counter(machine.LeastMemory))
+	rows, err := compete(ctx, c, fmt.Sprintf("word count %s, many words", size(c.Bytes)), c.Bytes, result, counter(largeMemory), counter(machine.LeastMemory))
 	if err != nil {
 		return nil, err
 	}
-	ample, least := &rows[0], &rows[1]
-	ample.Notes = []string{fmt.Sprintf("%s words: a table of %.0f MB", count(result.Len()), float64(result.Len()*slotBytes)/1e6)}
+	large, least := &rows[0], &rows[1]
+	large.Notes = []string{fmt.Sprintf("%s words: a table of %.0f MB", count(result.Len()), float64(result.Len()*slotBytes)/1e6)}
 	least.Targets = []report.Target{resident(*least, machine.LeastMemory)}
-	least.Notes = []string{fmt.Sprintf("%.2f times the time of %s", least.Seconds/ample.Seconds, ample.Contestant)}
+	least.Notes = []string{fmt.Sprintf("%.2f times the time of %s", least.Seconds/large.Seconds, large.Contestant)}
 	return rows, nil
 }

@@ -69,7 +69,7 @@ func TestKeysAreUniform(t *testing.T) {
 	for at := range counts {
 		for c, n := range counts[at] {
 			if math.Abs(float64(n)-want) > 6*math.Sqrt(want) {
-				t.Errorf("%q stands at place %d of %d keys, want about %.0f", ' '+byte(c), at, n, want)
+				t.Errorf("%q is at position %d of %d keys, want about %.0f", ' '+byte(c), at, n, want)
 			}
 		}
 	}

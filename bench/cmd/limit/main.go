@@ -1,4 +1,4 @@
-// Command limit counts the words of a file with hand-written code. This is the limit in the word count benchmark.
+// Command limit counts the words of a file with hand-written code. It is the baseline of the word count benchmark.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command upload puts a file into the bucket of an S3 server, through its protocol, so that objects have what the server stores beside
-// them. The environment names the server and its keys, as for AWS's tools:
+// Command upload puts a file into the bucket of an S3 server, through its protocol, so that the server stores each object's
+// metadata. The environment names the server and its keys, as for AWS's tools:
 //
 //	upload FILE BUCKET KEY           as one object
 //	upload FILE BUCKET DIR/ PIECES   cut at the ends of lines into about as many objects, 1000 in each directory below DIR/
@@ -48,7 +48,7 @@ func run(ctx context.Context, args []string) (err error) {
 	return to.putPieces(ctx, args[2], file, pieces)
 }
 
-// newClient returns a client with the keys of the environment. It looks for none elsewhere.
+// newClient returns a client with the keys of the environment. It uses no other source of credentials.
 func newClient() *s3.Client {
 	return s3.New(s3.Options{
 		BaseEndpoint: aws.String(os.Getenv("AWS_ENDPOINT_URL")),

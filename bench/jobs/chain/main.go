@@ -1,4 +1,4 @@
-// Package main has six joins and six groups, each with types of its own. It does little work: what takes time is to compile it.
+// Package main has six joins and six groups, each with different types. It does little work, so its time is mostly compilation.
 package main
 
 import (
