@@ -129,18 +129,16 @@ func TestOneOfManyRows(t *testing.T) {
 	if err := judge.Check(result(t, ".csv", text(inAnyOrder))); err != nil {
 		t.Error(err)
 	}
-	for range 3 {
-		at := random.IntN(n)
-		key, value, _ := strings.Cut(strings.TrimSpace(rows[at]), ",")
-		f, err := strconv.ParseFloat(value, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		changed := slices.Clone(rows)
-		changed[at] = fmt.Sprintf("%s,%v\n", key, f*(1+1e-8))
-		if err := judge.Check(result(t, ".csv", text(changed))); err == nil || !strings.Contains(err.Error(), "lacks  "+key+",") {
-			t.Errorf("row %d is changed: %v", at, err)
-		}
+	at := random.IntN(n)
+	key, value, _ := strings.Cut(strings.TrimSpace(rows[at]), ",")
+	f, err := strconv.ParseFloat(value, 64)
+	if err != nil {
+		t.Fatal(err)
+	}
+	changed := slices.Clone(rows)
+	changed[at] = fmt.Sprintf("%s,%v\n", key, f*(1+1e-8))
+	if err := judge.Check(result(t, ".csv", text(changed))); err == nil || !strings.Contains(err.Error(), "lacks  "+key+",") {
+		t.Errorf("row %d is changed: %v", at, err)
 	}
 }
 

@@ -3,10 +3,14 @@ package contest
 import (
 	"bufio"
 	"context"
+	"fmt"
+	"os"
 	"os/exec"
 	"strings"
 	"testing"
 	"time"
+
+	"fletch/bench/proc"
 )
 
 // holder starts a process that holds the given number of bytes until the test ends.
@@ -70,11 +74,15 @@ func TestRoundForMemoryIsNotTimed(t *testing.T) {
 	}
 }
 
+// Without the meter, the peak is the kernel's figure. It is known only if it exceeds the peak of this process.
 func TestPeakIsExact(t *testing.T) {
-	// The process ends before the meter measures again.
-	c, _ := newContest(t, script("brief", `head -c 200000000 /dev/zero | tail -c 200000000 > /dev/null; `+inOneFile))
-	scores, err := c.Run(context.Background())
-	if err != nil || scores[0].PeakBytes < 180e6 {
-		t.Errorf("%+v, %v", scores, err)
+	self, err := proc.StatusOf(os.Getpid())
+	if err != nil {
+		t.Fatal(err)
+	}
+	held := self.Peak + 16<<20
+	usage, err := run(t.Context(), process{program: "/bin/sh", args: []string{"-c", `head -c $0 /dev/zero | tail -c $0 > /dev/null`, fmt.Sprint(held)}})
+	if err != nil || usage.PeakBytes < held*9/10 {
+		t.Errorf("a process that holds %d bytes: %+v, %v", held, usage, err)
 	}
 }

@@ -45,7 +45,7 @@ func TestReadsParquetOfFletch(t *testing.T) {
 		t.Fatal(err)
 	}
 	output := filepath.Join(t.TempDir(), "lines")
-	query := fmt.Sprintf("select concat_ws(' ', flag, small, big, ratio, name, raw, epoch_us(\"at\"), points, counts) from read_parquet(%s)", quote(dir+"/*.parquet"))
+	query := fmt.Sprintf("select concat_ws(' ', flag, small, big, ratio, name, raw, epoch_us(\"at\"), points::varchar, counts) from read_parquet(%s)", quote(dir+"/*.parquet"))
 	if err := CopyLines(context.Background(), query, Config{Output: output, Cores: 1}); err != nil {
 		t.Fatal(err)
 	}

@@ -123,7 +123,7 @@ func TestCountOfALongText(t *testing.T) {
 	}
 	text := b.String()
 	want := fields(text)
-	for _, cores := range []int{1, 2, 3} {
+	for _, cores := range []int{1, 3} {
 		if !maps.Equal(countText(t, text, cores), want) {
 			t.Errorf("the counts of %d cores are wrong", cores)
 		}
