@@ -65,3 +65,6 @@ require (
 	google.golang.org/grpc v1.85.0 // indirect
 	google.golang.org/protobuf v1.36.12 // indirect
 )
+
+// DuckDB's driver raises lz4 to a version whose assembly can't be built into a plugin.
+replace github.com/pierrec/lz4/v4 => github.com/pierrec/lz4/v4 v4.1.31
