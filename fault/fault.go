@@ -1,4 +1,4 @@
-// Package fault defines the classes of failures. An error's class says who acts on it. Errors keep their class when
+// Package fault defines the classes of failures. An error's class determines how it is handled. Errors keep their class when
 // they are wrapped. Messages are never parsed to find it.
 package fault
 
@@ -9,12 +9,12 @@ import (
 	"syscall"
 )
 
-// Class says who acts on a failure.
+// Class determines how a failure is handled.
 type Class uint8
 
 // The classes. If an error has several, the outermost counts.
 const (
-	// Retryable is a failure of this machine at this time. Another attempt may succeed. It is the class of every error
+	// Retryable is a transient failure of this machine. Another attempt may succeed. It is the class of every error
 	// that has no other.
 	Retryable Class = iota
 	// Interrupted means that the process which did the work was killed from outside: by hand, or because others used up
@@ -60,6 +60,11 @@ func WithClass(c Class, err error) error {
 	return &classified{error: err, class: c}
 }
 
+// As returns err with class c, or nil if err is nil.
+//
+// Deprecated: Use WithClass.
+func As(c Class, err error) error { return WithClass(c, err) }
+
 // ClassOf returns the class of err. The end of a context is Cancelled. An expired deadline is not, because nothing
 // requested it.
 func ClassOf(err error) Class {
@@ -89,13 +94,13 @@ func OfMachine(err error) error {
 	return &ofMachine{err}
 }
 
-// IsOfMachine tells whether OfMachine has marked err, or an error that it wraps.
+// IsOfMachine reports whether OfMachine has marked err, or an error that it wraps.
 func IsOfMachine(err error) bool {
 	_, ok := errors.AsType[*ofMachine](err)
 	return ok
 }
 
-// IsDiskFull tells whether err, which must have class Retryable, means that the disk of this process is full.
+// IsDiskFull reports whether err, which must have class Retryable, means that the disk of this process is full.
 func IsDiskFull(err error) bool {
 	is := func(full syscall.Errno) bool { return errors.Is(err, full) }
 	return ClassOf(err) == Retryable && !IsOfMachine(err) && slices.ContainsFunc([]syscall.Errno{syscall.ENOSPC, syscall.EDQUOT, syscall.EROFS}, is)

@@ -39,14 +39,24 @@ func TestClassOf(t *testing.T) {
 	}
 }
 
-func TestAsKeepsTheError(t *testing.T) {
+func TestWithClassKeepsTheError(t *testing.T) {
 	plain := errors.New("disk is full")
 	err := WithClass(User, plain)
 	if err.Error() != plain.Error() || !errors.Is(err, plain) {
-		t.Errorf("As(User, %q) = %q", plain, err)
+		t.Errorf("WithClass(User, %q) = %q", plain, err)
 	}
 	if WithClass(User, nil) != nil {
-		t.Error("As(User, nil) is an error")
+		t.Error("WithClass(User, nil) is an error")
+	}
+}
+
+func TestAs(t *testing.T) {
+	cause := errors.New("bad input")
+	if err := As(User, cause); ClassOf(err) != User || !errors.Is(err, cause) || err.Error() != "bad input" {
+		t.Errorf("As(User, %q) = %q of class %v", cause, err, ClassOf(err))
+	}
+	if err := As(User, nil); err != nil {
+		t.Errorf("As(User, nil) = %v", err)
 	}
 }
 
