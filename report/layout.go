@@ -1,6 +1,10 @@
 package report
 
-import "fmt"
+import (
+	"fmt"
+
+	"fletch/internal/units"
+)
 
 // layout divides the columns of a terminal among the cells of a stage's line: name, bar, tasks, rows, bytes, rate,
 // time. It only depends on values that do not change from frame to frame, so the columns don't move.
@@ -18,12 +22,12 @@ type fact struct {
 
 // facts are in the order in which a narrow terminal leaves them out.
 var facts = []fact{
-	{len("99.9 M rows"), func(s *Stage, _ string) string { return several(quantity(s.Metrics.RowsIn), "row") }},
+	{len("99.9 M rows"), func(s *Stage, _ string) string { return several(units.Count(s.Metrics.RowsIn), "row") }},
 	{len("99.9 GB"), func(s *Stage, _ string) string {
 		if s.Metrics.BytesIn == 0 {
 			return ""
 		}
-		return size(s.Metrics.BytesIn)
+		return units.Bytes(s.Metrics.BytesIn)
 	}},
 	{len("99.9 MB/s"), func(_ *Stage, speed string) string { return speed }},
 	{len("59m59s"), func(s *Stage, _ string) string { return duration(s.Seconds) }},

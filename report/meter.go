@@ -1,6 +1,10 @@
 package report
 
-import "time"
+import (
+	"time"
+
+	"fletch/internal/units"
+)
 
 // A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateStep apart.
 const (
@@ -46,7 +50,7 @@ func (m *meter) speed(s *Stage) string {
 		return ""
 	}
 	if first.bytes == last.bytes {
-		return digits(0) + " MB/s"
+		return units.Number(0) + " MB/s"
 	}
 	return speed(last.bytes-first.bytes, last.at.Sub(first.at).Seconds())
 }

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"fletch/internal/units"
 )
 
 // quiet is the shortest time between two lines about a stage that neither starts nor ends.
@@ -72,11 +74,11 @@ func (p *plain) facts(s *Stage, known *progression) string {
 	if !s.ended() {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
 	}
-	words = append(words, several(quantity(s.Metrics.RowsIn), "row"))
+	words = append(words, several(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {
-		bytes := size(read)
+		bytes := units.Bytes(read)
 		if s.ExpectedBytes > read && !s.ended() {
-			bytes += " of " + size(s.ExpectedBytes)
+			bytes += " of " + units.Bytes(s.ExpectedBytes)
 		}
 		words = append(words, bytes, known.meter.speed(s))
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"fletch/internal/terminal"
+	"fletch/internal/units"
 )
 
 // The summary shortens stage names so that its lines fit into summaryColumns, but never below minName.
@@ -73,13 +74,13 @@ var stageColumns = []struct {
 		}
 		return strconv.Itoa(s.Attempts)
 	}},
-	{"ROWS IN", func(s *Stage) string { return quantity(s.Metrics.RowsIn) }},
-	{"ROWS OUT", func(s *Stage) string { return quantity(s.Metrics.RowsOut) }},
+	{"ROWS IN", func(s *Stage) string { return units.Count(s.Metrics.RowsIn) }},
+	{"ROWS OUT", func(s *Stage) string { return units.Count(s.Metrics.RowsOut) }},
 	{"SET ASIDE", func(s *Stage) string {
 		if s.FailedRecords == 0 {
 			return ""
 		}
-		return quantity(s.FailedRecords)
+		return units.Count(s.FailedRecords)
 	}},
 	{"BYTES IN", func(s *Stage) string { return sizeIfAny(s.Metrics.BytesIn) }},
 	{"BYTES OUT", func(s *Stage) string { return sizeIfAny(s.Metrics.BytesOut) }},
@@ -89,7 +90,7 @@ var stageColumns = []struct {
 		if s.Metrics.Spills == 0 {
 			return ""
 		}
-		return fmt.Sprintf("%s in %d", size(s.Metrics.SpilledBytes), s.Metrics.Spills)
+		return fmt.Sprintf("%s in %d", units.Bytes(s.Metrics.SpilledBytes), s.Metrics.Spills)
 	}},
 	{"WAITED", func(s *Stage) string {
 		wait := time.Duration(s.Metrics.SpillWaitNanos)
@@ -105,7 +106,7 @@ func sizeIfAny(bytes int64) string {
 	if bytes == 0 {
 		return ""
 	}
-	return size(bytes)
+	return units.Bytes(bytes)
 }
 
 // stageTable has the names last, because they can be long.
@@ -157,7 +158,7 @@ func skew(s *Stage) string {
 	operator, _, _ := strings.Cut(s.Name, " ")
 	return fmt.Sprintf("\nstage %d is skewed: partition %d of %s has %s, %.1f times the mean, and a single task reads all of it\n"+
 		"  use more partitions (--partitions); if one key has most of the data, split that key and combine the parts later\n",
-		s.ID, s.Skew.Partition, terminal.Line(operator), size(s.Skew.Bytes), float64(s.Skew.Bytes)/float64(max(s.Skew.MeanBytes, 1)))
+		s.ID, s.Skew.Partition, terminal.Line(operator), units.Bytes(s.Skew.Bytes), float64(s.Skew.Bytes)/float64(max(s.Skew.MeanBytes, 1)))
 }
 
 // whole returns the line about the whole job.
@@ -172,7 +173,7 @@ func whole(j *Job) string {
 		words = append(words, fmt.Sprintf("%s after %s", j.State, duration(j.Seconds)))
 	}
 	if j.InputBytes > 0 {
-		read := "read " + size(j.InputBytes)
+		read := "read " + units.Bytes(j.InputBytes)
 		if j.InputFiles > 0 {
 			read += " from " + several(exact(int64(j.InputFiles)), "file")
 		}
@@ -188,7 +189,7 @@ func whole(j *Job) string {
 		words = append(words, "CPU time "+duration(j.CPUSeconds))
 	}
 	if j.PeakMemoryBytes > 0 {
-		words = append(words, "peak memory "+size(j.PeakMemoryBytes))
+		words = append(words, "peak memory "+units.Bytes(j.PeakMemoryBytes))
 	}
 	return strings.Join(words, ", ")
 }
@@ -227,7 +228,7 @@ func counterTable(counters map[string]int64) []*column {
 func outputTable(outputs []Output) []*column {
 	table := []*column{{}, {right: true}, {right: true}, {right: true}}
 	for _, o := range outputs {
-		cells := []string{terminal.Line(o.Path), several(strconv.Itoa(o.Parts), "part"), several(quantity(o.Rows), "row"), size(o.Bytes)}
+		cells := []string{terminal.Line(o.Path), several(strconv.Itoa(o.Parts), "part"), several(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
 		for i, cell := range cells {
 			table[i].cells = append(table[i].cells, cell)
 		}

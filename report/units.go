@@ -4,40 +4,9 @@ import (
 	"fmt"
 	"strconv"
 	"time"
+
+	"fletch/internal/units"
 )
-
-// size returns a number of bytes: 850 B, 1.2 GB.
-func size(bytes int64) string {
-	return scale(bytes, [...]string{" B", " kB", " MB", " GB", " TB", " PB", " EB"})
-}
-
-// quantity returns a number of things: 850, 12.3 M.
-func quantity(n int64) string {
-	return scale(n, [...]string{"", " k", " M", " G", " T", " P", " E"})
-}
-
-// scale keeps three digits, or two below 10.
-func scale(n int64, units [7]string) string {
-	if -1000 < n && n < 1000 {
-		return strconv.FormatInt(n, 10) + units[0]
-	}
-	value, unit, sign := float64(n), 0, ""
-	if n < 0 {
-		value, sign = -value, "-"
-	}
-	for value >= 999.5 && unit < len(units)-1 {
-		value, unit = value/1000, unit+1
-	}
-	return sign + digits(value) + units[unit]
-}
-
-// digits returns a number, with one decimal if it is below 100.
-func digits(value float64) string {
-	if value < 99.95 {
-		return strconv.FormatFloat(value, 'f', 1, 64)
-	}
-	return strconv.FormatFloat(value, 'f', 0, 64)
-}
 
 // speed returns a rate, always in MB/s so that rates are easy to compare. It is empty if nothing was read or no time
 // has passed.
@@ -45,7 +14,7 @@ func speed(bytes int64, seconds float64) string {
 	if bytes <= 0 || seconds <= 0 {
 		return ""
 	}
-	return digits(float64(bytes)/seconds/1e6) + " MB/s"
+	return units.Number(float64(bytes)/seconds/1e6) + " MB/s"
 }
 
 // duration returns a time: 340 ms, 12.4 s, 1m12s, 2h05m.

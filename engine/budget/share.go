@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"fletch/engine/coro"
+	"fletch/internal/units"
 )
 
 // Share is the memory that one attempt holds. All methods except Await may be called from anywhere. Close returns everything. After that a
@@ -80,14 +81,7 @@ type TooLargeError struct{ Bytes, Share int64 }
 
 func (e *TooLargeError) Error() string {
 	return fmt.Sprintf("%s are needed at once, but a task's share of the memory is %s: give more with --memory, or run fewer tasks at a time",
-		size(e.Bytes), size(e.Share))
-}
-
-func size(n int64) string {
-	if n < 1<<20 {
-		return fmt.Sprintf("%d bytes", n)
-	}
-	return fmt.Sprintf("%.1f MiB", float64(n)/(1<<20))
+		units.Memory(e.Bytes), units.Memory(e.Share))
 }
 
 // errClosed means that an attempt asks for memory after its end.

@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"unicode/utf8"
+
+	"fletch/internal/units"
 )
 
 // maxShownType caps the width of the column of types.
@@ -85,7 +87,7 @@ func (e *explainer) header(s *Stage) string {
 	} else {
 		words = append(words, e.partitions(s))
 		if bytes, known := e.bytes(s); known {
-			words = append(words, size(bytes))
+			words = append(words, units.Bytes(bytes))
 		}
 	}
 	if s.Pass > 0 {
@@ -99,7 +101,7 @@ func (e *explainer) header(s *Stage) string {
 		if c.Small {
 			few = "at most %s and %d blocks"
 		}
-		words = append(words, fmt.Sprintf("only if %d has "+few, c.Exchange, size(lookupBytes), lookupBlocks))
+		words = append(words, fmt.Sprintf("only if %d has "+few, c.Exchange, units.Bytes(lookupBytes), lookupBlocks))
 	}
 	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
 		words = append(words, count(e.facts.Tasks[s.ID], "task"))
@@ -144,7 +146,7 @@ func (e *explainer) splits(s *Stage, n *Node) string {
 	if err != nil {
 		return "input not listed"
 	}
-	words := count(len(splits), "split") + " of " + size(bytesOf(splits))
+	words := count(len(splits), "split") + " of " + units.Bytes(bytesOf(splits))
 	if found := n.Source.Found; found != nil {
 		words += " in " + placesOf(found.Files, splits)
 		if found.LeftOut > 0 {
@@ -152,7 +154,7 @@ func (e *explainer) splits(s *Stage, n *Node) string {
 		}
 	}
 	if s.Sampled {
-		return fmt.Sprintf("a sample of %s of %s", size(bytesOf(Sampled(splits))), words)
+		return fmt.Sprintf("a sample of %s of %s", units.Bytes(bytesOf(Sampled(splits))), words)
 	}
 	return words
 }
@@ -213,7 +215,7 @@ func (e *explainer) does(s *Stage, n *Node) []string {
 		verb := [...]string{"write ", "replace ", "append to "}[n.Sink.Mode]
 		notes := []string{verb + strings.TrimSuffix(n.Sink.Path, "/") + "/" + directories.String() + "part-*" + n.Sink.Suffix}
 		if n.Sink.FileBytes > 0 {
-			notes = append(notes, "files of "+size(n.Sink.FileBytes))
+			notes = append(notes, "files of "+units.Bytes(n.Sink.FileBytes))
 		}
 		return notes
 	case n.Kind == Join && !root:
@@ -244,7 +246,7 @@ func multiline(n *Node, splits []Split) (note string) {
 		for _, f := range splits[i].Files {
 			if n.Source.Multiline && f.Plain && f.Length == f.Size && f.Size > largest {
 				largest = f.Size
-				note = fmt.Sprintf("one task reads %s of %s, whose records are not lines: write it again as JSON Lines, which all cores read", path.Base(f.Path), size(f.Size))
+				note = fmt.Sprintf("one task reads %s of %s, whose records are not lines: write it again as JSON Lines, which all cores read", path.Base(f.Path), units.Bytes(f.Size))
 			}
 		}
 	}
@@ -274,7 +276,7 @@ func (e *explainer) cut(n *Node) string {
 	case pieces:
 		how = "cut between lines"
 	}
-	return fmt.Sprintf("%s, up to %s a split", how, size(largest))
+	return fmt.Sprintf("%s, up to %s a split", how, units.Bytes(largest))
 }
 
 // moves says to which stages an exchange moves its records.
@@ -340,16 +342,4 @@ func join(ids []int) string {
 		words[i] = fmt.Sprint(id)
 	}
 	return strings.Join(words, ", ")
-}
-
-// size returns a number of bytes with a decimal unit.
-func size(bytes int64) string {
-	if bytes < 1000 {
-		return fmt.Sprintf("%d B", bytes)
-	}
-	value, unit := float64(bytes)/1000, 0
-	for value >= 999.95 && unit < 5 {
-		value, unit = value/1000, unit+1
-	}
-	return fmt.Sprintf("%.1f %cB", value, "kMGTPE"[unit])
 }

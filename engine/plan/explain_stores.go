@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"fletch/internal/units"
 )
 
 // stored is what a stage reads from one object store.
@@ -39,7 +41,7 @@ func placesOf(files int, splits []Split) string {
 		words = append(words, count(files, "file"))
 	}
 	for _, s := range stores {
-		words = append(words, fmt.Sprintf("%s of %s with %s", count(s.objects, "object"), s.store, size(s.bytes)))
+		words = append(words, fmt.Sprintf("%s of %s with %s", count(s.objects, "object"), s.store, units.Bytes(s.bytes)))
 	}
 	return strings.Join(words, " and ")
 }

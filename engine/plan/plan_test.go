@@ -8,6 +8,8 @@ import (
 
 	"github.com/cockroachdb/datadriven"
 	"go.uber.org/goleak"
+
+	"fletch/internal/units"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -144,10 +146,10 @@ func show(t Task) string {
 	case s == nil:
 		return fmt.Sprintf("stage %d, task %d: partitions %d to %d\n", t.Stage, t.Index, t.Lo, t.Hi-1)
 	case s.Files != nil:
-		return fmt.Sprintf("stage %d, task %d: %s, %s\n", t.Stage, t.Index, s.Files[0].Path, size(s.Bytes))
+		return fmt.Sprintf("stage %d, task %d: %s, %s\n", t.Stage, t.Index, s.Files[0].Path, units.Bytes(s.Bytes))
 	case s.Count == 0:
 		return fmt.Sprintf("stage %d, task %d: nothing\n", t.Stage, t.Index)
 	default:
-		return fmt.Sprintf("stage %d, task %d: items %d to %d, %s\n", t.Stage, t.Index, s.First, s.First+s.Count-1, size(s.Bytes))
+		return fmt.Sprintf("stage %d, task %d: items %d to %d, %s\n", t.Stage, t.Index, s.First, s.First+s.Count-1, units.Bytes(s.Bytes))
 	}
 }
