@@ -1,0 +1,57 @@
+package plan
+
+// Metrics counts what an attempt did.
+type Metrics struct {
+	RowsIn       int64 `json:"rows_in"`
+	BytesIn      int64 `json:"bytes_in"`
+	RowsOut      int64 `json:"rows_out"`
+	BytesOut     int64 `json:"bytes_out"`
+	ShuffleBytes int64 `json:"shuffle_bytes"` // written to exchanges; included in BytesOut
+	SpilledBytes int64 `json:"spilled_bytes"` // written to the temporary directory
+	// Spills is how often memory was short: it counts runs that operators spilled and blocks that were written to a file.
+	Spills         int64 `json:"spills"`
+	SpillWaitNanos int64 `json:"spill_wait_nanos"` // how long attempts waited for the temporary directory
+	GrantedBytes   int64 `json:"granted_bytes"`    // the memory that attempts were granted, added up
+	PeakBytes      int64 `json:"peak_bytes"`       // the most memory that one attempt held at a time
+	// Where the time of the attempts went. What is left of RunNanos is the time of the operators. All are zero if the program that ran them is older
+	// than version 1.5.
+	RunNanos   int64 `json:"run_nanos"`   // from the order to the end
+	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
+	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input
+	WriteNanos int64 `json:"write_nanos"` // encoding and writing the output
+}
+
+// Add adds the counts of o. Of the two peaks it keeps the greater.
+func (m *Metrics) Add(o Metrics) {
+	m.RowsIn += o.RowsIn
+	m.BytesIn += o.BytesIn
+	m.RowsOut += o.RowsOut
+	m.BytesOut += o.BytesOut
+	m.ShuffleBytes += o.ShuffleBytes
+	m.SpilledBytes += o.SpilledBytes
+	m.Spills += o.Spills
+	m.SpillWaitNanos += o.SpillWaitNanos
+	m.GrantedBytes += o.GrantedBytes
+	m.PeakBytes = max(m.PeakBytes, o.PeakBytes)
+	m.RunNanos += o.RunNanos
+	m.WaitNanos += o.WaitNanos
+	m.ReadNanos += o.ReadNanos
+	m.WriteNanos += o.WriteNanos
+}
+
+// Sub subtracts the counts of o. The peak stays.
+func (m *Metrics) Sub(o Metrics) {
+	m.RowsIn -= o.RowsIn
+	m.BytesIn -= o.BytesIn
+	m.RowsOut -= o.RowsOut
+	m.BytesOut -= o.BytesOut
+	m.ShuffleBytes -= o.ShuffleBytes
+	m.SpilledBytes -= o.SpilledBytes
+	m.Spills -= o.Spills
+	m.SpillWaitNanos -= o.SpillWaitNanos
+	m.GrantedBytes -= o.GrantedBytes
+	m.RunNanos -= o.RunNanos
+	m.WaitNanos -= o.WaitNanos
+	m.ReadNanos -= o.ReadNanos
+	m.WriteNanos -= o.WriteNanos
+}

@@ -1,0 +1,30 @@
+package plan
+
+import "strings"
+
+// Part is a finished file of a sink that is not published yet.
+type Part struct {
+	Sink      int    `json:"sink"`      // node
+	Partition int    `json:"partition"` // within its stage: the partition, or the task of a source stage
+	Name      string `json:"name"`      // of the attempt's file
+	Rows      int64  `json:"rows"`
+	Bytes     int64  `json:"bytes"`
+	CRC32C    uint32 `json:"crc32c"`
+	// Files is the number of files if the part is a list of them: see Location.Lists. Such a list may have none.
+	Files int `json:"files,omitempty"`
+}
+
+// MaxFiles is how many files a part may have. Each of them has to reach the disk.
+const MaxFiles = 10_000
+
+// ListMark ends the name of a part that is a list of files. It is not allowed in other names. So a master before version 1.3 refuses the part,
+// instead of publishing the list.
+const ListMark = "="
+
+// Count returns how many files of the output the part makes.
+func (p *Part) Count() int {
+	if strings.HasSuffix(p.Name, ListMark) {
+		return p.Files
+	}
+	return 1
+}

@@ -1,0 +1,57 @@
+package plan
+
+// FileRange is a range of one file's bytes.
+type FileRange struct {
+	Path   string `json:"path"`
+	Offset int64  `json:"offset"`
+	Length int64  `json:"length"`          // it reaches the end of the file if Offset+Length is Size
+	Size   int64  `json:"size"`            // of the whole file when it was listed
+	Whole  bool   `json:"whole,omitempty"` // the file can only be read from its beginning: it is compressed
+	// Plain says that the file was examined and can be read from any line on. The reader examines the beginning of other files.
+	Plain bool `json:"plain,omitempty"`
+	// Blocks says that the range holds the blocks whose middle it has.
+	Blocks bool   `json:"blocks,omitempty"`
+	Stamp  string `json:"stamp,omitempty"` // changes when another file takes its place; only its storage knows the format
+}
+
+// Split is what one source task reads: ranges of files, or a range of items.
+type Split struct {
+	Files []FileRange `json:"files,omitempty"`
+	First int64       `json:"first,omitempty"` // the first item
+	Count int64       `json:"count,omitempty"` // the number of items
+	// OneIn says that the reader returns a sample: it divides the records of the blocks into short runs and returns one of that many, evenly
+	// spread. Zero is for all records.
+	OneIn int   `json:"one_in,omitempty"`
+	Bytes int64 `json:"bytes"` // the estimated size once uncompressed
+}
+
+const (
+	minSplitBytes = 1 << 20
+	maxSplitBytes = 64 << 20
+	splitsOfTotal = 16     // a small input is cut into about this many splits, so that all cores have work
+	maxItemSplits = 10_000 // of one source of items
+)
+
+// ItemSplits cuts an input of items into splits of about a sixteenth of the total, between 1 and 64 MiB. Items of unknown size (ItemBytes
+// is zero) are units of work, and each is a split. There is at least one split, even without items, and at most 10,000. The splits' numbers
+// of items differ by one at most.
+func ItemSplits(in Input) []Split {
+	n := in.Items
+	if in.ItemBytes > 0 {
+		total := mulCapped(in.Items, in.ItemBytes)
+		n = min(n, ceilDiv(total, min(max(total/splitsOfTotal, minSplitBytes), maxSplitBytes)))
+	}
+	n = min(max(n, 1), maxItemSplits)
+	splits := make([]Split, n)
+	each, more := in.Items/n, in.Items%n
+	first := int64(0)
+	for i := range splits {
+		count := each
+		if int64(i) < more {
+			count++
+		}
+		splits[i] = Split{First: first, Count: count, Bytes: mulCapped(count, in.ItemBytes)}
+		first += count
+	}
+	return splits
+}
