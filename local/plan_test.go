@@ -55,7 +55,7 @@ func rows(src exec.Source) (n int64, err error) {
 	}
 }
 
-func TestMeetReadsBothExchanges(t *testing.T) {
+func TestJoinReadsBothExchanges(t *testing.T) {
 	job := engine.NewJob("join")
 	same := func(a, _ int64) int64 { return a }
 	keyed := func(n int64) engine.Dataset[engine.KV[string, int64]] {
@@ -127,8 +127,8 @@ func TestSamplingStage(t *testing.T) {
 		}
 	}
 	const sampled = 8 * 8 * 256 << 10
-	if thin := report.Stages[0]; len(got)*10 < sampled-640 || len(got)*10 > sampled+640 || thin.Tasks != 8 || thin.Metrics.BytesIn > sampled*11/10 || thin.ExpectedBytes != sampled {
-		t.Errorf("%d lines are sampled by %+v", len(got), thin)
+	if sampling := report.Stages[0]; len(got)*10 < sampled-640 || len(got)*10 > sampled+640 || sampling.Tasks != 8 || sampling.Metrics.BytesIn > sampled*11/10 || sampling.ExpectedBytes != sampled {
+		t.Errorf("%d lines are sampled by %+v", len(got), sampling)
 	}
 	if pieces != 64 || report.Counters["lines"] != lines || report.InputBytes != 10*lines {
 		t.Errorf("%d pieces, %v, %d bytes", pieces, report.Counters, report.InputBytes)

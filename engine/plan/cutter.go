@@ -109,7 +109,7 @@ type branch struct {
 // reading identifies a stage: its root, and which reading of the root it is.
 type reading struct {
 	root, pass int
-	thin       bool
+	sampled    bool
 }
 
 // draft is a stage to which outputs may still be added.
@@ -195,7 +195,7 @@ func union(a, b []int) []int {
 func (c *cutter) place(b branch) error {
 	at := reading{root: b.root}
 	if x := c.graph.Nodes[b.output].Exchange; x != nil {
-		at.thin = x.Thin
+		at.sampled = x.Thin
 	}
 	at.pass = c.passOf(at, b.sides)
 	s := c.stages[at]
@@ -242,7 +242,7 @@ func (c *cutter) passOf(at reading, sides []int) int {
 			continue
 		}
 		s.walked = c.walk
-		if s.root == at.root && s.thin == at.thin {
+		if s.root == at.root && s.sampled == at.sampled {
 			pass = max(pass, s.pass+1)
 		}
 		todo = append(todo, s.parents...)
@@ -265,10 +265,10 @@ func (c *cutter) number() ([]Stage, error) {
 }
 
 func byReading(a, b *draft) int {
-	return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.pass, b.pass), thinFirst(a.thin, b.thin))
+	return cmp.Or(cmp.Compare(a.root, b.root), cmp.Compare(a.pass, b.pass), sampledFirst(a.sampled, b.sampled))
 }
 
-func thinFirst(a, b bool) int {
+func sampledFirst(a, b bool) int {
 	switch {
 	case a == b:
 		return 0
@@ -298,7 +298,7 @@ func (c *cutter) add(stages []Stage, s *draft) (_ []Stage, err error) {
 	s.id = len(stages)
 	nodes := c.nodesOf(s)
 	return append(stages, Stage{
-		ID: s.id, Root: s.root, Pass: s.pass, Sampled: s.thin, Nodes: nodes, Outputs: s.outputs, Sides: s.sides, Parents: parents,
+		ID: s.id, Root: s.root, Pass: s.pass, Sampled: s.sampled, Nodes: nodes, Outputs: s.outputs, Sides: s.sides, Parents: parents,
 	}), c.fuse(len(nodes))
 }
 

@@ -126,7 +126,7 @@ func checkNodes(t *rapid.T, g *Graph, s *Stage) {
 	}
 	for _, out := range s.Outputs {
 		if x := g.Nodes[out].Exchange; s.Sampled != (x != nil && x.Thin) {
-			t.Fatalf("stage %d: thin %v, output %d is not the same", s.ID, s.Sampled, out)
+			t.Fatalf("stage %d: sampled %v, output %d is not the same", s.ID, s.Sampled, out)
 		}
 	}
 }

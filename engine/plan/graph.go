@@ -19,7 +19,9 @@ const (
 	Join
 )
 
-// Meet is Join, under the name that released programs use.
+// Meet is an alias of Join.
+//
+// Deprecated: Use Join.
 const Meet = Join
 
 // Graph describes a job without its code. A client sends it to a master.
@@ -83,6 +85,6 @@ type Shuffle struct {
 	Partitions   int          `json:"partitions,omitempty"` // zero: follows from the input's size
 	Combine      bool         `json:"combine,omitempty"`    // a map task folds records before they are written
 	Ordered      bool         `json:"ordered,omitempty"`    // keys come out in increasing order
-	// Thin says that a sample of the input is enough for what is written. Sampling stages write such an exchange.
+	// Thin marks a sampled exchange: one that needs only a sample of its input. The stages that write it have Stage.Sampled set.
 	Thin bool `json:"thin,omitempty"`
 }

@@ -230,7 +230,7 @@ func (f *forker) through(before, after *way, large, small int, deciders []*way) 
 // them.
 func (f *forker) order() []Stage {
 	slices.SortStableFunc(f.ways, func(a, b *way) int {
-		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), thinFirst(a.stage.Sampled, b.stage.Sampled))
+		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), sampledFirst(a.stage.Sampled, b.stage.Sampled))
 	})
 	stages := make([]Stage, 0, len(f.ways))
 	var add func(p *way)

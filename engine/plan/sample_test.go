@@ -128,14 +128,14 @@ func drawSort(t *rapid.T) (g *Graph, sorted int) {
 		}
 	}
 	inputs := rapid.SliceOfN(rapid.SampledFrom(usable), 1, 3).Draw(t, "to sort")
-	thin := len(g.Nodes)
-	one := func(thin bool) *Shuffle { return &Shuffle{Partitioning: ByNothing, Partitions: 1, Thin: thin} }
+	sampling := len(g.Nodes)
+	one := func(sampling bool) *Shuffle { return &Shuffle{Partitioning: ByNothing, Partitions: 1, Thin: sampling} }
 	g.Nodes = append(g.Nodes,
-		Node{ID: thin, Op: "Op", Kind: Exchange, Inputs: inputs, Exchange: one(true)},
-		Node{ID: thin + 1, Op: "Op", Kind: Exchange, Inputs: []int{thin}, Exchange: one(false)},
-		Node{ID: thin + 2, Op: "Op", Kind: Exchange, Inputs: inputs, Exchange: &Shuffle{Partitioning: ByRange}, Sides: []int{thin + 1}},
-		Node{ID: thin + 3, Op: "Op", Kind: Sink, Inputs: []int{thin + 2}, Sink: &Location{Path: "sorted"}})
-	return g, thin + 2
+		Node{ID: sampling, Op: "Op", Kind: Exchange, Inputs: inputs, Exchange: one(true)},
+		Node{ID: sampling + 1, Op: "Op", Kind: Exchange, Inputs: []int{sampling}, Exchange: one(false)},
+		Node{ID: sampling + 2, Op: "Op", Kind: Exchange, Inputs: inputs, Exchange: &Shuffle{Partitioning: ByRange}, Sides: []int{sampling + 1}},
+		Node{ID: sampling + 3, Op: "Op", Kind: Sink, Inputs: []int{sampling + 2}, Sink: &Location{Path: "sorted"}})
+	return g, sampling + 2
 }
 
 // checkPieces checks that pieces are within the files of a split, in order and at even distances, and that all files which must stay whole
