@@ -28,7 +28,7 @@ func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small
 		}
 		stream := exec.FlatMap(t, node, func(rec T) iter.Seq[U] { return f(rec, whole()) }, to)
 		if t.Check {
-			return exec.WatchAll[T](t, node, stream, whole)
+			return exec.CheckSideInput[T](t, node, stream, whole)
 		}
 		return stream
 	})

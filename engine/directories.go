@@ -36,14 +36,14 @@ func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 		return exec.Sink(t, x.ID, out, in.codec)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.ByName(t, x.ID, src, x.Moved, in.codec.Rows(), to.Consume.(func(arrow.Record) error))
+		return exec.GroupByDirectory(t, x.ID, src, x.Moved, in.codec.Rows(), to.Consume.(func(arrow.Record) error))
 	}
 	// What comes out are batches, on which no function of the job works.
-	x.Watch = func(_ *exec.Task, _, _ int, out any) any { return out }
-	x.Sift = func(_ *exec.Task, out any) any { return out }
+	x.CheckSlices = func(_ *exec.Task, _, _ int, out any) any { return out }
+	x.FilterQuarantined = func(_ *exec.Task, out any) any { return out }
 
 	write := to(together, sink)
-	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Batches(t, write.ID, port) }
+	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, write.ID, port) }
 }
 
 // FileColumns returns the columns that files have if the columns by are in the names of their directories.

@@ -133,7 +133,7 @@ func add[T any](j *Job, op *exec.Operator, wrong ...error) Dataset[T] {
 	if err == nil {
 		schema = codec.Schema()
 	}
-	op.Tee, op.Sift, op.Watch = exec.Tee[T], exec.Sift[T], exec.Watch[T]
+	op.Tee, op.FilterQuarantined, op.CheckSlices = exec.Tee[T], exec.FilterQuarantined[T], exec.CheckSlices[T]
 	j.add(op, schema, append(wrong, err))
 	return Dataset[T]{job: j, node: op.ID, codec: codec}
 }

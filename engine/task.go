@@ -53,10 +53,10 @@ func (t *Task) Drop(n int64) { t.task.Drop(n) }
 // Alive reports progress in long work that yields no record. A task without progress is taken for stuck.
 func (t *Task) Alive() { t.task.Alive() }
 
-// Reject reports a record that a source can't read: where it begins, what it holds, and why. If the job sets the record aside, the source
-// goes on without it. Otherwise the source has to fail, with err if there is one.
+// Reject asks to quarantine a record that a source can't read, given its position, its bytes and the reason. If aside is true, the record
+// is quarantined and the source continues without it. Otherwise the source must fail, with err if that is not nil.
 func (t *Task) Reject(file string, offset int64, record []byte, why error) (aside bool, err error) {
-	return t.task.Reject(file, offset, record, why)
+	return t.task.Quarantine(file, offset, record, why)
 }
 
 // Sampled reports whether the task reads its source for an estimate, such as where to cut a sort into partitions. The source may then guess

@@ -32,7 +32,7 @@ type Config struct {
 	TempDir string
 	// MaxLineBytes is the length of the longest text line that is accepted. Default: 16 MiB.
 	MaxLineBytes int
-	// MaxFailedRecords is how many records may be set aside because the job's functions fail on them, or their source
+	// MaxFailedRecords is how many records may be quarantined because the job's functions fail on them, or their source
 	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output, but
 	// Collect does not return them. Default: 0.
 	MaxFailedRecords int
@@ -70,7 +70,7 @@ var Settings = []Setting{
 		func(c *Config, value string) error { c.TempDir = value; return nil }},
 	{"FLETCH_MAX_LINE", "max-line", false, "refuse lines of text that are longer than `SIZE` (default: 16MiB)",
 		size(1, maxLine, func(c *Config, n int64) { c.MaxLineBytes = int(n) })},
-	{"FLETCH_MAX_FAILED_RECORDS", "max-failed-records", false, "set aside up to `N` records that fail (default: 0)",
+	{"FLETCH_MAX_FAILED_RECORDS", "max-failed-records", false, "quarantine up to `N` records that fail (default: 0)",
 		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
@@ -198,7 +198,7 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.Partitions >= 0 && c.Partitions <= plan.MaxPartitions, "the job has %d partitions: use 1 to %d", c.Partitions, plan.MaxPartitions)
 	require(c.MemoryBytes == 0 || c.MemoryBytes >= machine.LeastMemory, "the job has %d bytes of memory: give it at least %d MiB", c.MemoryBytes, machine.LeastMemory>>20)
 	require(c.MaxLineBytes >= 0 && c.MaxLineBytes <= maxLine, "the longest line has %d bytes: use 1 to %d", c.MaxLineBytes, maxLine)
-	require(c.MaxFailedRecords >= 0 && c.MaxFailedRecords <= plan.MaxFailedRecords, "the job may set %d records aside: use 0 to %d", c.MaxFailedRecords, plan.MaxFailedRecords)
+	require(c.MaxFailedRecords >= 0 && c.MaxFailedRecords <= plan.MaxFailedRecords, "the job may quarantine %d records: use 0 to %d", c.MaxFailedRecords, plan.MaxFailedRecords)
 	if c.Parallelism == 0 {
 		c.Parallelism = runtime.GOMAXPROCS(0)
 	}

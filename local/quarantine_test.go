@@ -41,28 +41,28 @@ func quarantine(t *testing.T, content string) (lines []quarantined) {
 	return lines
 }
 
-var errSpoiled = errors.New("spoiled")
+var errBadRecord = errors.New("bad record")
 
-func spoiled(r kv) bool { return strings.HasPrefix(r.Key, "!") }
+func isBad(r kv) bool { return strings.HasPrefix(r.Key, "!") }
 
-// fuses are operators that pass on their records and fail on spoiled ones, some after passing on more.
-var fuses = []func(engine.Dataset[kv]) engine.Dataset[kv]{
+// failing are operators that pass on their records and fail on bad ones, some after passing on more.
+var failing = []func(engine.Dataset[kv]) engine.Dataset[kv]{
 	func(in engine.Dataset[kv]) engine.Dataset[kv] {
 		return engine.Map(in, func(r kv) kv {
-			if spoiled(r) {
-				panic(errSpoiled)
+			if isBad(r) {
+				panic(errBadRecord)
 			}
 			return r
 		})
 	},
 	func(in engine.Dataset[kv]) engine.Dataset[kv] {
-		return engine.Filter(in, func(r kv) bool { return !spoiled(r) || []bool{}[len(r.Key)] })
+		return engine.Filter(in, func(r kv) bool { return !isBad(r) || []bool{}[len(r.Key)] })
 	},
 	func(in engine.Dataset[kv]) engine.Dataset[kv] {
 		return engine.FlatMap(in, func(r kv) iter.Seq[kv] {
 			return func(yield func(kv) bool) {
-				if yield(r) && spoiled(r) {
-					panic(errSpoiled)
+				if yield(r) && isBad(r) {
+					panic(errBadRecord)
 				}
 			}
 		})
@@ -70,16 +70,16 @@ var fuses = []func(engine.Dataset[kv]) engine.Dataset[kv]{
 	func(in engine.Dataset[kv]) engine.Dataset[kv] {
 		return engine.Process(in, func(_ *engine.Task, r kv, emit func(kv)) error {
 			emit(r)
-			if spoiled(r) {
-				return errSpoiled
+			if isBad(r) {
+				return errBadRecord
 			}
 			return nil
 		})
 	},
 }
 
-// spoiledSource is a source with some records on which the functions after it fail. The job wants the others.
-func spoiledSource(job *engine.Job, r *rand.Rand, n int) stream {
+// badSource is a source with some records on which the functions after it fail. The job wants the others.
+func badSource(job *engine.Job, r *rand.Rand, n int) stream {
 	good := source(job, r, n).want
 	all := slices.Clone(good)
 	for range 1 + r.IntN(20) {
@@ -92,21 +92,21 @@ func spoiledSource(job *engine.Job, r *rand.Rand, n int) stream {
 			s = narrow.add(s, s)
 		}
 	}
-	s.in = fuses[r.IntN(len(fuses))](s.in)
+	s.in = failing[r.IntN(len(failing))](s.in)
 	return s
 }
 
-// TestSpoiledRecords runs random jobs on inputs with records that functions fail on. The result must be that of an
+// TestRandomJobsQuarantine runs random jobs on inputs with records that functions fail on. The result must be that of an
 // input without these records.
-func TestSpoiledRecords(t *testing.T) {
+func TestRandomJobsQuarantine(t *testing.T) {
 	const rows = 50_000
 	first := firstSeed(t)
 	for i := range uint64(*randomJobs) {
 		seed := first + i
 		t.Run(fmt.Sprintf("FLETCH_TEST_SEED=%d", seed), func(t *testing.T) {
 			r := rand.New(rand.NewPCG(seed, 1))
-			job := engine.NewJob("spoiled")
-			s, other := spoiledSource(job, r, rows), spoiledSource(job, r, rows/2)
+			job := engine.NewJob("bad record")
+			s, other := badSource(job, r, rows), badSource(job, r, rows/2)
 			var path []string
 			for range 1 + r.IntN(3) {
 				step := steps[r.IntN(len(steps))]
@@ -140,7 +140,7 @@ func TestFailureInALaterPass(t *testing.T) {
 	joined := engine.Broadcast(in, first, func(r kv, first []kv) iter.Seq[kv] {
 		return func(yield func(kv) bool) { yield(engine.Pair(r.Key+first[0].Key+first[1].Key, r.Value)) }
 	})
-	jsonio.Write(fuses[0](joined), out)
+	jsonio.Write(failing[0](joined), out)
 	result, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 2})
 	if err != nil {
 		t.Fatal(err)
@@ -159,7 +159,7 @@ type sums struct{}
 
 func (sums) Add(acc *int64, v int64) {
 	if *acc += v; v < 0 {
-		panic(errSpoiled)
+		panic(errBadRecord)
 	}
 }
 func (sums) Merge(acc *int64, other int64) { *acc += other }
@@ -167,7 +167,7 @@ func (sums) Finish(acc int64) int64        { return acc }
 
 func unless(bad bool, n int64) int64 {
 	if bad {
-		panic(errSpoiled)
+		panic(errBadRecord)
 	}
 	return n
 }
@@ -236,7 +236,7 @@ func TestFailedRecords(t *testing.T) {
 			textio.Write(engine.Map(c.of(engine.Map(textio.Read(job, in), number)), func(n int64) string { return fmt.Sprint(n) }), out)
 
 			_, err := local.Run(t.Context(), job, local.Config{Partitions: 3})
-			parts := []string{c.operator + " (local/quarantine_test.go:", "panic: spoiled"}
+			parts := []string{c.operator + " (local/quarantine_test.go:", "panic: bad record"}
 			if c.inFile {
 				parts = append(parts, fmt.Sprintf("at the record %s byte %d (\"1000\")", in, strings.Index(text.String(), "\n1000\n")+1))
 			} else {
@@ -264,7 +264,7 @@ func TestFailedRecords(t *testing.T) {
 				t.Errorf("%d records in %q, %d lines", result.FailedRecords, result.Quarantine, len(lines))
 			}
 			for _, q := range lines {
-				if !strings.HasPrefix(q.Operator, c.operator) || q.Error != "panic: spoiled" || (q.File == in) != c.inFile || (q.Position == "") != c.inFile ||
+				if !strings.HasPrefix(q.Operator, c.operator) || q.Error != "panic: bad record" || (q.File == in) != c.inFile || (q.Position == "") != c.inFile ||
 					c.inFile && (*q.Offset >= int64(text.Len()) || !strings.HasPrefix(text.String()[*q.Offset:], q.Record.(string)+"\n")) {
 					t.Errorf("a line of the quarantine is %+v", q)
 				}
@@ -284,9 +284,9 @@ func (limited) Add(acc *int64, v int64) {
 	unless(*acc > 100, 0)
 }
 
-// TestFailureIsNotLaidToTheNext uses a failing record that changes the state for the next records of its key. Only the
-// failing record may be set aside.
-func TestFailureIsNotLaidToTheNext(t *testing.T) {
+// TestNextRecordIsNotBlamed uses a failing record that changes the state for the next records of its key. Only the
+// failing record may be quarantined.
+func TestNextRecordIsNotBlamed(t *testing.T) {
 	job, out := engine.NewJob("limited"), filepath.Join(t.TempDir(), "out")
 	in := engine.FromSlice(job, []kv{engine.Pair("a", int64(1)), engine.Pair("a", int64(1000)), engine.Pair("a", int64(2)), engine.Pair("a", int64(3))})
 	jsonio.Write(engine.Aggregate(in, limited{}), out)
@@ -295,18 +295,18 @@ func TestFailureIsNotLaidToTheNext(t *testing.T) {
 		t.Fatal(err)
 	}
 	if got := files(t, out)["part-00000.jsonl"]; got != `{"key":"a","value":6}`+"\n" || result.FailedRecords != 1 {
-		t.Errorf("%d records are set aside, the others come to %q", result.FailedRecords, got)
+		t.Errorf("%d records are quarantined, the others come to %q", result.FailedRecords, got)
 	}
 }
 
 // TestReduceOfABadRecord uses a failing function that gets two records. It is impossible to tell which one is to blame,
-// so none is set aside.
+// so none is quarantined.
 func TestReduceOfABadRecord(t *testing.T) {
 	job, out := engine.NewJob("reduce"), filepath.Join(t.TempDir(), "out")
 	in := engine.FromSlice(job, []kv{engine.Pair("a", int64(-1)), engine.Pair("a", int64(1)), engine.Pair("a", int64(2))})
 	jsonio.Write(engine.Reduce(in, func(a, b int64) int64 { return unless(a < 0 || b < 0, a+b) }), out)
 	_, err := local.Run(t.Context(), job, local.Config{Partitions: 1, MaxFailedRecords: 2})
-	if err == nil || !strings.Contains(err.Error(), "Reduce (local/quarantine_test.go:") || !strings.Contains(err.Error(), "panic: spoiled") {
+	if err == nil || !strings.Contains(err.Error(), "Reduce (local/quarantine_test.go:") || !strings.Contains(err.Error(), "panic: bad record") {
 		t.Errorf("error %v", err)
 	}
 }
@@ -393,7 +393,7 @@ func TestRecordThatComesOutDifferently(t *testing.T) {
 	jsonio.Write(engine.Map(engine.Aggregate(pairs, noisy{}), func(r engine.KV[int64, int64]) int64 {
 		if r.Key == 5 && failures < 3 {
 			failures++
-			panic(errSpoiled)
+			panic(errBadRecord)
 		}
 		return r.Key
 	}), out)
@@ -402,7 +402,7 @@ func TestRecordThatComesOutDifferently(t *testing.T) {
 		t.Fatal(err)
 	}
 	if result.FailedRecords != 0 || result.Outputs[0].Rows != 10 || failures != 3 {
-		t.Errorf("%d records are set aside, %d are written after %d failures", result.FailedRecords, result.Outputs[0].Rows, failures)
+		t.Errorf("%d records are quarantined, %d are written after %d failures", result.FailedRecords, result.Outputs[0].Rows, failures)
 	}
 }
 
@@ -415,7 +415,7 @@ func TestTooManyFailedRecords(t *testing.T) {
 		counts := engine.Count(engine.Map(engine.Range(job, 0, int64(files)*50_000), func(n int64) int64 { return unless(n%25_000 == 7, n) }))
 		jsonio.Write(counts, in)
 		_, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 2*files - 1})
-		for _, part := range []string{"too many records fail", fmt.Sprintf("may set %d aside", 2*files-1), "(local/quarantine_test.go:", "panic: spoiled", "item 7"} {
+		for _, part := range []string{"too many records fail", fmt.Sprintf("may quarantine %d", 2*files-1), "(local/quarantine_test.go:", "panic: bad record", "item 7"} {
 			if err == nil || !strings.Contains(err.Error(), part) {
 				t.Errorf("%d: error %v, want one with %q", files, err, part)
 			}
@@ -426,7 +426,7 @@ func TestTooManyFailedRecords(t *testing.T) {
 	}
 }
 
-// TestUnreadableRecords sets aside records that csvio can't read, including one with an unclosed quote.
+// TestUnreadableRecords quarantines records that csvio can't read, including one with an unclosed quote.
 func TestUnreadableRecords(t *testing.T) {
 	type row struct {
 		Name  string `fletch:"name"`
@@ -437,7 +437,7 @@ func TestUnreadableRecords(t *testing.T) {
 	job := engine.NewJob("unreadable")
 	rows := engine.Map(csvio.Read[row](job, in), func(r row) row {
 		if r.Name == "a" {
-			panic(errSpoiled)
+			panic(errBadRecord)
 		}
 		return r
 	})
@@ -448,7 +448,7 @@ func TestUnreadableRecords(t *testing.T) {
 	}
 	got := files(t, out)
 	if want := "name,count\n\"d\nd\",4\n"; got["part-00000.csv"] != want || result.FailedRecords != 5 {
-		t.Errorf("%d records were set aside, what is left is %q, want %q", result.FailedRecords, got["part-00000.csv"], want)
+		t.Errorf("%d records were quarantined, what is left is %q, want %q", result.FailedRecords, got["part-00000.csv"], want)
 	}
 	for i, want := range []string{
 		`offset":11,"record":{"Name":"a","Count":1}`, `"error":"column 2 (count): \"x\" is not a valid int64","file":"` + in + `","offset":15,"record":"b,x"`,

@@ -74,9 +74,9 @@ func TestLossAfterAJoin(t *testing.T) {
 	}
 }
 
-// TestLossOfWhatLeftRecordsOut uses a function that fails on some records until each stage has lost what it reads. The
+// TestLossOfATaskThatQuarantined uses a function that fails on some records until each stage has lost what it reads. The
 // tasks that run again must still leave out the same records, because others have read what was written without them.
-func TestLossOfWhatLeftRecordsOut(t *testing.T) {
+func TestLossOfATaskThatQuarantined(t *testing.T) {
 	const n = 60_000
 	var l *lossy
 	out := filepath.Join(t.TempDir(), "out")
@@ -265,7 +265,7 @@ func (l *lossy) attempt(id state.AttemptID, t *state.Task, producers map[int][]s
 	l.t.Helper()
 	spec := attempt.Spec{
 		Name: id.String(), Task: t.Task, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Progress: &exec.Progress{},
-		Producers: map[int][]shuffle.Producer{}, Omit: l.machine.Job(id.Job).Omit(id.Stage, id.Task),
+		Producers: map[int][]shuffle.Producer{}, Quarantined: l.machine.Job(id.Job).Omit(id.Stage, id.Task),
 	}
 	for exchange, list := range producers {
 		for _, p := range list {

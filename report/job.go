@@ -35,7 +35,7 @@ type Job struct {
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`
 	Counters        map[string]int64 `json:"counters"`             // the user's own
-	FailedRecords   int64            `json:"failed_records"`       // records that were set aside
+	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
 	Error           string           `json:"error,omitempty"`
 	Seconds         float64          `json:"seconds"` // wall-clock time
@@ -67,7 +67,7 @@ type Stage struct {
 	Metrics       plan.Metrics `json:"metrics"`
 	Seconds       float64      `json:"seconds"`                  // from the start of its first attempt until now, or until it ended
 	ExpectedBytes int64        `json:"expected_bytes,omitempty"` // of input; zero if it is unknown
-	FailedRecords int64        `json:"failed_records"`           // records that it has set aside
+	FailedRecords int64        `json:"failed_records"`           // records that it has quarantined
 	Skew          *plan.Skew   `json:"skew,omitempty"`           // a partition that it reads and that is much larger than the others
 }
 

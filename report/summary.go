@@ -38,7 +38,7 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", several(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}
 	if j.FailedRecords > 0 {
-		fmt.Fprintln(w, setAside(&j))
+		fmt.Fprintln(w, quarantined(&j))
 	}
 	if j.Waits != "" {
 		fmt.Fprintf(w, "waiting: %s\n", terminal.Line(j.Waits))
@@ -194,9 +194,9 @@ func whole(j *Job) string {
 	return strings.Join(words, ", ")
 }
 
-// setAside returns the line about records that failed.
-func setAside(j *Job) string {
-	text := fmt.Sprintf("set aside %s because functions failed on them or they could not be read", several(exact(j.FailedRecords), "record"))
+// quarantined returns the line about records that failed.
+func quarantined(j *Job) string {
+	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", several(exact(j.FailedRecords), "record"))
 	if j.Quarantine != "" {
 		text += ": see " + terminal.Line(j.Quarantine)
 	}

@@ -14,14 +14,14 @@ import (
 // before and after each such step. So it is clear which function has run in between.
 
 const (
-	// watchedRecords is how many of the latest records are compared, and watchedBytes how large they may be in total. At least
+	// checkedRecords is how many of the latest records are compared, and checkedBytes how large they may be in total. At least
 	// one record is compared.
-	watchedRecords = 32
-	watchedBytes   = 16 << 10
-	// Comparing takes time at each step. After the first watchedFirst records of a run, only watchedLater records are compared:
+	checkedRecords = 32
+	checkedBytes   = 16 << 10
+	// Comparing takes time at each step. After the first checkedFirst records of a run, only checkedLater records are compared:
 	// functions that change older ones have been found by then.
-	watchedFirst = 4096
-	watchedLater = 2
+	checkedFirst = 4096
+	checkedLater = 2
 )
 
 // errChanged is a mistake that changes the result only if others read the same slice.
@@ -86,11 +86,11 @@ type handed struct {
 func (l *handed) add(r handedRecord, bytes int) {
 	l.records, l.sizes, l.bytes = append(l.records, r), append(l.sizes, bytes), l.bytes+bytes
 	l.seen++
-	most := watchedRecords
-	if l.seen > watchedFirst {
-		most = watchedLater
+	most := checkedRecords
+	if l.seen > checkedFirst {
+		most = checkedLater
 	}
-	for len(l.records) > most || l.bytes > watchedBytes && len(l.records) > 1 {
+	for len(l.records) > most || l.bytes > checkedBytes && len(l.records) > 1 {
 		l.bytes -= l.sizes[0]
 		l.records, l.sizes = l.records[1:], l.sizes[1:]
 	}
@@ -114,9 +114,9 @@ func (t *Task) fail(node int, err error) {
 	t.check(t.blame(err, nil))
 }
 
-// Watch returns a consumer of the records of node that feeds out, the consumer of the operator reader. It finds out whether one
+// CheckSlices returns a consumer of the records of node that feeds out, the consumer of the operator reader. It finds out whether one
 // of the two changes slices that others read.
-func Watch[T any](t *Task, node, reader int, out any) any {
+func CheckSlices[T any](t *Task, node, reader int, out any) any {
 	h, f := newSliceHasher[T](t), out.(func(T) bool)
 	return func(rec T) bool {
 		t.checkUnchanged(node)
@@ -130,8 +130,8 @@ func Watch[T any](t *Task, node, reader int, out any) any {
 	}
 }
 
-// watchValues returns the values of a group. It finds out whether the function that ranges over them changes them.
-func watchValues[V any](t *Task, values iter.Seq[V]) iter.Seq[V] {
+// checkValues returns the values of a group. It finds out whether the function that ranges over them changes them.
+func checkValues[V any](t *Task, values iter.Seq[V]) iter.Seq[V] {
 	h, node := newSliceHasher[V](t), t.root
 	if h == nil {
 		return values
@@ -148,9 +148,9 @@ func watchValues[V any](t *Task, values iter.Seq[V]) iter.Seq[V] {
 	}
 }
 
-// WatchAll returns a stream that finds out whether a node's function changes the records that all returns. All calls of the
+// CheckSideInput returns a stream that finds out whether a node's function changes the records that all returns. All calls of the
 // function are given these. There may be many of them, so they are compared only now and then.
-func WatchAll[T, B any](t *Task, node int, stream Stream, all func() []B) Stream {
+func CheckSideInput[T, B any](t *Task, node int, stream Stream, all func() []B) Stream {
 	h := newHasher(t, reflect.TypeFor[B]())
 	sum := func() (sum uint64) {
 		records := all()
@@ -178,7 +178,7 @@ func WatchAll[T, B any](t *Task, node int, stream Stream, all func() []B) Stream
 			t.check(compare())
 		}
 		more := consume(rec)
-		if calls++; calls*watchedRecords >= len(all()) {
+		if calls++; calls*checkedRecords >= len(all()) {
 			t.check(compare())
 		}
 		return more

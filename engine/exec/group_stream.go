@@ -90,7 +90,7 @@ func (s *groupStream[K, V]) values() iter.Seq[V] {
 		}
 	}
 	if s.task.Check {
-		return watchValues(s.task, values)
+		return checkValues(s.task, values)
 	}
 	return values
 }

@@ -27,7 +27,7 @@ func (j *Join[K, V, W]) ProbeLeft(t *Task, left int) Stream {
 }
 
 // lookupJoin joins records that stream with a table of a whole side input, which all attempts at the stage share. If there is no
-// memory for the table, the records are set aside in a spilled run. At the end of the run they are joined as two inputs of a
+// memory for the table, the records are spilled. At the end of the run they are joined as two inputs of a
 // partition are.
 type lookupJoin[K, B, P any] struct {
 	task  *Task
@@ -39,10 +39,10 @@ type lookupJoin[K, B, P any] struct {
 	out   joinOutputs[K, B, P]
 	run   func(build, probe Source) error
 
-	begun bool
-	table *hashJoin[K, B, P] // nil if there is no room for it
-	aside *encoder           // then: writes the records to spill
-	spill SpillWriter
+	begun   bool
+	table   *hashJoin[K, B, P] // nil if there is no memory for it
+	spiller *encoder           // writes the records to spill if there is no table
+	spill   SpillWriter
 }
 
 func newLookupJoin[K, B, P any](
@@ -51,7 +51,7 @@ func newLookupJoin[K, B, P any](
 	return &lookupJoin[K, B, P]{task: t, node: node, side: side, keyer: keyer, build: build, probe: probe, out: out}
 }
 
-// join joins a vector of records, or sets them aside. It returns false if no more are wanted.
+// join joins a vector of records, or spills them. It returns false if no more are wanted.
 func (l *lookupJoin[K, B, P]) join(recs []batch.KV[K, P]) bool {
 	row := l.task.enterMany(l.node)
 	l.begin()
@@ -60,7 +60,7 @@ func (l *lookupJoin[K, B, P]) join(recs []batch.KV[K, P]) bool {
 		more = l.table.probe(recs)
 	} else {
 		for i := range recs {
-			l.aside.add(unsafe.Pointer(&recs[i]))
+			l.spiller.add(unsafe.Pointer(&recs[i]))
 		}
 	}
 	l.task.row = row
@@ -90,7 +90,7 @@ func (l *lookupJoin[K, B, P]) begin() {
 	w, err := l.task.Spill.Create(l.probe.Schema())
 	l.task.check(l.task.named(err))
 	l.spill = w
-	l.aside = newInnerEncoder(l.task, l.node, typeOf(l.probe), spillBytes, func(rec arrow.Record) error { return w.Write(rec) })
+	l.spiller = newInnerEncoder(l.task, l.node, typeOf(l.probe), spillBytes, func(rec arrow.Record) error { return w.Write(rec) })
 }
 
 // getTable returns the attempt's own view of the table, or nil if there is no memory for the table.
@@ -98,7 +98,7 @@ func (l *lookupJoin[K, B, P]) getTable() (*hashJoin[K, B, P], error) {
 	t := l.task
 	made, err := t.Tables.get(t, tableID{l.node, t.Writers(l.side)}, func(memory *budget.Common) (any, error) { return l.makeTable(memory) })
 	if made == nil && err == nil && t.Search != nil {
-		// Records that are set aside do not fail one by one, as a search needs it. Few operators want memory there.
+		// Records that are spilled do not fail one by one, as a search needs it. Few operators want memory there.
 		made, err = l.makeTable(t.Share)
 	}
 	if made == nil || err != nil {
@@ -134,13 +134,13 @@ func (l *lookupJoin[K, B, P]) makeTable(memory inputMemory) (table any, err erro
 	return makeLookupTable(l.task, l.keyer, in, l.build)
 }
 
-// finish joins the records that were set aside.
+// finish joins the records that were spilled.
 func (l *lookupJoin[K, B, P]) finish() error {
-	if l.aside == nil {
+	if l.spiller == nil {
 		return nil
 	}
 	l.task.enterMany(l.node)
-	if err := l.aside.finish(); err != nil {
+	if err := l.spiller.finish(); err != nil {
 		return err
 	}
 	run, err := l.spill.Close()
@@ -148,10 +148,10 @@ func (l *lookupJoin[K, B, P]) finish() error {
 		return err
 	}
 	defer run.Drop()
-	return l.joinAside(run)
+	return l.joinSpilled(run)
 }
 
-func (l *lookupJoin[K, B, P]) joinAside(run Run) error {
+func (l *lookupJoin[K, B, P]) joinSpilled(run Run) error {
 	probe, err := openRun(run)
 	if err != nil {
 		return err
@@ -167,7 +167,7 @@ func (l *lookupJoin[K, B, P]) joinAside(run Run) error {
 }
 
 // uncountRows returns a function that subtracts the rows that were counted since. These are rows of a side input, which do not
-// count, and rows that were counted before they were set aside.
+// count, and rows that were counted before they were spilled.
 func (t *Task) uncountRows() (restore func()) {
 	rows := t.metrics.RowsIn
 	return func() {

@@ -101,14 +101,14 @@ func TestLookup(t *testing.T) {
 	}
 }
 
-// TestLookupShortRun expects an error if the run with the records that were set aside ends too early.
+// TestLookupShortRun expects an error if the run with the records that were spilled ends too early.
 func TestLookupShortRun(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 3000, 3000, 10_000)
 	spill := &MemorySpill{Short: true}
 	defer spill.Close()
 	pool := budget.NewPool(8<<20, 1, 1)
 	err := runInPool(t, &Task{Spill: spill, program: Program{{}}}, pool, func(task *Task) error {
-		other := pool.NewCommon() // so records are set aside, and then there is room for the side input
+		other := pool.NewCommon() // so records are spilled, and then there is room for the side input
 		defer other.Close()
 		if !other.Take(2 << 20) {
 			t.Error("a quarter of the pool can't be taken")

@@ -38,7 +38,7 @@ func (l *linker) consumersOf(node int) Stream {
 	for _, id := range l.users[node] {
 		out = l.consumer(id)
 		if l.task.Check {
-			out = Stream{Consume: l.program[node].Watch(l.task, node, id, out.Consume)}
+			out = Stream{Consume: l.program[node].CheckSlices(l.task, node, id, out.Consume)}
 		}
 		all = append(all, out.Consume)
 	}

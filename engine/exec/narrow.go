@@ -84,7 +84,7 @@ func Filter[T any](t *Task, node int, keep func(T) bool, to Stream) Stream {
 // FlatMap returns the stream that feeds each element of f's sequences to another stream.
 func FlatMap[T, U any](t *Task, node int, f func(T) iter.Seq[U], to Stream) Stream {
 	if reflect.ValueOf(f).Pointer() == reflect.ValueOf(strings.FieldsSeq).Pointer() {
-		return splitFields(t, to)
+		return splitWords(t, to)
 	}
 	next := newFeed(t, node, "yield", to.Consume.(func(U) bool))
 	yield := next.yield

@@ -36,11 +36,11 @@ type Operator struct {
 	Write func(t *Task, port Port, partitions int) Stream
 	// Tee returns a consumer of the operator's output that feeds all of outs.
 	Tee func(outs []any) any
-	// Watch returns a consumer of the operator's output that feeds out, the consumer of the node reader, and checks both
-	// operators.
-	Watch func(t *Task, node, reader int, out any) any
-	// Sift returns a consumer of the operator's output that feeds out, without the records that the task leaves out.
-	Sift func(t *Task, out any) any
+	// CheckSlices is the hook of Task.Check. It wraps out, the consumer of the node reader, and checks that neither operator
+	// modifies shared slices.
+	CheckSlices func(t *Task, node, reader int, out any) any
+	// FilterQuarantined returns a consumer of the operator's output that feeds out, skipping quarantined records.
+	FilterQuarantined func(t *Task, out any) any
 }
 
 // Stream is a consumer of records, with what follows the last one.
@@ -72,8 +72,8 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	}()
 	l := newLinker(p, t, stage, ports)
 	root, out := p[stage.Root], l.consumersOf(stage.Root)
-	if t.Search != nil || len(t.Omit) > 0 {
-		out = Stream{Consume: root.Sift(t, out.Consume)}
+	if t.Search != nil || len(t.Quarantined) > 0 {
+		out = Stream{Consume: root.FilterQuarantined(t, out.Consume)}
 	}
 	if root.Kind == plan.Join {
 		err = root.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)

@@ -53,11 +53,11 @@ type Task struct {
 	CountedElsewhere []int
 	// Progress counts rows and bytes while the attempt runs. Other goroutines may read it.
 	Progress *Progress
-	// Omit is how many times each record is left out of the input. Leaving a record out decrements its number.
-	Omit map[plan.RecordID]int
+	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count.
+	Quarantined map[plan.RecordID]int
 	// Search makes the run a search for records on which functions fail. It is nil for other runs.
 	Search *Search
-	// MaxFailed is how many records may be set aside.
+	// MaxFailed is how many records may be quarantined.
 	MaxFailed int
 	// Check makes the run look for functions that change what others read, or return something else when they are called again.
 	// Such a run takes many times as long.
@@ -67,15 +67,15 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters  map[string]int64
-	metrics   plan.Metrics
-	frequent  []plan.Frequent
-	steps     int64          // may be ahead of Progress.Steps
-	decoded   int64          // bytes of the batches whose records have been decoded
-	rejected  []FailedRecord // by sources
-	kept      map[int]any    // what operators keep of side inputs until the attempt ends, by node
-	keptBytes int64          // taken from the share for kept
-	buffers   atomic.Int64   // bytes of the share that sources hold
+	counters   map[string]int64
+	metrics    plan.Metrics
+	frequent   []plan.Frequent
+	steps      int64          // may be ahead of Progress.Steps
+	decoded    int64          // bytes of the batches whose records have been decoded
+	unreadable []FailedRecord // quarantined by sources
+	kept       map[int]any    // what operators keep of side inputs until the attempt ends, by node
+	keptBytes  int64          // taken from the share for kept
+	buffers    atomic.Int64   // bytes of the share that sources hold
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -17,7 +17,7 @@ type Result struct {
 	Parts    []Part           `json:"parts,omitempty"`
 	Counters map[string]int64 `json:"counters,omitempty"` // the user's own, and what was exchanged with object stores
 	Metrics  Metrics          `json:"metrics"`
-	// Quarantine has the records that the attempt has left out in addition to those it was told to; nil if there are none.
+	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
 	// Frequent are keys that many of the records have which the attempt sent to its exchanges, for people to look at.
 	Frequent []Frequent `json:"frequent,omitempty"`

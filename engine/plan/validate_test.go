@@ -9,9 +9,9 @@ import (
 func TestValidateStructure(t *testing.T) {
 	long := strings.Repeat("x", maxType+1)
 	tests := []struct {
-		name  string
-		spoil func(g *Graph)
-		want  string
+		name    string
+		corrupt func(g *Graph)
+		want    string
 	}{
 		{"id", func(g *Graph) { g.Nodes[1].ID = 7 }, "Map (jobs/job.go:1): its ID is 7 at position 1"},
 		{"later input", func(g *Graph) { g.Nodes[1].Inputs = []int{1} }, "Map (jobs/job.go:1): its input 1 does not come before it"},
@@ -55,7 +55,7 @@ func TestValidateStructure(t *testing.T) {
 			if err := g.Validate(); err != nil {
 				t.Fatalf("the graph as it was: %v", err)
 			}
-			test.spoil(g)
+			test.corrupt(g)
 			if err := g.Validate(); err == nil || !strings.Contains(err.Error(), test.want) {
 				t.Errorf("Validate() = %.300v, want %q in it", err, test.want)
 			}

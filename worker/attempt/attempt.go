@@ -31,7 +31,7 @@ type Job struct {
 	TempDir string
 	// MaxLineBytes is the length of the longest text line that is accepted.
 	MaxLineBytes int
-	// MaxFailed is how many records the job may set aside because functions fail on them. One more fails the job.
+	// MaxFailed is how many records the job may quarantine because functions fail on them. One more fails the job.
 	MaxFailed int
 	// Check finds functions that change values which others read; see exec.Task.
 	Check bool
@@ -41,13 +41,13 @@ type Job struct {
 
 // Spec describes one attempt.
 type Spec struct {
-	Name      string // unique, and safe as a file name
-	Task      plan.Task
-	Producers map[int][]shuffle.Producer // by exchange, the attempts whose blocks the task reads, in the order of their blocks
-	Omit      []plan.RecordID            // records that were set aside before: leave them out
-	Log       *slog.Logger
-	Progress  *exec.Progress
-	Ordered   time.Time // when it was asked for
+	Name        string // unique, and safe as a file name
+	Task        plan.Task
+	Producers   map[int][]shuffle.Producer // by exchange, the attempts whose blocks the task reads, in the order of their blocks
+	Quarantined []plan.RecordID            // records quarantined earlier, which the attempt skips
+	Log         *slog.Logger
+	Progress    *exec.Progress
+	Ordered     time.Time // when it was asked for
 	// Storing is called when the attempt has released its memory, and only waits until its parts are stored. It may be nil.
 	Storing func()
 }
@@ -63,8 +63,8 @@ func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(p
 	a.run()
 }
 
-// attempt runs a task until it has succeeded or failed for good. One run is enough unless a function fails. Then a
-// search finds the records that functions fail on. If the job sets these aside, the next run leaves them out. Nothing
+// attempt runs a task until it has succeeded or failed permanently. One run is enough unless a function fails. Then a
+// search finds the records that functions fail on. If the job quarantines these, the next run skips them. Nothing
 // that one run wrote is left when the next one starts.
 type attempt struct {
 	job       *Job
@@ -79,7 +79,7 @@ type attempt struct {
 	err    error // of the last run
 }
 
-// run runs until a run has succeeded, or has failed for another reason than records that can be set aside.
+// run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
 func (a *attempt) run() {
 	for {
 		a.once(a.newRun(nil))
@@ -119,7 +119,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	r := &run{job: j, spec: a.spec, coroutine: a.coroutine, stage: stage, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, Omit: a.omit(), MaxFailed: j.MaxFailed, Check: j.Check,
+		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check,
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)
@@ -149,19 +149,19 @@ func (a *attempt) once(r *run) {
 	ended = true
 }
 
-// omit counts how often each record is to be left out.
-func (a *attempt) omit() map[plan.RecordID]int {
-	if len(a.spec.Omit)+len(a.failed) == 0 {
+// quarantined counts how many occurrences of each record to skip.
+func (a *attempt) quarantined() map[plan.RecordID]int {
+	if len(a.spec.Quarantined)+len(a.failed) == 0 {
 		return nil
 	}
-	omit := map[plan.RecordID]int{}
-	for _, id := range a.spec.Omit {
-		omit[id]++
+	quarantined := map[plan.RecordID]int{}
+	for _, id := range a.spec.Quarantined {
+		quarantined[id]++
 	}
 	for i := range a.failed {
-		omit[a.failed[i].ID]++
+		quarantined[a.failed[i].ID]++
 	}
-	return omit
+	return quarantined
 }
 
 // errUnwound is the outcome of an attempt that ended without an error of user code.

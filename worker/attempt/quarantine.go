@@ -11,11 +11,11 @@ import (
 	"fletch/storage"
 )
 
-// setAside writes the records that the run has left out to a part of the quarantine, which belongs to the job's first
-// output. Records that the attempt was told to leave out are in a part of an earlier winner. A sampling stage writes
+// writeQuarantine writes the records that the run has skipped to a part of the quarantine, which belongs to the job's first
+// output. The records of Spec.Quarantined are already in a part of an earlier winner. A sampling stage writes
 // none, because another stage reads the same records.
-func (r *run) setAside(result *plan.Result) error {
-	failed := slices.Concat(r.task.Rejected(), r.leftOut())
+func (r *run) writeQuarantine(result *plan.Result) error {
+	failed := slices.Concat(r.task.Unreadable(), r.skipped())
 	switch {
 	case len(failed) == 0, r.stage.Sampled:
 		return nil
@@ -48,13 +48,13 @@ func (r *run) setAside(result *plan.Result) error {
 	return err
 }
 
-// leftOut returns those records of failed that this run has left out. The others did not come up in this run: perhaps a
+// skipped returns those records of failed that this run has skipped. The others did not come up in this run: perhaps a
 // function wanted no more records before, or a sum of floats differed in its last bits.
-func (r *run) leftOut() []exec.FailedRecord {
+func (r *run) skipped() []exec.FailedRecord {
 	return slices.DeleteFunc(slices.Clone(r.failed), func(f exec.FailedRecord) bool {
-		missing := r.task.Omit[f.ID] > 0
+		missing := r.task.Quarantined[f.ID] > 0
 		if missing {
-			r.task.Omit[f.ID]--
+			r.task.Quarantined[f.ID]--
 		}
 		return missing
 	})

@@ -30,7 +30,7 @@ type run struct {
 	spill     *spill.File         // nil until there is a share
 	blocks    *shuffle.Writer     // nil if the stage writes no blocks
 	parts     []sinkPart          // all that were created
-	failed    []exec.FailedRecord // records that this run leaves out, found by earlier runs of the attempt
+	failed    []exec.FailedRecord // records that this run skips, found by earlier runs of the attempt
 	since     time.Time           // when the run began to wait
 	waited    time.Duration       // for memory and a core
 	wrote     time.Duration       // how long the ports have taken
@@ -209,7 +209,7 @@ func (r *run) commit() (plan.Result, error) {
 	for _, p := range result.Parts {
 		m.BytesOut += p.Bytes
 	}
-	if err := r.setAside(&result); err != nil {
+	if err := r.writeQuarantine(&result); err != nil {
 		return plan.Result{}, err
 	}
 	if r.blocks != nil {

@@ -12,10 +12,9 @@ import (
 	"fletch/fault"
 )
 
-// Records on which functions fail are found by a separate run, a search. When a function fails, some results of the record may
-// have gone downstream already, and nothing can take them back. So the run that meets such a record is lost. A search writes
-// nothing that counts. It can go on after a failure and find the other failing records as well. The run that counts then leaves
-// all of them out of its input, so its result is that of an input without them.
+// When a function fails on a record, some of the record's results may already have gone downstream and can't be recalled, so the
+// run is discarded. A separate run, the search, finds the records to quarantine. Its output is dropped, so it can continue after a
+// failure and find all failing records. The final run skips them, so its result is that of an input without them.
 
 // Search is what a search for failing records has found.
 type Search struct {
@@ -23,27 +22,27 @@ type Search struct {
 	Found []FailedRecord
 }
 
-// Full tells whether the search is over. It returns false for a run that is no search.
+// Full tells whether the search is over. It returns false for a run that is not a search.
 func (s *Search) Full() bool { return s != nil && len(s.Found) > s.Most }
 
 // tries is how often in a row a function has to fail on a record before the record is blamed. A single failure may have had
 // another cause.
 const tries = 2
 
-// Sift returns the consumer that feeds out with the records of a root, except those in Task.Omit. In a search, it survives
+// FilterQuarantined returns the consumer that feeds out with the records of a root, except those in Task.Quarantined. In a search, it survives
 // failures of out.
-func Sift[T any](t *Task, out any) any {
+func FilterQuarantined[T any](t *Task, out any) any {
 	feed := out.(func(T) bool)
 	var rec T
-	s := newSifter(t, &rec, func() bool { return feed(rec) })
+	s := newQuarantineFilter(t, &rec, func() bool { return feed(rec) })
 	if t.Search != nil {
 		return func(current T) bool { rec = current; return s.search() }
 	}
-	return func(current T) bool { rec = current; return s.omits() || feed(current) }
+	return func(current T) bool { rec = current; return s.skips() || feed(current) }
 }
 
-// sifter sifts records of any type.
-type sifter struct {
+// quarantineFilter is the part of FilterQuarantined that does not depend on the type of the records.
+type quarantineFilter struct {
 	task    *Task
 	current reflect.Value // points to the record
 	keyer   batch.RowKeyer
@@ -53,21 +52,21 @@ type sifter struct {
 	scratch []byte
 }
 
-func newSifter(t *Task, current any, feed func() bool) *sifter {
-	s := &sifter{task: t, current: reflect.ValueOf(current), feed: feed}
+func newQuarantineFilter(t *Task, current any, feed func() bool) *quarantineFilter {
+	s := &quarantineFilter{task: t, current: reflect.ValueOf(current), feed: feed}
 	var err error
 	s.keyer, err = batch.RowKeyerOf(s.current.Type().Elem())
 	t.check(err) // cannot fail: jobs with types that have no columns do not run
 	return s
 }
 
-// omits tells whether the record is left out.
-func (s *sifter) omits() bool {
+// skips reports whether the current record is quarantined.
+func (s *quarantineFilter) skips() bool {
 	s.number++
-	return len(s.task.Omit) > 0 && s.task.omits(s.id())
+	return len(s.task.Quarantined) > 0 && s.task.skips(s.id())
 }
 
-func (s *sifter) id() plan.RecordID {
+func (s *quarantineFilter) id() plan.RecordID {
 	s.scratch = s.keyer.Append(s.scratch[:0], s.current.UnsafePointer())
 	return idOf(s.scratch)
 }
@@ -78,22 +77,22 @@ func idOf(b []byte) plan.RecordID {
 	return plan.RecordID(sum[:len(plan.RecordID{})])
 }
 
-// omits tells whether a record is left out, and decrements its number.
-func (t *Task) omits(id plan.RecordID) bool {
-	if t.Omit[id] == 0 {
+// skips reports whether a record is quarantined, and decrements its count.
+func (t *Task) skips(id plan.RecordID) bool {
+	if t.Quarantined[id] == 0 {
 		return false
 	}
-	if t.Omit[id]--; t.Omit[id] == 0 {
-		delete(t.Omit, id) // once Omit is empty, records need no identity
+	if t.Quarantined[id]--; t.Quarantined[id] == 0 {
+		delete(t.Quarantined, id) // once Quarantined is empty, records need no identity
 	}
 	return true
 }
 
-func (s *sifter) search() bool {
+func (s *quarantineFilter) search() bool {
 	if s.task.Search.Full() {
 		return false
 	}
-	if s.omits() {
+	if s.skips() {
 		return true
 	}
 	for _, m := range s.task.memos {
@@ -113,7 +112,7 @@ func (s *sifter) search() bool {
 
 // try feeds out with the current record. It returns the error of a function that fails on the record. Other failures unwind the
 // run.
-func (s *sifter) try() (more bool, failure *OperatorError) {
+func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 	t, ended := s.task, false
 	op, row := t.op, t.row
 	defer func() {
@@ -144,7 +143,7 @@ func (s *sifter) try() (more bool, failure *OperatorError) {
 type memo struct{ save, restore func() }
 
 // remember makes a search restore state after a record on which functions fail. The next try and the next record must not see
-// changes by such a record, as the run that counts leaves it out.
+// changes by such a record, as the final run skips it.
 func remember[S any](t *Task, state *S) {
 	if t.Search != nil {
 		var before S
@@ -161,7 +160,7 @@ func OfRecord(err error) *OperatorError {
 }
 
 // found adds the current record to the failing ones.
-func (s *sifter) found(failure *OperatorError) {
+func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
 	f := newFailedRecord(s.id(), failure, s.current.Elem().Interface())
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it

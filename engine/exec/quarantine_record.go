@@ -19,7 +19,7 @@ type FailedRecord struct {
 	size    int    // of the record's text in bytes if text has only its beginning; otherwise zero
 }
 
-// shownFailed is how many records the error of a task shows that has too many failed records.
+// shownFailed is how many records the error of TooManyFailed shows.
 const shownFailed = 3
 
 // newFailedRecord returns the failed record, and adds it to its failure.
@@ -58,32 +58,32 @@ func (f *FailedRecord) Line() []byte {
 	return append(encode(line), '\n')
 }
 
-// TooManyFailed is the error of a task that has more failed records than its job may set aside.
+// TooManyFailed is the error of a task that has more failed records than its job may quarantine.
 func TooManyFailed(failed []FailedRecord, most int) error {
 	var first []error
 	for i := range failed[:min(len(failed), shownFailed)] {
 		first = append(first, failed[i].Failure)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may set %d aside (--max-failed-records); the first are\n%w", most, errors.Join(first...)))
+	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may quarantine %d (--max-failed-records); the first are\n%w", most, errors.Join(first...)))
 }
 
-// Reject sets aside a record that a source cannot read. It returns false if the job may not set it aside. See engine.Task.
-func (t *Task) Reject(file string, offset int64, record []byte, why error) (aside bool, err error) {
+// Quarantine adds an unreadable record to the quarantine. It returns false if the job does not allow that. See engine.Task.Reject.
+func (t *Task) Quarantine(file string, offset int64, record []byte, why error) (quarantined bool, err error) {
 	if t.MaxFailed == 0 {
 		return false, nil
 	}
 	id := idOf(fmt.Appendf(nil, "%s\x00%d\x00%s", file, offset, record))
-	if t.omits(id) {
+	if t.skips(id) {
 		return true, nil
 	}
 	f := newFailedRecord(id, &OperatorError{Op: t.program[t.root].String(), Position: fmt.Sprintf("%s byte %d", file, offset), Err: why}, string(record))
 	f.File, f.Offset = file, offset
-	t.rejected = append(t.rejected, f)
-	if len(t.rejected) > t.MaxFailed {
-		return false, TooManyFailed(t.rejected, t.MaxFailed)
+	t.unreadable = append(t.unreadable, f)
+	if len(t.unreadable) > t.MaxFailed {
+		return false, TooManyFailed(t.unreadable, t.MaxFailed)
 	}
 	return true, nil
 }
 
-// Rejected returns the records that sources could not read, without those that Omit had.
-func (t *Task) Rejected() []FailedRecord { return t.rejected }
+// Unreadable returns the records that sources could not read, except those that were already in Quarantined.
+func (t *Task) Unreadable() []FailedRecord { return t.unreadable }

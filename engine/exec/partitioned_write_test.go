@@ -12,8 +12,8 @@ import (
 	"fletch/engine/batch"
 )
 
-// TestByName compares with a stable sort, in so little memory that records are spilled, and in plenty.
-func TestByName(t *testing.T) {
+// TestGroupByDirectory compares with a stable sort, in so little memory that records are spilled, and in plenty.
+func TestGroupByDirectory(t *testing.T) {
 	spilled := 0
 	checkThird(t, func(rt *rapid.T) {
 		d := draw(rt, 800<<10)
@@ -45,7 +45,7 @@ func byNameAll(t *testing.T, task *Task, records []batch.KV[string, string], ste
 	codec := codecOf[batch.KV[string, string]](nil)
 	src := &recordsSource[batch.KV[string, string]]{arriving(task), codec, records, step}
 	decoder := codec.NewDecoder()
-	err = ByName(task, 0, src, codec.Schema(), codec.Rows(), func(rec arrow.Record) error {
+	err = GroupByDirectory(task, 0, src, codec.Schema(), codec.Rows(), func(rec arrow.Record) error {
 		if err := decoder.Reset(rec); err != nil {
 			return err
 		}
@@ -62,8 +62,8 @@ func byNameAll(t *testing.T, task *Task, records []batch.KV[string, string], ste
 	return got, err
 }
 
-// TestByNameSpillFailures makes each call of the spill fail in turn.
-func TestByNameSpillFailures(t *testing.T) {
+// TestGroupByDirectorySpillFailures makes each call of the spill fail in turn.
+func TestGroupByDirectorySpillFailures(t *testing.T) {
 	records := pairsOf(rand.New(rand.NewPCG(1, 2)), texts, 30_000, 5)
 	for at := 1; ; at++ {
 		spill := &MemorySpill{FailAt: at}

@@ -25,7 +25,7 @@ func FuzzFields(f *testing.F) {
 				want, wantRows = append(want, word), append(wantRows, row)
 			}
 		}
-		s := &splitter{out: func(words []string, rows []int) bool {
+		s := &wordSplitter{out: func(words []string, rows []int) bool {
 			if len(words) == 0 || len(words) > vectorRows {
 				t.Fatalf("a vector of %d words", len(words))
 			}

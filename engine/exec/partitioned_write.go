@@ -1,0 +1,289 @@
+package exec
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/engine/batch"
+	"fletch/engine/batch/gather"
+	"fletch/engine/plan"
+	"fletch/fault"
+)
+
+// WriteBatches returns the stream that writes the batches of GroupByDirectory to the port of a node.
+func WriteBatches(t *Task, node int, port Port) Stream {
+	return Stream{Consume: func(rec arrow.Record) error {
+		t.metrics.RowsOut += rec.NumRows()
+		t.enterMany(node)
+		return t.named(port.Write(rec, nil))
+	}}
+}
+
+// GroupByDirectory groups the rows of a partitioned write (sink.By). The first column of each batch from src is the name of the row's output
+// directory. It calls out with batches that each belong to one directory: directories in increasing order, and their rows in input order.
+// Rows are never decoded. What does not fit in the task's share of memory is spilled.
+func GroupByDirectory(t *Task, node int, src Source, schema *arrow.Schema, rows *batch.RowCodec, out func(arrow.Record) error) error {
+	builder, err := gather.NewBuilder(schema)
+	if err != nil {
+		return err
+	}
+	s := &directorySorter{task: t, schema: schema, numbers: map[string]uint32{}, builder: builder, runs: runList{task: t, node: node, rows: rows}}
+	defer s.release()
+	for {
+		rec, err := t.next(src)
+		if err == io.EOF { //nolint:errorlint // see vectors
+			break
+		}
+		if err == nil {
+			t.countRows(int(rec.NumRows()))
+			err = s.add(rec)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	if len(s.runs.all) == 0 {
+		return s.each(out)
+	}
+	if err := s.spill(); err != nil {
+		return err
+	}
+	return s.readAll(out)
+}
+
+// directorySorter buffers batches and returns their rows ordered by directory.
+type directorySorter struct {
+	task    *Task
+	schema  *arrow.Schema
+	numbers map[string]uint32 // the number of each directory name
+	batches []directoryBatch
+	held    int64
+	builder *gather.Builder // of the batch that is written next
+	runs    runList         // spilled, each in the order of the names
+}
+
+// directoryBatch is a batch with its rows grouped by directory number. Directories first seen in later batches have no group.
+type directoryBatch struct {
+	arrow.Record
+	source *gather.Source
+	rows   gather.Selection
+	names  uint32 // directories seen up to and including this batch
+}
+
+// add reserves memory for a batch and takes ownership of it.
+func (s *directorySorter) add(rec arrow.Record) error {
+	const rowBytes = 4 // in a Selection
+	bytes := batch.SizeOf(rec) + rowBytes*(rec.NumRows()+int64(len(s.numbers))) + groupBatchBytes*(1+rec.NumCols())
+	for {
+		granted, err := s.task.grant(bytes, s.held)
+		if err != nil {
+			rec.Release()
+			return err
+		}
+		if granted {
+			break
+		}
+		if err := s.spill(); err != nil {
+			rec.Release()
+			return err
+		}
+	}
+	s.held += bytes
+	s.batches = append(s.batches, directoryBatch{Record: rec, source: gather.NewSource(s.schema)})
+	b := &s.batches[len(s.batches)-1]
+	numbers, err := s.number(rec.Column(0).(*array.String))
+	if err != nil {
+		return err
+	}
+	b.names = uint32(len(s.numbers))
+	return errors.Join(b.source.Reset(rec), b.rows.Group(numbers, len(s.numbers)))
+}
+
+// number returns the directory number of each row.
+func (s *directorySorter) number(names *array.String) ([]uint32, error) {
+	numbers := make([]uint32, names.Len())
+	for i := range numbers {
+		s.task.pause()
+		if i > 0 && names.Value(i) == names.Value(i-1) {
+			numbers[i] = numbers[i-1]
+			continue
+		}
+		number, known := s.numbers[names.Value(i)]
+		if !known {
+			if len(s.numbers) == plan.MaxFiles {
+				return nil, s.task.named(fault.WithClass(fault.Permanent, fmt.Errorf(
+					"partition %d has records for more than %d directories: write by columns with fewer values", s.task.Ordinal, plan.MaxFiles)))
+			}
+			number = uint32(len(s.numbers))
+			s.numbers[strings.Clone(names.Value(i))] = number
+		}
+		numbers[i] = number
+	}
+	return numbers, nil
+}
+
+// each calls out with the rows in memory, and releases them.
+func (s *directorySorter) each(out func(arrow.Record) error) error {
+	names := make([]string, 0, len(s.numbers))
+	for name := range s.numbers {
+		names = append(names, name)
+	}
+	slices.Sort(names)
+	for _, name := range names {
+		if err := s.rowsOf(s.numbers[name], out); err != nil {
+			return err
+		}
+	}
+	s.reset()
+	return nil
+}
+
+// rowsOf calls out with the rows of one directory.
+func (s *directorySorter) rowsOf(number uint32, out func(arrow.Record) error) error {
+	for i := range s.batches {
+		s.task.advance()
+		b := &s.batches[i]
+		if number >= b.names {
+			continue
+		}
+		rows := b.rows.Rows(int(number))
+		if len(rows) == 0 {
+			continue
+		}
+		if s.builder.Rows() == 0 && int64(len(rows)) == b.NumRows() { // there is nothing to select
+			if err := out(b.Record); err != nil {
+				return err
+			}
+			continue
+		}
+		s.builder.Append(b.source, rows)
+		if s.builder.Bytes() >= batchBytes {
+			if err := s.flush(out); err != nil {
+				return err
+			}
+		}
+	}
+	return s.flush(out)
+}
+
+func (s *directorySorter) flush(out func(arrow.Record) error) error {
+	if s.builder.Rows() == 0 {
+		return nil
+	}
+	rec := s.builder.Record()
+	err := out(rec)
+	rec.Release()
+	s.builder.Reset()
+	return err
+}
+
+// reset releases the batches in memory.
+func (s *directorySorter) reset() {
+	for i := range s.batches {
+		s.batches[i].Release()
+	}
+	s.task.Share.Give(s.held)
+	s.batches, s.held = nil, 0
+	clear(s.numbers)
+}
+
+// spill writes the rows in memory as a run.
+func (s *directorySorter) spill() error {
+	run, err := s.write(s.each)
+	if err == nil {
+		s.runs.all = append(s.runs.all, run)
+	}
+	return err
+}
+
+func (s *directorySorter) write(batches func(out func(arrow.Record) error) error) (Run, error) {
+	w, err := s.task.Spill.Create(s.schema)
+	if err != nil {
+		return nil, err
+	}
+	if err := batches(w.Write); err != nil {
+		return nil, err
+	}
+	return w.Close()
+}
+
+// readAll calls out with all that was spilled. If memory is short, it makes fewer runs first.
+func (s *directorySorter) readAll(out func(arrow.Record) error) error {
+	read := s.runs.reading()
+	if err := s.task.awaitReading(&read); err != nil {
+		return err
+	}
+	defer func() { s.task.Share.Give(read.bytes()) }()
+	err := s.runs.mergeTo(&read, func(some []Run) (Run, error) {
+		return s.write(func(out func(arrow.Record) error) error { return s.merge(some, out) })
+	})
+	if err != nil {
+		return err
+	}
+	return s.merge(s.runs.all, out)
+}
+
+// merge calls out with the batches of runs, ordered by directory. Within a directory, earlier runs come first.
+func (s *directorySorter) merge(runs []Run, out func(arrow.Record) error) error {
+	sources, err := openSources(runs)
+	if err != nil {
+		return err
+	}
+	next := make([]arrow.Record, len(sources)) // nil after the last one
+	defer func() {
+		for i, src := range sources {
+			if next[i] != nil {
+				next[i].Release()
+			}
+			src.Close() //nolint:errcheck // everything that was wanted of it has been read
+		}
+	}()
+	for i, src := range sources {
+		if next[i], err = nextOrNil(src); err != nil {
+			return err
+		}
+	}
+	for {
+		s.task.advance()
+		first := -1
+		for i, rec := range next {
+			if rec != nil && (first < 0 || directoryOf(rec) < directoryOf(next[first])) {
+				first = i
+			}
+		}
+		if first < 0 {
+			return nil
+		}
+		err := out(next[first])
+		next[first].Release()
+		if next[first] = nil; err == nil {
+			next[first], err = nextOrNil(sources[first])
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// nextOrNil returns the next batch of a run, and nil after the last one.
+func nextOrNil(src Source) (arrow.Record, error) {
+	rec, err := src.Next()
+	if err == io.EOF { //nolint:errorlint // see runSource
+		return nil, nil
+	}
+	return rec, err
+}
+
+// directoryOf returns the directory of a batch whose rows all have the same one.
+func directoryOf(rec arrow.Record) string { return rec.Column(0).(*array.String).Value(0) }
+
+func (s *directorySorter) release() {
+	s.reset()
+	s.runs.drop()
+}
