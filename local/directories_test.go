@@ -92,26 +92,27 @@ func TestDirectoriesRefuse(t *testing.T) {
 	for name, test := range map[string]struct {
 		write func(j *engine.Job, dir string, by sink.Option)
 		by    string
+		class fault.Class
 		want  string
 	}{
 		"no such column": {func(j *engine.Job, dir string, by sink.Option) {
 			csvio.WriteWith(engine.FromSlice(j, []visit{{}}), dir, by)
-		}, "land", `no column "land" for By: records of type local_test.visit have the columns ["country" "Page" "Year"]`},
+		}, "land", fault.Permanent, `no column "land" for By: records of type local_test.visit have the columns ["country" "Page" "Year"]`},
 		"a float": {func(j *engine.Job, dir string, by sink.Option) {
 			csvio.WriteWith(engine.FromSlice(j, []odd{{}}), dir, by)
-		}, "F", "use a string, a whole number or a bool"},
+		}, "F", fault.Permanent, "use a string, a whole number or a bool"},
 		"lines": {func(j *engine.Job, dir string, by sink.Option) {
 			textio.WriteWith(engine.FromSlice(j, []string{"a"}), dir, by)
-		}, "value", `no column "value" for By: records of type string have the columns []`},
+		}, "value", fault.Permanent, `no column "value" for By: records of type string have the columns []`},
 		"a long value": {func(j *engine.Job, dir string, by sink.Option) {
 			csvio.WriteWith(engine.FromSlice(j, []odd{{Name: strings.Repeat("é", 150)}}), dir, by)
-		}, "Name", "the name of its directory 305 bytes long, more than 255"},
+		}, "Name", fault.User, "the name of its directory 305 bytes long, more than 255"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			job, out := engine.NewJob("refused"), filepath.Join(t.TempDir(), "out")
 			test.write(job, out, sink.By(test.by))
 			_, err := local.Run(t.Context(), job, local.Config{})
-			faulttest.Want(t, err, fault.ClassOf(err), test.want)
+			faulttest.Want(t, err, test.class, test.want)
 			if left := files(t, filepath.Dir(out)); len(left) > 0 {
 				t.Errorf("left are %d files", len(left))
 			}

@@ -128,6 +128,6 @@ func TestFileSizeRefuses(t *testing.T) {
 	for _, size := range []int64{0, -1} {
 		job := engine.NewJob("refused")
 		textio.WriteWith(engine.FromSlice(job, []string{"a"}), t.TempDir()+"/out", sink.FileSize(size))
-		faulttest.Want(t, job.Err(), fault.ClassOf(job.Err()), fmt.Sprintf("sink.FileSize(%d)", size), "128<<20")
+		faulttest.Want(t, job.Err(), fault.Permanent, fmt.Sprintf("sink.FileSize(%d)", size), "128<<20")
 	}
 }
