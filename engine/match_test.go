@@ -14,6 +14,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/test/seed"
 )
 
 // again calls a job's function as a client does, then as an executor does, and returns what the latter makes of it.
@@ -43,13 +44,11 @@ type everything struct {
 
 // TestMatchRecords makes the records of a slice anew: what is not moved, or the same in another form, is no difference.
 func TestMatchRecords(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
-	calls := 0
+	first, calls := seed.Get(t), 0
 	changing := func(change func(all []everything)) func([]string) (*engine.Job, error) {
 		return func([]string) (*engine.Job, error) {
 			calls++
-			random := rand.New(rand.NewPCG(seed, 0))
+			random := rand.New(rand.NewPCG(first, 0))
 			all := make([]everything, 20_000)
 			for i := range all {
 				at := time.Unix(random.Int64N(1e9), 5)

@@ -104,7 +104,7 @@ func TestCheck(t *testing.T) {
 			})
 		}},
 		{"random key", "KeyBy", func(job *engine.Job) engine.Dataset[int] {
-			salted := engine.KeyBy(engine.Range(job, 0, 100), func(int64) int64 { return rand.Int64() })
+			salted := engine.KeyBy(engine.Range(job, 0, 100), func(int64) int64 { return rand.Int64() }) // any numbers will do, as long as they differ
 			return engine.Map(engine.Count(salted), func(engine.KV[engine.KV[int64, int64], int64]) int { return 1 })
 		}},
 		{"counts in a variable", "FlatMap", func(job *engine.Job) engine.Dataset[int] {

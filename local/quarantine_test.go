@@ -19,6 +19,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/textio"
 	"fletch/local"
+	"fletch/test/seed"
 )
 
 // quarantined is a line of a quarantine.
@@ -100,7 +101,7 @@ func badSource(job *engine.Job, r *rand.Rand, n int) stream {
 // input without these records.
 func TestRandomJobsQuarantine(t *testing.T) {
 	const rows = 50_000
-	first := firstSeed(t)
+	first := seed.Get(t)
 	for i := range uint64(*randomJobs) {
 		seed := first + i
 		t.Run(fmt.Sprintf("FLETCH_TEST_SEED=%d", seed), func(t *testing.T) {

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"iter"
 	"math/rand/v2"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -14,6 +13,7 @@ import (
 
 	"fletch/engine"
 	"fletch/local"
+	"fletch/test/seed"
 )
 
 var randomJobs = flag.Int("jobs", 3, "how many random jobs to run")
@@ -266,24 +266,12 @@ func randomJob(seed uint64, rows int) (last stream, path []string) {
 	return s, path
 }
 
-// seed is the seed of the first random job. FLETCH_TEST_SEED sets it.
-func firstSeed(t *testing.T) uint64 {
-	if text := os.Getenv("FLETCH_TEST_SEED"); text != "" {
-		seed, err := strconv.ParseUint(text, 10, 64)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return seed
-	}
-	return rand.Uint64()
-}
-
 // TestRandomJobs runs random jobs with configurations that change where things run, and what is spilled and merged.
 // Each result must contain the records of a naive computation. Where the order is guaranteed, it must equal the first
 // result record by record.
 func TestRandomJobs(t *testing.T) {
 	const rows = 150_000
-	first := firstSeed(t)
+	first := seed.Get(t)
 	for i := range uint64(*randomJobs) {
 		seed := first + i
 		t.Run(fmt.Sprintf("FLETCH_TEST_SEED=%d", seed), func(t *testing.T) {

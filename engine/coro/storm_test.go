@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"fletch/engine/coro"
+	"fletch/test/seed"
 )
 
 // storm does a random number of random things and ends in a random way.
@@ -41,9 +42,9 @@ func storm(c *coro.Coroutine, random *rand.Rand) error {
 				}
 			}
 		case 4:
-			seed := random.Uint64()
+			n := random.Uint64()
 			c.Scheduler().Spawn(coro.Spec{Job: "children", Stage: random.IntN(3)}, func(c *coro.Coroutine) error {
-				if seed%2 == 0 {
+				if n%2 == 0 {
 					return c.Yield()
 				}
 				return nil
@@ -61,16 +62,15 @@ func storm(c *coro.Coroutine, random *rand.Rand) error {
 
 // Coroutines of all kinds, spawned and cancelled from several goroutines, all end, and in a way that was asked for.
 func TestStorm(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	first := seed.Get(t)
 	s := serve(t, coro.Config{Runners: 3, IO: 2, Quantum: 100 * time.Microsecond, BlockedAfter: 200 * time.Microsecond})
 	var spawners sync.WaitGroup
 	for i := range uint64(4) {
 		spawners.Go(func() {
-			random := rand.New(rand.NewPCG(seed, i))
+			random := rand.New(rand.NewPCG(first, i))
 			var all []*coro.Coroutine
 			for n := range 500 {
-				own := rand.New(rand.NewPCG(seed, random.Uint64()))
+				own := rand.New(rand.NewPCG(first, random.Uint64()))
 				spec := coro.Spec{Job: fmt.Sprint(i), Stage: n % 3}
 				all = append(all, s.Spawn(spec, func(c *coro.Coroutine) error { return storm(c, own) }))
 				if random.IntN(4) == 0 {

@@ -149,9 +149,10 @@ func BenchmarkSort(b *testing.B) {
 	if err != nil {
 		b.Fatal(err)
 	}
+	random := rand.New(rand.NewPCG(1, 2))
 	lines := make([]string, 170_000) // 17 MB, as in a partition of a large sort
 	for i := range lines {
-		lines[i] = fmt.Sprintf("%010d%088d", rand.IntN(1e10), i)
+		lines[i] = fmt.Sprintf("%010d%088d", random.IntN(1e10), i)
 	}
 	src := &recordsSource[string]{memory: memory.DefaultAllocator, codec: codec, rows: lines, step: 640}
 	var recs []arrow.Record

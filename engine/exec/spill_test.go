@@ -11,6 +11,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/test/seed"
 )
 
 // operator runs an operator on records that do not fit into its share, and returns the number of keys.
@@ -51,8 +52,8 @@ func operators() map[string]operator {
 func TestSpillFailures(t *testing.T) {
 	for name, op := range operators() {
 		t.Run(name, func(t *testing.T) {
-			// Every third call from a random one on; more runs reach them all.
-			for at := 1 + rand.N(3); ; at += 3 {
+			// Every third call from one that the seed chooses; other seeds reach the rest.
+			for at := 1 + int(seed.Get(t)%3); ; at += 3 {
 				spill := &MemorySpill{FailAt: at}
 				keys := 0
 				err := attemptOf(t, spill, op.share, new(int), func(task *Task) (err error) {

@@ -73,11 +73,12 @@ func sorted(keys [][]byte, rows []Row) []Row {
 }
 
 func BenchmarkSorter(b *testing.B) {
+	random := rand.New(rand.NewPCG(1, 2))
 	for _, n := range []int{10_000, 320_000, 2_000_000} {
 		keys := make([][]byte, n)
 		for i := range keys {
 			for range 12 {
-				keys[i] = append(keys[i], byte(' '+rand.IntN(95)))
+				keys[i] = append(keys[i], byte(' '+random.IntN(95)))
 			}
 		}
 		rows, s := rowsOf(keys)
