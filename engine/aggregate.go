@@ -17,10 +17,10 @@ import (
 // accumulator.
 //
 // Accumulators cross the shuffle, so A must be a type that records can have. Values are folded within each map task, and the accumulators
-// are then merged in the order of the tasks. A field of A with the tag `fletch:"-"` is zero after the shuffle. It can be a cache that Merge
-// and Finish fill again, but the result must not need it.
+// are then merged in the order of the tasks. A field of A with the tag `fletch:"-"` is zero after the shuffle. It may be a cache that Merge
+// and Finish rebuild, but the result must not depend on it.
 //
-// Merge must make of two accumulators what Add makes of the values of both. local.Config.Check tests that.
+// Merging two accumulators must give the same result as adding all their values to one. local.Config.Check tests that.
 type Aggregator[V, A, R any] interface {
 	Add(acc *A, v V)
 	Merge(acc *A, other A)
@@ -31,7 +31,7 @@ type Aggregator[V, A, R any] interface {
 type aggregation[K, V, A, U any] struct {
 	op     string
 	must   string // a requirement on the fold, for the error of a run that checks it
-	wrong  error  // with the accumulator's type, apart from what is wrong with it as a record
+	wrong  error  // why the type can't be an accumulator, although it may be a valid record
 	given  bool   // the user's function is not nil
 	exact  bool   // the fold gives the same result in any order and any grouping
 	fold   exec.Fold[V, A]

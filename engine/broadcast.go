@@ -7,22 +7,22 @@ import (
 	"fletch/engine/plan"
 )
 
-// Broadcast calls f with each record and all records of small, in the order of small's parts, and returns the elements of f's sequences. It
-// is for lookup tables: every task keeps all of small in memory, so the records of the first dataset need not be moved. All calls in a task
-// get the same slice. f must not change it, and may keep its records. Small may be computed from in, which is then read twice.
+// Broadcast calls f with each record of in and with all records of small, in the order of small's parts. It returns everything that f
+// yields. It is for lookup tables: every task keeps all of small in memory, so in is not shuffled. All calls in a task get the same slice.
+// f must not change it, and may keep its records. Small may be computed from in, which is then read twice.
 func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small []B) iter.Seq[U]) Dataset[U] {
 	moved := exchange[B](in.job, small.node, "Broadcast.small", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
 	side := in.job.ops[moved.node]
 	side.Moved = schemaOf(moved.codec)
 	side.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.Spread(t, side.ID, port, moved.codec, partitions)
+		return exec.RoundRobin(t, side.ID, port, moved.codec, partitions)
 	}
 	out := narrow[T, U](in, "Broadcast", plan.KeepsOrder, f != nil, func(t *exec.Task, node int, to exec.Stream) exec.Stream {
 		var all []B
 		known := false
 		whole := func() []B {
 			if !known {
-				all, known = exec.Whole(t, side.ID, moved.codec), true
+				all, known = exec.ReadSideInput(t, side.ID, moved.codec), true
 			}
 			return all
 		}

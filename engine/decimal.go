@@ -2,16 +2,16 @@ package engine
 
 import "fletch/engine/batch/decimal"
 
-// Decimal is an exact number with at most 38 digits, such as an amount of money. P says how many of them follow the point. Give the types that
-// a job needs names of their own:
+// Decimal is an exact number with at most 38 digits, such as an amount of money. P is the number of decimal places. Declare an alias for
+// each type that a job needs:
 //
 //	type Money = engine.Decimal[engine.Places2]
 //
-// Decimals are calculated with by Add, Sub, Neg, Times (a whole number), Mul and Div (a Decimal with any places), and compared by Cmp or ==. A
+// The arithmetic methods are Add, Sub, Neg, Times (by an integer), Mul and Div (by a Decimal with any places). Compare with Cmp or ==. A
 // result with too many digits panics, which fails the job. For all methods, see go doc fletch/engine/batch/decimal.Decimal.
 type Decimal[P Places] = decimal.Decimal[P]
 
-// Places says how many digits of a Decimal follow its point, from 0 to 38. Declare a type for a number of them that is not below:
+// Places is the number of decimal places of a Decimal, from 0 to 38. For a number that this package lacks, declare a type:
 //
 //	type Places5 struct{}
 //
@@ -23,7 +23,7 @@ type (
 	Places0 = decimal.Places0
 	// Places2 is for amounts of money.
 	Places2 = decimal.Places2
-	// Places3 is for currencies with a thousandth, such as dinars.
+	// Places3 is for currencies with three decimal places, such as dinars.
 	Places3 = decimal.Places3
 	// Places4 is for prices and rates.
 	Places4 = decimal.Places4

@@ -9,25 +9,25 @@
 // # Records
 //
 // A Dataset[T] holds records of type T: bool, numbers, Decimal, string, []byte, time.Time, time.Duration, named types of these, arrays,
-// slices and structs of these, Optional and KV. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out. Package batch
-// says how each becomes an Arrow column. After a shuffle, times are in UTC, because the zone of a time.Time is not moved: call t.In(zone)
-// before you ask for its day or hour.
+// slices and structs of these, Optional and KV. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
+// Package batch says how each becomes an Arrow column. After a shuffle, times are in UTC, because the zone of a time.Time is not preserved:
+// call t.In(zone) before you ask for its day or hour.
 //
 // # Functions
 //
-// Functions given to operators run concurrently in different tasks, and one call at a time within a task. What they share must be safe
-// for that. A function may be called for several records before the next function gets the first result. It may keep its arguments, but it
-// must not change the slices in them, nor those in records that it has emitted, because other functions may get the same slices. Clone them
-// first; local.Config.Check finds where that was forgotten. The accumulator of a fold may be changed. A panic fails the job, and the error
+// Functions given to operators run concurrently in different tasks, and one call at a time within a task. What they share must be safe for
+// that. A function may be called for several records before the next function gets the first result. It may keep its arguments, but it must
+// not change the slices in them, nor those in records that it has emitted, because other functions may get the same slices. Clone them
+// first; local.Config.Check finds functions that do not. The accumulator of a fold may be changed. A panic fails the job, and the error
 // names the operator and the record. Use Process for work that can fail.
 //
 // # Order
 //
 // The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are two exceptions: sums of
 // floats may differ in their last bits, and joins promise no order, so sort after a join if the order matters. Keys leave a keyed operator
-// in increasing order within each partition. The keys may come in another order in two cases: if Unordered says so, or if the order makes
-// no difference to what follows, such as a Map and then a Count. SortBy orders all records, partition after partition. Records that SortBy
-// considers equal stay in the order of the input. NaN comes last among floats and equals itself; -0 equals 0.
+// in increasing order within each partition. The keys may come in another order in two cases: with the option Unordered, or if the order
+// can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition after partition. Records that
+// SortBy considers equal stay in the order of the input. NaN comes last among floats and equals itself; -0 equals 0.
 //
 // # Memory
 //
@@ -37,5 +37,5 @@
 //
 // # Mistakes
 //
-// An operator that is used wrongly still returns a dataset. Job.Err reports the mistake with the file and line of the call.
+// A misused operator still returns a dataset. Job.Err reports the mistake with the file and line of the call.
 package engine

@@ -108,8 +108,8 @@ func TestJobWithoutName(t *testing.T) {
 	}
 }
 
-// TestWrongTypeIsToldOnce checks that errors which only follow from a wrong type are left out, and no others.
-func TestWrongTypeIsToldOnce(t *testing.T) {
+// TestWrongTypeIsReportedOnce checks that errors which only follow from a wrong type are left out, and no others.
+func TestWrongTypeIsReportedOnce(t *testing.T) {
 	job := engine.NewJob("test")
 	funcs := engine.Map(engine.Range(job, 0, 1), func(int64) func() { return nil })
 	engine.Count(engine.Filter(funcs, func(func()) bool { return true }))

@@ -22,8 +22,8 @@ type folds struct {
 	rounds        bool        // a sum depends on the order of the values
 }
 
-// foldsOf returns the folds of t. They are compiled for the types of Go, once for all jobs: a value of t has the same memory as one of the type
-// after which t is named.
+// foldsOf returns the folds of t. They are compiled once for all jobs, for Go's basic types: a value of t has the same layout as its
+// underlying type.
 func foldsOf(t reflect.Type) folds {
 	switch t.Kind() {
 	case reflect.Int, reflect.Int64:
@@ -143,7 +143,7 @@ func addFloat[E float32 | float64](f exec.Folding) {
 	}
 }
 
-// tooLarge fails the job, as a wrong sum would look like a right one.
+// tooLarge fails the job on overflow, which would otherwise go unnoticed.
 func tooLarge[E Number](sum, v E) {
 	wider := "engine.Decimal[engine.Places0]"
 	if unsafe.Sizeof(v) < 8 {

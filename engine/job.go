@@ -29,7 +29,7 @@ type Job struct {
 	running   atomic.Int64 // see exec.Operator
 
 	untyped map[int]bool // the nodes whose type is wrong
-	sums    []func()     // each notes the hashes of the records that a source makes
+	sums    []func()     // each stores the hashes of the records that a source generates
 }
 
 // NewJob returns a job without datasets.
@@ -70,7 +70,8 @@ func (j *Job) Graph() (*plan.Graph, error) {
 	return j.graph(), nil
 }
 
-// Submission is Graph for a cluster. It adds what Match compares, and for that reads all records that FromSlice was given.
+// Submission is like Graph, but also includes the hashes that Match compares on a cluster. To compute them, it reads all records passed to
+// FromSlice.
 func (j *Job) Submission() (*plan.Graph, error) {
 	if err := j.Err(); err != nil {
 		return nil, err
@@ -83,8 +84,8 @@ func (j *Job) Submission() (*plan.Graph, error) {
 	return g, nil
 }
 
-// Match checks that the job is the one that was submitted, which another call of its function has described. Numbers such as the seed of a
-// Sample become those of the submission. Any other difference is an error.
+// Match checks that the job matches the submitted graph, which came from another call of the job's function. Numeric arguments, such as the
+// seed of a Sample, are replaced by the submitted ones. Any other difference is an error.
 func (j *Job) Match(submitted *plan.Graph) error {
 	if err := j.Err(); err != nil {
 		return err
@@ -111,11 +112,11 @@ func (j *Job) graph() *plan.Graph {
 	return g
 }
 
-// Program returns the job's code, by node of its graph. Many tasks can run it at once.
+// Program returns the job's executable operators, indexed by node. Many tasks can run it at once.
 func (j *Job) Program() exec.Program { return j.ops }
 
-// Dataset is a collection of records of type T. It is computed when the job runs, and not anew for each operator that reads it. Exceptions
-// are the sample of a SortBy, a Broadcast to itself, and tasks that run again.
+// Dataset is a collection of records of type T. It is computed once when the job runs, however many operators read it. Exceptions are the
+// sample of a SortBy, a Broadcast to itself, and tasks that run again.
 type Dataset[T any] struct {
 	job   *Job
 	node  int

@@ -18,8 +18,8 @@ type Joined[L, R any] struct {
 // itself, -0 equals 0, and two Optionals without a value are equal, while SQL's nulls match nothing.
 //
 // In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are sorted on disk. If
-// one input turns out to be small as a whole, each process makes one table of it, and the other input is not shuffled for the join. A key
-// may have any number of records in both inputs. The result has no defined order, here and in the other joins.
+// one input turns out to be small as a whole, each process builds one hash table from it, and the other input is not shuffled for the join.
+// A key may have any number of records in both inputs. The result of any join has no defined order.
 func Join[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[V, W]]] {
 	return join(left, right, "Join", func(j *exec.Join[K, V, W], out func(KV[K, Joined[V, W]]) bool) {
 		j.Pair = func(k *K, v *V, w *W) bool { return out(Pair(*k, Joined[V, W]{*v, *w})) }
@@ -67,8 +67,8 @@ func AntiJoin[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Data
 	})
 }
 
-// CoGroup calls f with each key that is in either input, together with its values in both, and returns the elements of f's sequences.
-// Values are in the order of the input. An input without the key has no values. The values stream and can be ranged over once.
+// CoGroup calls f with each key that is in either input, together with its values in both, and returns everything that f yields. Values are
+// in the order of the input. An input without the key has no values. The values stream and can be ranged over once.
 func CoGroup[K, V, W, U any](
 	left Dataset[KV[K, V]], right Dataset[KV[K, W]], f func(K, iter.Seq[V], iter.Seq[W]) iter.Seq[U], opts ...Option,
 ) Dataset[U] {

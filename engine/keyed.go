@@ -23,8 +23,8 @@ func Some[T any](v T) Optional[T] { return batch.Some(v) }
 // Option changes a keyed operator.
 type Option func(*plan.Shuffle)
 
-// Unordered says that the keys need not leave a keyed operator in increasing order. They are then in an order without meaning, which is
-// still the same in every run.
+// Unordered says that the keys need not leave a keyed operator in increasing order. Their order is then arbitrary, but the same in every
+// run.
 func Unordered() Option { return func(x *plan.Shuffle) { x.Ordered = false } }
 
 // exchange adds an operator that moves records between tasks. For the order, see narrow.
@@ -69,8 +69,8 @@ func feed[U any](t *exec.Task, node int, elements iter.Seq[U], out func(U) bool)
 	return true
 }
 
-// GroupByKey calls f with each key and its values, in the order of the input, and returns the elements of f's sequences. The values stream
-// and can be ranged over once.
+// GroupByKey calls f with each key and its values, in the order of the input, and returns everything that f yields. The values stream and
+// can be ranged over once.
 func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
 	return groupByKey(in, "GroupByKey", f, opts)
 }

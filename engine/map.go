@@ -20,7 +20,7 @@ func narrow[T, U any](in Dataset[T], name string, order plan.Order, given bool, 
 	return out
 }
 
-// Map returns f of each record.
+// Map applies f to each record and returns the results.
 func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] { return mapTo(in, "Map", f) }
 
 func mapTo[T, U any](in Dataset[T], name string, f func(T) U) Dataset[U] {
@@ -36,8 +36,8 @@ func Filter[T any](in Dataset[T], keep func(T) bool) Dataset[T] {
 	})
 }
 
-// FlatMap returns the elements of f's sequence for each record. Functions of the standard library such as strings.FieldsSeq and
-// slices.Values fit.
+// FlatMap calls f with each record and returns everything that f yields. Functions of the standard library such as strings.FieldsSeq and
+// slices.Values can be passed directly. strings.FieldsSeq itself is a special case: it is recognised and replaced by a faster splitter.
 func FlatMap[T, U any](in Dataset[T], f func(T) iter.Seq[U]) Dataset[U] {
 	return flatMap(in, "FlatMap", f)
 }
@@ -48,7 +48,7 @@ func flatMap[T, U any](in Dataset[T], name string, f func(T) iter.Seq[U]) Datase
 	})
 }
 
-// KeyBy returns each record as the value of its key.
+// KeyBy pairs each record with its key.
 func KeyBy[K, T any](in Dataset[T], key func(T) K) Dataset[KV[K, T]] {
 	if key == nil {
 		return mapTo[T, KV[K, T]](in, "KeyBy", nil)
@@ -80,8 +80,8 @@ func MapBatches[T, U any](in Dataset[T], f func(t *Task, rec arrow.Record) (arro
 	return mapped
 }
 
-// Sample returns each record with the given probability, from 0 to 1. The choice depends on the place of a record in the input. The same
-// seed and input therefore give the same sample, unless the order of the input has no meaning, as after a join.
+// Sample returns each record with the given probability, from 0 to 1. The choice depends on the position of a record in the input. The same
+// seed and input therefore give the same sample, unless the order of the input is undefined, as after a join.
 func Sample[T any](in Dataset[T], fraction float64, seed uint64) Dataset[T] {
 	out := narrow[T, T](in, "Sample", plan.UsesOrder, true, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
 		given := in.job.ops[node].Given // those of the submission

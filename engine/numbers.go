@@ -8,24 +8,24 @@ import (
 	"fletch/engine/exec"
 )
 
-// Number has the numbers of Go.
+// Number is the constraint for Go's integer and floating-point types.
 type Number interface {
 	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64
 }
 
-// Summable is what Sum and Mean add: numbers, durations, and Decimals with the places that this package has. For a Decimal with places of your
-// own, give Reduce its method: Reduce(prices, Price.Add).
+// Summable is the constraint of Sum and Mean: numbers, durations, and Decimals with this package's Places types. For a Decimal with custom
+// places, pass its method to Reduce: Reduce(prices, Price.Add).
 type Summable interface {
 	Number | Decimal[Places0] | Decimal[Places2] | Decimal[Places3] | Decimal[Places4] | Decimal[Places6] | Decimal[Places8]
 }
 
-// Orderable is what Min and Max compare: numbers, strings, times, and the Decimals that Sum adds.
+// Orderable is the constraint of Min and Max: numbers, strings, times, and the Decimals that Sum adds.
 type Orderable interface {
 	cmp.Ordered | time.Time | Decimal[Places0] | Decimal[Places2] | Decimal[Places3] | Decimal[Places4] | Decimal[Places6] | Decimal[Places8]
 }
 
-// Sum returns the sum of each key's values. It fails the job if V can't hold a sum, even one of only some of the values. Map small integers to
-// int64 first, and large ones to Decimal[Places0].
+// Sum returns the sum of each key's values. It fails the job if V overflows, even in a partial sum. Map small integers to int64 first, and
+// large ones to Decimal[Places0].
 func Sum[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
 	f := foldsOf(reflect.TypeFor[V]())
 	return foldValues(in, "Sum", f.sum, !f.rounds, opts)
@@ -49,7 +49,7 @@ func foldValues[K, V any](in Dataset[KV[K, V]], op string, fold exec.Folder, exa
 	}, opts)
 }
 
-// Mean returns the arithmetic mean of each key's values. That of Decimals is a float64, too.
+// Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.
 func Mean[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, float64]] {
 	f := foldsOf(reflect.TypeFor[V]())
 	return aggregatePairs(in, aggregation[K, V, meanSum, KV[K, float64]]{

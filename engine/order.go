@@ -90,14 +90,14 @@ func TopN[T any](in Dataset[T], n int, orders ...Order[T]) Dataset[T] {
 	return op
 }
 
-// Repartition deals the records out to n partitions in turn. Each partition is a separate task downstream, however small it is. Use this if
-// single records take long to process. An output that is written there has n parts.
+// Repartition distributes the records over n partitions, round-robin. Each partition is a separate task downstream, however small it is.
+// Use this if single records take long to process. An output written from these partitions has n parts.
 func Repartition[T any](in Dataset[T], n int) Dataset[T] {
 	op := exchange[T](in.job, in.node, "Repartition", plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRow, Partitions: n}, nil)
 	j, node := in.job, op.node
 	j.require(node, n >= 1, "the number of partitions, %d, is below 1", n)
 	j.ops[node].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.Spread(t, node, port, in.codec, partitions)
+		return exec.RoundRobin(t, node, port, in.codec, partitions)
 	}
 	j.ops[node].Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.Pull(t, src, in.codec, to)

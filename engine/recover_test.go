@@ -81,8 +81,8 @@ func TestRecoverHidesNothing(t *testing.T) {
 	}
 }
 
-// TestDeafFunctions hand on more than is wanted. It is dropped.
-func TestDeafFunctions(t *testing.T) {
+// TestFunctionsThatIgnoreStop hand on more than is wanted. It is dropped.
+func TestFunctionsThatIgnoreStop(t *testing.T) {
 	first := func(in engine.Dataset[int64]) []int64 {
 		return collect(t, engine.TopN(in, 0, engine.Asc(func(n int64) int64 {
 			if n > 0 {
@@ -130,9 +130,9 @@ func TestRecoverAndGoOn(t *testing.T) {
 	}
 }
 
-// TestCalledFromElsewhere calls back while the consumer works, as other goroutines do, and after the function has returned. The record is
+// TestCalledFromAnotherGoroutine calls back while the consumer works, as other goroutines do, and after the function has returned. The record is
 // lost, so the job must fail, at the last record as well.
-func TestCalledFromElsewhere(t *testing.T) {
+func TestCalledFromAnotherGoroutine(t *testing.T) {
 	process := func(in engine.Dataset[int64], keep func(func(int64))) engine.Dataset[int64] {
 		return engine.Process(in, func(_ *engine.Task, n int64, emit func(int64)) error {
 			keep(emit)

@@ -14,7 +14,7 @@ import (
 // Writer encodes the batches of one part of a sink; see exec.Writer.
 type Writer = exec.Writer
 
-// Sink says how records of type T are written. A format, or a user with a new format, passes it to To.
+// Sink describes how records of type T are written. A format, or a user with a new format, passes it to To.
 type Sink[T any] struct {
 	// Op is the name in plans and messages, such as "csvio.Write".
 	Op string
@@ -28,8 +28,8 @@ type Sink[T any] struct {
 }
 
 // To writes a dataset to a sink. A job can have several sinks. They are published one after another when all of the job's work is done,
-// each of them completely. If one can't be published, because another file has taken its name, the job fails, and the sinks that were
-// published before it stay.
+// each atomically. If one can't be published, because another file has taken its name, the job fails, and the sinks that were published
+// before it stay.
 func To[T any](in Dataset[T], sink Sink[T]) {
 	if len(sink.Location.By) > 0 {
 		toDirectories(in, sink)
@@ -58,8 +58,8 @@ func to[T any](in Dataset[T], sink Sink[T]) *exec.Operator {
 	return op
 }
 
-// Only returns a job that computes one dataset and writes it to sink. It does not have the other sinks of the dataset's job. That job does
-// not change.
+// Only returns a job that computes one dataset and writes it to sink. The new job omits the other sinks of the dataset's job, which is not
+// modified.
 func Only[T any](in Dataset[T], sink Sink[T]) *Job {
 	if in.job == nil {
 		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset", sink.Op, caller()))

@@ -14,14 +14,14 @@ import (
 	"fletch/engine/plan"
 )
 
-// Reader yields the batches of one split of a source. exec.Source says who owns them.
+// Reader yields the batches of one split of a source. See exec.Source for their ownership.
 type Reader = exec.Source
 
-// Source says how records of type T are read. A format, or a user with a new source, passes it to From.
+// Source describes how records of type T are read. A format, or a user with a new source, passes it to From.
 type Source[T any] struct {
 	// Op is the name in plans and messages, such as "textio.Read".
 	Op string
-	// Input says what is read: files, which the engine lists and cuts into splits, or a number of items.
+	// Input describes what is read: files, which the engine lists and cuts into splits, or a number of items.
 	Input plan.Input
 	// Open opens one split. The batches have the schema of T's codec: see batch.CodecOf.
 	Open func(t *Task, split plan.Split) (Reader, error)
@@ -57,7 +57,7 @@ func From[T any](job *Job, src Source[T]) Dataset[T] {
 // submitted one. Another order is accepted only if the slice is so small that one task reads it.
 func FromSlice[T any](job *Job, records []T) Dataset[T] {
 	size := int64(unsafe.Sizeof(*new(T)))
-	out := made(job, "FromSlice", int64(len(records)), max(size, 1), func(dst []T, first int64) { copy(dst, records[first:]) })
+	out := generated(job, "FromSlice", int64(len(records)), max(size, 1), func(dst []T, first int64) { copy(dst, records[first:]) })
 	job.sums = append(job.sums, func() { job.ops[out.node].Given = hashRecords(records) })
 	return out
 }
@@ -82,7 +82,7 @@ func hashRecords[T any](records []T) []uint64 {
 
 // Range returns the integers from the first argument up to the second, which is not included: Range(job, 0, 3) has 0, 1 and 2.
 func Range(job *Job, from, to int64) Dataset[int64] {
-	out := made(job, "Range", max(to-from, 0), 8, func(dst []int64, first int64) {
+	out := generated(job, "Range", max(to-from, 0), 8, func(dst []int64, first int64) {
 		for i := range dst {
 			dst[i] = from + first + int64(i)
 		}
@@ -92,8 +92,8 @@ func Range(job *Job, from, to int64) Dataset[int64] {
 	return out
 }
 
-// made returns a dataset of n records of about size bytes. The function fill makes them from their numbers.
-func made[T any](job *Job, op string, n, size int64, fill func(dst []T, first int64)) Dataset[T] {
+// generated returns a dataset of n records of about size bytes. The function fill makes them from their numbers.
+func generated[T any](job *Job, op string, n, size int64, fill func(dst []T, first int64)) Dataset[T] {
 	var out Dataset[T]
 	out = From(job, Source[T]{Op: op, Input: plan.Input{Items: n, ItemBytes: size}, Open: func(t *Task, split plan.Split) (Reader, error) {
 		return &items[T]{builder: out.codec.NewBuilder(t.Allocator()), next: split.First, end: split.First + split.Count, fill: fill}, nil

@@ -10,8 +10,8 @@ import (
 	"fletch/engine/exec"
 )
 
-// Task gives a function access to the attempt that runs it. Functions that can fail, count or log get it. It is valid until the function
-// returns, and only for the function's goroutine.
+// Task gives a function access to the attempt that runs it. It is passed to functions that can fail, count or log. It is valid until the
+// function returns, and only for the function's goroutine.
 type Task struct {
 	task *exec.Task
 	op   *exec.Operator
@@ -22,8 +22,8 @@ func taskOf(t *exec.Task, op *exec.Operator) *Task { return &Task{t, op} }
 // Context ends when the attempt is cancelled. Pass it to calls that wait.
 func (t *Task) Context() context.Context { return t.task.Context }
 
-// Add adds n to a counter of the job. The summary shows the totals, without attempts whose results were not used. Counters must be few: the
-// attempt fails if there are more than a thousand names, or if a name is longer than 256 bytes.
+// Add adds n to a counter of the job. The summary shows the totals, without attempts whose results were not used. The number of counters is
+// limited: the attempt fails if there are more than a thousand names, or if a name is longer than 256 bytes.
 func (t *Task) Add(counter string, n int64) { t.task.Count(counter, n) }
 
 // Logger logs for the attempt and adds the operator's name.
@@ -40,17 +40,17 @@ func (t *Task) Coroutine() *coro.Coroutine { return t.task.Coroutine }
 // Allocator allocates batches within the job's memory budget.
 func (t *Task) Allocator() memory.Allocator { return t.task.Memory }
 
-// Hold takes n bytes of the task's share of memory for the buffers of a source, and waits for them. It fails if the task can never have
-// that many. When the task ends, it returns what is left.
+// Hold reserves n bytes of the task's memory for a source's buffers, and waits until they are available. It fails if the task can never get
+// that many. Bytes that are still held when the task ends are released.
 func (t *Task) Hold(n int64) error { return t.task.Hold(n) }
 
-// TryHold takes n bytes if they are available at once. Unlike Hold, it may be called from any goroutine, as may Drop and Alive.
+// TryHold reserves n bytes if they are available at once. Unlike Hold, it may be called from any goroutine, as may Drop and Alive.
 func (t *Task) TryHold(n int64) bool { return t.task.TryHold(n) }
 
-// Drop gives back n bytes that Hold or TryHold has taken.
+// Drop releases n bytes that Hold or TryHold reserved.
 func (t *Task) Drop(n int64) { t.task.Drop(n) }
 
-// Alive reports progress in long work that yields no record. A task without progress is taken for stuck.
+// Alive reports progress in long work that yields no record. A task without progress is considered stuck.
 func (t *Task) Alive() { t.task.Alive() }
 
 // Reject asks to quarantine a record that a source can't read, given its position, its bytes and the reason. If aside is true, the record
@@ -59,8 +59,8 @@ func (t *Task) Reject(file string, offset int64, record []byte, why error) (asid
 	return t.task.Quarantine(file, offset, record, why)
 }
 
-// Sampled reports whether the task reads its source for an estimate, such as where to cut a sort into partitions. The source may then guess
-// where it would otherwise have to be sure.
+// Sampled reports whether the task reads only a sample of its source, for an estimate such as the partition bounds of a sort. The source
+// may then guess where it would otherwise have to be exact.
 func (t *Task) Sampled() bool { return t.task.Sampled }
 
 // MaxLine is the length in bytes of the longest line of text that is accepted.

@@ -18,14 +18,12 @@ import (
 type Config struct {
 	// Parallelism is how many tasks use a core at a time. Default: the number of cores.
 	Parallelism int
-	// Partitions is the number of hash partitions where an operator names none. Default: it depends on the input's
-	// size.
+	// Partitions is the number of hash partitions of operators that do not set one. Default: it depends on the input's size.
 	Partitions int
-	// MemoryBytes is the memory that the engine tries to stay within. Half of it is for the tasks' data, and a fifth
-	// for blocks, but at most 32 MiB. The rest of them goes to disk. Fewer tasks run at a time if each would have less
-	// than 16 MiB. Main makes MemoryBytes the garbage collector's limit for the whole process. Run leaves that to its caller
-	// (see debug.SetMemoryLimit). Jobs that run at the same time each have their own budget. Default: half of the
-	// machine's memory, or of the cgroup's limit.
+	// MemoryBytes is the memory that the engine tries to stay within. Task memory gets 50% of it. Shuffle blocks get 20%, at most 32 MiB;
+	// further blocks go to disk. Fewer tasks run at a time if each would have less than 16 MiB. Main makes MemoryBytes the garbage
+	// collector's limit for the whole process. Run leaves that to its caller (see debug.SetMemoryLimit). Jobs that run at the same time
+	// each have their own budget. Default: half of the machine's memory, or of the cgroup's limit.
 	MemoryBytes int64
 	// TempDir is the directory for intermediate data that does not fit into memory. Default: TMPDIR or /tmp. If TMPDIR
 	// is not set and /tmp is kept in memory, it is /var/tmp.
@@ -36,16 +34,15 @@ type Config struct {
 	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output, but
 	// Collect does not return them. Default: 0.
 	MaxFailedRecords int
-	// Overwrite replaces outputs that exist. A sink that appends still does. Default: the job fails if an output exists.
+	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
-	// Check finds mistakes that may not show before a job grows: functions that change slices which others read as
-	// well, such as those of a record that two operators get; functions of Map, KeyBy, Filter and FlatMap that return
-	// something else when they are called again for the same record; and folds of Reduce and Aggregate whose results
-	// depend on which task folds which values. The job then fails, and the error names the operator. Check makes a job
-	// many times slower, so it is meant for tests.
+	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
+	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
+	// record; and folds of Reduce and Aggregate whose results depend on which task folds which values. The job then fails, and the error
+	// names the operator. Check makes a job many times slower, so it is meant for tests.
 	Check bool
-	// Journal is a file that gets a line for whatever happens to the job, and for what it logs. It is replaced if it exists. fletch job report
-	// makes a page of it. Default: none.
+	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
+	// job report turns it into an HTML page. Default: none.
 	Journal string
 	// Explain prints the plan instead of running the job. Only Main uses it.
 	Explain bool

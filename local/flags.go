@@ -19,8 +19,8 @@ func Parse(flags *flag.FlagSet, args []string) error {
 	return nil
 }
 
-// misplaced adds advice to an error about an unknown flag if the flag is a setting of Fletch.
-func misplaced(err error, launched bool) error {
+// withFlagHint adds advice to an error about an unknown flag if the flag is a setting of Fletch.
+func withFlagHint(err error, launched bool) error {
 	name := spelling.UnknownFlag(err)
 	for i := range Settings {
 		s := &Settings[i]

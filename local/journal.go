@@ -26,7 +26,7 @@ type journalFile struct {
 	}
 }
 
-// openJournal opens the journal, and lets it have what is logged. It returns nil if there is none.
+// openJournal opens the journal, and copies the log to it. It returns nil if there is none.
 func (p *prepared) openJournal() (*journalFile, error) {
 	if p.config.Journal == "" {
 		return nil, nil
@@ -41,8 +41,8 @@ func (p *prepared) openJournal() (*journalFile, error) {
 	return f, nil
 }
 
-// watch writes down what happens to the job of a loop.
-func (f *journalFile) watch(l *loop) {
+// record writes the events of a loop's job.
+func (f *journalFile) record(l *loop) {
 	f.writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
 	l.machine.Observe(func(c state.Command, changes []state.Change, err error) {
 		f.mu.Lock()
@@ -72,7 +72,7 @@ func (f *journalFile) close() error {
 		f.mu.err = os.ErrClosed
 		return fmt.Errorf("the job is done, but its journal is not complete: %w", err)
 	}
-	f.mu.err = os.ErrClosed // functions that were left behind may still log
+	f.mu.err = os.ErrClosed // abandoned functions may still log
 	return nil
 }
 

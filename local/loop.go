@@ -32,14 +32,14 @@ type loop struct {
 	outputs       map[int]storage.Output
 	scheduler     *coro.Scheduler
 	attempts      *attempt.Job
-	watch         func(report.Job)
+	onProgress    func(report.Job)
 	started       time.Time
 	startedCPU    time.Duration
 
 	number  uint64 // of the next attempt
 	running map[state.AttemptID]*attempt.Running
 	reads   map[state.AttemptID]attempt.Spec // of the running attempts
-	freeing sync.WaitGroup                   // gives back the space of what has been read for the last time
+	freeing sync.WaitGroup                   // frees the space of what has been read for the last time
 	ended   chan ended                       // capacity for every running attempt; never closed
 	causes  map[state.AttemptID]error        // of the failed attempts
 	journal *journalFile                     // nil if there is none
@@ -57,14 +57,14 @@ type ended struct {
 }
 
 const (
-	// worker is the name of the only one.
+	// worker is the name of the only worker.
 	worker = "local"
 	// maxStoring is how many attempts may wait for their parts to be stored without taking a slot. With small parts and a distant
 	// store, that takes several times as long as writing them.
 	maxStoring = 16
 
-	watchEvery = 100 * time.Millisecond
-	// unwindWait is how long a cancelled attempt may take to end before it is left behind.
+	progressEvery = 100 * time.Millisecond
+	// unwindWait is how long a cancelled attempt may take to end before it is abandoned.
 	unwindWait = 2 * time.Second
 )
 
@@ -73,7 +73,7 @@ func (l *loop) loop(ctx context.Context) error {
 		ID: l.id, Graph: l.graph, Splits: l.splits, At: time.Now(), Lookups: true,
 		Settings: state.Settings{Partitions: l.config.Partitions, MaxUser: 1, MaxFailedRecords: l.config.MaxFailedRecords},
 	})
-	ticks := time.NewTicker(watchEvery)
+	ticks := time.NewTicker(progressEvery)
 	defer ticks.Stop()
 	cancelled := ctx.Done()
 	for err == nil && !l.job().Status.Ended() {
@@ -201,16 +201,16 @@ func (l *loop) end(e ended) error {
 		if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
 			l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
 		}
-		return refused(l.apply(l.failure(e)))
+		return ignoreStale(l.apply(l.failure(e)))
 	}
 	err := l.apply(state.Commit{Attempt: e.id, Result: e.result, At: time.Now()})
 	if err == nil {
 		l.free(&spec)
 	}
-	return refused(err)
+	return ignoreStale(err)
 }
 
-// free gives back the space of what a committed attempt has read, if nothing needs it any more.
+// free frees the space of what a committed attempt has read, if nothing needs it any more.
 func (l *loop) free(spec *attempt.Spec) {
 	task := &spec.Task
 	for _, other := range l.reads {
@@ -238,8 +238,8 @@ func (l *loop) temporary(err error) error {
 	return err
 }
 
-// refused drops the error of a command that came too late. That is not a failure of the loop.
-func refused(err error) error {
+// ignoreStale drops the error of a command that came too late. That is not a failure of the loop.
+func ignoreStale(err error) error {
 	if fault.ClassOf(err) == fault.Fenced {
 		return nil
 	}
@@ -271,7 +271,7 @@ func (l *loop) unfinished() (all []state.Ordered) {
 	return all
 }
 
-// unwind cancels the running attempts and waits for them. Those that do not end in time are left behind.
+// unwind cancels the running attempts and waits for them. Those that do not end in time are abandoned.
 func (l *loop) unwind() {
 	for _, r := range l.running {
 		r.Stop(context.Canceled)
@@ -289,7 +289,7 @@ func (l *loop) unwind() {
 }
 
 func (l *loop) show() {
-	if l.watch != nil {
-		l.watch(l.view())
+	if l.onProgress != nil {
+		l.onProgress(l.view())
 	}
 }

@@ -37,7 +37,7 @@ const (
 // error. Ctrl-C cancels the job. A second one stops the process immediately.
 func Main(declare func(args []string) (*engine.Job, error)) { MainWith(declare, os.Args[1:]) }
 
-// MainWith is Main with other arguments than the program's.
+// MainWith is like Main, but uses the given arguments instead of the program's.
 func MainWith(declare func(args []string) (*engine.Job, error), args []string) {
 	status := openStatus()
 	code := mainCode(declare, args, status)
@@ -52,7 +52,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 	result := os.Stdout
 	if err == nil && config.JSON {
-		result, err = resultAlone()
+		result, err = reserveStdout()
 	}
 	if err != nil {
 		printError(os.Stderr, err)
@@ -68,7 +68,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	case errors.Is(err, flag.ErrHelp):
 		return ExitDone
 	case err != nil:
-		printError(os.Stderr, misplaced(err, status.file != nil))
+		printError(os.Stderr, withFlagHint(err, status.file != nil))
 		if class := fault.ClassOf(err); class == fault.User || class == fault.Permanent {
 			return ExitFailed
 		}
@@ -95,9 +95,9 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 }
 
-// resultAlone returns standard output, reserved for the result. Everything else that this process prints there, such as
+// reserveStdout returns standard output, reserved for the result. Everything else that this process prints there, such as
 // the output of the job's functions, goes to standard error from now on.
-func resultAlone() (*os.File, error) {
+func reserveStdout() (*os.File, error) {
 	fd, err := unix.FcntlInt(1, unix.F_DUPFD_CLOEXEC, 3)
 	if err == nil {
 		err = unix.Dup3(2, 1, 0)
@@ -115,7 +115,7 @@ const oneInterrupt = 500 * time.Millisecond
 // interruptible returns a context that ends with the first signal to stop. A later signal ends the process.
 func interruptible(status status) (context.Context, func()) {
 	ctx, cancel := context.WithCancelCause(context.Background())
-	signals := make(chan os.Signal, 2) // closed by no one
+	signals := make(chan os.Signal, 2) // never closed
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
 	if !signal.Ignored(syscall.SIGHUP) { // as it is under nohup
 		signal.Notify(signals, syscall.SIGHUP)
@@ -154,11 +154,11 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	display := report.DisplayOf(os.Stderr)
 	progress := report.NewProgress(os.Stderr, display)
 	config.Log = slog.New(slog.NewTextHandler(progress, nil))
-	watch := func(j report.Job) { progress.Update(time.Now(), j) }
+	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }
 	if config.Quiet {
-		watch = nil
+		onProgress = nil
 	}
-	out, err := run(ctx, job, config, watch)
+	out, err := run(ctx, job, config, onProgress)
 	progress.Done()
 	if err != nil && out.State == "" { // it did not start
 		out.Name, out.State, out.Error = job.Name(), report.Failed, err.Error()
@@ -172,7 +172,7 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	return err
 }
 
-// printError prints an error for people: the message and, for a panic, the lines of the job's code.
+// printError prints an error for the user: the message and, for a panic, the lines of the job's code.
 func printError(w io.Writer, err error) {
 	fmt.Fprintf(w, "error: %s\n", terminal.Lines(err.Error()))
 	if op, ok := errors.AsType[*exec.OperatorError](err); ok {

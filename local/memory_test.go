@@ -137,8 +137,8 @@ func TestDamagedSpill(t *testing.T) {
 	}
 }
 
-// TestSpillIsDamagedForEver checks that the job gives up after a few attempts.
-func TestSpillIsDamagedForEver(t *testing.T) {
+// TestSpillStaysDamaged checks that the job gives up after a few attempts.
+func TestSpillStaysDamaged(t *testing.T) {
 	temp := t.TempDir()
 	job := engine.NewJob("damaged")
 	sorted := engine.SortBy(shuffled(job, 700_000), engine.Asc(func(line string) string { return line }))

@@ -25,9 +25,9 @@ import (
 	"fletch/worker/attempt"
 )
 
-// keptBlockBytes limits the blocks in memory. They stay until their last reader is done, and the collector lets garbage grow with
+// maxBlockBytes limits the blocks in memory. They stay until their last reader is done, and the garbage collector's headroom grows with
 // them. The others go to files, which the kernel caches in memory that it can take back.
-const keptBlockBytes = 32 << 20
+const maxBlockBytes = 32 << 20
 
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If the disk fails while several outputs are published, the earlier ones
@@ -36,8 +36,8 @@ func Run(ctx context.Context, job *engine.Job, config Config) (report.Job, error
 	return run(ctx, job, config, nil)
 }
 
-// run is Run, and calls watch several times a second if it is not nil.
-func run(ctx context.Context, job *engine.Job, config Config, watch func(report.Job)) (report.Job, error) {
+// run is Run, and calls onProgress several times a second if it is not nil.
+func run(ctx context.Context, job *engine.Job, config Config, onProgress func(report.Job)) (report.Job, error) {
 	config, err := config.withDefaults()
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
@@ -46,7 +46,7 @@ func run(ctx context.Context, job *engine.Job, config Config, watch func(report.
 	if err != nil {
 		return report.Job{}, err
 	}
-	return p.run(ctx, watch)
+	return p.run(ctx, onProgress)
 }
 
 // prepared is a job that is planned as far as its graph and inputs allow. Nothing is open yet.
@@ -87,7 +87,7 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, er
 }
 
 // run opens what the job needs, runs the job, and closes everything.
-func (p *prepared) run(ctx context.Context, watch func(report.Job)) (out report.Job, err error) {
+func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out report.Job, err error) {
 	defer func() {
 		if err != nil {
 			out.Error = err.Error()
@@ -103,12 +103,12 @@ func (p *prepared) run(ctx context.Context, watch func(report.Job)) (out report.
 	if err != nil {
 		return report.Job{}, fmt.Errorf("%w: choose another directory for intermediate data (--tmp)", err)
 	}
-	defer func() { p.left(temp, release()) }()
-	store, err := shuffle.NewStore(shuffle.Config{Dir: temp, MemoryBytes: min(attempt.BlockBytes(p.config.MemoryBytes), keptBlockBytes)})
+	defer func() { p.logLeftovers(temp, release()) }()
+	store, err := shuffle.NewStore(shuffle.Config{Dir: temp, MemoryBytes: min(attempt.BlockBytes(p.config.MemoryBytes), maxBlockBytes)})
 	if err != nil {
 		return report.Job{}, err
 	}
-	defer func() { p.left(temp, store.Close()) }()
+	defer func() { p.logLeftovers(temp, store.Close()) }()
 	outputs, err := p.openOutputs()
 	if err != nil {
 		return report.Job{}, err
@@ -131,7 +131,7 @@ func (p *prepared) run(ctx context.Context, watch func(report.Job)) (out report.
 	taskScheduler := schedule.New()
 	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots})
 	l := &loop{
-		prepared: p, machine: state.New(), taskScheduler: taskScheduler, outputs: outputs, scheduler: scheduler, watch: watch, started: started,
+		prepared: p, machine: state.New(), taskScheduler: taskScheduler, outputs: outputs, scheduler: scheduler, onProgress: onProgress, started: started,
 		startedCPU: machine.CPUTime(),
 		attempts: &attempt.Job{
 			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
@@ -147,13 +147,13 @@ func (p *prepared) run(ctx context.Context, watch func(report.Job)) (out report.
 		journal: written,
 	}
 	if written != nil {
-		written.watch(l)
+		written.record(l)
 	}
 	return l.run(ctx)
 }
 
-// left logs what could not be removed of the intermediate data. That does not change the job's result.
-func (p *prepared) left(dir string, err error) {
+// logLeftovers logs intermediate data that could not be removed. That does not change the job's result.
+func (p *prepared) logLeftovers(dir string, err error) {
 	if err != nil {
 		p.config.Log.Warn("could not remove all intermediate data", "dir", dir, "error", err)
 	}

@@ -210,7 +210,7 @@ func TestStuckFunction(t *testing.T) {
 	close(release)
 }
 
-func TestAnyNameWillDo(t *testing.T) {
+func TestAnyJobName(t *testing.T) {
 	for _, name := range []string{"TopCustomers", "日本", "-x", "a b/c", strings.Repeat("Long ", 50)} {
 		if got, err := local.Collect(context.Background(), engine.Range(engine.NewJob(name), 0, 1)); err != nil || len(got) != 1 {
 			t.Errorf("%q: %v, %v", name, got, err)
@@ -264,7 +264,7 @@ func TestConfigIsChecked(t *testing.T) {
 	}
 }
 
-func TestCollectTellsMistakesOnce(t *testing.T) {
+func TestCollectReportsMistakesOnce(t *testing.T) {
 	job := engine.NewJob("wrong")
 	_, err := local.Collect(t.Context(), engine.Map(engine.Range(job, 0, 1), func(int64) *int { return nil }))
 	if err == nil || strings.Count(err.Error(), "not supported") != 1 || !strings.Contains(err.Error(), "Map (local/run_test.go:") {

@@ -11,16 +11,15 @@ import (
 	"fletch/storage"
 )
 
-// StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what its parent process
-// needs to know if the process ends in a way that Main did not choose, such as os.Exit in the job's code. Before the
-// job runs, it writes a line "output" with the quoted path of each output. Just before it exits, it writes a line
-// "ended" with the exit code.
+// StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
+// process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
+// each output. Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
 	Outputs []string // the outputs that the job writes: absolute paths or URLs
-	Ended   bool     // Main chose the end of the process, with Code
+	Ended   bool     // Main ended the process itself, with Code
 	Code    int      // one of the Exit constants
 }
 

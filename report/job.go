@@ -15,7 +15,7 @@ import (
 	"fletch/internal/terminal"
 )
 
-// State says how far a job is.
+// State is the lifecycle state of a job.
 type State string
 
 // The states of a job.
@@ -34,7 +34,7 @@ type Job struct {
 	State           State            `json:"state"`
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`
-	Counters        map[string]int64 `json:"counters"`             // the user's own
+	Counters        map[string]int64 `json:"counters"`             // the user's counters
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
 	Error           string           `json:"error,omitempty"`
@@ -79,7 +79,7 @@ type Output struct {
 	Bytes int64  `json:"bytes"`
 }
 
-// WithLists returns the job with lists that are empty instead of nil, so that they are written as such in JSON, never as null.
+// WithLists returns the job with its nil lists replaced by empty ones, so that JSON never shows them as null.
 func (j Job) WithLists() Job {
 	if j.Stages == nil {
 		j.Stages = []Stage{}

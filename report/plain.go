@@ -16,19 +16,19 @@ const quiet = 5 * time.Second
 // plain shows progress as lines of text: one when a stage starts, one when it ends, and a few in between.
 type plain struct {
 	style   style
-	stages  map[int]*progression
+	stages  map[int]*stageState
 	waiting time.Time // when the last line about a job without a running stage was due
 }
 
-// progression is what plain has printed about a stage.
-type progression struct {
+// stageState is what plain has printed about a stage.
+type stageState struct {
 	meter meter
 	said  time.Time
 	ended bool
 }
 
 func newPlain(d Display) *plain {
-	return &plain{style: newStyle(d), stages: make(map[int]*progression)}
+	return &plain{style: newStyle(d), stages: make(map[int]*stageState)}
 }
 
 func (p *plain) update(now time.Time, j *Job) []byte {
@@ -51,9 +51,9 @@ func (p *plain) done() []byte { return nil }
 func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 	known := p.stages[s.ID]
 	if known == nil {
-		known = &progression{said: now}
+		known = &stageState{said: now}
 		p.stages[s.ID] = known
-		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), several(strconv.Itoa(s.Tasks), "task"))
+		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), plural(strconv.Itoa(s.Tasks), "task"))
 	}
 	known.meter.add(now, s.Metrics.BytesIn)
 	switch ended := s.ended(); {
@@ -69,12 +69,12 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 	known.said, known.ended = now, s.ended()
 }
 
-func (p *plain) facts(s *Stage, known *progression) string {
-	words := []string{several(strconv.Itoa(s.Tasks), "task")}
+func (p *plain) facts(s *Stage, known *stageState) string {
+	words := []string{plural(strconv.Itoa(s.Tasks), "task")}
 	if !s.ended() {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
 	}
-	words = append(words, several(units.Count(s.Metrics.RowsIn), "row"))
+	words = append(words, plural(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {
 		bytes := units.Bytes(read)
 		if s.ExpectedBytes > read && !s.ended() {

@@ -18,7 +18,7 @@ type Progress struct {
 		w      io.Writer
 		view   view
 		line   []byte // an unfinished log line, not shown yet
-		told   *Event // the latest event that was shown, or that existed at the first update; nil before
+		shown  *Event // the latest event that was shown, or that existed at the first update; nil before
 		waits  waits
 		closed bool
 	}
@@ -28,7 +28,7 @@ type Progress struct {
 type waits struct {
 	text  string
 	since time.Time
-	told  bool
+	shown bool
 }
 
 // waitsFor is how long a job has to wait before that is shown. Between stages it always waits for a moment.
@@ -60,25 +60,25 @@ func (p *Progress) Update(now time.Time, j Job) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if !p.mu.closed {
-		p.tellLocked(j.Events)
-		p.tellWaitsLocked(now, j.Waits)
+		p.showEventsLocked(j.Events)
+		p.showWaitsLocked(now, j.Waits)
 		p.writeLocked(p.mu.view.update(now, &j))
 	}
 }
 
-// tellLocked shows events that are new since the previous update as log lines.
-func (p *Progress) tellLocked(events []Event) {
-	told := p.mu.told
+// showEventsLocked shows events that are new since the previous update as log lines.
+func (p *Progress) showEventsLocked(events []Event) {
+	shown := p.mu.shown
 	if len(events) == 0 {
-		p.mu.told = cmp.Or(told, &Event{})
+		p.mu.shown = cmp.Or(shown, &Event{})
 		return
 	}
 	last := events[len(events)-1]
-	p.mu.told = &last
-	if told == nil {
+	p.mu.shown = &last
+	if shown == nil {
 		return
 	}
-	fresh := slices.Index(events, *told) + 1 // all of them if the old one has been forgotten
+	fresh := slices.Index(events, *shown) + 1 // all of them if the old one has been forgotten
 	for _, e := range events[fresh:] {
 		p.writeLocked(p.mu.view.log([]byte(terminal.Line(e.Text) + "\n")))
 	}
@@ -117,14 +117,14 @@ func (p *Progress) Done() {
 	}
 }
 
-// tellWaitsLocked shows once what a job waits for if it can't continue by itself.
-func (p *Progress) tellWaitsLocked(now time.Time, text string) {
+// showWaitsLocked shows once what a job waits for if it can't continue by itself.
+func (p *Progress) showWaitsLocked(now time.Time, text string) {
 	w := &p.mu.waits
 	if text != w.text {
 		*w = waits{text: text, since: now}
 	}
-	if text != "" && !w.told && now.Sub(w.since) >= waitsFor {
-		w.told = true
+	if text != "" && !w.shown && now.Sub(w.since) >= waitsFor {
+		w.shown = true
 		p.writeLocked(p.mu.view.log([]byte("waiting: " + terminal.Line(text) + "\n")))
 	}
 }

@@ -19,8 +19,8 @@ const (
 	minName        = 24
 )
 
-// leastWait is how long the attempts of a stage must have waited for spilled data before the summary shows it.
-const leastWait = 100 * time.Millisecond
+// minWait is how long the attempts of a stage must have waited for spilled data before the summary shows it.
+const minWait = 100 * time.Millisecond
 
 // Summary writes the result of a job: a table of its stages, a line about the whole job, the user's counters, and the
 // outputs.
@@ -33,9 +33,9 @@ func Summary(w io.Writer, j Job) {
 	for i := range j.Stages {
 		fmt.Fprint(w, skew(&j.Stages[i]))
 	}
-	fmt.Fprintf(w, "\n%s\n", whole(&j))
+	fmt.Fprintf(w, "\n%s\n", totals(&j))
 	if j.LeftOut > 0 {
-		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", several(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
+		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}
 	if j.FailedRecords > 0 {
 		fmt.Fprintln(w, quarantined(&j))
@@ -94,7 +94,7 @@ var stageColumns = []struct {
 	}},
 	{"WAITED", func(s *Stage) string {
 		wait := time.Duration(s.Metrics.SpillWaitNanos)
-		if wait < leastWait {
+		if wait < minWait {
 			return ""
 		}
 		return duration(wait.Seconds())
@@ -161,8 +161,8 @@ func skew(s *Stage) string {
 		s.ID, s.Skew.Partition, terminal.Line(operator), units.Bytes(s.Skew.Bytes), float64(s.Skew.Bytes)/float64(max(s.Skew.MeanBytes, 1)))
 }
 
-// whole returns the line about the whole job.
-func whole(j *Job) string {
+// totals returns the line about the whole job.
+func totals(j *Job) string {
 	var words []string
 	switch j.State {
 	case Waiting, Running:
@@ -175,14 +175,14 @@ func whole(j *Job) string {
 	if j.InputBytes > 0 {
 		read := "read " + units.Bytes(j.InputBytes)
 		if j.InputFiles > 0 {
-			read += " from " + several(exact(int64(j.InputFiles)), "file")
+			read += " from " + plural(exact(int64(j.InputFiles)), "file")
 		}
 		words = append(words, read)
 	}
 	if s := speed(j.InputBytes, j.Seconds); s != "" {
 		words = append(words, s)
 		if j.Parallelism > 0 {
-			words = append(words, fmt.Sprintf("%s per core on %s", speed(j.InputBytes, j.Seconds*float64(j.Parallelism)), several(strconv.Itoa(j.Parallelism), "core")))
+			words = append(words, fmt.Sprintf("%s per core on %s", speed(j.InputBytes, j.Seconds*float64(j.Parallelism)), plural(strconv.Itoa(j.Parallelism), "core")))
 		}
 	}
 	if j.CPUSeconds > 0 {
@@ -196,7 +196,7 @@ func whole(j *Job) string {
 
 // quarantined returns the line about records that failed.
 func quarantined(j *Job) string {
-	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", several(exact(j.FailedRecords), "record"))
+	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", plural(exact(j.FailedRecords), "record"))
 	if j.Quarantine != "" {
 		text += ": see " + terminal.Line(j.Quarantine)
 	}
@@ -228,7 +228,7 @@ func counterTable(counters map[string]int64) []*column {
 func outputTable(outputs []Output) []*column {
 	table := []*column{{}, {right: true}, {right: true}, {right: true}}
 	for _, o := range outputs {
-		cells := []string{terminal.Line(o.Path), several(strconv.Itoa(o.Parts), "part"), several(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
+		cells := []string{terminal.Line(o.Path), plural(strconv.Itoa(o.Parts), "part"), plural(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
 		for i, cell := range cells {
 			table[i].cells = append(table[i].cells, cell)
 		}

@@ -51,8 +51,8 @@ func exact(n int64) string {
 	return s
 }
 
-// several returns a number, already formatted, with its noun: 1 task, 12.3 M rows.
-func several(number, noun string) string {
+// plural returns a number, already formatted, with its noun: 1 task, 12.3 M rows.
+func plural(number, noun string) string {
 	if number == "1" {
 		return "1 " + noun
 	}

@@ -7,8 +7,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// buffer is a growing array of E in memory of an Arrow allocator. The method take hands its bytes to an Arrow buffer. After that it starts
-// again, with the same capacity in mind.
+// buffer is a growing array of E in memory of an Arrow allocator. The method take hands its bytes to an Arrow buffer. It then starts again,
+// using the last capacity as a hint.
 type buffer[E any] struct {
 	mem  memory.Allocator
 	raw  []byte // as allocated

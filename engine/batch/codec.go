@@ -19,11 +19,12 @@ var ErrTooLarge = errors.New("a column of one batch would pass 2 GiB")
 // ErrSchema means that a record's columns are not those of the type it is decoded to.
 var ErrSchema = errors.New("the batch has another schema than its type")
 
-// Codec moves records of type T to Arrow columns and back. This type and those made from it only add T to types that are compiled once.
+// Codec moves records of type T to Arrow columns and back. Codec, Builder and Decoder are thin typed wrappers around RowCodec, RowBuilder
+// and RowDecoder, which are not generic.
 type Codec[T any] struct{ rows *RowCodec }
 
-// RowCodec is a Codec for records of any type. It is given the address of the first of a number of records that lie one after another.
-// Code that needs no more than this is compiled once, and not again for each type in each job.
+// RowCodec is a Codec for records of any type. It takes the address of the first of several contiguous records. Code that needs no more
+// than this is compiled once, and not again for each type in each job.
 type RowCodec struct {
 	schema *arrow.Schema
 	fields []field
@@ -104,7 +105,7 @@ func (c *Codec[T]) Schema() *arrow.Schema { return c.rows.schema }
 // Rows returns the codec without the type of its records.
 func (c *Codec[T]) Rows() *RowCodec { return c.rows }
 
-// Schema is that of Codec.
+// Schema is like Codec.Schema.
 func (c *RowCodec) Schema() *arrow.Schema { return c.schema }
 
 // Size returns the bytes of a record in memory, without what it points to.
@@ -125,7 +126,7 @@ func (c *Codec[T]) NewBuilder(mem memory.Allocator) *Builder[T] {
 	return &Builder[T]{c.rows.NewBuilder(mem)}
 }
 
-// NewBuilder is that of Codec.
+// NewBuilder is like Codec.NewBuilder.
 func (c *RowCodec) NewBuilder(mem memory.Allocator) *RowBuilder {
 	b := &RowBuilder{codec: c}
 	for _, f := range c.fields {
@@ -139,7 +140,7 @@ func (b *Builder[T]) Append(rows []T) error {
 	return b.rows.Append(unsafe.Pointer(unsafe.SliceData(rows)), len(rows))
 }
 
-// Append is that of Builder.
+// Append is like Builder.Append.
 func (b *RowBuilder) Append(first unsafe.Pointer, n int) error {
 	if n == 0 {
 		return nil
@@ -156,13 +157,13 @@ func (b *RowBuilder) Append(first unsafe.Pointer, n int) error {
 // Len returns the number of rows collected.
 func (b *Builder[T]) Len() int { return b.rows.rows }
 
-// Len is that of Builder.
+// Len is like Builder.Len.
 func (b *RowBuilder) Len() int { return b.rows }
 
 // Bytes returns the size of the rows collected.
 func (b *Builder[T]) Bytes() int { return b.rows.Bytes() }
 
-// Bytes is that of Builder.
+// Bytes is like Builder.Bytes.
 func (b *RowBuilder) Bytes() (n int) {
 	for _, f := range b.fields {
 		n += f.bytes()
@@ -170,10 +171,10 @@ func (b *RowBuilder) Bytes() (n int) {
 	return n
 }
 
-// Record hands the collected rows over as a record, which the caller releases, and starts again.
+// Record returns the collected rows as a record, which the caller must release, and resets the builder.
 func (b *Builder[T]) Record() arrow.Record { return b.rows.Record() }
 
-// Record is that of Builder.
+// Record is like Builder.Record.
 func (b *RowBuilder) Record() arrow.Record {
 	columns := make([]arrow.Array, len(b.fields))
 	for i, f := range b.fields {
@@ -192,7 +193,7 @@ func (b *RowBuilder) Record() arrow.Record {
 // Release drops what has been collected.
 func (b *Builder[T]) Release() { b.rows.Release() }
 
-// Release is that of Builder.
+// Release is like Builder.Release.
 func (b *RowBuilder) Release() {
 	for _, f := range b.fields {
 		f.release()
@@ -200,7 +201,7 @@ func (b *RowBuilder) Release() {
 	b.rows = 0
 }
 
-// Decoder reads the rows of one record after the other.
+// Decoder decodes the rows of Arrow records, one record at a time.
 type Decoder[T any] struct{ rows *RowDecoder }
 
 // RowDecoder is a Decoder for records of any type: see RowCodec.
@@ -213,7 +214,7 @@ type RowDecoder struct {
 // NewDecoder returns a decoder without a record.
 func (c *Codec[T]) NewDecoder() *Decoder[T] { return &Decoder[T]{c.rows.NewDecoder()} }
 
-// NewDecoder is that of Codec.
+// NewDecoder is like Codec.NewDecoder.
 func (c *RowCodec) NewDecoder() *RowDecoder {
 	d := &RowDecoder{codec: c}
 	for _, f := range c.fields {
@@ -222,11 +223,10 @@ func (c *RowCodec) NewDecoder() *RowDecoder {
 	return d
 }
 
-// Reset points the decoder at rec, which must stay unreleased while rows are read. Strings read from it are views of
-// its buffers.
+// Reset points the decoder at rec, which must not be released while rows are read. Strings read from it are views of its buffers.
 func (d *Decoder[T]) Reset(rec arrow.Record) error { return d.rows.Reset(rec) }
 
-// Reset is that of Decoder.
+// Reset is like Decoder.Reset.
 func (d *RowDecoder) Reset(rec arrow.Record) error {
 	if err := d.codec.check(rec); err != nil {
 		return err
@@ -278,7 +278,7 @@ func checkNulls(column arrow.Array, f arrow.Field, path string) error {
 // Len returns the number of rows of the current record.
 func (d *Decoder[T]) Len() int { return d.rows.rows }
 
-// Len is that of Decoder.
+// Len is like Decoder.Len.
 func (d *RowDecoder) Len() int { return d.rows }
 
 // Read decodes len(rows) rows, beginning at row from.
@@ -286,7 +286,7 @@ func (d *Decoder[T]) Read(rows []T, from int) {
 	d.rows.Read(unsafe.Pointer(unsafe.SliceData(rows)), from, len(rows))
 }
 
-// Read is that of Decoder.
+// Read is like Decoder.Read.
 func (d *RowDecoder) Read(first unsafe.Pointer, from, n int) {
 	if n == 0 {
 		return

@@ -18,7 +18,7 @@ type UnsupportedError struct {
 	Type  reflect.Type // of the record
 	Field string       // the path to the field within the record; empty for the record itself
 	Why   string
-	// Unexported says that the field must be exported or left out.
+	// Unexported is set if the field must be exported or tagged to be skipped.
 	Unexported bool
 }
 

@@ -12,13 +12,13 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
 
-// nullDirectory is the value in the name of a directory with records whose column has none. Hive and Spark treat empty strings so, too.
+// nullDirectory is the value in a directory name that stands for null. Hive and Spark also use it for empty strings.
 const nullDirectory = "__HIVE_DEFAULT_PARTITION__"
 
 // maxName is how long the name of a file or directory can be, in bytes.
 const maxName = 255
 
-// CheckDirectories returns an error unless records of type t can be written to directories by the values of the columns in by.
+// CheckDirectories returns an error unless records of type t can be partitioned into directories by the columns in by.
 func CheckDirectories(t reflect.Type, by []string) error {
 	known := map[string]reflect.Type{}
 	var names []string
@@ -52,7 +52,7 @@ func CheckDirectories(t reflect.Type, by []string) error {
 	return nil
 }
 
-// Directory is where a record is written by the values of some columns, as Hive names it: country=DE/year=2026.
+// Directory is the Hive-style partition directory of a record: country=DE/year=2026.
 type Directory struct {
 	Name string
 	Hash uint64 // of the name
@@ -65,15 +65,15 @@ type Directories struct {
 	key   []byte                // of the last row
 }
 
-// mostKnown is how many directories are known at a time.
-const mostKnown = 10_000
+// maxCached limits the cache of directories.
+const maxCached = 10_000
 
 // NewDirectories returns Directories for the values of the columns in by, which CheckDirectories has accepted.
 func NewDirectories(by []string) *Directories {
 	return &Directories{by: by, known: map[string]*Directory{}}
 }
 
-// Of calls f with the directory of each row. Rows that follow one another with the same values cost little.
+// Of calls f with the directory of each row. Consecutive rows with the same values are cheap.
 func (d *Directories) Of(rec arrow.Record, f func(*Directory)) error {
 	columns := make([]arrow.Array, len(d.by))
 	for i, name := range d.by {
@@ -138,7 +138,7 @@ func (d *Directories) find(columns []arrow.Array, row int) (*Directory, error) {
 			return nil, fmt.Errorf("the column %s has a value that makes the name of its directory %d bytes long, more than %d: %.100q", d.by[i], n, maxName, name[begin:])
 		}
 	}
-	if len(d.known) == mostKnown {
+	if len(d.known) == maxCached {
 		clear(d.known)
 	}
 	found := &Directory{Name: string(name), Hash: HashBytes(name)}
@@ -146,8 +146,8 @@ func (d *Directories) find(columns []arrow.Array, row int) (*Directory, error) {
 	return found, nil
 }
 
-// appendEscaped writes the characters that Hive does not allow in names as % and two digits. So it writes bytes that are not UTF-8, which
-// would not survive in the JSON of _SUCCESS, and a dot at the beginning of a name, which would hide the directory.
+// appendEscaped percent-encodes the characters that Hive does not allow in names. It also encodes bytes that are not UTF-8, which would not
+// survive in the JSON of _SUCCESS, and a dot at the beginning of a name, which would hide the directory.
 func appendEscaped(dst []byte, s string) []byte {
 	for i, r := range s {
 		c := s[i]

@@ -72,8 +72,8 @@ func wordsOfString(s string) Words {
 // strings packs and hashes the strings at base, base+stride, ... A short string becomes its bytes in memory order, followed by zeroes. The
 // last byte is the length plus one, so that no key is all zero, and a key differs from its extension by zero bytes.
 //
-// It loads 16 bytes of each short string and clears those after its end, so that the processor need not guess the length. These bytes may
-// belong to something else, which the race detector and the checks of pointers would report. They exist, as they are in the same page.
+// It loads 16 bytes of each short string and clears those after its end, to avoid a branch on the length. The extra bytes may belong to
+// another object, which the race detector and checkptr would report. They are readable because they are in the same page.
 //
 //go:norace
 //go:nocheckptr

@@ -90,7 +90,7 @@ func (k *Keyer[K]) Append(dst []byte, key *K) []byte {
 // Rows returns the keyer without the type of its keys.
 func (k *Keyer[K]) Rows() *RowKeyer { return &k.encoder }
 
-// Append is that of Keyer.
+// Append is like Keyer.Append.
 func (e *RowKeyer) Append(dst []byte, key unsafe.Pointer) []byte { return e.code.encode(dst, key) }
 
 // AppendPart encodes key at the end of dst so that another key may follow, as in an order by several columns. It may be called
@@ -99,7 +99,7 @@ func (k *Keyer[K]) AppendPart(dst []byte, key *K) []byte {
 	return k.encoder.part.encode(dst, unsafe.Pointer(key))
 }
 
-// Decode returns the key that encoded represents. Its strings are views of encoded, which must not change any more.
+// Decode returns the key that encoded represents. Its strings are views of encoded, which must not be modified afterwards.
 func (k *Keyer[K]) Decode(encoded string) K {
 	if k.encoder.kind == kindString {
 		return *(*K)(unsafe.Pointer(&encoded))
@@ -110,8 +110,7 @@ func (k *Keyer[K]) Decode(encoded string) K {
 	return k.last
 }
 
-// DecodeAll is Decode for several keys. It decodes them to zero values, the first of which is at first and each other one stride bytes after
-// the one before.
+// DecodeAll is Decode for several keys. The destinations are at first, first+stride, and so on, and must be zero.
 func (e *RowKeyer) DecodeAll(encoded []string, first unsafe.Pointer, stride uintptr) {
 	for i, key := range encoded {
 		e.decode(key, unsafe.Add(first, uintptr(i)*stride))
@@ -171,13 +170,12 @@ func (v *Vector) Key(i int) string {
 	return unsafe.String((*byte)(unsafe.Pointer(&w.Lo)), int(w.Hi>>56)-1)
 }
 
-// Normalise fills v with n keys, the first of which is at first and each other one stride bytes after the one before. The contents of v are
-// valid until the next call.
+// Normalise fills v with the n keys at first, first+stride, and so on. The contents of v are valid until the next call.
 func (k *Keyer[K]) Normalise(v *Vector, first *K, stride uintptr, n int) {
 	k.encoder.Normalise(v, unsafe.Pointer(first), stride, n)
 }
 
-// Normalise is that of Keyer.
+// Normalise is like Keyer.Normalise.
 func (e *RowKeyer) Normalise(v *Vector, base unsafe.Pointer, stride uintptr, n int) {
 	v.resize(n)
 	switch e.kind {

@@ -47,8 +47,9 @@ func magnitude(v reflect.Value) (most float64) {
 	return most
 }
 
-// Apart reports whether two records certainly differ by more than the rounding of floats. The floats were calculated from others up to a
-// magnitude. Where floats are rounded, any other difference may follow from that. The elements of slices may be in any order.
+// Apart reports whether two records differ by more than floating-point rounding can explain, given the greatest magnitude of the floats
+// from which they were computed. If some floats differ by rounding, other differences are ignored, because they may result from it. The
+// order of slice elements is ignored.
 func Apart[T any](a, b *T, magnitude float64) bool {
 	d := difference{magnitude: magnitude}
 	d.compare(reflect.ValueOf(a).Elem(), reflect.ValueOf(b).Elem())
@@ -162,7 +163,7 @@ func (d *difference) slices(a, b reflect.Value) {
 	}
 }
 
-// Leaver returns a function that empties the fields of a record which have no column, as a shuffle does. It returns nil for a type without
+// Leaver returns a function that zeroes the fields of a record that have no column, as a shuffle does. It returns nil for a type without
 // such fields. Fields within slices and arrays keep their values.
 func Leaver[T any]() func(rec *T) {
 	leave := compileLeaver(reflect.TypeFor[T]())

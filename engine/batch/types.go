@@ -36,7 +36,7 @@ func isOptional(t reflect.Type) bool {
 
 var optionalPackage = reflect.TypeFor[Optional[bool]]().PkgPath()
 
-// isTime tells time.Time and the types named after it.
+// isTime recognises time.Time and the types defined from it.
 func isTime(t reflect.Type) bool {
 	return t.Kind() == reflect.Struct && t.ConvertibleTo(timeType)
 }

@@ -11,7 +11,7 @@ func Pointed[T any]() func(rec *T) int64 {
 	return ofRecord[T](compilePointed(reflect.TypeFor[T](), false))
 }
 
-// Listed is Pointed without what a decoded record shares with its batch: strings are views of the batch, slices are allocated.
+// Listed is like Pointed, but counts only what decoding allocates: slices, but not strings, which are views of the batch.
 func Listed[T any]() func(rec *T) int64 {
 	return ofRecord[T](compilePointed(reflect.TypeFor[T](), true))
 }
@@ -84,7 +84,7 @@ func (s *Sizer) bytes(rec unsafe.Pointer) (n int64) {
 	return n
 }
 
-// Bound returns a number of bytes that none of n records points to more of. It is much faster than Of for each, and may be too large.
+// Bound returns an upper bound on the bytes that any one of n records points to. It is much faster than calling Of for each record.
 func (s *Sizer) Bound(first unsafe.Pointer, stride, n uintptr) (bytes int64) {
 	for _, offset := range s.texts {
 		bits := 0 // of any length
@@ -113,8 +113,8 @@ func (s *Sizer) Load(first unsafe.Pointer, stride, n uintptr) (sum byte) {
 	return sum
 }
 
-// Texts returns the offsets of the strings in a value of type t. It returns false if the value points to anything else, also in fields that
-// are not moved. Only then can its maker change it after handing it over.
+// Texts returns the offsets of the strings in a value of type t. It returns false if the value has any other pointers, even in fields
+// without a column. Only such a value can be modified by its producer after it has been passed on.
 func Texts(t reflect.Type) (offsets []uintptr, only bool) {
 	if !immutable(t) {
 		return nil, false

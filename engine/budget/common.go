@@ -1,10 +1,10 @@
 package budget
 
 // Common is memory that several attempts use together, such as a table that all of them read. It counts once, and belongs to none of their
-// shares. The shares divide what is left of the pool. All methods may be called from anywhere.
+// shares. The shares divide what is left of the pool. All methods may be called from any goroutine.
 //
-// An attempt that waits for memory may count on what a share had when there was no common memory. It gets that much, as it may itself be a
-// user of the common memory and would wait for ever. So the pool may be overdrawn by as much as is taken in common.
+// A waiting attempt is still guaranteed the minimum that a share has without common memory. It may itself use the common memory, and would
+// otherwise wait forever. So the pool may be overdrawn by the amount of common memory.
 type Common struct {
 	pool *Pool
 	used int64 // guarded by the pool's lock
@@ -16,7 +16,8 @@ func (p *Pool) NewCommon() *Common { return &Common{pool: p} }
 // commonPart is the part of the limit that may be taken in common: a quarter.
 const commonPart = 4
 
-// Take takes n bytes if they are free and not too much. Nobody waits for such memory, as it could be taken for very long.
+// Take takes n bytes if they are free and within the limit for common memory. It never waits, because common memory may be held for a long
+// time.
 func (c *Common) Take(n int64) bool {
 	assert(n)
 	p := c.pool

@@ -21,20 +21,20 @@
 // (Share.Sure). Below its minimum a share is refused only because others have not yet released what they held before. Await waits until
 // they have. Apache Spark's ExecutionMemoryPool has the same rule, but no bound on the number of shares.
 //
-// # Why nothing waits for ever
+// # Why nothing waits forever
 //
 // A refused share must release memory, by spilling or by handing records on, or wait for its guaranteed minimum. It never waits for more.
-// Suppose that all shares waited. Then each would hold and want no more than its minimum. The minimums together do not exceed the limit,
-// so one of them would be granted. Hence some share is at work and holds more than its minimum. It can only shrink, as it is refused, and
-// it ends with its attempt.
+// Suppose that all shares waited. Then each would hold and want no more than its minimum. The minimums together do not exceed the limit, so
+// one of them would be granted. Hence some share is running and holds more than its minimum. It can only shrink, as it is refused, and it
+// ends with its attempt.
 //
 // # When the limit falls
 //
-// The limit falls when other jobs begin to use the machine. An attempt must not fail because of that. If it needs more than today's
+// The limit falls when other jobs begin to use the machine. An attempt must not fail because of that. If it needs more than the current
 // minimum, but no more than an earlier one (Share.Most), it is granted the memory at once, beyond the limit. It does not wait, so the
 // argument above holds.
 //
-// Must takes memory that is in use already or that is small. It may exceed the limit, and the refusals that follow make up for it.
+// Share.Must accounts for memory that is already in use, or small. It may exceed the limit, and the refusals that follow make up for it.
 //
 // # Common memory
 //

@@ -11,12 +11,12 @@ const (
 	// seatBytes is the guaranteed minimum of a share, unless the pool is smaller. A hash table, the buffers of a shuffle's partitions and a
 	// merge of sorted runs are useful only from that size on.
 	seatBytes = 16 << 20
-	// spareBytes is that minimum if there are more seats than cores. The additional attempts use the cores while others wait, which is
-	// worth less than having the others not spill.
+	// spareBytes is that minimum if there are more seats than cores. Additional attempts use the cores while others wait, but that gains
+	// less than it costs if the others have to spill.
 	spareBytes = 32 << 20
 )
 
-// Pool is the memory of one process. It may be used from anywhere.
+// Pool is the memory of one process. It may be used from any goroutine.
 type Pool struct {
 	cores, slots int
 	mu           struct {
@@ -47,7 +47,7 @@ func NewPool(bytes int64, cores, slots int) *Pool {
 	return p
 }
 
-// Seats returns how many shares can be joined to a pool at a time.
+// Seats returns how many shares a pool admits at a time.
 func Seats(bytes int64, cores, slots int) int {
 	seats := max(min(int64(cores), bytes/seatBytes), bytes/spareBytes)
 	return int(max(1, min(int64(slots), seats)))
@@ -55,8 +55,8 @@ func Seats(bytes int64, cores, slots int) int {
 
 func (p *Pool) seatsLocked() int64 { return int64(Seats(p.mu.limit, p.cores, p.slots)) }
 
-// sureLocked returns the guaranteed minimum of a share. After the limit has fallen, more shares may be joined than there are seats.
-func (p *Pool) sureLocked() int64 { return p.forSharesLocked() / max(p.seatsLocked(), p.mu.shares) }
+// minimumLocked returns the guaranteed minimum of a share. After the limit has fallen, more shares may be joined than there are seats.
+func (p *Pool) minimumLocked() int64 { return p.forSharesLocked() / max(p.seatsLocked(), p.mu.shares) }
 
 // SetLimit changes the limit. Shares that then hold too much are refused until they have returned enough.
 func (p *Pool) SetLimit(bytes int64) {
@@ -95,7 +95,7 @@ func (p *Pool) unlock() {
 }
 
 // settleLocked grants seats and bytes, the oldest request first, and removes requests for more than a share can ever get. A request that
-// only had to wait before the limit fell might now wait for ever, so it is granted at once.
+// only had to wait before the limit fell might now wait forever, so it is granted at once.
 func (p *Pool) settleLocked() (settled []*waiter) {
 	for len(p.mu.joining) > 0 && p.mu.shares < p.seatsLocked() {
 		w := p.mu.joining[0]
@@ -104,7 +104,7 @@ func (p *Pool) settleLocked() (settled []*waiter) {
 		w.granted = true
 		settled = append(settled, w)
 	}
-	sure := p.sureLocked()
+	sure := p.minimumLocked()
 	p.mu.most = max(p.mu.most, sure)
 	p.mu.waiting = slices.DeleteFunc(p.mu.waiting, func(w *waiter) bool {
 		s := w.share

@@ -8,8 +8,8 @@ import (
 	"fletch/internal/units"
 )
 
-// Share is the memory that one attempt holds. All methods except Await may be called from anywhere. Close returns everything. After that a
-// Share takes nothing, and Give does nothing.
+// Share is the memory that one attempt holds. All methods except Await may be called from any goroutine. Close returns everything. After
+// that a Share takes nothing, and Give does nothing.
 type Share struct {
 	pool *Pool
 	// Guarded by the pool's lock.
@@ -87,8 +87,8 @@ func (e *TooLargeError) Error() string {
 // errClosed means that an attempt asks for memory after its end.
 var errClosed = errors.New("the share of the memory has been given back")
 
-// Await takes n bytes and parks c until they are available. Before it calls Await, the owner returns the memory that it can do without. If
-// the share would then hold more than Most, and the bytes are not free at once, the error is a *TooLargeError. If c is cancelled, it is the
+// Await takes n bytes and parks c until they are available. Before it calls Await, the owner returns all the memory that it can. If the
+// share would then hold more than Most, and the bytes are not free at once, the error is a *TooLargeError. If c is cancelled, it is the
 // cause.
 func (s *Share) Await(c *coro.Coroutine, n int64) error {
 	assert(n)
@@ -111,11 +111,11 @@ func (s *Share) Await(c *coro.Coroutine, n int64) error {
 func (s *Share) Sure() int64 {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
-	return s.pool.sureLocked()
+	return s.pool.minimumLocked()
 }
 
-// Most returns the greatest minimum that any share of the pool has been guaranteed. The share gets that much if it can't do without, even
-// if the limit has fallen.
+// Most returns the greatest minimum that any share of the pool has been guaranteed. The share gets that much if it needs it, even if the
+// limit has fallen.
 func (s *Share) Most() int64 {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()

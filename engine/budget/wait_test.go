@@ -185,15 +185,15 @@ func TestCancelledWhenGranted(t *testing.T) {
 	}
 }
 
-// step is what an attempt of TestNobodyWaitsForEver does.
+// step is what an attempt of TestNoShareWaitsForever does.
 type step struct {
 	do string
 	n  int64
 }
 
-// TestNobodyWaitsForEver runs attempts under changing limits. They take what they can, spill when they are refused, and wait when they have
+// TestNoShareWaitsForever runs attempts under changing limits. They take what they can, spill when they are refused, and wait when they have
 // nothing to spill. All of them must end. If none takes memory with Must, the granted memory stays within the limit.
-func TestNobodyWaitsForEver(t *testing.T) {
+func TestNoShareWaitsForever(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		limit := rapid.Int64Range(1, 100).Draw(rt, "limit") * mebi
 		slots := rapid.IntRange(1, 5).Draw(rt, "slots")

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Config sets a scheduler up; a field that is zero takes its default.
+// Config configures a scheduler. A zero field takes its default.
 type Config struct {
 	// Runners is how many coroutines run at a time. Default: GOMAXPROCS, or 1 with a Seed.
 	Runners int
@@ -21,8 +21,8 @@ type Config struct {
 	Seed uint64
 	// IO is how many calls of Go and Do run at a time. Default: 16, or 4 for each of GOMAXPROCS if that is more.
 	IO int
-	// OnBlocked, if set, is told which coroutine's runner was replaced, and for how long the coroutine has run. The monitor waits for it,
-	// so it must not block.
+	// OnBlocked, if set, is called with the name of a coroutine whose runner was replaced, and with how long it has run. The monitor waits
+	// for it, so it must not block.
 	OnBlocked func(name string, running time.Duration)
 }
 

@@ -29,7 +29,7 @@ type Spec struct {
 }
 
 // Coroutine is a function that releases its runner when it calls Yield, Await, Join or Do. Only that function may call these. The other
-// methods may be called from anywhere.
+// methods may be called from any goroutine.
 type Coroutine struct {
 	scheduler *Scheduler
 	name      string
@@ -54,8 +54,8 @@ type Coroutine struct {
 	forced bool  // it is unwound by force when it next releases its runner
 }
 
-// Spawn creates a coroutine and makes it ready. It may be called from anywhere, at any time. If the context of Run has ended, the coroutine
-// is done at once, with the error ErrStopped.
+// Spawn creates a coroutine and makes it ready. It may be called from any goroutine, at any time. If the context of Run has ended, the
+// coroutine is done at once, with the error ErrStopped.
 func (s *Scheduler) Spawn(spec Spec, entry func(*Coroutine) error) *Coroutine {
 	c := &Coroutine{scheduler: s, name: spec.Name, entry: entry, done: make(chan struct{})}
 	s.mu.Lock()
@@ -100,7 +100,7 @@ func (c *Coroutine) Cancel(cause error) {
 	c.scheduler.mu.Lock()
 	defer c.scheduler.mu.Unlock()
 	if c.state == ready && c.cancelled() == nil {
-		c.scheduler.mu.queue.hurry(c)
+		c.scheduler.mu.queue.promote(c)
 	}
 	c.cancelLocked(cause)
 }
@@ -137,16 +137,16 @@ func (c *Coroutine) wake() {
 	c.wakeLocked()
 }
 
-// Flag is up when the coroutine should call Yield soon: its quantum is spent, or it has been cancelled.
+// Flag is set when the coroutine should call Yield soon: its quantum is spent, or it has been cancelled.
 func (c *Coroutine) Flag() *atomic.Bool { return &c.flag }
 
-// ShouldYield reports whether the flag is up.
+// ShouldYield reports whether the flag is set.
 func (c *Coroutine) ShouldYield() bool { return c.flag.Load() }
 
 // Yield lets others run first. It returns the cause if the coroutine has been cancelled, and nil otherwise. A cancelled coroutine yields,
 // too. So one that ignores the cause does not keep others from unwinding.
 func (c *Coroutine) Yield() error {
-	c.giveUp(ready)
+	c.suspend(ready)
 	return c.cancelled()
 }
 
@@ -158,8 +158,8 @@ func (c *Coroutine) cancelled() error {
 	return nil
 }
 
-// giveUp returns control to the runner, which puts the coroutine into the state that it wants.
-func (c *Coroutine) giveUp(want state) {
+// suspend returns control to the runner, which puts the coroutine into the state that it wants.
+func (c *Coroutine) suspend(want state) {
 	c.want = want
 	c.yield(struct{}{})
 	if c.forced && want != joining {
@@ -185,7 +185,7 @@ func (c *Coroutine) resume() bool {
 func (c *Coroutine) body(yield func(struct{}) bool) {
 	c.yield = yield
 	returned := false
-	defer rescue(&returned, &c.err)
+	defer recoverInto(&returned, &c.err)
 	c.err = c.entry(c)
 	returned = true
 }

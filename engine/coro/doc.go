@@ -1,4 +1,4 @@
-// Package coro schedules coroutines: functions that give up their core at points of their own choosing. A few goroutines can so run many
+// Package coro schedules coroutines: functions that give up their core at points of their own choosing. This lets a few goroutines run many
 // more tasks than there are cores, and a task that waits costs a stack but no core.
 //
 // # Life of a coroutine
@@ -21,7 +21,7 @@
 // A runner is a goroutine that resumes one coroutine at a time. There are as many runners as permits to use a core. The monitor raises the
 // flag of a coroutine whose quantum is spent; a hot loop checks the flag once a record. If a coroutine does not come back for long, because
 // its code blocks or never checks the flag, the monitor replaces its runner, so that the others go on. Once the coroutine comes back, its
-// runner is surplus and ends. Blocking work belongs to Go and Do, which run it on a bounded number of I/O goroutines.
+// runner is surplus and ends. Blocking work belongs in Go and Do, which run it on a bounded number of I/O goroutines.
 //
 // # Order
 //

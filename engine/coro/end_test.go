@@ -91,7 +91,7 @@ func TestStuckCoroutineIsNamed(t *testing.T) {
 }
 
 // Who overlooks the cause for most of the grace is unwound where it switches next, its defers included.
-func TestDeafCoroutineIsUnwound(t *testing.T) {
+func TestCoroutineThatIgnoresCancelIsUnwound(t *testing.T) {
 	for name, deaf := range map[string]func(*coro.Coroutine){
 		"yields": func(c *coro.Coroutine) { c.Yield() },
 		"awaits": func(c *coro.Coroutine) { coro.Await(c, new(coro.Future[int])) },

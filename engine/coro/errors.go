@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// ErrStopped is the error of a coroutine or a future that came too late: the scheduler was ending or had ended.
+// ErrStopped is the error of a coroutine or a future that was started during or after the scheduler's shutdown.
 var ErrStopped = errors.New("coroutine scheduler has stopped")
 
 // ErrGoexit is the error of a coroutine or a future whose function called runtime.Goexit, as testing.T.FailNow does.
@@ -28,8 +28,8 @@ func (e *PanicError) Unwrap() error {
 	return err
 }
 
-// rescue is deferred around a function of the caller. Unless *returned says that the function returned, it sets *err to what ended it.
-func rescue(returned *bool, err *error) {
+// recoverInto is deferred around a function of the caller. Unless *returned says that the function returned, it sets *err to what ended it.
+func recoverInto(returned *bool, err *error) {
 	if *returned {
 		return
 	}
@@ -37,7 +37,7 @@ func rescue(returned *bool, err *error) {
 	case nil: // panic(nil) gives a value, too, so this can only be Goexit
 		*err = ErrGoexit
 	case unwinding:
-		// giveUp has set *err.
+		// suspend has set *err.
 	default:
 		*err = &PanicError{Value: v, Stack: debug.Stack()}
 	}

@@ -12,7 +12,7 @@ type Future[T any] struct {
 	err   error // likewise
 }
 
-// Complete gives the future its value and wakes the coroutines that wait for it. It may be called from anywhere, but only once.
+// Complete gives the future its value and wakes the coroutines that wait for it. It may be called from any goroutine, but only once.
 func (f *Future[T]) Complete(value T, err error) {
 	for _, c := range f.set(value, err) {
 		c.wake()
@@ -39,7 +39,7 @@ func (f *Future[T]) call(fn func() (T, error)) {
 	var err error
 	returned := false
 	defer func() { f.Complete(value, err) }()
-	defer rescue(&returned, &err)
+	defer recoverInto(&returned, &err)
 	value, err = fn()
 	returned = true
 }
@@ -72,7 +72,7 @@ func Await[T any](c *Coroutine, f *Future[T]) (T, error) {
 // Join is Await that ignores Cancel.
 func Join[T any](c *Coroutine, f *Future[T]) (T, error) {
 	for !f.gate.enter(c) {
-		c.giveUp(joining)
+		c.suspend(joining)
 	}
 	return f.value, f.err
 }
@@ -113,7 +113,7 @@ func (c *Coroutine) await(g *gate) error {
 		want = ready
 	}
 	for !g.enter(c) {
-		c.giveUp(want)
+		c.suspend(want)
 		if cause := c.cancelled(); cause != nil && !g.open.Load() {
 			return cause
 		}

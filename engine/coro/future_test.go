@@ -72,7 +72,7 @@ func TestNoWakeUpIsLost(t *testing.T) {
 }
 
 // Cancel, completion and parking at once: the coroutine ends either way.
-func TestCancelMeetsCompletion(t *testing.T) {
+func TestCancelRacesCompletion(t *testing.T) {
 	s := serve(t, coro.Config{Runners: 2})
 	for range 5_000 {
 		var future coro.Future[int]

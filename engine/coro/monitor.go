@@ -19,19 +19,19 @@ func (s *Scheduler) monitor() {
 		case <-s.over:
 			return
 		}
-		pause, reports := s.watch()
+		sleep, reports := s.checkRunners()
 		for _, r := range reports {
 			if s.config.OnBlocked != nil {
 				s.config.OnBlocked(r.name, r.running)
 			}
 		}
-		timer.Reset(pause)
+		timer.Reset(sleep)
 	}
 }
 
-// watch checks each busy runner and returns how long the monitor may sleep: until the earliest deadline, and at most for a quantum, because
+// checkRunners checks each busy runner and returns how long the monitor may sleep: until the earliest deadline, and at most for a quantum, because
 // a coroutine that begins meanwhile has at least that.
-func (s *Scheduler) watch() (pause time.Duration, reports []report) {
+func (s *Scheduler) checkRunners() (sleep time.Duration, reports []report) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for !s.busyLocked() && s.mu.phase != ended {
@@ -43,7 +43,7 @@ func (s *Scheduler) watch() (pause time.Duration, reports []report) {
 		blockedAfter = min(blockedAfter, s.config.Grace/4) // so that the others have a runner on which to unwind
 	}
 	quantum := min(s.config.Quantum, blockedAfter)
-	pause = quantum
+	sleep = quantum
 	now := s.now()
 	for i, r := range s.mu.runners {
 		if r.current == nil {
@@ -51,18 +51,18 @@ func (s *Scheduler) watch() (pause time.Duration, reports []report) {
 		}
 		switch running := time.Duration(now - r.start); {
 		case !r.raised && running < quantum:
-			pause = min(pause, quantum-running)
+			sleep = min(sleep, quantum-running)
 		case !r.raised:
 			r.raised = true
 			r.current.flag.Store(true)
 		case running < blockedAfter:
-			pause = min(pause, blockedAfter-running)
+			sleep = min(sleep, blockedAfter-running)
 		default:
 			reports = append(reports, report{name: r.current.name, running: running})
 			s.mu.runners[i] = s.replaceLocked(r, now)
 		}
 	}
-	return pause, reports
+	return sleep, reports
 }
 
 func (s *Scheduler) busyLocked() bool {

@@ -40,7 +40,7 @@ func TestFlagGoesUpAfterTheQuantum(t *testing.T) {
 	})
 }
 
-// Yields within the quantum do not make the time before them count for ever.
+// Yields within the quantum do not make the time before them count forever.
 func TestYieldingIsNotBlocking(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := serve(t, coro.Config{Runners: 1, BlockedAfter: 15 * time.Millisecond, OnBlocked: func(name string, d time.Duration) {

@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// stretch is how long a coroutine goes before its equals. What it has begun, such as a table, is in the caches and takes memory, and each
-// other coroutine that begins meanwhile takes as much again.
+// stretch is how long a coroutine keeps priority over the others in its queue. What it has begun, such as a table, is in the caches and
+// takes memory, and each other coroutine that begins meanwhile takes as much again.
 const stretch = time.Second
 
 // ring is a first-in-first-out queue.
@@ -135,8 +135,8 @@ func (q *runQueue) leave(queue *stageQueue) {
 	}
 }
 
-// push adds a ready coroutine. One that was interrupted goes before its equals until its stretch is used up. A cancelled one goes before
-// all others of its job.
+// push adds a ready coroutine. One that was interrupted keeps priority over the others in its queue until its stretch is used up. A
+// cancelled one goes before all others of its job.
 func (q *runQueue) push(c *Coroutine, goesOn bool) {
 	j := c.queue.job
 	switch {
@@ -157,8 +157,8 @@ func (q *runQueue) push(c *Coroutine, goesOn bool) {
 	}
 }
 
-// hurry moves a coroutine from the queue of its stage to the front of its job.
-func (q *runQueue) hurry(c *Coroutine) {
+// promote moves a coroutine from the queue of its stage to the front of its job.
+func (q *runQueue) promote(c *Coroutine) {
 	c.queue.ready.remove(c)
 	c.queue.job.cancelled.push(c)
 }

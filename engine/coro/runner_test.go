@@ -39,7 +39,7 @@ func TestWokenWhileAboutToPark(t *testing.T) {
 						t.Error("the gate is open")
 					}
 					wake(c, &future)
-					c.giveUp(awaiting)
+					c.suspend(awaiting)
 					return nil
 				})
 				<-c.Done()

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// phase says how far the end of a scheduler has come. It only increases.
+// phase is how far the scheduler's shutdown has advanced. It only increases.
 type phase uint8
 
 const (

@@ -94,7 +94,7 @@ func TestLaterStagesGoFirst(t *testing.T) {
 	}
 }
 
-// A coroutine whose quantum is spent goes on before its equals, but not for ever, and not before other jobs. One that has
+// A coroutine whose quantum is spent goes on before its equals, but not forever, and not before other jobs. One that has
 // waited goes on before them, too.
 func TestStretches(t *testing.T) {
 	tests := []struct {

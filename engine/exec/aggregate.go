@@ -74,7 +74,7 @@ func (g *aggregator[V, A]) collect(src Source) error {
 	at, fresh := make([]uint32, vectorRows), make([]bool, vectorRows)
 	decoded := g.task.decoded
 	return vectors(g.task, src, g.keyed.Codec, func(rows []batch.KV[string, A], _ int) bool {
-		g.task.pause()
+		g.task.maybeYield()
 		if g.pointed != nil {
 			g.table.Hold(g.task.decoded - decoded + g.pointedBy(rows))
 			decoded = g.task.decoded
@@ -108,7 +108,7 @@ func (g *aggregator[V, A]) makeRoom(keys *batch.Vector) error {
 		// share has to return what other tasks are entitled to.
 		return g.spill()
 	default:
-		return g.table.Evict(spillBytes, g.task.pause, g.spillEntries)
+		return g.table.Evict(spillBytes, g.task.maybeYield, g.spillEntries)
 	}
 }
 
@@ -125,7 +125,7 @@ func (g *aggregator[V, A]) spill() error {
 
 // sorted sorts the table and returns the entries of each part.
 func (g *aggregator[V, A]) sorted() []hashtable.Entries[A] {
-	entries := g.table.Sort(!g.ordered, g.task.pause)
+	entries := g.table.Sort(!g.ordered, g.task.maybeYield)
 	if g.ordered {
 		return []hashtable.Entries[A]{entries}
 	}

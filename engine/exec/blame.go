@@ -76,8 +76,8 @@ func (t *Task) group() string {
 	return fmt.Sprintf("at the key %s of partition %d", beginning(textOf(t.key())), t.Ordinal)
 }
 
-// named adds the name of the current operator to err, unless it has one.
-func (t *Task) named(err error) error {
+// withOperator adds the name of the current operator to err, unless it has one.
+func (t *Task) withOperator(err error) error {
 	if _, ok := errors.AsType[*OperatorError](err); ok || err == nil {
 		return err
 	}

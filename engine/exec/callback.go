@@ -25,7 +25,7 @@ func (f *feed[U]) yield(u U) bool {
 	if !f.more || f.at != inFunction {
 		return f.refuse()
 	}
-	f.task.pause()
+	f.task.maybeYield()
 	f.at = inConsumer
 	f.more = f.out(u)
 	if f.at != inConsumer {
@@ -36,9 +36,9 @@ func (f *feed[U]) yield(u U) bool {
 	return f.more
 }
 
-// callback watches a function that feeds a consumer. The function may continue after it was told to stop, recover from panics of
-// the consumer, call back from other goroutines, or call back after it has returned. In each case no record may be lost
-// silently, and none may reach a consumer that wants no more.
+// callback guards a function that feeds a consumer. The function may continue after it was told to stop, recover from panics of the
+// consumer, call back from other goroutines, or call back after it has returned. In each case no record may be lost silently, and none may
+// reach a consumer that wants no more.
 //
 // There is no lock, as that would cost more than many functions do. Other goroutines are noticed by the state they find or
 // leave.
@@ -69,7 +69,7 @@ func (c *callback) begin() {
 	c.at = inFunction
 }
 
-// end follows each call of the function. It tells whether the consumer wants more.
+// end follows each call of the function. It reports whether the consumer wants more.
 func (c *callback) end() bool {
 	if c.at != inFunction || c.refused || c.late {
 		c.fail()

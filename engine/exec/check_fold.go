@@ -8,9 +8,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// A task folds the values of a key that it has, and the results of several tasks are merged. So the result must not depend on
-// how values are grouped. For example, f(a, b) = (a+b)/2 is wrong. It makes 6 of the values 2, 4 and 9 if one task has them all,
-// and 4.25 if one task has the first value and another task the others.
+// A task folds the values of a key that it has, and the results of several tasks are merged. So the result must not depend on how values
+// are grouped. For example, f(a, b) = (a+b)/2 is wrong. For the values 2, 4 and 9 it gives 6 if one task has them all, and 4.25 if one task
+// has the first value and another task the others.
 //
 // A checked run folds the first values of some keys in several groupings, always in their order, and compares the results.
 // It must never blame a fold that is right, and may miss one that is wrong:
@@ -28,8 +28,8 @@ const (
 	checkedTries = 20
 )
 
-// CheckFold returns a stream that finds out whether the results of a fold depend on which task folds which values. Finish is that of
-// Results. The text must tells the user what is required of the fold.
+// CheckFold returns a stream that finds out whether the results of a fold depend on which task folds which values. Finish is as in Results.
+// The argument must describes the requirement on the fold, for the error message.
 func CheckFold[K, V, A, U any](t *Task, x Keyed[V, A], keyer *batch.Keyer[K], stream Stream, finish func(result *U, acc *A), must string) Stream {
 	c := &foldChecker[K, V, A, U]{
 		task: t, keyed: x, finish: finish, must: must, keyer: keyer, numbers: map[string]int{},
@@ -101,7 +101,7 @@ func (c *foldChecker[K, V, A, U]) clone(v V) V {
 
 // check unwinds the run if another grouping of a key's values has another result.
 func (c *foldChecker[K, V, A, U]) check(k *valuesOf[K, V]) {
-	c.task.pause()
+	c.task.maybeYield()
 	c.task.enterMany(c.keyed.Node)
 	n := len(k.values)
 	if n == 0 {
@@ -165,7 +165,7 @@ func (c *foldChecker[K, V, A, U]) fold(k *valuesOf[K, V], first int, leave func(
 	return f
 }
 
-// differs tells whether two ways to fold always have different results. If accumulators is true, their accumulators have to
+// differs reports whether two ways to fold always have different results. If accumulators is true, their accumulators have to
 // differ too.
 func differs[A, U any](one, other func() folded[A, U], accumulators bool) (a, b folded[A, U], differ bool) {
 	a, b = one(), other()

@@ -14,27 +14,27 @@ import (
 // before and after each such step. So it is clear which function has run in between.
 
 const (
-	// checkedRecords is how many of the latest records are compared, and checkedBytes how large they may be in total. At least
+	// comparedRecords is how many of the latest records are compared, and comparedBytes how large they may be in total. At least
 	// one record is compared.
-	checkedRecords = 32
-	checkedBytes   = 16 << 10
-	// Comparing takes time at each step. After the first checkedFirst records of a run, only checkedLater records are compared:
+	comparedRecords = 32
+	comparedBytes   = 16 << 10
+	// Comparing takes time at each step. After the first comparedFirst records of a run, only comparedLater records are compared:
 	// functions that change older ones have been found by then.
-	checkedFirst = 4096
-	checkedLater = 2
+	comparedFirst = 4096
+	comparedLater = 2
 )
 
 // errChanged is a mistake that changes the result only if others read the same slice.
 var errChanged = errors.New("the function changes a slice that it was given or has passed on, and that others may read: clone it first (slices.Clone)")
 
-// handedRecord is a record of any type with its hash when it was handed on.
-type handedRecord struct {
+// trackedRecord is a record of any type with its hash when it was handed on.
+type trackedRecord struct {
 	hasher *hasher
 	rec    unsafe.Pointer
 	sum    uint64
 }
 
-func (r *handedRecord) changed() bool { return r.hasher.sumOf(r.rec) != r.sum }
+func (r *trackedRecord) changed() bool { return r.hasher.sumOf(r.rec) != r.sum }
 
 // hasher hashes records of one type.
 type hasher struct {
@@ -65,32 +65,32 @@ func (h *hasher) sumOf(rec unsafe.Pointer) uint64 {
 	return batch.HashBytes(h.scratch)
 }
 
-// hand adds a record to the latest ones.
-func hand[T any](h *hasher, rec T) handedRecord { return h.hand(unsafe.Pointer(&rec)) }
+// track adds a record to the latest ones.
+func track[T any](h *hasher, rec T) trackedRecord { return h.track(unsafe.Pointer(&rec)) }
 
-func (h *hasher) hand(rec unsafe.Pointer) handedRecord {
-	r := handedRecord{hasher: h, rec: rec, sum: h.sumOf(rec)}
-	h.task.handed.add(r, len(h.scratch))
+func (h *hasher) track(rec unsafe.Pointer) trackedRecord {
+	r := trackedRecord{hasher: h, rec: rec, sum: h.sumOf(rec)}
+	h.task.tracked.add(r, len(h.scratch))
 	return r
 }
 
-// handed are the latest records that a run has handed from one operator to the next.
-type handed struct {
-	records []handedRecord
+// trackedRecords are the latest records that a run has handed from one operator to the next.
+type trackedRecords struct {
+	records []trackedRecord
 	sizes   []int // by record
 	bytes   int   // the sum of sizes
 	seen    int   // records, including those that were removed
 }
 
 // add adds a record and removes the oldest ones if there are too many.
-func (l *handed) add(r handedRecord, bytes int) {
+func (l *trackedRecords) add(r trackedRecord, bytes int) {
 	l.records, l.sizes, l.bytes = append(l.records, r), append(l.sizes, bytes), l.bytes+bytes
 	l.seen++
-	most := checkedRecords
-	if l.seen > checkedFirst {
-		most = checkedLater
+	most := comparedRecords
+	if l.seen > comparedFirst {
+		most = comparedLater
 	}
-	for len(l.records) > most || l.bytes > checkedBytes && len(l.records) > 1 {
+	for len(l.records) > most || l.bytes > comparedBytes && len(l.records) > 1 {
 		l.bytes -= l.sizes[0]
 		l.records, l.sizes = l.records[1:], l.sizes[1:]
 	}
@@ -98,8 +98,8 @@ func (l *handed) add(r handedRecord, bytes int) {
 
 // checkUnchanged fails the run if one of the latest records, or of more, has changed. The function of node has run since the
 // last check.
-func (t *Task) checkUnchanged(node int, more ...handedRecord) {
-	for _, records := range [][]handedRecord{t.handed.records, more} {
+func (t *Task) checkUnchanged(node int, more ...trackedRecord) {
+	for _, records := range [][]trackedRecord{t.tracked.records, more} {
 		for _, r := range records {
 			if r.changed() {
 				t.fail(node, errChanged)
@@ -120,9 +120,9 @@ func CheckSlices[T any](t *Task, node, reader int, out any) any {
 	h, f := newSliceHasher[T](t), out.(func(T) bool)
 	return func(rec T) bool {
 		t.checkUnchanged(node)
-		var current []handedRecord
+		var current []trackedRecord
 		if h != nil {
-			current = []handedRecord{hand(h, rec)} // downstream operators may push it out of the latest records
+			current = []trackedRecord{track(h, rec)} // downstream operators may push it out of the latest records
 		}
 		more := f(rec)
 		t.checkUnchanged(reader, current...)
@@ -138,7 +138,7 @@ func checkValues[V any](t *Task, values iter.Seq[V]) iter.Seq[V] {
 	}
 	return func(yield func(V) bool) {
 		for v := range values {
-			r := hand(h, v)
+			r := track(h, v)
 			more := yield(v)
 			t.checkUnchanged(node, r)
 			if !more {
@@ -178,7 +178,7 @@ func CheckSideInput[T, B any](t *Task, node int, stream Stream, all func() []B) 
 			t.check(compare())
 		}
 		more := consume(rec)
-		if calls++; calls*checkedRecords >= len(all()) {
+		if calls++; calls*comparedRecords >= len(all()) {
 			t.check(compare())
 		}
 		return more

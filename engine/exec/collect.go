@@ -10,8 +10,8 @@ import (
 // collect returns the stream of an operator that works on vectors only. It calls take with each vector of up to most records, until
 // take returns false. The vector is valid during the call. Finish is called after the last one.
 //
-// Where a vector ends follows from the records alone, not from how they arrive. That would depend on the memory of earlier tasks,
-// and show in the batches of an output.
+// Vector boundaries depend only on the records, not on how they arrive. Otherwise they would depend on the memory of earlier tasks, and
+// show in the batches of an output.
 func collect[T any](t *Task, most int, take func(recs []T) bool, finish func() error) Stream {
 	c := &collector[T]{task: t, take: take, size: batch.NewSizer(reflect.TypeFor[T]()), most: most, more: true}
 	one := func(rec T) bool {
@@ -61,7 +61,7 @@ type collector[T any] struct {
 	recs  [vectorRows]T
 }
 
-// large counts a large record. It tells whether the vector should end with it.
+// large counts a large record. It reports whether the vector should end with it.
 func (c *collector[T]) large(bytes int64) bool {
 	c.bytes += bytes
 	return c.bytes >= vectorBytes
@@ -70,7 +70,7 @@ func (c *collector[T]) large(bytes int64) bool {
 // small adds records of which none is large.
 func (c *collector[T]) small(recs []T) {
 	if c.n == 0 && len(recs) == c.most {
-		c.hand(recs)
+		c.track(recs)
 		return
 	}
 	for len(recs) > 0 {
@@ -86,12 +86,12 @@ func (c *collector[T]) flush() {
 	recs := c.recs[:c.n]
 	c.n, c.bytes = 0, 0
 	if len(recs) > 0 {
-		c.hand(recs)
+		c.track(recs)
 		dropLarge(recs)
 	}
 }
 
-func (c *collector[T]) hand(recs []T) {
-	c.task.pause() // a function may emit records without end
+func (c *collector[T]) track(recs []T) {
+	c.task.maybeYield() // a function may emit records endlessly
 	c.more = c.more && c.take(recs)
 }

@@ -19,7 +19,7 @@ const (
 	bypassFactor = 8
 )
 
-// bypass tells whether the next n records bypass the table.
+// bypass reports whether the next n records bypass the table.
 func (b *benefit) bypass(n int) bool {
 	if b.bypassing <= 0 {
 		return false
@@ -28,8 +28,8 @@ func (b *benefit) bypass(n int) bool {
 	return true
 }
 
-// tooSmall counts n folded records, after which the table has the given number of keys. It tells whether the benefit of the
-// table is too small to keep it.
+// tooSmall counts n folded records, after which the table has the given number of keys. It reports whether the benefit of the table is too
+// small to keep it.
 func (b *benefit) tooSmall(n, keys int) bool {
 	b.seen += int64(n)
 	if keys < b.judgeAt {
@@ -41,7 +41,7 @@ func (b *benefit) tooSmall(n, keys int) bool {
 
 func (b *benefit) worth(keys int) bool { return int64(keys) <= b.seen/4*3 }
 
-// emptied notes that a table with the given number of keys was emptied. It tells whether the table was worth its cost.
+// emptied notes that a table with the given number of keys was emptied. It reports whether the table was worth its cost.
 func (b *benefit) emptied(keys int) bool {
 	worth := b.worth(keys)
 	if !worth {

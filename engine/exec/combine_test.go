@@ -160,8 +160,8 @@ func TestEmptiedForOthers(t *testing.T) {
 		}
 		task.Enter(3)
 		task.row = 5
-		Whole(task, 0, side)
-		defer task.Share.Give(task.keptBytes)
+		ReadSideInput(task, 0, side)
+		defer task.Share.Give(task.sideBytes)
 		if len(port.rows) == 0 || task.op != 3 || task.row != 5 {
 			t.Errorf("%d rows of the combiner were written; the current node is %d at record %d, want 3 at 5", len(port.rows), task.op, task.row)
 		}

@@ -5,8 +5,8 @@ import (
 	"unsafe"
 )
 
-// directIndex finds the groups of integer keys without a hash table. Such keys often are numbers that were given one after the
-// other, so an array with a place for each number between the lowest and the highest key is smaller than a table, and faster.
+// directIndex finds the groups of integer keys without a hash table. Such keys are often consecutive, so an array with an entry for each
+// number between the lowest and the highest key is smaller than a table, and faster.
 type directIndex struct {
 	kind   integerKind
 	lowest uint64
@@ -15,7 +15,7 @@ type directIndex struct {
 
 // integerKind says how an integer lies in memory. Signed integers are moved so that they compare as unsigned ones.
 type integerKind struct {
-	bytes  uintptr // zero for a type that is no integer
+	bytes  uintptr // zero for a type that is not an integer
 	signed bool
 }
 

@@ -52,7 +52,7 @@ func (e *encoder) add(rec unsafe.Pointer) {
 func (e *encoder) added() {
 	e.bytes += e.typ.size.Of(e.recs.at(e.n))
 	if e.n++; e.n == vectorRows || e.bytes >= vectorBytes {
-		e.task.pause() // a function may emit records without end
+		e.task.maybeYield() // a function may emit records endlessly
 		e.task.check(e.flush())
 	}
 }
@@ -83,7 +83,7 @@ type batcher struct {
 	port    Port
 	builder *batch.RowBuilder
 	parts   []uint32 // the partitions of the rows in builder and of those that the encoder still has; empty for a sink
-	inner   bool     // the port is no output of the stage, so its rows are not counted
+	inner   bool     // the port is not an output of the stage, so its rows are not counted
 	limit   int      // the size of a batch in bytes
 }
 
@@ -129,7 +129,7 @@ func (b *batcher) write() error {
 		b.task.metrics.RowsOut += int64(rows)
 	}
 	row := b.task.enterMany(b.node)
-	err := b.task.named(b.port.Write(rec, parts))
+	err := b.task.withOperator(b.port.Write(rec, parts))
 	b.task.row = row
 	return err
 }

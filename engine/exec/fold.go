@@ -115,7 +115,7 @@ type Keyed[V, A any] struct {
 	Node  int                               // whose code Fold is
 	Codec *batch.Codec[batch.KV[string, A]] // see batch.Normalised
 	Fold  Fold[V, A]
-	// Spares has what the exchange's tasks in this process leave of their tables.
+	// Spares lets the exchange's tasks in this process reuse the memory of earlier tables.
 	Spares *Spares
 }
 

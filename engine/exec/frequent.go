@@ -26,10 +26,10 @@ type frequentKey struct {
 const (
 	// frequentKeys is how many keys are counted. The counts are too large by at most one in so many records.
 	frequentKeys = 16
-	// frequentShare is the least share of the records that makes a key worth a word.
+	// frequentShare is the least share of the records that makes a key worth reporting.
 	frequentShare = 0.1
-	// frequentLeast is how many keys must have been seen.
-	frequentLeast = 64
+	// frequentMinSeen is how many keys must have been seen.
+	frequentMinSeen = 64
 	// frequentBytes limits the normalised key, and frequentText its text.
 	frequentBytes = 1 << 10
 	frequentText  = 60
@@ -65,7 +65,7 @@ func (f *frequent) top() (key string, share float64) {
 			most = k
 		}
 	}
-	if share = float64(most.count-most.over) / float64(max(f.seen, 1)); f.seen < frequentLeast || share < frequentShare {
+	if share = float64(most.count-most.over) / float64(max(f.seen, 1)); f.seen < frequentMinSeen || share < frequentShare {
 		return "", 0
 	}
 	return most.key, share

@@ -68,7 +68,7 @@ func (g *groupCollector[K, V]) collect(src Source) error {
 func (g *groupCollector[K, V]) takeBatch(rec arrow.Record) error {
 	bytes := batch.SizeOf(rec) + groupBatchBytes + rec.NumRows()*groupRowBytes
 	for {
-		granted, err := g.task.grant(bytes, g.mostHeld())
+		granted, err := g.task.grant(bytes, g.maxHeld())
 		if err != nil {
 			return err
 		}
@@ -88,7 +88,7 @@ func (g *groupCollector[K, V]) takeKeys(from int) error {
 	table, keys := g.groups.table, &g.groups.vector
 	for !table.Room(keys) {
 		var err error
-		if held := g.mostHeld(); held > 0 && !g.task.small(held+table.Missing(keys)) {
+		if held := g.maxHeld(); held > 0 && !g.task.small(held+table.Missing(keys)) {
 			err = g.spillLarger(from)
 		} else {
 			err = awaitRoom(g.task, table, keys)
@@ -108,8 +108,8 @@ func (g *groupCollector[K, V]) held() int64 {
 	return g.batches - g.last + g.groups.table.Bytes()
 }
 
-// mostHeld returns the held memory of the larger input.
-func (g *groupCollector[K, V]) mostHeld() int64 {
+// maxHeld returns the held memory of the larger input.
+func (g *groupCollector[K, V]) maxHeld() int64 {
 	if g.earlier == nil {
 		return g.held()
 	}
@@ -152,7 +152,7 @@ func (g *groupCollector[K, V]) spill(adding bool, from int) error {
 // sorted returns the cursor over the records in memory.
 func (g *groupCollector[K, V]) sorted() *groupTableCursor[K, V] {
 	g.groups.index()
-	return newGroupTableCursor(g.groups, g.groups.table.Sort(!g.ordered, g.task.pause))
+	return newGroupTableCursor(g.groups, g.groups.table.Sort(!g.ordered, g.task.maybeYield))
 }
 
 // reserveReading takes the memory for reading the runs of several inputs at the same time. If the share refuses, it spills the

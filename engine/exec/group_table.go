@@ -140,7 +140,7 @@ func (g *groupTable[K, V]) add(rec arrow.Record, room func(from int)) error {
 	g.records, g.decoders = append(g.records, rec), append(g.decoders, d)
 	rec.Retain()
 	_, err := recordVectors(g.task, d, rec, g.read[:], func(rows []batch.KV[K, V], from int) bool {
-		g.task.pause()
+		g.task.maybeYield()
 		g.keyer.Normalise(&g.vector, &rows[0].Key, unsafe.Sizeof(rows[0]), len(rows))
 		room(from)
 		g.number(len(rows))

@@ -6,8 +6,8 @@ import (
 	"fletch/engine/batch"
 )
 
-// Join joins two partitions of records with keys. The functions take the results. A function that is nil is not needed, and one
-// that returns false wants no more. They are called in an order without meaning, which depends on which input is in memory.
+// Join joins two partitions of records with keys. The functions take the results. A function that is nil is not needed, and one that
+// returns false wants no more. They are called in an unspecified order, which depends on which input is in memory.
 type Join[K, V, W any] struct {
 	Node  int
 	Left  *batch.Codec[batch.KV[K, V]]

@@ -62,7 +62,7 @@ func (g *joinGroup) keep(rec arrow.Record) error {
 	return w.Write(rec)
 }
 
-// room tells whether another batch may stay in memory. The task's allocator has already taken its bytes from the share.
+// room reports whether another batch may stay in memory. The task's allocator has already taken its bytes from the share.
 func (g *joinGroup) room() (bool, error) {
 	if g.small {
 		return true, nil
@@ -87,12 +87,12 @@ func (g *joinGroup) end() (err error) {
 // spilled tells, after end, whether the records are on disk.
 func (g *joinGroup) spilled() bool { return g.run != nil }
 
-// few tells whether all records are rows of out.
+// few reports whether all records are rows of out.
 func (g *joinGroup) few() bool {
 	return g.out.builder.Len() == 0 && len(g.batches) == 0 && g.writer == nil
 }
 
-// empty tells whether there are no records.
+// empty reports whether there are no records.
 func (g *joinGroup) empty() bool { return g.few() && g.out.n == 0 }
 
 // each calls f with each record until f returns false. The record is valid during the call.

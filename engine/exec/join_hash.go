@@ -27,8 +27,8 @@ func joinByHash[K, B, P any](t *Task, keyer *batch.Keyer[K], build *joinInput, p
 	return err
 }
 
-// newHashJoin makes the table of the build side. The result is not nil even if there is an error. The join calls spare for memory
-// that it can do without. It keeps what spare grants as long as the table exists.
+// newHashJoin makes the table of the build side. The result is not nil even if there is an error. The join calls spare for memory that is
+// optional. It keeps what spare grants as long as the table exists.
 func newHashJoin[K, B, P any](
 	t *Task, keyer *batch.Keyer[K], build *joinInput, codec *batch.Codec[batch.KV[K, B]], out joinOutputs[K, B, P],
 	spare func(bytes int64) (granted bool),
@@ -144,7 +144,7 @@ func (h *hashJoin[K, B, P]) load(n int) {
 	}
 }
 
-// hasAllValues tells whether values has the values of all groups.
+// hasAllValues reports whether values has the values of all groups.
 func (h *hashJoin[K, B, P]) hasAllValues() bool { return h.values != nil && h.decoded == nil }
 
 // match joins record i of the vector with its group.
@@ -167,7 +167,7 @@ func (h *hashJoin[K, B, P]) match(kv *batch.KV[K, P], i int) bool {
 		return h.pairAll(key, &kv.Value, h.valuesOf(h.groups[i]))
 	}
 	for n, id := range h.rows[i] {
-		h.task.pause()
+		h.task.maybeYield()
 		with := &h.build.read[i]
 		if n > 0 || !h.views {
 			with = &h.kv
@@ -183,7 +183,7 @@ func (h *hashJoin[K, B, P]) match(kv *batch.KV[K, P], i int) bool {
 // pairAll joins a record with the values of its key.
 func (h *hashJoin[K, B, P]) pairAll(key *K, v *P, values []B) bool {
 	for i := range values {
-		h.task.pause()
+		h.task.maybeYield()
 		if !h.out.pair(key, v, &values[i]) {
 			return false
 		}
@@ -191,7 +191,7 @@ func (h *hashJoin[K, B, P]) pairAll(key *K, v *P, values []B) bool {
 	return true
 }
 
-// keepsValues tells whether values are kept after they were decoded. It is called before the n values of a group are needed. Most
+// keepsValues reports whether values are kept after they were decoded. It is called before the n values of a group are needed. Most
 // joins decode few values twice, so they are kept only after more values were decoded than the input has, and if there is memory.
 func (h *hashJoin[K, B, P]) keepsValues(n int) bool {
 	if !h.views {
@@ -219,7 +219,7 @@ func (h *hashJoin[K, B, P]) valuesOf(group uint32) []B {
 	values := h.values[start:end]
 	if h.decoded != nil && !h.decoded[group] {
 		for i, id := range b.rows[start:end] {
-			h.task.pause()
+			h.task.maybeYield()
 			b.value(id, &h.kv)
 			values[i] = h.kv.Value
 		}

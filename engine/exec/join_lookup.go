@@ -73,13 +73,13 @@ func (l *lookupJoin[K, B, P]) begin() {
 		return
 	}
 	l.begun = true
-	known, ok := l.task.kept[l.node]
+	known, ok := l.task.sideCache[l.node]
 	if ok {
 		l.table = known.(*hashJoin[K, B, P])
 	} else {
 		table, err := l.getTable()
-		l.task.check(l.task.named(err))
-		l.task.keep(l.node, table)
+		l.task.check(l.task.withOperator(err))
+		l.task.cacheSide(l.node, table)
 		l.table = table
 	}
 	l.task.op = l.node
@@ -88,7 +88,7 @@ func (l *lookupJoin[K, B, P]) begin() {
 		return
 	}
 	w, err := l.task.Spill.Create(l.probe.Schema())
-	l.task.check(l.task.named(err))
+	l.task.check(l.task.withOperator(err))
 	l.spill = w
 	l.spiller = newInnerEncoder(l.task, l.node, typeOf(l.probe), spillBytes, func(rec arrow.Record) error { return w.Write(rec) })
 }
@@ -98,7 +98,7 @@ func (l *lookupJoin[K, B, P]) getTable() (*hashJoin[K, B, P], error) {
 	t := l.task
 	made, err := t.Tables.get(t, tableID{l.node, t.Writers(l.side)}, func(memory *budget.Common) (any, error) { return l.makeTable(memory) })
 	if made == nil && err == nil && t.Search != nil {
-		// Records that are spilled do not fail one by one, as a search needs it. Few operators want memory there.
+		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
 		made, err = l.makeTable(t.Share)
 	}
 	if made == nil || err != nil {

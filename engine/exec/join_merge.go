@@ -230,7 +230,7 @@ func (m *mergeJoin) pairOne(left unsafe.Pointer) (wanted bool, err error) {
 	}
 	wanted = true
 	err = m.group.each(func(right unsafe.Pointer) bool {
-		m.task.pause()
+		m.task.maybeYield()
 		wanted = m.pair(m.of[rankBytes:], left, right)
 		m.task.Enter(m.node)
 		return wanted
@@ -251,7 +251,7 @@ func (m *mergeJoin) pairBlock() (wanted bool, err error) {
 	var inner error
 	err = m.group.each(func(right unsafe.Pointer) bool {
 		inner = m.block.each(func(left unsafe.Pointer) bool {
-			m.task.pause()
+			m.task.maybeYield()
 			wanted = m.pair(m.of[rankBytes:], left, right)
 			m.task.Enter(m.node)
 			return wanted

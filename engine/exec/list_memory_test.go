@@ -40,8 +40,8 @@ func TestListsAreCounted(t *testing.T) {
 		task.SideInput = func(int) (Source, error) {
 			return &recordsSource[batch.KV[int64, []string]]{memory.NewGoAllocator(), codec, in, 1000}, nil
 		}
-		all := Whole(task, 0, codec)
-		defer task.Share.Give(task.keptBytes)
+		all := ReadSideInput(task, 0, codec)
+		defer task.Share.Give(task.sideBytes)
 		if used := task.Share.Used(); used < least || used > 2*least || len(all) != n {
 			t.Errorf("a side input of %d records and %d bytes is counted as %d", len(all), least, used)
 		}

@@ -10,7 +10,7 @@ import (
 	"fletch/engine/exec/hashtable"
 )
 
-// minRunBytes is the least that is worth spilling as a run. Each run costs memory and a seek when it is read.
+// minRunBytes is the smallest amount worth spilling as a run. Each run costs memory and a seek when it is read.
 const minRunBytes = 1 << 20
 
 // grant takes n more bytes for an operator that can release held bytes by spilling. It returns false if the operator must spill
@@ -26,7 +26,7 @@ func (t *Task) grant(n, held int64) (granted bool, err error) {
 	return true, t.await(n)
 }
 
-// small tells whether a run with so many bytes would be too small to be worth spilling.
+// small reports whether a run with so many bytes would be too small to be worth spilling.
 func (t *Task) small(bytes int64) bool { return bytes <= min(minRunBytes, t.Share.Sure()/2) }
 
 // await takes n bytes that the caller cannot do without, and waits for them. The caller has released what it can. If that is not
@@ -128,7 +128,7 @@ func (t *Task) Drop(n int64) {
 	t.Share.Give(n)
 }
 
-// Alive tells that the task makes progress in long work that yields no records. A task without progress counts as stuck.
+// Alive reports progress during long work that yields no records. A task without progress counts as stuck.
 func (t *Task) Alive() { t.Progress.Steps.Add(1) }
 
 // Counted returns the allocator of a task, which takes what it allocates from the task's share. It never refuses, as its callers

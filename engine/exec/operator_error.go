@@ -59,7 +59,7 @@ func (e *OperatorError) Frames() string {
 	return frames.String()
 }
 
-// isEngine tells whether a call is in a package that calls a job's code.
+// isEngine reports whether a call is in a package that calls a job's code.
 func isEngine(call string) bool {
 	return slices.ContainsFunc([]string{"fletch/engine.", "fletch/engine/"}, func(name string) bool {
 		return strings.HasPrefix(call, name)

@@ -21,7 +21,7 @@ func WriteBatches(t *Task, node int, port Port) Stream {
 	return Stream{Consume: func(rec arrow.Record) error {
 		t.metrics.RowsOut += rec.NumRows()
 		t.enterMany(node)
-		return t.named(port.Write(rec, nil))
+		return t.withOperator(port.Write(rec, nil))
 	}}
 }
 
@@ -109,7 +109,7 @@ func (s *directorySorter) add(rec arrow.Record) error {
 func (s *directorySorter) number(names *array.String) ([]uint32, error) {
 	numbers := make([]uint32, names.Len())
 	for i := range numbers {
-		s.task.pause()
+		s.task.maybeYield()
 		if i > 0 && names.Value(i) == names.Value(i-1) {
 			numbers[i] = numbers[i-1]
 			continue
@@ -117,7 +117,7 @@ func (s *directorySorter) number(names *array.String) ([]uint32, error) {
 		number, known := s.numbers[names.Value(i)]
 		if !known {
 			if len(s.numbers) == plan.MaxFiles {
-				return nil, s.task.named(fault.WithClass(fault.Permanent, fmt.Errorf(
+				return nil, s.task.withOperator(fault.WithClass(fault.Permanent, fmt.Errorf(
 					"partition %d has records for more than %d directories: write by columns with fewer values", s.task.Ordinal, plan.MaxFiles)))
 			}
 			number = uint32(len(s.numbers))

@@ -23,6 +23,6 @@ type Writer interface {
 	Close() error
 }
 
-// Buffered is a Writer that knows how much it is going to write for the batches that it has, in about so many bytes. A Writer that
-// collects much has to know it, or its files become larger than the job wants: see plan.Location.FileBytes.
+// Buffered is a Writer that can estimate how many bytes it will write for the batches that it has buffered. A Writer that buffers much must
+// implement it, or its files exceed the target size: see plan.Location.FileBytes.
 type Buffered interface{ Buffered() int64 }

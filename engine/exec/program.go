@@ -92,7 +92,7 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	return err
 }
 
-// showsOrder tells whether a result depends on the order in which records leave a stage's root. None does if all operators that
+// showsOrder reports whether a result depends on the order in which records leave a stage's root. None does if all operators that
 // take them are narrow and keep their order, or are exchanges whose result is the same for any order.
 func (p Program) showsOrder(stage *plan.Stage) bool {
 	return slices.ContainsFunc(stage.Nodes, func(id int) bool {
@@ -119,7 +119,7 @@ func (p Program) Guard(t *Task, node int, f func() error) (err error) {
 			err, t.failure = e, e
 		}
 	}()
-	err = t.named(f())
+	err = t.withOperator(f())
 	ended = true
 	return err
 }

@@ -125,8 +125,8 @@ func TestPartsBelongToRows(t *testing.T) {
 		"Scatter": func(in engine.Dataset[engine.KV[int64, string]]) int {
 			return write(engine.GroupByKey(in, func(_ int64, vs iter.Seq[string]) iter.Seq[string] { return vs })) - 1
 		},
-		"Spread":  func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Repartition(in, 3)) - 1 },
-		"Combine": func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Max(in)) - 1 },
+		"RoundRobin": func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Repartition(in, 3)) - 1 },
+		"Combine":    func(in engine.Dataset[engine.KV[int64, string]]) int { return write(engine.Max(in)) - 1 },
 	} {
 		t.Run(name, func(t *testing.T) {
 			job := engine.NewJob("test")
@@ -160,7 +160,7 @@ func TestPartsBelongToRows(t *testing.T) {
 			var v batch.Vector
 			for i, kv := range rows {
 				want := uint32(i % 3)
-				if name != "Spread" {
+				if name != "RoundRobin" {
 					keyer.Normalise(&v, &kv.Key, 0, 1)
 					want = batch.Partition(v.Words[0].Hash, 3)
 				}

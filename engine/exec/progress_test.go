@@ -10,7 +10,7 @@ import (
 )
 
 // TestSteps reads the steps of an attempt in a function that blocks. They must grow with records, groups and values, but not with
-// what a function emits, as it may emit records without end.
+// what a function emits, as it may emit records endlessly.
 func TestSteps(t *testing.T) {
 	var progress *exec.Progress
 	var seen []int64

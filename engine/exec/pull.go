@@ -61,7 +61,7 @@ func (t *Task) next(src Source) (arrow.Record, error) {
 	if err == io.EOF { //nolint:errorlint // see vectors
 		return nil, err
 	}
-	return rec, t.named(err)
+	return rec, t.withOperator(err)
 }
 
 // recordVectors is vectors for one batch, which it releases. It returns false if f wants no more.

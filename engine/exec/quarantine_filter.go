@@ -22,7 +22,7 @@ type Search struct {
 	Found []FailedRecord
 }
 
-// Full tells whether the search is over. It returns false for a run that is not a search.
+// Full reports whether the search is over. It returns false for a run that is not a search.
 func (s *Search) Full() bool { return s != nil && len(s.Found) > s.Most }
 
 // tries is how often in a row a function has to fail on a record before the record is blamed. A single failure may have had
@@ -95,7 +95,7 @@ func (s *quarantineFilter) search() bool {
 	if s.skips() {
 		return true
 	}
-	for _, m := range s.task.memos {
+	for _, m := range s.task.checkpoints {
 		m.save()
 	}
 	for try := 1; ; try++ {
@@ -130,7 +130,7 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 			panic(abort{err})
 		}
 		t.aborted, t.op = nil, op
-		for _, m := range t.memos {
+		for _, m := range t.checkpoints {
 			m.restore()
 		}
 	}()
@@ -139,15 +139,15 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 	return more, nil
 }
 
-// memo saves and restores what a consumer keeps between records, if that decides which records functions see.
-type memo struct{ save, restore func() }
+// checkpoint saves and restores what a consumer keeps between records, if that decides which records functions see.
+type checkpoint struct{ save, restore func() }
 
-// remember makes a search restore state after a record on which functions fail. The next try and the next record must not see
+// restoreOnFailure makes a search restore state after a record on which functions fail. The next try and the next record must not see
 // changes by such a record, as the final run skips it.
-func remember[S any](t *Task, state *S) {
+func restoreOnFailure[S any](t *Task, state *S) {
 	if t.Search != nil {
 		var before S
-		t.memos = append(t.memos, memo{func() { before = *state }, func() { *state = before }})
+		t.checkpoints = append(t.checkpoints, checkpoint{func() { before = *state }, func() { *state = before }})
 	}
 }
 

@@ -36,7 +36,7 @@ const reservoirBytes = sampleKeys * (sampledBytes + 8 + int64(unsafe.Sizeof([]by
 // node sorted are computed from it. The choice of the records follows from their places in the input, as in Sample.
 func WriteSample[T any](t *Task, node, sorted int, port Port, codec *batch.Codec[Sampled], key OrderKey[T]) Stream {
 	r := &reservoir{source: *rand.NewPCG(uint64(t.Ordinal), uint64(node)), weight: 1}
-	remember(t, r)
+	restoreOnFailure(t, r)
 	t.Share.Must(reservoirBytes)
 	t.atEnd = append(t.atEnd, func() { t.Share.Give(reservoirBytes) })
 	place := t.place(sorted)
@@ -73,7 +73,7 @@ type reservoir struct {
 	weight float64 // of algorithm L
 }
 
-// choose tells whether the next record is chosen, and which place in keys it takes.
+// choose reports whether the next record is chosen, and which place in keys it takes.
 func (r *reservoir) choose() (at int, ok bool) {
 	r.seen++
 	switch {

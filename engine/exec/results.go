@@ -13,8 +13,8 @@ type Groups struct {
 	accs strided
 }
 
-// Results returns the consumer of groups that feeds their results to a stream. A result begins with its key, of which keyer is.
-// Finish fills in the rest.
+// Results returns the consumer of groups that feeds their results to a stream. A result begins with its key, which keyer decodes. Finish
+// fills in the rest.
 func Results[A, U any](t *Task, node int, keyer *batch.RowKeyer, finish func(result *U, acc *A), to Stream) func(Groups) bool {
 	out := to.Consume.(func(U) bool)
 	next, texts := vectorFor[U](to)

@@ -129,7 +129,7 @@ func merge(t *Task, runs []mergesort.Cursor, f func(rec unsafe.Pointer, key []by
 		if err != nil || !more {
 			return err
 		}
-		t.pause()
+		t.maybeYield()
 		if !f(m.Record(), m.Key(), m.Run()) {
 			return nil
 		}

@@ -11,7 +11,7 @@ import (
 func Sample[T any](t *Task, fraction float64, seed uint64, out func(T) bool) func(T) bool {
 	s := &skips{source: *rand.NewPCG(seed, uint64(t.Ordinal)), log: math.Log1p(-fraction)}
 	s.skip()
-	remember(t, s)
+	restoreOnFailure(t, s)
 	return func(rec T) bool {
 		if s.left > 0 {
 			s.left--

@@ -6,9 +6,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// Spread returns the stream that deals records out to the partitions in turn. Each split or partition of the input begins at a
+// RoundRobin returns the stream that distributes records over the partitions round-robin. Each split or partition of the input begins at a
 // different one, so that inputs with few records each are spread too.
-func Spread[T any](t *Task, node int, port Port, codec *batch.Codec[T], partitions int) Stream {
+func RoundRobin[T any](t *Task, node int, port Port, codec *batch.Codec[T], partitions int) Stream {
 	e := newEncoder(t, node, port, typeOf(codec))
 	next := uint32(t.Ordinal % partitions)
 	return Stream{Consume: func(rec T) bool {

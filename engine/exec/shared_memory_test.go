@@ -62,10 +62,10 @@ func TestFewRunsWhenOthersKeepAll(t *testing.T) {
 			spill := &MemorySpill{}
 			withAnother(t, spill, func(task *Task, join func()) error {
 				join()
-				if err := task.takeKept(16<<20 - 4096); err != nil {
+				if err := task.takeForSideInput(16<<20 - 4096); err != nil {
 					return err
 				}
-				defer task.Share.Give(task.keptBytes)
+				defer task.Share.Give(task.sideBytes)
 				return run(task)
 			})
 			if spill.Runs == 0 || spill.Runs > 20 {

@@ -7,9 +7,9 @@ import (
 	"fletch/engine/coro"
 )
 
-// SharedTables holds what the attempts at one stage make of side inputs and then only read: one table for all of them. The first
-// attempt that needs a table makes it, while the others wait. If that attempt fails or is cancelled, the next one tries. All
-// methods may be called from anywhere.
+// SharedTables holds the read-only lookup tables that the attempts at one stage build from side inputs and share. The first attempt that
+// needs a table makes it, while the others wait. If that attempt fails or is cancelled, the next one tries. All methods may be called from
+// any goroutine.
 type SharedTables struct {
 	pool *budget.Pool
 	mu   struct {
@@ -59,7 +59,7 @@ func (s *SharedTables) get(t *Task, id tableID, build func(memory *budget.Common
 		table, err := coro.Await(t.Coroutine, &x.made)
 		t.Progress.Waits.Store(false)
 		switch {
-		case table == any(noRoom{}):
+		case table == any(tooLargeTable{}):
 			return nil, nil
 		case table != nil || err != nil: // the error is that this attempt was cancelled
 			return table, err
@@ -79,8 +79,8 @@ func (s *SharedTables) find(id tableID) (x *sharedTable, isNew bool) {
 	return x, true
 }
 
-// noRoom stands for a table that the memory does not suffice for. The other attempts need not try.
-type noRoom struct{}
+// tooLargeTable marks a table that does not fit in memory. The other attempts need not try.
+type tooLargeTable struct{}
 
 // add makes the table of a new entry. If that fails, also because the run is unwound, the entry is removed before the waiting attempts look
 // for it again.
@@ -99,7 +99,7 @@ func (s *SharedTables) add(id tableID, x *sharedTable, build func(memory *budget
 		return nil, err
 	}
 	if made = table; table == nil {
-		made = noRoom{}
+		made = tooLargeTable{}
 	}
 	return table, nil
 }

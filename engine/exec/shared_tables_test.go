@@ -56,9 +56,9 @@ func TestAttemptsShareTables(t *testing.T) {
 	}
 }
 
-// TestNoRoomForATable has no memory for the table. One attempt finds that out for all. Each of them then spills its records, and reads the
+// TestTableDoesNotFit has no memory for the table. One attempt finds that out for all. Each of them then spills its records, and reads the
 // side input once for each of its two runs.
-func TestNoRoomForATable(t *testing.T) {
+func TestTableDoesNotFit(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 3000, 2000, 100)
 	var opened atomic.Int64
 	b.open = func(*Task) error { opened.Add(1); return nil }

@@ -10,30 +10,30 @@ import (
 	"fletch/engine/budget"
 )
 
-// Whole returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must
+// ReadSideInput returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must
 // not change them. An attempt reads a side input once, however many partitions it works through, and keeps the records in its
-// share until it ends. Whole unwinds the run if the side input cannot be read or does not fit into the share.
-func Whole[T any](t *Task, exchange int, codec *batch.Codec[T]) []T {
-	if known, ok := t.kept[exchange]; ok {
+// share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the share.
+func ReadSideInput[T any](t *Task, exchange int, codec *batch.Codec[T]) []T {
+	if known, ok := t.sideCache[exchange]; ok {
 		return known.([]T)
 	}
 	row := t.enterMany(t.op) // the current record is not to blame for the side input
-	all, err := readWhole(t, exchange, codec)
-	t.check(t.named(err))
+	all, err := readAllRecords(t, exchange, codec)
+	t.check(t.withOperator(err))
 	t.row = row
-	t.keep(exchange, all)
+	t.cacheSide(exchange, all)
 	return all
 }
 
-// keep keeps what an operator has made of a side input for the next runs of the attempt.
-func (t *Task) keep(node int, made any) {
-	if t.kept == nil {
-		t.kept = map[int]any{}
+// cacheSide caches what an operator has built from a side input for the next runs of the attempt.
+func (t *Task) cacheSide(node int, made any) {
+	if t.sideCache == nil {
+		t.sideCache = map[int]any{}
 	}
-	t.kept[node] = made
+	t.sideCache[node] = made
 }
 
-func readWhole[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []T, err error) {
+func readAllRecords[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []T, err error) {
 	src, err := t.SideInput(exchange)
 	if err != nil {
 		return nil, err
@@ -56,7 +56,7 @@ func readWhole[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []T, er
 		}
 		records = append(records, rec)
 		rows += int(rec.NumRows())
-		if err := t.takeKept(batch.SizeOf(rec) + rec.NumRows()*int64(unsafe.Sizeof(*new(T)))); err != nil {
+		if err := t.takeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(unsafe.Sizeof(*new(T)))); err != nil {
 			return nil, err
 		}
 	}
@@ -87,17 +87,17 @@ func takeLists[T any](t *Task, rows []T) error {
 	for i := range rows {
 		bytes += listed(&rows[i])
 	}
-	return t.takeKept(bytes)
+	return t.takeForSideInput(bytes)
 }
 
-// takeKept takes n bytes until the attempt ends, and waits for them.
-func (t *Task) takeKept(n int64) error {
-	t.keptBytes += n
+// takeForSideInput takes n bytes until the attempt ends, and waits for them.
+func (t *Task) takeForSideInput(n int64) error {
+	t.sideBytes += n
 	if t.Share.Take(n) {
 		return nil
 	}
-	if most := t.Share.Most(); t.keptBytes > most {
-		return t.blame(&budget.TooLargeError{Bytes: t.keptBytes, Share: most}, nil)
+	if most := t.Share.Most(); t.sideBytes > most {
+		return t.blame(&budget.TooLargeError{Bytes: t.sideBytes, Share: most}, nil)
 	}
 	return t.await(n)
 }

@@ -41,7 +41,7 @@ func (s *sideSource) Close() error {
 	return nil
 }
 
-func TestWhole(t *testing.T) {
+func TestReadSideInput(t *testing.T) {
 	codec, err := batch.CodecOf[string]()
 	if err != nil {
 		t.Fatal(err)
@@ -81,7 +81,7 @@ func TestWhole(t *testing.T) {
 			err := runOnCoroutine(t, task, test.shareBytes, func(task *Task) error {
 				defer func() { task.Share.Give(task.Share.Used()) }() // as the end of the attempt does
 				for range 2 {
-					if got := Whole(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
+					if got := ReadSideInput(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
 						t.Errorf("got %q", got)
 					}
 				}

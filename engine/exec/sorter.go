@@ -127,7 +127,7 @@ func (s *sorter) cut() {
 		return
 	}
 	piece := slices.Clone(s.pending)
-	by := mergesort.Sorter{Pause: s.task.pause, Scratch: s.pending, Tail: s.tails()}
+	by := mergesort.Sorter{Pause: s.task.maybeYield, Scratch: s.pending, Tail: s.tails()}
 	by.Sort(piece)
 	s.pieces = append(s.pieces, piece)
 	s.pending = s.pending[:0]

@@ -12,8 +12,8 @@ type Source interface {
 	// Next returns io.EOF, unwrapped, after the last batch. Any other error fails the attempt. The caller releases the batch.
 	// The source must never reuse the bytes of the batch's strings, as strings of user code may point into them.
 	Next() (arrow.Record, error)
-	// Position tells where a row of the last batch is, such as "a.txt byte 1234" for the beginning of a line. It is for error
-	// messages and may be slow.
+	// Position describes where a row of the last batch is, such as "a.txt byte 1234" for the beginning of a line. It is for error messages
+	// and may be slow.
 	Position(row int) string
 	// Close is called once, also after an error.
 	Close() error

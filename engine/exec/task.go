@@ -24,13 +24,13 @@ type Task struct {
 	Memory memory.Allocator
 	// Share is the attempt's part of the process's memory. Operators take from it what they keep.
 	Share *budget.Share
-	// Spill takes what Share has no room for.
+	// Spill stores what does not fit in Share.
 	Spill Spill
 	// Log is the logger of user code.
 	Log *slog.Logger
 	// MaxLineBytes is the length of the longest line of text that is accepted.
 	MaxLineBytes int
-	// Sampled says that the stage reads a sample. Its results are an estimate, and none of its records counts.
+	// Sampled is set if the stage reads a sample. Its results are an estimate, and none of its records counts.
 	Sampled bool
 	// Ordinal is the number of the split or partition that is being read, in the order of the input. It is the same in all stages
 	// that read the same input. An attempt that reads several partitions changes it before each run.
@@ -46,7 +46,7 @@ type Task struct {
 	SideInput func(exchange int) (Source, error)
 	// Writers identifies the attempts that wrote a side input.
 	Writers func(exchange int) string
-	// Tables has what all attempts at the stage make of side inputs.
+	// Tables holds the lookup tables that all attempts at the stage share.
 	Tables *SharedTables
 	// CountedElsewhere are the nodes whose records are counted by another stage with the same root. User code cannot change
 	// its counters there.
@@ -73,26 +73,26 @@ type Task struct {
 	steps      int64          // may be ahead of Progress.Steps
 	decoded    int64          // bytes of the batches whose records have been decoded
 	unreadable []FailedRecord // quarantined by sources
-	kept       map[int]any    // what operators keep of side inputs until the attempt ends, by node
-	keptBytes  int64          // taken from the share for kept
+	sideCache  map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
+	sideBytes  int64          // taken from the share for sideCache
 	buffers    atomic.Int64   // bytes of the share that sources hold
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.
 type run struct {
-	root      int           // the node that records come from
-	op        int           // the node whose code is running
-	anyOrder  bool          // no result depends on the order in which records leave the root
-	source    Source        // that the current record came from
-	row       int           // of the current record, in the last batch of source; negative if there is no current record
-	record    func() any    // returns the current record; nil if the root does not pass on what it reads
-	key       func() any    // returns the current key of a function of many records; nil if there is none
-	aborted   error         // the error that unwinds the run
-	atEnd     []func()      // release what the run holds, however it ends
-	combiners []anyCombiner // of the run, for Task.emptyLargest
-	callbacks []*callback   // of the run
-	memos     []memo        // of consumers, for Search
-	handed    handed        // for Check
+	root        int            // the node that records come from
+	op          int            // the node whose code is running
+	anyOrder    bool           // no result depends on the order in which records leave the root
+	source      Source         // that the current record came from
+	row         int            // of the current record, in the last batch of source; negative if there is no current record
+	record      func() any     // returns the current record; nil if the root does not pass on what it reads
+	key         func() any     // returns the current key of a function of many records; nil if there is none
+	aborted     error          // the error that unwinds the run
+	atEnd       []func()       // release what the run holds, however it ends
+	combiners   []anyCombiner  // of the run, for Task.emptyLargest
+	callbacks   []*callback    // of the run
+	checkpoints []checkpoint   // of consumers, for Search
+	tracked     trackedRecords // for Check
 }
 
 // end releases what a run holds.
@@ -103,7 +103,7 @@ func (r *run) end() {
 	*r = run{}
 }
 
-// Enter says that the code of a node begins to run. Failures are reported with that operator.
+// Enter records that the code of a node begins to run. Failures are reported with that operator.
 func (t *Task) Enter(node int) { t.op = node }
 
 // enterMany is Enter for code that works on many records, none of which can be blamed for a failure. The caller restores the
@@ -118,7 +118,7 @@ type Progress struct {
 	Rows, Bytes atomic.Int64
 	// Steps grows as records, groups and values are finished. While it does not change, the same call of user code is running.
 	Steps atomic.Int64
-	// Waits says that the attempt waits for memory that others hold.
+	// Waits is set while the attempt waits for memory that others hold.
 	Waits atomic.Bool
 }
 
@@ -129,21 +129,21 @@ func (t *Task) Failure() error { return t.failure }
 // Metrics returns what has been counted so far.
 func (t *Task) Metrics() plan.Metrics { return t.metrics }
 
-// Frequent returns the keys that many records had which the runs have sent to exchanges.
+// Frequent returns the most common keys among the records that the runs sent to exchanges.
 func (t *Task) Frequent() []plan.Frequent { return t.frequent }
 
-// advance is pause for loops over records that existed before user code ran. Each call finishes the previous record, which is
-// a step. Records that user code emits are no steps, as it may emit them without end.
+// advance is maybeYield for loops over records that existed before user code ran. Each call finishes the previous record, which is a step.
+// Records that user code emits do not count as steps, because it may emit them endlessly.
 func (t *Task) advance() {
 	t.steps++
-	t.pause()
+	t.maybeYield()
 }
 
-// pause yields if the quantum is used up. It unwinds the run if the attempt has been cancelled. Loops over records call it for
+// maybeYield yields if the quantum is used up. It unwinds the run if the attempt has been cancelled. Loops over records call it for
 // each record.
-func (t *Task) pause() {
+func (t *Task) maybeYield() {
 	if t.Coroutine.ShouldYield() {
-		t.yield() // a separate function, so that pause can be inlined
+		t.yield() // a separate function, so that maybeYield can be inlined
 	}
 }
 

@@ -202,7 +202,7 @@ func (h *topHeap[T]) overflow() error {
 	return err
 }
 
-// sortItems sorts the items by their order. They are no heap afterwards.
+// sortItems sorts the items by their order. They no longer form a heap afterwards.
 func (h *topHeap[T]) sortItems() {
 	slices.SortFunc(h.items, func(a, b topItem[T]) int {
 		return cmp.Or(bytes.Compare(a.key, b.key), cmp.Compare(a.seq, b.seq))

@@ -43,7 +43,7 @@ func FuzzFields(f *testing.F) {
 	})
 }
 
-func TestFieldsAreKnown(t *testing.T) {
+func TestWordSplitter(t *testing.T) {
 	OnCoroutine(t, func(task *Task) error {
 		var got []string
 		to := Stream{Consume: func(word string) bool { got = append(got, word); return true }}

@@ -7,11 +7,11 @@ import (
 	"strings"
 )
 
-// sortKeys says how to mend a job that ranges over a Go map.
-const sortKeys = "Go ranges over a map in another order each time: sort its keys first, with slices.Sorted(maps.Keys(m))"
+// sortKeysHint explains how to fix a job that ranges over a Go map.
+const sortKeysHint = "Go ranges over a map in another order each time: sort its keys first, with slices.Sorted(maps.Keys(m))"
 
-// swapped finds sources or sinks that have each other's paths in this build, so that the code of one would work on the files of the other.
-// A new path is not a swap: the submitted one counts, and it may contain the date. So there is no swap either if today's file here is
+// swapped finds sources or sinks whose paths are exchanged in this build, so that the code of one would work on the files of the other. A
+// new path is not a swap: the submitted one counts, and it may contain the date. So there is no swap either if today's file here is
 // yesterday's file there.
 func swapped(want, have *Graph) error {
 	for i := range want.Nodes {
@@ -22,7 +22,7 @@ func swapped(want, have *Graph) error {
 		for k := range want.Nodes {
 			if samePaths(&want.Nodes[k], h) && !want.alike(i, k) && leads(want, have, k, i, make([]bool, len(want.Nodes))) {
 				return fmt.Errorf("operator %d, %s, has here the path %s, which was submitted as that of operator %d, %s: %s; %s",
-					i, h, h.paths()[0], k, &want.Nodes[k], why, sortKeys)
+					i, h, h.paths()[0], k, &want.Nodes[k], why, sortKeysHint)
 			}
 		}
 	}
@@ -75,7 +75,7 @@ func (g *Graph) alike(i, k int) bool {
 }
 
 // otherRecords finds a source that makes other records in this build. Another order does no harm if one task reads all records, because it
-// still reads each of them once. With several tasks, each would read its part of another order, and records would be lost and doubled.
+// still reads each of them once. With several tasks, each would read its part of another order, and records would be lost or duplicated.
 // Other records always do harm, because they differ between workers and between two attempts at a task.
 func otherRecords(want, have *Graph) error {
 	for i := range want.Nodes {

@@ -10,14 +10,14 @@ import (
 // These limits cap what cutting a graph may cost a master. A node downstream of a union of many roots is in one stage for each root. For
 // each output that needs side inputs, cutting looks at all stages on which these depend.
 const (
-	maxFused  = 1_000_000 // nodes of all stages together, plus the side inputs that outputs need
-	maxStages = 10_000
-	maxLooked = 10_000_000 // stages, summed over all outputs, plus their parents
+	maxFused    = 1_000_000 // nodes of all stages together, plus the side inputs that outputs need
+	maxStages   = 10_000
+	maxExamined = 10_000_000 // stages, summed over all outputs, plus their parents
 )
 
 // Stages cuts a valid graph at its exchanges: see Stage. A stage comes after its parents; where that leaves a choice, stages are in the
 // order of their roots. Nodes that lead to no sink are left out, so data that no job output needs is neither computed nor read. Settle
-// fills in what follows from the size of the input.
+// fills in what depends on the size of the input.
 //
 // For example, a join of orders and customers whose result is counted by city,
 //
@@ -96,7 +96,7 @@ type cutter struct {
 	stages   map[reading]*draft
 	writers  map[int][]*draft // by exchange
 	fused    int
-	looked   int
+	examined int
 	walk     int // the number of the latest passOf
 }
 
@@ -214,7 +214,7 @@ func (c *cutter) place(b branch) error {
 			c.follow(s, side)
 		}
 	}
-	if len(c.stages) > maxStages || c.looked > maxLooked {
+	if len(c.stages) > maxStages || c.examined > maxExamined {
 		return fmt.Errorf("job %s has too many operators that read other datasets as a whole: write what they read in separate jobs", c.graph.Job)
 	}
 	return nil
@@ -223,7 +223,7 @@ func (c *cutter) place(b branch) error {
 // follow makes the stages that write an exchange parents of a stage.
 func (c *cutter) follow(s *draft, exchange int) {
 	s.parents = append(s.parents, c.writers[exchange]...)
-	c.looked += len(c.writers[exchange])
+	c.examined += len(c.writers[exchange])
 }
 
 // passOf returns the first pass of a root such that the side inputs depend on neither that pass nor a later one. Sampling stages read the
@@ -235,7 +235,7 @@ func (c *cutter) passOf(at reading, sides []int) int {
 	for _, side := range sides {
 		todo = append(todo, c.writers[side]...)
 	}
-	for ; len(todo) > 0 && c.looked <= maxLooked; c.looked++ {
+	for ; len(todo) > 0 && c.examined <= maxExamined; c.examined++ {
 		s := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
 		if s.walked == c.walk {

@@ -147,17 +147,17 @@ func checkEdges(t *rapid.T, g *Graph, stages []Stage, s *Stage) {
 // checkPass checks that an output is in a later pass only because its side inputs depend on what an earlier pass writes.
 func checkPass(t *rapid.T, g *Graph, stages []Stage, s *Stage) {
 	for _, out := range s.Outputs {
-		above := make(map[int]bool)
+		upstream := make(map[int]bool)
 		for i := range stages {
 			for node := range g.Nodes {
 				writes := slices.ContainsFunc(g.Nodes[node].Sides, func(x int) bool { return slices.Contains(stages[i].Outputs, x) })
 				if writes && between(g, s.Root, node, out) {
-					ancestors(stages, i, above)
+					ancestors(stages, i, upstream)
 				}
 			}
 		}
 		before := s.Pass == 0
-		for a := range above {
+		for a := range upstream {
 			o := &stages[a]
 			if o.Root == s.Root && o.Sampled == s.Sampled {
 				before = before || o.Pass >= s.Pass-1

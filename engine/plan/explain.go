@@ -14,8 +14,8 @@ import (
 const maxShownType = 40
 
 // Explain shows a plan to the author of its job. Each stage is a block with one line for each of its operators, in the order in which a
-// record passes them, and with what the facts say so far. An exchange is in two stages: the last line of the stage that writes it, and the
-// first line of the one that reads it. The stages are those that Settle returned.
+// record passes them, annotated with the facts known so far. An exchange is in two stages: the last line of the stage that writes it, and
+// the first line of the one that reads it. The stages are those that Settle returned.
 func Explain(g *Graph, stages []Stage, facts Facts) string {
 	e := &explainer{graph: g, stages: stages, facts: &facts, readers: make(map[int][]int), wholes: make(map[int][]int), live: make([]bool, len(g.Nodes))}
 	for i := range stages {
@@ -174,7 +174,7 @@ func (e *explainer) lines(s *Stage) []line {
 				notes = append(notes, "with all of "+join(n.Sides))
 			}
 		}
-		notes = append(notes, e.does(s, n)...)
+		notes = append(notes, e.describe(s, n)...)
 		within[id] = true
 		lines = append(lines, line{fmt.Sprint(id), n.Op, place(n), clip(n.Type), strings.Join(notes, ", ")})
 	}
@@ -192,8 +192,8 @@ func inputs(n *Node, within map[int]bool) []int {
 	return from
 }
 
-// does says what a source, an exchange, a join or a sink does in a stage.
-func (e *explainer) does(s *Stage, n *Node) []string {
+// describe says what a source, an exchange, a join or a sink does in a stage.
+func (e *explainer) describe(s *Stage, n *Node) []string {
 	root := n.ID == s.Root
 	switch {
 	case n.Kind == Source && len(n.Source.Patterns) > 0:
@@ -219,11 +219,11 @@ func (e *explainer) does(s *Stage, n *Node) []string {
 		}
 		return notes
 	case n.Kind == Join && !root:
-		looked := n.Inputs[0]
-		if slices.Contains(s.Nodes, looked) {
-			looked = n.Inputs[1]
+		examined := n.Inputs[0]
+		if slices.Contains(s.Nodes, examined) {
+			examined = n.Inputs[1]
 		}
-		return []string{fmt.Sprintf("look up all of %d by key", looked)}
+		return []string{fmt.Sprintf("look up all of %d by key", examined)}
 	case n.Kind == Join:
 		return []string{fmt.Sprintf("join %d and %d by key", n.Inputs[0], n.Inputs[1])}
 	case n.Kind == Exchange && root && n.Exchange.Ordered:

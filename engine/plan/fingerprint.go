@@ -9,8 +9,7 @@ import (
 )
 
 // Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
-// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. What operators were given besides does
-// not count either.
+// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither does Node.Given.
 func (g *Graph) Fingerprint() string {
 	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
 	for i := range g.Nodes {
@@ -24,8 +23,8 @@ func (g *Graph) Fingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// bare returns the node without its paths, what was found there, how it is cut and what is left out. The number of
-// paths stays. Older masters don't know the last ones.
+// bare returns the node without its paths and the Input fields Found, Cut, Multiline and Where. The number of paths stays. Older masters
+// don't know the last ones.
 func (n *Node) bare() Node {
 	b := *n
 	b.Site, b.Given = "", nil

@@ -2,12 +2,12 @@ package plan
 
 import "slices"
 
-// Kind says what a node of the graph does to records.
+// Kind is the type of a node of the graph.
 type Kind uint8
 
 // The kinds of nodes.
 const (
-	// Source has no inputs. Its records come from files or are made.
+	// Source has no inputs. Its records are read from files or generated.
 	Source Kind = iota
 	// Narrow maps each record separately. Several inputs are a union.
 	Narrow
@@ -32,10 +32,10 @@ type Graph struct {
 	Submitted int64 `json:"submitted,omitempty"`
 	// Zone is the time zone of the machine where it was submitted, in the form of time.LoadLocation; empty if that is unknown.
 	Zone string `json:"zone,omitempty"`
-	// RowBytes says that the job's program measures what is shuffled by its rows alone: see ShuffleOutput. Programs before version 1.2 measure
-	// frames, whose size depends on the memory.
+	// RowBytes is set if the job's program measures shuffled data by the size of its rows: see ShuffleOutput. Programs before version 1.2
+	// measure frames, whose size depends on the memory.
 	RowBytes bool `json:"row_bytes,omitempty"`
-	// OmitEmpty says that outputs leave out parts without records, unless someone has asked for a number of partitions.
+	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly.
 	OmitEmpty bool `json:"omit_empty,omitempty"`
 }
 
@@ -54,13 +54,14 @@ type Node struct {
 	// Sides are the node's side inputs: exchanges before it. Each task in which the node consumes records reads them whole. The node is a Narrow node,
 	// or the writing side of an Exchange or a Sink.
 	Sides []int `json:"sides,omitempty"`
-	// Lookup are the inputs of a Join, 0 or 1, whose records may be looked up. If little is written to such an input, every task reads it
-	// whole, and the records of the other input are not shuffled. See Stage.If.
+	// Lookup are the inputs of a Join, 0 or 1, whose records may be looked up. If such an input is small, every task reads it whole, and
+	// the records of the other input are not shuffled. See Stage.If.
 	Lookup []int  `json:"lookup,omitempty"`
-	Order  Order  `json:"order,omitempty"` // what it does about the order of records
+	Order  Order  `json:"order,omitempty"` // its effect on the order of records
 	Type   string `json:"type"`            // the schema of the records that come out
-	// Given holds arguments of the operator that no other field tells. For a source that makes its records these are two hashes of the
-	// records, the first of which does not depend on their order. For other operators they are numbers, of which the submitted ones count.
+	// Given holds the operator's arguments that no other field records. For a source that generates its records, these are two hashes of
+	// the records; the first does not depend on their order. For other operators they are numeric arguments, and the submitted values take
+	// precedence.
 	Given []uint64 `json:"given,omitempty"`
 
 	Source   *Input    `json:"source,omitempty"`   // set for a Source
@@ -68,21 +69,21 @@ type Node struct {
 	Sink     *Location `json:"sink,omitempty"`     // set for a Sink
 }
 
-// Partitioning says how an exchange chooses a record's partition.
+// Partitioning is how an exchange chooses a record's partition.
 type Partitioning uint8
 
 // The ways of partitioning.
 const (
 	ByHash    Partitioning = iota // by the hash of the key
-	ByRow                         // in turn, row by row
+	ByRow                         // round-robin
 	ByNothing                     // everything into one partition
 	ByRange                       // by the record's place in an order, so that all records of a partition come before those of the next
 )
 
-// Shuffle is what the plan knows of an exchange.
+// Shuffle describes an exchange.
 type Shuffle struct {
 	Partitioning Partitioning `json:"partitioning"`
-	Partitions   int          `json:"partitions,omitempty"` // zero: follows from the input's size
+	Partitions   int          `json:"partitions,omitempty"` // zero: derived from the input's size
 	Combine      bool         `json:"combine,omitempty"`    // a map task folds records before they are written
 	Ordered      bool         `json:"ordered,omitempty"`    // keys come out in increasing order
 	// Thin marks a sampled exchange: one that needs only a sample of its input. The stages that write it have Stage.Sampled set.

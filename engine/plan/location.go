@@ -5,7 +5,7 @@ type Location struct {
 	Path   string `json:"path"`   // the directory that appears when the job commits
 	Suffix string `json:"suffix"` // of the part files, with the dot
 	Mode   Mode   `json:"mode,omitempty"`
-	// By are columns whose values are in the names of directories, and not in the files: country=DE/part-00000.csv.
+	// By lists the partition columns, whose values are stored in directory names instead of the files: country=DE/part-00000.csv.
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size at which a task ends a file and begins another one. Zero is for one file, however large.
 	FileBytes int64 `json:"file_bytes,omitempty"`
@@ -14,7 +14,7 @@ type Location struct {
 // Lists reports whether the attempts write lists of files in place of single files: see Part.
 func (l *Location) Lists() bool { return len(l.By) > 0 || l.FileBytes > 0 }
 
-// Mode says what a sink does with a directory that has its output's name when the job begins.
+// Mode is what a sink does if its output directory already exists when the job begins.
 type Mode uint8
 
 // The modes of a sink.
@@ -24,7 +24,7 @@ const (
 	Append              // the parts are added to those in the directory
 )
 
-// ReplaceOutputs lets the sinks replace what is there, except those that append to it.
+// ReplaceOutputs makes all sinks replace existing outputs, except sinks that append.
 func (g *Graph) ReplaceOutputs() {
 	for i := range g.Nodes {
 		if sink := g.Nodes[i].Sink; sink != nil && sink.Mode == Create {

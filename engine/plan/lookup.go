@@ -40,11 +40,11 @@ type way struct {
 }
 
 type forker struct {
-	graph  *Graph
-	forks  int
-	fused  int // nodes of all stages together; beyond maxFused no more ways are added
-	looked int // nodes and their inputs, and stages, that were examined; beyond maxLooked no more ways are added
-	ways   []*way
+	graph    *Graph
+	forks    int
+	fused    int // nodes of all stages together; beyond maxFused no more ways are added
+	examined int // nodes and their inputs, and stages, that were examined; beyond maxExamined no more ways are added
+	ways     []*way
 
 	oneWayToSinks bool
 }
@@ -65,7 +65,7 @@ func newForker(g *Graph, stages []Stage) *forker {
 
 func (f *forker) forkAll(bytes []int64) {
 	for i := range f.graph.Nodes {
-		if f.forks == maxForks || f.fused > maxFused || f.looked > maxLooked {
+		if f.forks == maxForks || f.fused > maxFused || f.examined > maxExamined {
 			return
 		}
 		n := &f.graph.Nodes[i]
@@ -111,8 +111,8 @@ func (f *forker) forkable(before, after []*way) bool {
 	return room && len(after) > 0 && all(before, alone)
 }
 
-// partsMayDiffer reports whether no sink takes the result of a join, or whether nobody has asked for a number of parts and the way is the same
-// in every run.
+// partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the way is
+// the same in every run.
 func (f *forker) partsMayDiffer(join *Node, after, deciders []*way) bool {
 	isShuffled := func(out int) bool { return f.graph.Nodes[out].Kind == Exchange }
 	isAsked := func(in int) bool { return f.graph.Nodes[in].Exchange.Partitions > 0 }
@@ -120,9 +120,9 @@ func (f *forker) partsMayDiffer(join *Node, after, deciders []*way) bool {
 		all(after, func(p *way) bool { return all(p.stage.Outputs, isShuffled) })
 }
 
-// sameBlocks reports whether the number of blocks that stages write decides in the same way in every run. For sources, it follows from their
-// splits. Other stages group partitions by their size, and a combiner writes more if it has little memory. So these stages may have no more
-// partitions than could decide anything.
+// sameBlocks reports whether the number of blocks that stages write leads to the same choice in every run. For sources, it follows from
+// their splits. Other stages group partitions by their size, and a combiner writes more if it has little memory. So these stages must have
+// too few partitions to affect the choice.
 func (f *forker) sameBlocks(writers []*way) bool {
 	blocks, sources := 0, 0
 	for _, w := range writers {
@@ -145,7 +145,7 @@ func (f *forker) shortcut(before, after []*way) bool {
 		for _, id := range b.stage.Nodes {
 			within[id] = true
 		}
-		f.looked += len(b.stage.Nodes)
+		f.examined += len(b.stage.Nodes)
 		for _, a := range after {
 			if f.enters(a.stage.Nodes[1:], within) {
 				return true
@@ -160,8 +160,8 @@ func (f *forker) enters(nodes []int, within []bool) bool {
 	isWithin := func(in int) bool { return within[in] }
 	for _, id := range nodes {
 		inputs := f.graph.Nodes[id].Inputs
-		f.looked += 1 + len(inputs)
-		if f.looked > maxLooked || slices.ContainsFunc(inputs, isWithin) {
+		f.examined += 1 + len(inputs)
+		if f.examined > maxExamined || slices.ContainsFunc(inputs, isWithin) {
 			return true
 		}
 	}
@@ -170,7 +170,7 @@ func (f *forker) enters(nodes []int, within []bool) bool {
 
 // await makes the stages that read the result of a join wait for both ways. One of the two is skipped.
 func (f *forker) await(after []*way, second [][]*way) {
-	f.looked += len(f.ways)
+	f.examined += len(f.ways)
 	for _, p := range f.ways {
 		for i, a := range after {
 			if slices.ContainsFunc(a.stage.Outputs, func(out int) bool { return slices.Contains(p.reads, out) }) {
@@ -182,7 +182,7 @@ func (f *forker) await(after []*way, second [][]*way) {
 
 // rootedAt returns the stages with a root.
 func (f *forker) rootedAt(root int) (rooted []*way) {
-	f.looked += len(f.ways)
+	f.examined += len(f.ways)
 	for _, p := range f.ways {
 		if p.stage.Root == root {
 			rooted = append(rooted, p)
@@ -193,7 +193,7 @@ func (f *forker) rootedAt(root int) (rooted []*way) {
 
 // writers returns the stages that write an exchange.
 func (f *forker) writers(exchange int) (writers []*way) {
-	f.looked += len(f.ways)
+	f.examined += len(f.ways)
 	for _, p := range f.ways {
 		if slices.Contains(p.stage.Outputs, exchange) {
 			writers = append(writers, p)

@@ -147,12 +147,12 @@ func TestForksLookAtEachStageOnce(t *testing.T) {
 	}
 	f := newForker(g, stages)
 	f.forkAll(make([]int64, len(g.Nodes)))
-	if f.forks != 1 || f.looked > maxWays*(1000+1000*21)+1000 {
-		t.Errorf("%d joins have a second way, after %d looks", f.forks, f.looked)
+	if f.forks != 1 || f.examined > maxWays*(1000+1000*21)+1000 {
+		t.Errorf("%d joins have a second way, after %d looks", f.forks, f.examined)
 	}
 	f = newForker(g, stages)
-	f.looked = maxLooked - 1000
-	if f.forkAll(make([]int64, len(g.Nodes))); f.forks != 0 || f.looked > maxLooked+1000 {
-		t.Errorf("near the limit, %d joins have a second way, after %d looks", f.forks, f.looked)
+	f.examined = maxExamined - 1000
+	if f.forkAll(make([]int64, len(g.Nodes))); f.forks != 0 || f.examined > maxExamined+1000 {
+		t.Errorf("near the limit, %d joins have a second way, after %d looks", f.forks, f.examined)
 	}
 }

@@ -15,7 +15,7 @@ type Metrics struct {
 	PeakBytes      int64 `json:"peak_bytes"`       // the most memory that one attempt held at a time
 	// Where the time of the attempts went. What is left of RunNanos is the time of the operators. All are zero if the program that ran them is older
 	// than version 1.5.
-	RunNanos   int64 `json:"run_nanos"`   // from the order to the end
+	RunNanos   int64 `json:"run_nanos"`   // from the start order to the end
 	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
 	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input
 	WriteNanos int64 `json:"write_nanos"` // encoding and writing the output

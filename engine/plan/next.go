@@ -15,8 +15,8 @@ const maxParts = 128
 // not depend on the number of cores, so a job has the same tasks on every machine.
 const groupBytes = 4 << 20
 
-// mostGroupBytes limits this size if the job wants large files. It is that of a split, so that such a task takes no longer than others.
-const mostGroupBytes = 128 << 20
+// maxGroupBytes limits this size if the job wants large files. It is that of a split, so that such a task takes no longer than others.
+const maxGroupBytes = 128 << 20
 
 // Facts is what planning knows of a job besides its graph. Facts are added while stages are planned and completed.
 type Facts struct {
@@ -24,11 +24,11 @@ type Facts struct {
 	Splits map[int][]Split
 	// Partitions is the user's setting for exchanges that name no number; zero follows the input's size.
 	Partitions int
-	// OneWayToSinks says that joins always shuffle both inputs if a sink takes their result, as in the plans of masters before version 1.2.
+	// OneWayToSinks makes joins always shuffle both inputs if a sink takes their result, as in the plans of masters before version 1.2.
 	OneWayToSinks bool
 	// Tasks is the number of tasks by stage, zero for a stage that is not planned yet. It may be nil if no stage is.
 	Tasks []int
-	// Complete says by stage whether all its tasks are committed. It may be nil if no stage is complete.
+	// Complete records for each stage whether all its tasks are committed. It may be nil if no stage is complete.
 	Complete []bool
 	// Bytes is what the complete stages wrote, by exchange and partition: see ShuffleOutput.
 	Bytes map[int][]int64
@@ -135,7 +135,7 @@ func (f *Facts) tasks(g *Graph, s *Stage) ([]Task, error) {
 	if n.Kind == Source {
 		return f.sourceTasks(s, n)
 	}
-	if s.Sampled && s.Partitions > samples && evenly(g, s) {
+	if s.Sampled && s.Partitions > samples && evenlySpread(g, s) {
 		return spacedTasks(s), nil
 	}
 	bytes, err := f.bytes(g, s)
@@ -156,7 +156,7 @@ func (f *Facts) tasks(g *Graph, s *Stage) ([]Task, error) {
 // groupFor returns the size up to which neighbouring partitions of a stage share a task. If the stage only writes files and the job wants
 // them to have some size, that is the size of the smallest ones.
 func groupFor(g *Graph, s *Stage) int64 {
-	group := int64(mostGroupBytes)
+	group := int64(maxGroupBytes)
 	for _, out := range s.Outputs {
 		to := g.Nodes[out].Sink
 		if to == nil || to.FileBytes == 0 || len(to.By) > 0 {

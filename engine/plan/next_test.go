@@ -160,8 +160,8 @@ func complete(t *rapid.T, g *Graph, stages []Stage, f *Facts) {
 	}
 }
 
-// TestDealtOut has a few small records dealt out: each partition that has some is a task.
-func TestDealtOut(t *testing.T) {
+// TestRoundRobin has a few small records dealt out: each partition that has some is a task.
+func TestRoundRobin(t *testing.T) {
 	g, err := parseGraph("items 4 8 | shuffle row 6 | Map | write out")
 	if err != nil {
 		t.Fatal(err)

@@ -2,7 +2,7 @@ package plan
 
 import "slices"
 
-// Order says what a node does about the order of records. It matters when a task runs again: see Stage.OrderDependent.
+// Order is a node's effect on the order of records. It matters when a task runs again: see Stage.OrderDependent.
 type Order uint8
 
 // The values of Order. For an exchange by hash the order describes the side that reads it, for any other exchange the side that writes it.
@@ -13,8 +13,8 @@ const (
 	LosesOrder
 	// MakesOrder means that the node emits the same records in the same order, however its input is ordered. A count by key does.
 	MakesOrder
-	// UsesOrder means that the emitted records, or the partitions they go to, depend on the order of the input. Examples are a sample, rows
-	// dealt out in turn, the first of several equal records, and all values of a key one after another.
+	// UsesOrder means that the emitted records, or the partitions they go to, depend on the order of the input. Examples are a sample,
+	// round-robin partitioning, the first of several equal records, and all values of a key one after another.
 	UsesOrder
 	// Rounds is UsesOrder, with values that may differ in their last bits between attempts even for the same order: sums of floats are
 	// added in groups that depend on free memory.
@@ -23,11 +23,11 @@ const (
 
 // markOrder sets Stage.OrderDependent. A stage comes after the stages whose output it reads.
 //
-// The blocks of an exchange are loose if a task that runs again may write the same records to each block in another order. A stage that
-// uses the order of loose blocks writes blocks with other records, not the same records in another order. markOrder marks such a stage. The
-// blocks that a marked stage writes are not loose, because all stages that read them run again together with it.
+// The blocks of an exchange are unstable if a task that runs again may write the same records to each block in another order. A stage that
+// uses the order of unstable blocks writes blocks with other records, not the same records in another order. markOrder marks such a stage.
+// The blocks that a marked stage writes are not unstable, because all stages that read them run again together with it.
 func markOrder(g *Graph, stages []Stage) {
-	w := &orderWalk{graph: g, loose: make([]bool, len(g.Nodes)), at: make([]bool, len(g.Nodes))}
+	w := &orderWalk{graph: g, unstable: make([]bool, len(g.Nodes)), at: make([]bool, len(g.Nodes))}
 	for i := range stages {
 		w.through(&stages[i])
 	}
@@ -35,11 +35,11 @@ func markOrder(g *Graph, stages []Stage) {
 
 // orderWalk follows the records through the stages.
 type orderWalk struct {
-	graph *Graph
-	loose []bool // by exchange
-	stage *Stage // the current one
-	at    []bool // by node of the stage: whether records leave it in a loose order
-	uses  bool   // a node of the stage has used a loose order, or has rounded
+	graph    *Graph
+	unstable []bool // by exchange
+	stage    *Stage // the current one
+	at       []bool // by node of the stage: whether records leave it in an unstable order
+	uses     bool   // a node of the stage has used an unstable order, or has rounded
 }
 
 func (w *orderWalk) through(s *Stage) {
@@ -50,7 +50,7 @@ func (w *orderWalk) through(s *Stage) {
 	isExchange := func(out int) bool { return w.graph.Nodes[out].Kind == Exchange }
 	s.OrderDependent = w.uses && slices.ContainsFunc(s.Outputs, isExchange)
 	for _, out := range s.Outputs {
-		w.loose[out] = w.loose[out] || w.at[out] && !s.OrderDependent
+		w.unstable[out] = w.unstable[out] || w.at[out] && !s.OrderDependent
 	}
 	for _, id := range s.Nodes {
 		w.at[id] = false
@@ -60,10 +60,10 @@ func (w *orderWalk) through(s *Stage) {
 // pass computes in what order records leave a node.
 func (w *orderWalk) pass(n *Node) {
 	root := n.ID == w.stage.Root
-	in := w.comes(n, root)
+	in := w.unstableInput(n, root)
 	hashed := n.Kind == Exchange && n.Exchange.Partitioning == ByHash
 	for _, side := range n.Sides {
-		w.uses = w.uses || !root && w.loose[side]
+		w.uses = w.uses || !root && w.unstable[side]
 	}
 	if n.Kind == Exchange && root != hashed {
 		w.at[n.ID] = in // an exchange or sink acts on its other side
@@ -85,10 +85,10 @@ func (w *orderWalk) pass(n *Node) {
 	}
 }
 
-// comes reports whether records come to a node in a loose order.
-func (w *orderWalk) comes(n *Node, root bool) bool {
+// unstableInput reports whether records come to a node in an unstable order.
+func (w *orderWalk) unstableInput(n *Node, root bool) bool {
 	if root {
-		return slices.ContainsFunc(n.exchanges(), func(x int) bool { return w.loose[x] })
+		return slices.ContainsFunc(n.exchanges(), func(x int) bool { return w.unstable[x] })
 	}
 	return slices.ContainsFunc(n.Inputs, func(in int) bool { return w.at[in] })
 }

@@ -14,14 +14,14 @@ type Part struct {
 	Files int `json:"files,omitempty"`
 }
 
-// MaxFiles is how many files a part may have. Each of them has to reach the disk.
+// MaxFiles is how many files a part may have. The limit exists because each file has to be synced.
 const MaxFiles = 10_000
 
 // ListMark ends the name of a part that is a list of files. It is not allowed in other names. So a master before version 1.3 refuses the part,
 // instead of publishing the list.
 const ListMark = "="
 
-// Count returns how many files of the output the part makes.
+// Count returns the number of output files in the part.
 func (p *Part) Count() int {
 	if strings.HasSuffix(p.Name, ListMark) {
 		return p.Files

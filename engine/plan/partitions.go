@@ -3,8 +3,8 @@ package plan
 import "slices"
 
 const (
-	// partitionBytes is the estimated input for which there is one more partition. It is small enough that the table or sort of one
-	// partition fits an attempt's share of memory, and large enough that the fixed costs of a partition don't matter.
+	// partitionBytes is the estimated input per partition. It is small enough that the table or sort of one partition fits an attempt's
+	// share of memory, and large enough that the fixed costs of a partition don't matter.
 	partitionBytes = 32 << 20
 	// rangeBytes is partitionBytes for partitions that are ranges. These are sorted, which takes all their records and a list of them at
 	// once. If memory holds a partition, it need not be spilled and read again.
@@ -13,9 +13,9 @@ const (
 	// work downstream of an exchange, as they share the reading.
 	wantedPartitions  = 8
 	minPartitionBytes = 4 << 20
-	// maxOwnPartitions ends the growth with the input, because more partitions make many small blocks. A job that needs more sets their
+	// maxAutoPartitions ends the growth with the input, because more partitions make many small blocks. A job that needs more sets their
 	// number.
-	maxOwnPartitions = 1024
+	maxAutoPartitions = 1024
 )
 
 // settlePartitions returns the stages with the numbers of partitions that they read and write. For an exchange, the first of these that
@@ -28,15 +28,15 @@ const (
 //     (16 MiB if partitions are ranges) up to 1024.
 //
 // The two exchanges of a join have the number that one exchange with the sources of both would have.
-func settlePartitions(g *Graph, stages []Stage, setting int, above []int64) []Stage {
+func settlePartitions(g *Graph, stages []Stage, setting int, upstream []int64) []Stage {
 	counts := make([]int, len(g.Nodes)) // by exchange
 	for i := range g.Nodes {
 		switch n := &g.Nodes[i]; n.Kind {
 		case Exchange:
-			counts[i] = partitions(n.Exchange, setting, above[i])
+			counts[i] = partitions(n.Exchange, setting, upstream[i])
 		case Join:
 			for _, in := range n.Inputs {
-				counts[in] = partitions(g.Nodes[in].Exchange, setting, above[i])
+				counts[in] = partitions(g.Nodes[in].Exchange, setting, upstream[i])
 			}
 		}
 	}
@@ -54,8 +54,8 @@ func settlePartitions(g *Graph, stages []Stage, setting int, above []int64) []St
 	return stages
 }
 
-// bytesAbove returns, for each exchange and join, the estimated bytes of all sources upstream. Each source counts once.
-func bytesAbove(g *Graph, stages []Stage, facts *Facts) ([]int64, error) {
+// upstreamBytes returns, for each exchange and join, the estimated bytes of all sources upstream. Each source counts once.
+func upstreamBytes(g *Graph, stages []Stage, facts *Facts) ([]int64, error) {
 	bytes := make(map[int]int64) // by source that is read
 	for i := range stages {
 		n := &g.Nodes[stages[i].Root]
@@ -68,18 +68,18 @@ func bytesAbove(g *Graph, stages []Stage, facts *Facts) ([]int64, error) {
 		}
 		bytes[n.ID] = bytesOf(splits)
 	}
-	above := make([][]int, len(g.Nodes)) // by node: the sources
+	upstream := make([][]int, len(g.Nodes)) // by node: the sources
 	totals := make([]int64, len(g.Nodes))
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		if n.Kind == Source {
-			above[i] = []int{i}
+			upstream[i] = []int{i}
 		}
 		for _, in := range n.Inputs {
-			above[i] = union(above[i], above[in])
+			upstream[i] = union(upstream[i], upstream[in])
 		}
 		if n.Kind == Exchange || n.Kind == Join {
-			for _, source := range above[i] {
+			for _, source := range upstream[i] {
 				totals[i] = addCapped(totals[i], bytes[source])
 			}
 		}
@@ -102,5 +102,5 @@ func partitions(x *Shuffle, setting int, bytes int64) int {
 		size = rangeBytes
 	}
 	few := min(ceilDiv(bytes, minPartitionBytes), wantedPartitions)
-	return int(min(max(ceilDiv(bytes, size), few, 1), maxOwnPartitions))
+	return int(min(max(ceilDiv(bytes, size), few, 1), maxAutoPartitions))
 }

@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 )
 
-func TestPartitionsFollowTheSourcesAbove(t *testing.T) {
+func TestPartitionsFollowUpstreamSources(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawGraph(t)
 		facts := drawFacts(t, g)
@@ -53,10 +53,10 @@ func TestPartitionsFollowTheSourcesAbove(t *testing.T) {
 
 // wantPartitions returns the number of partitions of an exchange whose records come from what is above a node.
 func wantPartitions(g *Graph, facts Facts, node int, x *Shuffle) int {
-	above := make(map[int]bool)
-	inputsAbove(g, node, above)
+	upstream := make(map[int]bool)
+	inputsAbove(g, node, upstream)
 	var bytes int64
-	for a := range above {
+	for a := range upstream {
 		bytes += bytesOf(facts.Splits[a])
 	}
 	each := int64(partitionBytes)

@@ -3,7 +3,7 @@ package plan
 // MaxFailedRecords is how many records a job may quarantine. The masters keep an entry for each.
 const MaxFailedRecords = 10_000
 
-// RecordID identifies a record by its content, so that it is recognised whatever comes before it. Equal records have equal IDs.
+// RecordID identifies a record by its content, independently of its position. Equal records have equal IDs.
 type RecordID [16]byte
 
 // Quarantine lists the records that a task skipped because the job's functions fail on them or its source can't read them.

@@ -58,7 +58,7 @@ func sampled(s *Split) Split {
 	return out
 }
 
-// sampledBlocks returns a split of whose records the reader returns a part.
+// sampledBlocks returns a split that the reader samples by itself.
 func sampledBlocks(s *Split) Split {
 	out := *s
 	if s.Bytes > wholeBytes {
@@ -89,9 +89,9 @@ func WriterStage(stages []Stage, s *Stage, exchange int) int {
 	})
 }
 
-// evenly reports whether records are spread over the partitions that a stage reads without regard to their order, so that some partitions
+// evenlySpread reports whether records are spread over the partitions that a stage reads without regard to their order, so that some partitions
 // represent all.
-func evenly(g *Graph, s *Stage) bool {
+func evenlySpread(g *Graph, s *Stage) bool {
 	for _, x := range s.Inputs(g) {
 		if p := g.Nodes[x].Exchange.Partitioning; p != ByHash && p != ByRow {
 			return false

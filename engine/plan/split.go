@@ -7,11 +7,11 @@ type FileRange struct {
 	Length int64  `json:"length"`          // it reaches the end of the file if Offset+Length is Size
 	Size   int64  `json:"size"`            // of the whole file when it was listed
 	Whole  bool   `json:"whole,omitempty"` // the file can only be read from its beginning: it is compressed
-	// Plain says that the file was examined and can be read from any line on. The reader examines the beginning of other files.
+	// Plain is set if the file was examined and can be read starting at any line. The reader examines the beginning of other files.
 	Plain bool `json:"plain,omitempty"`
-	// Blocks says that the range holds the blocks whose middle it has.
+	// Blocks is set if the range stands for the blocks whose midpoints it contains.
 	Blocks bool   `json:"blocks,omitempty"`
-	Stamp  string `json:"stamp,omitempty"` // changes when another file takes its place; only its storage knows the format
+	Stamp  string `json:"stamp,omitempty"` // changes when the file is replaced; opaque outside its storage
 }
 
 // Split is what one source task reads: ranges of files, or a range of items.
@@ -19,8 +19,8 @@ type Split struct {
 	Files []FileRange `json:"files,omitempty"`
 	First int64       `json:"first,omitempty"` // the first item
 	Count int64       `json:"count,omitempty"` // the number of items
-	// OneIn says that the reader returns a sample: it divides the records of the blocks into short runs and returns one of that many, evenly
-	// spread. Zero is for all records.
+	// OneIn makes the reader return a sample: it divides the records of the blocks into short runs and returns one run in every OneIn,
+	// evenly spaced. Zero means all records.
 	OneIn int   `json:"one_in,omitempty"`
 	Bytes int64 `json:"bytes"` // the estimated size once uncompressed
 }

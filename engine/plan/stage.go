@@ -21,16 +21,16 @@ type Stage struct {
 	Partitions int   `json:"partitions"`        // of what the root reads; zero for a source
 	// OutputPartitions has, for each output, the partitions of an exchange or zero for a sink.
 	OutputPartitions []int `json:"output_partitions"`
-	// If are the conditions under which the stage runs. A join can be computed in two ways with the same outputs, of which the job runs
+	// If lists the conditions under which the stage runs. A join can be computed in two ways with the same outputs, of which the job runs
 	// one. The stages that decide which are among Parents, whether or not this stage reads what they write.
 	If []Condition `json:"if,omitempty"`
-	// OrderDependent says that a task of the stage that runs again may write other records to a partition, because the order of its input,
+	// OrderDependent is set if a task of the stage that runs again may write other records to a partition, because the order of its input,
 	// or of what it joins, has changed. All readers of its earlier output then have to run again, too. A task of any other stage writes the
 	// same records to the same partitions, in any order.
 	OrderDependent bool `json:"order_dependent,omitempty"`
 }
 
-// Condition says that the data of an exchange must be small enough for every task to look it up, or that it must not be.
+// Condition requires that an exchange is, or is not, small enough for a lookup join, in which every task reads all of it.
 type Condition struct {
 	Exchange int  `json:"exchange"`
 	Small    bool `json:"small"`

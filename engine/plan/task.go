@@ -7,7 +7,8 @@ type Task struct {
 	Split *Split `json:"split,omitempty"`
 	Lo    int    `json:"lo,omitempty"`
 	Hi    int    `json:"hi,omitempty"`
-	// Weight is how many times what it reads a task of a sampling stage represents. It is zero if the task reads everything.
+	// Weight is, for a task of a sampling stage, the size of the input that it represents divided by the size that it reads. It is zero if
+	// the task reads everything.
 	Weight float64 `json:"weight,omitempty"`
 }
 
@@ -15,15 +16,15 @@ type Task struct {
 type Result struct {
 	Shuffles []ShuffleOutput  `json:"shuffles,omitempty"`
 	Parts    []Part           `json:"parts,omitempty"`
-	Counters map[string]int64 `json:"counters,omitempty"` // the user's own, and what was exchanged with object stores
+	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, and the traffic with object stores
 	Metrics  Metrics          `json:"metrics"`
 	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
-	// Frequent are keys that many of the records have which the attempt sent to its exchanges, for people to look at.
+	// Frequent lists the most common keys among the records that the attempt sent to its exchanges. It is used only for display.
 	Frequent []Frequent `json:"frequent,omitempty"`
 }
 
-// Frequent is a key that many records have which an attempt sent to an exchange. All of them go to one partition.
+// Frequent is a hot key: one that is common among the records that an attempt sent to an exchange. All its records go to one partition.
 type Frequent struct {
 	Exchange int     `json:"exchange"` // node
 	Key      string  `json:"key"`      // as text, shortened
@@ -33,7 +34,7 @@ type Frequent struct {
 // ShuffleOutput is what an attempt wrote for one exchange.
 type ShuffleOutput struct {
 	Exchange int `json:"exchange"` // node
-	// Bytes is the size of the rows, by partition. It is zero for a partition without rows. It follows from the rows alone and not from
-	// how they are divided into frames. But a combiner writes more rows if it has little memory.
+	// Bytes is the size of the rows, by partition. It is zero for a partition without rows. It depends only on the rows, not on how they
+	// are divided into frames. However, a combiner writes more rows if it has little memory.
 	Bytes []int64 `json:"bytes"`
 }

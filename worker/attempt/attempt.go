@@ -47,7 +47,7 @@ type Spec struct {
 	Quarantined []plan.RecordID            // records quarantined earlier, which the attempt skips
 	Log         *slog.Logger
 	Progress    *exec.Progress
-	Ordered     time.Time // when it was asked for
+	Ordered     time.Time // when the attempt was requested
 	// Storing is called when the attempt has released its memory, and only waits until its parts are stored. It may be nil.
 	Storing func()
 }
@@ -82,14 +82,14 @@ type attempt struct {
 // run runs until a run has succeeded, or has failed for another reason than records that can be quarantined.
 func (a *attempt) run() {
 	for {
-		a.once(a.newRun(nil))
+		a.runOnce(a.newRun(nil))
 		failure := exec.OfRecord(a.err)
 		if failure == nil || a.job.MaxFailed == 0 && failure.Record != "" {
 			return
 		}
 		failed := a.err
 		search := &exec.Search{Most: max(a.job.MaxFailed-len(a.failed), 0)}
-		a.once(a.newRun(search))
+		a.runOnce(a.newRun(search))
 		switch {
 		case a.err != nil && fault.ClassOf(a.err) != fault.User: // the search did not finish
 			return
@@ -127,8 +127,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	return r
 }
 
-// once does one run. It records the outcome even if user code ends the goroutine.
-func (a *attempt) once(r *run) {
+// runOnce does one run. It records the outcome even if user code ends the goroutine.
+func (a *attempt) runOnce(r *run) {
 	a.result, a.err = plan.Result{}, errUnwound
 	ended := false
 	defer func() {

@@ -15,8 +15,8 @@ import (
 	"fletch/storage"
 )
 
-// files is a part that is a list of files. Each directory has a file, and gets another one when that has the size that the job wants. One
-// file is open at a time.
+// files is a part that is a list of files. Each directory has a file, and gets another one when that reaches the target size. One file is
+// open at a time.
 type files struct {
 	run      *run
 	sink     int
@@ -30,9 +30,9 @@ type files struct {
 	syncing   []*coro.Future[struct{}]
 }
 
-// mostSyncing is how many parts, or files of one part, may be on their way to the disk or the store. Several small ones take little
-// more time than one.
-const mostSyncing = 8
+// maxSyncing is how many parts, or files of one part, may be syncing or uploading at a time. Several small ones take little more time than
+// one.
+const maxSyncing = 8
 
 // noDirectory is the directory of files that are in the output itself.
 const noDirectory = "."
@@ -43,7 +43,7 @@ func (r *run) openFiles(sink, partition int, to *plan.Location) (sinkPart, error
 	parts := storage.NewDirectoryParts(r.job.Outputs[sink], r.spec.Name, partition)
 	for _, p := range r.parts {
 		if first, ok := p.(*files); ok && first.sink == sink && len(to.By) == 0 {
-			p := &shared{first, parts}
+			p := &sharedPart{first, parts}
 			r.parts = append(r.parts, p)
 			return p, nil
 		}
@@ -92,7 +92,7 @@ func (f *files) pieceRows(rec arrow.Record) int64 {
 	return int64(max(1, min(rows, rows*float64(f.location.FileBytes)/8/size)))
 }
 
-// isFull reports whether the open file has the size that the job wants.
+// isFull reports whether the open file has reached the target size.
 func (f *files) isFull() bool {
 	return f.location.FileBytes > 0 && f.file.Size()+int64(f.shrinks*float64(f.buffered())) >= f.location.FileBytes
 }
@@ -132,10 +132,10 @@ func (f *files) end() error {
 	}
 	f.file, f.writer = nil, nil
 	f.syncing = append(f.syncing, coro.Go(f.run.coroutine, func() (struct{}, error) { return struct{}{}, f.parts.Add(directory, file) }))
-	return f.sync(mostSyncing)
+	return f.sync(maxSyncing)
 }
 
-// sync waits until no more than some files are on their way to the disk. Of several errors it returns the first, as a full disk has many.
+// sync waits until at most the given number of files are still syncing. Of several errors it returns the first, as a full disk has many.
 func (f *files) sync(most int) (err error) {
 	for len(f.syncing) > most {
 		_, failed := coro.Join(f.run.coroutine, f.syncing[0])
@@ -173,14 +173,14 @@ func (f *files) discard() error {
 	return errors.Join(err, f.parts.Discard())
 }
 
-// shared is the part of a partition whose records are in the files of an earlier part.
-type shared struct {
+// sharedPart is the part of a partition whose records are in the files of an earlier part.
+type sharedPart struct {
 	*files
 	none *storage.DirectoryParts // stays empty
 }
 
-func (s *shared) commit(c *coro.Coroutine) *coro.Future[plan.Part] {
+func (s *sharedPart) commit(c *coro.Coroutine) *coro.Future[plan.Part] {
 	return beginCommit(c, s.sink, s.none.Commit)
 }
 
-func (s *shared) discard() error { return s.none.Discard() }
+func (s *sharedPart) discard() error { return s.none.Discard() }

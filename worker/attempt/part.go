@@ -80,7 +80,7 @@ func beginCommit(c *coro.Coroutine, sink int, commit func() (plan.Part, error)) 
 // commitParts commits the parts of the run, several at once. It waits for those that it has begun, even if the attempt is cancelled
 // meanwhile. Of several errors it returns the first.
 func (r *run) commitParts() (parts []plan.Part, err error) {
-	for some := range slices.Chunk(r.parts, mostSyncing) {
+	for some := range slices.Chunk(r.parts, maxSyncing) {
 		var begun []*coro.Future[plan.Part]
 		for _, p := range some {
 			begun = append(begun, p.commit(r.coroutine))

@@ -70,7 +70,7 @@ func (r *run) openBlocks() error {
 	r.ports = map[int]exec.Port{}
 	for i, node := range r.stage.Outputs {
 		if r.task.Search != nil {
-			r.ports[node] = nowhere{}
+			r.ports[node] = discardPort{}
 			continue
 		}
 		if r.job.Program[node].Kind != plan.Exchange {
@@ -107,7 +107,7 @@ func (r *run) work() error {
 	t := r.spec.Task
 	root := r.job.Program[r.stage.Root]
 	if t.Split != nil {
-		return r.through(t.Index, func() (srcs []exec.Source, err error) {
+		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
 			err = r.job.Program.Guard(r.task, root.ID, func() error {
 				src, err := root.Open(r.task, *t.Split)
 				srcs = []exec.Source{src}
@@ -122,7 +122,7 @@ func (r *run) work() error {
 	}
 	for p := t.Lo; p < t.Hi && !r.task.Search.Full(); p++ {
 		r.task.Ordinal = p
-		if err := r.through(p, func() (srcs []exec.Source, err error) {
+		if err := r.runStage(p, func() (srcs []exec.Source, err error) {
 			for _, exchange := range inputs {
 				srcs = append(srcs, r.read(exchange, p, p+1))
 			}
@@ -149,8 +149,8 @@ func (r *run) side(exchange int) (exec.Source, error) {
 	return r.read(exchange, 0, r.job.partitions(exchange)), nil
 }
 
-// through runs the stage over the sources of one split or partition. The output parts get the number of that partition.
-func (r *run) through(partition int, open func() ([]exec.Source, error)) (err error) {
+// runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.
+func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err error) {
 	srcs, err := open()
 	if err != nil {
 		return err
@@ -268,10 +268,10 @@ func (r *run) discard() error {
 	return errors.Join(errs...)
 }
 
-// nowhere is the port of a search. It drops what it gets.
-type nowhere struct{}
+// discardPort is the port of a search. It drops what it gets.
+type discardPort struct{}
 
-func (nowhere) Write(arrow.Record, []uint32) error { return nil }
+func (discardPort) Write(arrow.Record, []uint32) error { return nil }
 
 // timedPort adds up how long a port takes.
 type timedPort struct {

@@ -7,8 +7,8 @@ import (
 	"fletch/engine/exec"
 )
 
-// sharedTables has what the attempts of a job make of side inputs in common, for each stage with attempts that have begun. They
-// include those that wait for a seat in the pool, so the tables outlast the change from one attempt to the next.
+// sharedTables holds the lookup tables that the attempts of a job share, for each stage with started attempts. They include those that wait
+// for a seat in the pool, so the tables outlast the change from one attempt to the next.
 type sharedTables struct {
 	sync.Mutex
 	stages map[int]*usedTables

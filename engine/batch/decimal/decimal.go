@@ -6,8 +6,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// Decimal is an exact number with the places of P, such as an amount of money: see the package. Its zero value is 0. Two decimals of one type
-// are equal if == says so, so they can be keys of a map.
+// Decimal is an exact number with the places of P, such as an amount of money: see the package. Its zero value is 0. Two decimals of one
+// type can be compared with ==, so they can be keys of a map.
 type Decimal[P Places] struct {
 	_     [0]*P // a conversion between types of other places would only move the point, so it must not compile
 	units decimal128.Num

@@ -5,7 +5,7 @@ import (
 	"reflect"
 )
 
-// Places is how many digits of a Decimal follow its point: from 0 to 38.
+// Places is the number of decimal places of a Decimal: from 0 to 38.
 type Places interface{ Places() int }
 
 type (
@@ -13,7 +13,7 @@ type (
 	Places0 struct{}
 	// Places2 is for amounts of money.
 	Places2 struct{}
-	// Places3 is for currencies with a thousandth, such as dinars.
+	// Places3 is for currencies with three decimal places, such as dinars.
 	Places3 struct{}
 	// Places4 is for prices and rates.
 	Places4 struct{}
@@ -57,7 +57,7 @@ func check(places int) error {
 	return nil
 }
 
-// Is reports whether a type is a Decimal, or named after one.
+// Is reports whether a type is a Decimal, or is defined from one.
 func Is(t reflect.Type) bool {
 	// No other struct can have an unexported field of this package.
 	return t.Kind() == reflect.Struct && t.NumField() == 2 && t.Field(1).PkgPath == ownPath && t.Field(1).Name == "units"

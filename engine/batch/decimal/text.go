@@ -15,8 +15,8 @@ var ErrPlaces = errors.New("it has more places")
 // half is how many of the digits of a decimal a uint64 holds.
 const half = MaxDigits / 2
 
-// Parse returns the units of a number such as 12.5, -3, .5 or 1e3. It returns strconv.ErrSyntax, strconv.ErrRange or ErrPlaces if there are
-// none that are exact.
+// Parse returns the units of a number such as 12.5, -3, .5 or 1e3. It returns strconv.ErrSyntax, strconv.ErrRange or ErrPlaces if the
+// number can't be represented exactly.
 func Parse(text string, places int) (decimal128.Num, error) {
 	exponent := 0
 	if at := strings.IndexAny(text, "eE"); at >= 0 {
@@ -69,7 +69,8 @@ func appendDigits(hi, lo uint64, digits string) (_, _ uint64, err error) {
 	return hi, lo, nil
 }
 
-// Rescale returns the units of a number that has other places. It returns strconv.ErrRange or ErrPlaces if there are none that are exact.
+// Rescale returns the units of a number that has other places. It returns strconv.ErrRange or ErrPlaces if the number can't be represented
+// exactly.
 func Rescale(units decimal128.Num, from, to int) (decimal128.Num, error) {
 	switch by := to - from; {
 	case units == decimal128.Num{}:

@@ -9,8 +9,8 @@ func BatchHeader(length, rows int, crc uint32) []byte {
 	return b
 }
 
-// Mend gives the frames of a damaged stream matching checksums, so that a test reaches the checks after them.
-func Mend(b []byte) {
+// FixChecksums gives the frames of a damaged stream matching checksums, so that a test reaches the checks after them.
+func FixChecksums(b []byte) {
 	for len(b) >= HeaderBytes {
 		h := header{kind: b[5]}
 		h.length = min(int(uint32(b[8])|uint32(b[9])<<8|uint32(b[10])<<16|uint32(b[11])<<24), len(b)-HeaderBytes)

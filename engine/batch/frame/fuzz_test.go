@@ -11,7 +11,7 @@ import (
 	"fletch/engine/batch/frame"
 )
 
-// FuzzReader reads damaged streams, as they are and with mended checksums. Whatever comes out has to be an ErrCorrupt or
+// FuzzReader reads damaged streams, as they are and with fixed checksums. Whatever comes out has to be an ErrCorrupt or
 // records that can be read at every row, for no more memory than the input has. Run it with -fuzzminimizetime=10x: a stream
 // of this schema is kilobytes long, which Go otherwise spends most of the time on making shorter.
 func FuzzReader(f *testing.F) {
@@ -22,9 +22,9 @@ func FuzzReader(f *testing.F) {
 	f.Add(frame.BatchHeader(frame.MaxBytes-frame.HeaderBytes, 1, 0))
 	f.Fuzz(func(t *testing.T, b []byte) {
 		check(t, b)
-		mended := bytes.Clone(b)
-		frame.Mend(mended)
-		check(t, mended)
+		fixed := bytes.Clone(b)
+		frame.FixChecksums(fixed)
+		check(t, fixed)
 	})
 }
 
@@ -39,9 +39,14 @@ func check(t *testing.T, b []byte) {
 	if limit := uint64(4<<20 + 200*len(b)); allocated > limit {
 		t.Fatalf("%d bytes were allocated for an input of %d", allocated, len(b))
 	}
-	for _, rec := range recs {
-		if !array.RecordEqual(rec, rec) && !hasNaN(rec) {
-			t.Fatalf("a record is not equal to itself: %v", rec)
+	// The comparison also reads every value, so it panics on offsets that the decoder should have refused.
+	again, _ := readAll(bytes.NewReader(b), everything)
+	if len(again) != len(recs) {
+		t.Fatalf("%d records, and %d in a second reading", len(recs), len(again))
+	}
+	for i, rec := range recs {
+		if !array.RecordEqual(rec, again[i]) && !hasNaN(rec) {
+			t.Fatalf("the record is %v, and %v in a second reading", rec, again[i])
 		}
 	}
 }
@@ -57,13 +62,13 @@ func hasNaN(rec arrow.Record) bool {
 }
 
 // Damage with a matching checksum, at each byte: as in FuzzReader, but all of them every time.
-func TestDamageBehindGoodChecksums(t *testing.T) {
+func TestDamageWithValidChecksums(t *testing.T) {
 	b := stream(t, record(t, 3))
 	for i := range b {
 		for _, damage := range []byte{0x01, 0x80, 0xff} {
 			damaged := bytes.Clone(b)
 			damaged[i] ^= damage
-			frame.Mend(damaged)
+			frame.FixChecksums(damaged)
 			check(t, damaged)
 		}
 	}

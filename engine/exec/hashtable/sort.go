@@ -44,7 +44,7 @@ func (t *Table[A]) Compact() Entries[A] {
 	return Entries[A]{slots: t.slots[:n], long: &t.long, table: t}
 }
 
-// wrapped tells whether the search for the key at place i begins at the end of the table and goes on at its beginning.
+// wrapped reports whether the search for the key at place i begins at the end of the table and goes on at its beginning.
 func (t *Table[A]) wrapped(i int) bool {
 	return i < len(t.slots)/2 && t.begin(t.slots[i].hash()) > uint64(len(t.slots)/2)
 }

@@ -194,7 +194,7 @@ func (t *Table[A]) Grow(keys *batch.Vector) {
 	t.ready = true
 }
 
-// fits tells whether n more keys fit into the slots.
+// fits reports whether n more keys fit into the slots.
 func (t *Table[A]) fits(n int) bool { return t.used+n <= capacity(len(t.slots)) }
 
 // slotsWith returns how many slots the table needs for n more keys.
@@ -224,7 +224,7 @@ func (t *Table[A]) rehash(n int) {
 	}
 }
 
-// Has tells whether there is a key at a place.
+// Has reports whether there is a key at a place.
 func (t *Table[A]) Has(place uint32) bool { return t.slots[place].hi != 0 }
 
 // Acc returns the accumulator at a place. It is valid until the next Locate, Sort, Evict or Clear.

@@ -52,7 +52,7 @@ func (t *loserTree) play(node int) (winner int) {
 // first returns the list whose key comes first.
 func (t *loserTree) first() int { return t.tree[0] }
 
-// more tells whether any list has not ended.
+// more reports whether any list has not ended.
 func (t *loserTree) more() bool { return t.left > 0 }
 
 // end says that a list has moved past its last key.

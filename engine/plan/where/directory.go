@@ -7,10 +7,10 @@ import (
 	"time"
 )
 
-// NullDirectory is the value in the name of a directory whose records have none, or an empty string.
+// NullDirectory is the value in a directory name that stands for null or an empty string.
 const NullDirectory = "__HIVE_DEFAULT_PARTITION__"
 
-// Directory takes the name of a directory apart that stands for a value of a column, as in country=DE. Such names were introduced by Hive.
+// Directory parses a Hive-style partition directory name, such as country=DE, into its column and value.
 func Directory(name string) (column, value string, ok bool) {
 	column, value, ok = strings.Cut(name, "=")
 	return unescaped(column), unescaped(value), ok && column != ""

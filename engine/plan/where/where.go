@@ -1,5 +1,5 @@
-// Package where has conditions on columns as plain data. A format compares them with statistics, to leave out what can't match, and with the
-// values themselves, and a listing with the names of directories. It knows neither files nor records.
+// Package where represents filters on columns as plain data. Formats evaluate them against statistics, to skip what can't match, and
+// against the values themselves. Listings evaluate them against directory names. It knows neither files nor records.
 package where
 
 import (
@@ -232,7 +232,7 @@ func (v Value) float() float64 {
 	return v.Float
 }
 
-// Match reports whether a value of the column matches. Null is for no value.
+// Match reports whether a value of the column matches. Null stands for a missing value.
 func (c *Condition) Match(v Value) bool {
 	if v.Kind == Null {
 		is := slices.ContainsFunc(c.Values, func(w Value) bool { return w.Kind == Null })
@@ -262,7 +262,7 @@ func (c *Condition) holds(compared int) bool {
 	}
 }
 
-// Range is what is known of the values of many rows.
+// Range holds the statistics of a column over many rows.
 type Range struct {
 	Min, Max Value // Null: unknown
 	Nulls    bool  // there may be rows without a value

@@ -15,10 +15,10 @@ import (
 	"fletch/fault"
 )
 
-// toDirectories writes the records with the same values of some columns to a directory of their own, such as country=DE.
+// toDirectories is a partitioned write: records with the same values in some columns go to one directory, such as country=DE.
 //
-// It brings the records of a directory together first. So a task has one file open at a time, whatever the number of directories, and a
-// directory gets its files from one task, not one from each. The price is a shuffle of all records. They stay in columns from there on.
+// It first shuffles the records by directory. So a task has one file open at a time, whatever the number of directories, and a directory
+// gets its files from one task, not one from each. The price is a shuffle of all records. They stay in columns from there on.
 func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 	by := sink.Location.By
 	sink.Err = errors.Join(sink.Err, batch.CheckDirectories(reflect.TypeFor[T](), by))
@@ -38,7 +38,7 @@ func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.GroupByDirectory(t, x.ID, src, x.Moved, in.codec.Rows(), to.Consume.(func(arrow.Record) error))
 	}
-	// What comes out are batches, on which no function of the job works.
+	// The exchange emits batches, which no user function sees, so there is nothing to check or to quarantine.
 	x.CheckSlices = func(_ *exec.Task, _, _ int, out any) any { return out }
 	x.FilterQuarantined = func(_ *exec.Task, out any) any { return out }
 
@@ -46,7 +46,8 @@ func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, write.ID, port) }
 }
 
-// FileColumns returns the columns that files have if the columns by are in the names of their directories.
+// FileColumns returns the schema of the files of a partitioned write: all columns except those in by, whose values are in the directory
+// names.
 func FileColumns(all *arrow.Schema, by []string) *arrow.Schema {
 	if len(by) == 0 {
 		return all
@@ -54,8 +55,7 @@ func FileColumns(all *arrow.Schema, by []string) *arrow.Schema {
 	return arrow.NewSchema(slices.DeleteFunc(slices.Clone(all.Fields()), func(f arrow.Field) bool { return slices.Contains(by, f.Name) }), nil)
 }
 
-// directoryPort puts a column with the name of each row's directory in the place of the columns that the name has, and chooses the row's
-// partition by it.
+// directoryPort replaces the partition columns by one column with the name of each row's directory, and partitions the rows by that name.
 type directoryPort struct {
 	exec.Port
 	partitions  uint32

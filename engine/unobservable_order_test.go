@@ -10,8 +10,8 @@ import (
 	"fletch/local"
 )
 
-// TestUnseenOrder looks at the order in which distinct keys come, by what is made of them.
-func TestUnseenOrder(t *testing.T) {
+// TestUnobservableOrder looks at the order in which distinct keys come, by what is made of them.
+func TestUnobservableOrder(t *testing.T) {
 	type kv = engine.KV[int64, int64]
 	values := func(k int64, in iter.Seq[int64]) iter.Seq[kv] {
 		return func(yield func(kv) bool) {
