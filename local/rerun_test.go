@@ -179,7 +179,7 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 			}
 		}
 	}
-	l.scheduler, err = coro.New(coro.Config{Runners: 1})
+	l.scheduler, err = coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour, Grace: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -18,6 +19,7 @@ const mebi = 1 << 20
 // startScheduler returns a running scheduler, which ends with the test.
 func startScheduler(t *testing.T, config coro.Config) *coro.Scheduler {
 	t.Helper()
+	config.Quantum, config.BlockedAfter, config.Grace = time.Hour, time.Hour, time.Hour // so that a busy machine does not change the order
 	s, err := coro.New(config)
 	if err != nil {
 		t.Fatal(err)

@@ -3,6 +3,7 @@ package coro_test
 import (
 	"context"
 	"testing"
+	"time"
 
 	"go.uber.org/goleak"
 
@@ -18,6 +19,13 @@ func newScheduler(t testing.TB, config coro.Config) *coro.Scheduler {
 		t.Fatal(err)
 	}
 	return s
+}
+
+// untimed returns config with limits that never expire. A test on the real clock needs it: on a busy machine, an expired quantum
+// changes the order of coroutines, and a replaced runner lets two of them run at once.
+func untimed(config coro.Config) coro.Config {
+	config.Quantum, config.BlockedAfter, config.Grace = time.Hour, time.Hour, time.Hour
+	return config
 }
 
 // run starts s. What it returns ends the context of Run and gives its error.

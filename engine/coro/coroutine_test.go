@@ -47,7 +47,7 @@ func TestEndings(t *testing.T) {
 		}, func(err error) bool { return errors.Is(err, coro.ErrGoexit) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(t, coro.Config{Runners: 1})
+			s := serve(t, untimed(coro.Config{Runners: 1}))
 			var afterwards *coro.Coroutine
 			c := spawn(s, "c", func(c *coro.Coroutine) error {
 				afterwards = spawn(s, "afterwards", nothing)
@@ -74,7 +74,7 @@ func isClosed(done <-chan struct{}) bool {
 }
 
 func TestErrIsNilUntilTheEnd(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	started, goOn := make(chan struct{}), make(chan struct{}) // both closed below
 	c := spawn(s, "c", func(*coro.Coroutine) error {
 		close(started)
@@ -92,7 +92,7 @@ func TestErrIsNilUntilTheEnd(t *testing.T) {
 }
 
 func TestCancelBeforeTheFirstResume(t *testing.T) {
-	s := newScheduler(t, coro.Config{})
+	s := newScheduler(t, untimed(coro.Config{}))
 	c := spawn(s, "c", func(*coro.Coroutine) error { t.Error("it ran"); return nil })
 	c.Cancel(io.EOF)
 	c.Cancel(io.ErrUnexpectedEOF) // the first one counts
@@ -106,7 +106,7 @@ func TestCancelBeforeTheFirstResume(t *testing.T) {
 }
 
 func TestCancelWhileParked(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	var never coro.Future[int]
 	deferred := false
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
@@ -123,7 +123,7 @@ func TestCancelWhileParked(t *testing.T) {
 }
 
 func TestCancelWhileRunning(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	started, goOn := make(chan struct{}), make(chan struct{}) // both closed below
 	var never coro.Future[int]
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
@@ -156,7 +156,7 @@ func TestCancelledCoroutineGivesUpItsTurn(t *testing.T) {
 		"Await": func(c *coro.Coroutine) { coro.Await(c, new(coro.Future[int])) },
 	} {
 		t.Run(name, func(t *testing.T) {
-			s := serve(t, coro.Config{Runners: 1})
+			s := serve(t, untimed(coro.Config{Runners: 1}))
 			over := false
 			c := spawn(s, "deaf", func(c *coro.Coroutine) error {
 				c.Cancel(nil)
@@ -173,7 +173,7 @@ func TestCancelledCoroutineGivesUpItsTurn(t *testing.T) {
 
 // Cancelled coroutines unwind, be they ready, parked or running, though a later stage of their job always has work.
 func TestCancelledGoBeforeLaterStages(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	var later *coro.Coroutine
 	result(spawn(s, "parked", func(parked *coro.Coroutine) error {
 		ready := spawn(s, "ready", nothing)
@@ -206,7 +206,7 @@ func TestCancelledGoBeforeLaterStages(t *testing.T) {
 // A hundred thousand coroutines wait at a time, for few bytes each.
 func TestManyCoroutines(t *testing.T) {
 	const n = 100_000
-	s := serve(t, coro.Config{})
+	s := serve(t, untimed(coro.Config{}))
 	before := inUse()
 	wake := parkMany(s, n)
 	if each := (inUse() - before) / n; each > parkedBytes {

@@ -14,7 +14,7 @@ import (
 
 // The end of Run's context reaches coroutines in every state.
 func TestEndUnwindsEverything(t *testing.T) {
-	s := newScheduler(t, coro.Config{Runners: 2})
+	s := newScheduler(t, untimed(coro.Config{Runners: 2}))
 	cause := errors.New("the day is over")
 	ctx, cancel := context.WithCancelCause(context.Background())
 	var never coro.Future[int]

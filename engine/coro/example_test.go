@@ -3,13 +3,14 @@ package coro_test
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"fletch/engine/coro"
 )
 
 // Two coroutines take turns on one runner.
 func Example() {
-	s, err := coro.New(coro.Config{Runners: 1})
+	s, err := coro.New(coro.Config{Runners: 1, Quantum: time.Hour, BlockedAfter: time.Hour}) // so that timing does not affect the output
 	if err != nil {
 		fmt.Println(err)
 		return
@@ -45,7 +46,7 @@ func Example() {
 
 // A hundred thousand coroutines wait for one future. Each costs a small stack and, while it waits, no core.
 func ExampleAwait() {
-	s, err := coro.New(coro.Config{Runners: 1})
+	s, err := coro.New(coro.Config{Runners: 1, Quantum: time.Hour, BlockedAfter: time.Hour}) // so that timing does not affect the output
 	if err != nil {
 		fmt.Println(err)
 		return

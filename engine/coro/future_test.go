@@ -26,7 +26,7 @@ func TestCallsEnd(t *testing.T) {
 	} {
 		for _, seed := range []uint64{0, 1} {
 			t.Run(name, func(t *testing.T) {
-				s := serve(t, coro.Config{Runners: 1, IO: 1, Seed: seed})
+				s := serve(t, untimed(coro.Config{Runners: 1, IO: 1, Seed: seed}))
 				for range 2 { // the second finds the place of the first free
 					err := result(spawn(s, "c", func(c *coro.Coroutine) error {
 						if v, err := coro.Await(c, coro.Go(c, test.fn)); !test.check(v, err) {
@@ -45,7 +45,7 @@ func TestCallsEnd(t *testing.T) {
 
 // Futures that complete at the very moment at which their coroutines park wake them all the same.
 func TestNoWakeUpIsLost(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 2})
+	s := serve(t, untimed(coro.Config{Runners: 2}))
 	const rounds = 20_000
 	futures := make([]coro.Future[int], rounds)
 	var next atomic.Int64 // the round that the coroutine is about to await
@@ -73,7 +73,7 @@ func TestNoWakeUpIsLost(t *testing.T) {
 
 // Cancel, completion and parking at once: the coroutine ends either way.
 func TestCancelRacesCompletion(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 2})
+	s := serve(t, untimed(coro.Config{Runners: 2}))
 	for range 5_000 {
 		var future coro.Future[int]
 		c := spawn(s, "c", func(c *coro.Coroutine) error {
@@ -89,7 +89,7 @@ func TestCancelRacesCompletion(t *testing.T) {
 }
 
 func TestAwaitOfACompleteFutureIgnoresCancel(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	var future coro.Future[int]
 	future.Complete(7, nil)
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
@@ -104,7 +104,7 @@ func TestAwaitOfACompleteFutureIgnoresCancel(t *testing.T) {
 
 // A future that completes before the coroutine has looked is not lost to it, even if the coroutine has been cancelled since.
 func TestAwaitPrefersTheValue(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	var future coro.Future[int]
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
 		v, err := coro.Await(c, &future)
@@ -125,7 +125,7 @@ func TestAwaitPrefersTheValue(t *testing.T) {
 
 // A cancelled coroutine can wait in a defer for what still uses its memory.
 func TestJoinOutlastsCancel(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	release := make(chan struct{}) // closed below
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
 		buffer := make([]byte, 1)
@@ -150,7 +150,7 @@ func TestJoinOutlastsCancel(t *testing.T) {
 }
 
 func TestManyAwaitOneFuture(t *testing.T) {
-	s := serve(t, coro.Config{})
+	s := serve(t, untimed(coro.Config{}))
 	var future coro.Future[string]
 	var all []*coro.Coroutine
 	for range 100 {
@@ -180,7 +180,7 @@ func TestCompleteTwicePanics(t *testing.T) {
 
 func TestCallsAreBounded(t *testing.T) {
 	const limit, calls = 3, 50
-	s := serve(t, coro.Config{Runners: 2, IO: limit})
+	s := serve(t, untimed(coro.Config{Runners: 2, IO: limit}))
 	var atOnce, most atomic.Int32
 	err := result(spawn(s, "c", func(c *coro.Coroutine) error {
 		var futures []*coro.Future[int]
@@ -211,7 +211,7 @@ func TestCallsAreBounded(t *testing.T) {
 
 // While a call blocks, the only runner serves others.
 func TestCallHoldsNoRunner(t *testing.T) {
-	s := serve(t, coro.Config{Runners: 1})
+	s := serve(t, untimed(coro.Config{Runners: 1}))
 	release := make(chan struct{}) // closed below
 	c := spawn(s, "c", func(c *coro.Coroutine) error {
 		return coro.Do(c, func() error { <-release; return nil })

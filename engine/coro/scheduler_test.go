@@ -31,7 +31,7 @@ func TestConfigNamesEveryProblem(t *testing.T) {
 }
 
 func TestRunOnce(t *testing.T) {
-	s := newScheduler(t, coro.Config{})
+	s := newScheduler(t, untimed(coro.Config{}))
 	ctx, cancel := context.WithCancel(context.Background())
 	cancel()
 	if err := s.Run(ctx); err != nil {
@@ -43,7 +43,7 @@ func TestRunOnce(t *testing.T) {
 }
 
 func TestSpawnAtAnyTime(t *testing.T) {
-	s := newScheduler(t, coro.Config{Runners: 2})
+	s := newScheduler(t, untimed(coro.Config{Runners: 2}))
 	before := spawn(s, "before", nothing)
 	end := run(s)
 	var inside *coro.Coroutine
@@ -69,7 +69,7 @@ func TestSpawnAtAnyTime(t *testing.T) {
 
 // With one runner, later stages go first, and equals in the order of their creation.
 func TestLaterStagesGoFirst(t *testing.T) {
-	s := newScheduler(t, coro.Config{Runners: 1})
+	s := newScheduler(t, untimed(coro.Config{Runners: 1}))
 	var trace []string
 	var all []*coro.Coroutine
 	for i, stage := range []int{0, 2, 1, 0, 2} {

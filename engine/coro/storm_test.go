@@ -63,7 +63,7 @@ func storm(c *coro.Coroutine, random *rand.Rand) error {
 // Coroutines of all kinds, spawned and cancelled from several goroutines, all end, and in a way that was asked for.
 func TestStorm(t *testing.T) {
 	first := seed.Get(t)
-	s := serve(t, coro.Config{Runners: 3, IO: 2, Quantum: 100 * time.Microsecond, BlockedAfter: 200 * time.Microsecond})
+	s := serve(t, coro.Config{Runners: 3, IO: 2, Quantum: 100 * time.Microsecond, BlockedAfter: 200 * time.Microsecond, Grace: time.Hour})
 	var spawners sync.WaitGroup
 	for i := range uint64(4) {
 		spawners.Go(func() {

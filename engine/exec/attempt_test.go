@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"golang.org/x/sync/errgroup"
@@ -36,7 +37,7 @@ func runOnCoroutine(t testing.TB, task *Task, shareBytes int64, f func(*Task) er
 // runInPool is runOnCoroutine with a share of a given pool. The task may have tables that it shares with others.
 func runInPool(t testing.TB, task *Task, pool *budget.Pool, f func(*Task) error) error {
 	t.Helper()
-	s, err := coro.New(coro.Config{Runners: 1})
+	s, err := coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour, Grace: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

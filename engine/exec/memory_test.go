@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
@@ -13,7 +14,7 @@ import (
 // most of it, and not more.
 func TestHold(t *testing.T) {
 	const limit, step = 100, 10
-	s, err := coro.New(coro.Config{Runners: 1})
+	s, err := coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour, Grace: time.Hour})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"slices"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -64,7 +65,7 @@ func newJobRunner(t *testing.T, job *engine.Job) *jobRunner {
 // run runs a task of a stage on the source that open returns. It returns the error of Program.Run.
 func (b *jobRunner) run(stage int, open func(*exec.Task) exec.Source) (err error) {
 	b.t.Helper()
-	s, e := coro.New(coro.Config{Runners: 1})
+	s, e := coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour, Grace: time.Hour})
 	if e != nil {
 		b.t.Fatal(e)
 	}

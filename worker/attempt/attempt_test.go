@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -109,6 +110,7 @@ func (b *bench) scheduler() (s *coro.Scheduler, stop func()) {
 
 func (b *bench) schedulerOf(config coro.Config) (s *coro.Scheduler, stop func()) {
 	b.t.Helper()
+	config.BlockedAfter, config.Grace = time.Hour, time.Hour // so that a busy machine does not add runners
 	s, err := coro.New(config)
 	if err != nil {
 		b.t.Fatal(err)
