@@ -36,7 +36,7 @@ func TestAggregateSpills(t *testing.T) {
 
 // aggregates adds the number of spilled runs to spilled if keys are ordered, otherwise to unordered.
 func aggregates[K, A comparable](t *testing.T, keys keysOf[K], fold Fold[string, A], least int64, spilled, unordered *int) {
-	checkThird(t, func(rt *rapid.T) {
+	checkFraction(t, 8, func() bool { return *spilled > 0 && *unordered > 0 }, func(rt *rapid.T) {
 		d := draw(rt, least)
 		d.distinct = max(d.distinct, d.records/1000) // so that an accumulator fits into a share
 		records := pairsOf(d.rng, keys, d.records, d.distinct)

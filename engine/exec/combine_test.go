@@ -51,7 +51,7 @@ func combineAll[K, A any](t *Task, fold Fold[string, A], records []batch.KV[K, s
 func TestCombineUnderAnyShare(t *testing.T) {
 	bypassed, flushed, reduced := 0, 0, 0
 	covered := func() bool { return bypassed > 0 && flushed > 0 && reduced > 0 }
-	checkUntil(t, covered, func(rt *rapid.T) {
+	checkFraction(t, 6, covered, func(rt *rapid.T) {
 		d := draw(rt, 0)
 		d.distinct *= rapid.SampledFrom([]int{1, 1000}).Draw(rt, "times distinct")
 		share := rapid.SampledFrom([]int64{40 << 10, 200 << 10, 1 << 20, 1 << 40}).Draw(rt, "share")

@@ -3,11 +3,9 @@ package exec
 import (
 	"bytes"
 	"cmp"
-	"flag"
 	"fmt"
 	"math/rand/v2"
 	"slices"
-	"strconv"
 	"strings"
 	"testing"
 
@@ -90,22 +88,6 @@ func draw(t *rapid.T, least int64) drawn {
 	return d
 }
 
-// checkThird is rapid.Check with a third of the inputs, for tests with large inputs or three types of keys. make soak has more.
-func checkThird(t *testing.T, property func(*rapid.T)) {
-	t.Helper()
-	checks := flag.Lookup("rapid.checks").Value
-	all := checks.String()
-	n, err := strconv.Atoi(all)
-	if err == nil {
-		err = checks.Set(strconv.Itoa((n + 2) / 3))
-	}
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer func() { _ = checks.Set(all) }() // the value was valid before
-	rapid.Check(t, property)
-}
-
 // attemptOf runs f as an attempt. It checks that all Arrow memory and all spilled runs are released, and adds the number of
 // spilled runs to spilled.
 func attemptOf(t testing.TB, spill *MemorySpill, share int64, spilled *int, f func(*Task) error) error {
@@ -171,14 +153,4 @@ func byPosition[K comparable, A any](list []batch.KV[K, A]) func(a, b batch.KV[K
 		at[kv.Key] = i
 	}
 	return func(a, b batch.KV[K, A]) int { return cmp.Compare(at[a.Key], at[b.Key]) }
-}
-
-// checkUntil is checkThird with more inputs, if necessary, until they have covered what the test asks for.
-func checkUntil(t *testing.T, covered func() bool, property func(*rapid.T)) {
-	t.Helper()
-	for range 6 {
-		if checkThird(t, property); covered() || t.Failed() {
-			return
-		}
-	}
 }

@@ -57,7 +57,7 @@ func equalGroups[K comparable](a, b batch.KV[K, []string]) bool {
 }
 
 func groupsSpill[K comparable](t *testing.T, keys keysOf[K], spilled *int) {
-	checkThird(t, func(rt *rapid.T) {
+	checkFraction(t, 8, func() bool { return *spilled > 0 }, func(rt *rapid.T) {
 		d := draw(rt, 800<<10)
 		records := pairsOf(d.rng, keys, d.records, d.distinct)
 		want := grouped(keyerOf[K](), records)
@@ -114,7 +114,7 @@ func coGroupAll[K any](t *Task, left, right []batch.KV[K, string], d drawn) (out
 // TestCoGroupSpills compares with the groups of each input.
 func TestCoGroupSpills(t *testing.T) {
 	spilled := 0
-	checkUntil(t, func() bool { return spilled > 0 }, func(rt *rapid.T) {
+	checkFraction(t, 6, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		d, keyer := draw(rt, 1500<<10), keyerOf[string]()
 		left := pairsOf(d.rng, texts, d.records, d.distinct)
 		right := pairsOf(d.rng, texts, rapid.SampledFrom([]int{12_000, 0, 300}).Draw(rt, "right"), d.distinct+d.distinct/2)

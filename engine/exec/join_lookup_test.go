@@ -61,7 +61,7 @@ func (b *joinInputs) lookup(t *Task, kind string, input, step, runs, wanted int)
 func TestLookup(t *testing.T) {
 	for _, share := range []int64{1400 << 10, 1 << 30} {
 		spilled := 0
-		rapid.Check(t, func(rt *rapid.T) {
+		checkFraction(t, 4, func() bool { return spilled > 0 || share == 1<<30 }, func(rt *rapid.T) {
 			r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 			keys := rapid.SampledFrom([]int{3, 3000, 1, 100_000}).Draw(rt, "keys")
 			sizes := []int{300, 0, 1, 40}
@@ -137,18 +137,17 @@ func TestLookupFails(t *testing.T) {
 	if !errors.Is(err, lost) {
 		t.Errorf("the side input cannot be opened: %v", err)
 	}
-	for at := 1; ; at++ {
-		spill := &MemorySpill{FailAt: at}
+	for at, spill := range failingSpills(t) {
 		err := runOnCoroutine(t, &Task{Spill: spill, program: Program{{}}}, 1400<<10, func(task *Task) error {
 			_, err := b.lookup(task, "inner", 0, 50, 1, math.MaxInt)
 			return err
 		})
 		spill.Close()
-		if err == nil {
-			if at < 3 {
-				t.Errorf("there were %d calls of the spill", at)
+		if spill.Calls < at { // no call has failed
+			if err != nil || spill.Calls < 2 {
+				t.Fatalf("without a failure: %d calls, error %v", spill.Calls, err)
 			}
-			return
+			continue
 		}
 		if !errors.Is(err, ErrInjected) {
 			t.Fatalf("call %d: %v", at, err)

@@ -128,7 +128,7 @@ var joinKinds = []string{"inner", "left", "right", "full", "semi", "anti"}
 func TestJoin(t *testing.T) {
 	for _, share := range []int64{joinShare, 1 << 30} {
 		spilled := 0
-		checkUntil(t, func() bool { return spilled > 0 || share == 1<<30 }, func(rt *rapid.T) {
+		checkFraction(t, 3, func() bool { return spilled > 0 || share == 1<<30 }, func(rt *rapid.T) {
 			r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 			sizes, keys := []int{300, 0, 1, 40}, rapid.SampledFrom([]int{3, 3000, 1, 100_000}).Draw(rt, "keys")
 			if keys > 3 && share < 1<<30 {
@@ -185,7 +185,7 @@ func TestJoinStops(t *testing.T) {
 	}
 }
 
-// TestJoinFails makes each call of the spill fail in turn. No failure may be taken for the end of an input, not even while the
+// TestJoinFails makes calls of the spill fail, one at a time. No failure may be taken for the end of an input, not even while the
 // records of one key are spilled for both inputs.
 func TestJoinFails(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 9000, 9000, 10_000)
@@ -196,18 +196,17 @@ func TestJoinFails(t *testing.T) {
 		b.right[i].Key = float64(i % 2 * 7)
 	}
 	want := len(b.naive("inner"))
-	for at := 1; ; at++ {
+	for at, spill := range failingSpills(t) {
 		pairs := 0
-		spill := &MemorySpill{FailAt: at}
 		err := runOnCoroutine(t, &Task{Spill: spill}, joinShare, func(task *Task) error {
 			j := Join[float64, string, string]{Left: b.lc, Right: b.rc, Keyer: b.keyer.Clone, Pair: func(*float64, *string, *string) bool { pairs++; return true }}
 			return j.Run(task, &recordsSource[batch.KV[float64, string]]{arriving(task), b.lc, b.left, 50}, &recordsSource[batch.KV[float64, string]]{arriving(task), b.rc, b.right, 50})
 		})
 		if spill.Calls < at { // no call has failed
-			if at < 20 || err != nil || pairs != want {
+			if spill.Calls < 19 || err != nil || pairs != want {
 				t.Fatalf("without a failure: %d calls, %d pairs of %d, error %v", spill.Calls, pairs, want, err)
 			}
-			return
+			continue
 		}
 		if !errors.Is(err, ErrInjected) && pairs != want { // closing a run may fail after everything was read
 			t.Errorf("call %d failed: error %v after %d pairs", at, err, pairs)

@@ -15,7 +15,7 @@ import (
 // TestGroupByDirectory compares with a stable sort, in so little memory that records are spilled, and in plenty.
 func TestGroupByDirectory(t *testing.T) {
 	spilled := 0
-	checkThird(t, func(rt *rapid.T) {
+	checkFraction(t, 3, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		d := draw(rt, 800<<10)
 		records := pairsOf(d.rng, texts, d.records, min(d.distinct, 2000))
 		if rapid.Bool().Draw(rt, "sorted") {
@@ -23,7 +23,7 @@ func TestGroupByDirectory(t *testing.T) {
 		}
 		var got []batch.KV[string, string]
 		err := attemptOf(t, &MemorySpill{}, d.share, &spilled, func(task *Task) (err error) {
-			got, err = byNameAll(t, task, records, d.step)
+			got, err = groupByDirectoryAll(t, task, records, d.step)
 			return err
 		})
 		if err != nil {
@@ -41,7 +41,7 @@ func TestGroupByDirectory(t *testing.T) {
 
 func byKey(a, b batch.KV[string, string]) int { return strings.Compare(a.Key, b.Key) }
 
-func byNameAll(t *testing.T, task *Task, records []batch.KV[string, string], step int) (got []batch.KV[string, string], err error) {
+func groupByDirectoryAll(t *testing.T, task *Task, records []batch.KV[string, string], step int) (got []batch.KV[string, string], err error) {
 	codec := codecOf[batch.KV[string, string]](nil)
 	src := &recordsSource[batch.KV[string, string]]{arriving(task), codec, records, step}
 	decoder := codec.NewDecoder()
@@ -62,25 +62,24 @@ func byNameAll(t *testing.T, task *Task, records []batch.KV[string, string], ste
 	return got, err
 }
 
-// TestGroupByDirectorySpillFailures makes each call of the spill fail in turn.
+// TestGroupByDirectorySpillFailures makes calls of the spill fail, one at a time.
 func TestGroupByDirectorySpillFailures(t *testing.T) {
 	records := pairsOf(rand.New(rand.NewPCG(1, 2)), texts, 30_000, 5)
-	for at := 1; ; at++ {
-		spill := &MemorySpill{FailAt: at}
+	for at, spill := range failingSpills(t) {
 		n := 0
 		err := attemptOf(t, spill, 1<<20, new(int), func(task *Task) error {
-			got, err := byNameAll(t, task, records, 900)
+			got, err := groupByDirectoryAll(t, task, records, 900)
 			n = len(got)
 			return err
 		})
 		if spill.Calls < at {
-			if err != nil || n != len(records) || at < 10 {
+			if err != nil || n != len(records) || spill.Calls < 9 {
 				t.Fatalf("without a failure: %d calls, %d records, error %v", spill.Calls, n, err)
 			}
-			return
+			continue
 		}
 		if err == nil {
-			t.Errorf("call %d failed, but nothing was said", at)
+			t.Errorf("call %d failed, but there is no error", at)
 		}
 	}
 }

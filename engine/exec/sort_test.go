@@ -71,7 +71,7 @@ func TestSort(t *testing.T) {
 		t.Fatal(err)
 	}
 	spilled := 0
-	checkUntil(t, func() bool { return spilled > 0 }, func(rt *rapid.T) {
+	checkFraction(t, 5, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		n := rapid.OneOf(rapid.Just(20_000), rapid.IntRange(0, 20_000)).Draw(rt, "n") // IntRange mostly draws numbers that fit into memory
 		in := words(r, n, rapid.SampledFrom([]int{0, 3, 8, 30}).Draw(rt, "longest"))
@@ -104,24 +104,23 @@ func TestSort(t *testing.T) {
 	}
 }
 
-// TestSortFails makes each call of the spill fail in turn. No failure may be taken for the end of the records.
+// TestSortFails makes calls of the spill fail, one at a time. No failure may be taken for the end of the records.
 func TestSortFails(t *testing.T) {
 	codec, err := batch.CodecOf[word]()
 	if err != nil {
 		t.Fatal(err)
 	}
 	in := words(rand.New(rand.NewPCG(1, 1)), 20_000, 30)
-	for at := 1; ; at++ {
-		spill := &MemorySpill{FailAt: at}
+	for at, spill := range failingSpills(t) {
 		rows := 0
 		err := runOnCoroutine(t, &Task{Spill: spill}, 600<<10, func(task *Task) error {
 			return Sort(task, 0, &recordsSource[word]{memory.NewGoAllocator(), codec, in, 500}, codec, wordOrder, func(word) bool { rows++; return true })
 		})
 		if spill.Calls < at { // no call has failed
-			if at < 10 || err != nil || rows != len(in) {
+			if spill.Calls < 9 || err != nil || rows != len(in) {
 				t.Fatalf("without a failure: %d calls, %d rows, error %v", spill.Calls, rows, err)
 			}
-			return
+			continue
 		}
 		if !errors.Is(err, ErrInjected) {
 			t.Errorf("call %d failed: error %v after %d rows", at, err, rows)

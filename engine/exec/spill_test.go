@@ -11,7 +11,6 @@ import (
 	"fletch/engine/batch"
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/test/seed"
 )
 
 // operator runs an operator on records that do not fit into its share, and returns the number of keys.
@@ -48,23 +47,21 @@ func operators() map[string]operator {
 	}
 }
 
-// TestSpillFailures makes each call of the spill fail in turn. No failure may be taken for the end of the records.
+// TestSpillFailures makes calls of the spill fail, one at a time. No failure may be taken for the end of the records.
 func TestSpillFailures(t *testing.T) {
 	for name, op := range operators() {
 		t.Run(name, func(t *testing.T) {
-			// Every third call from one that the seed chooses; other seeds reach the rest.
-			for at := 1 + int(seed.Get(t)%3); ; at += 3 {
-				spill := &MemorySpill{FailAt: at}
+			for at, spill := range failingSpills(t) {
 				keys := 0
 				err := attemptOf(t, spill, op.share, new(int), func(task *Task) (err error) {
 					keys, err = op.run(task)
 					return err
 				})
 				if spill.Calls < at {
-					if err != nil || keys < 15_000 || at < 20 {
+					if err != nil || keys < 15_000 || spill.Calls < 19 {
 						t.Fatalf("without a failure: %d calls, %d keys, error %v", spill.Calls, keys, err)
 					}
-					return
+					continue
 				}
 				if !errors.Is(err, ErrInjected) {
 					t.Errorf("call %d failed: error %v after %d keys", at, err, keys)
@@ -89,6 +86,7 @@ func TestShortRuns(t *testing.T) {
 
 // TestCancelWhileSpilling cancels attempts at many moments. Each of them must release what it holds.
 func TestCancelWhileSpilling(t *testing.T) {
+	collectRarely(t)
 	cause := errors.New("cancelled")
 	for name, op := range operators() {
 		t.Run(name, func(t *testing.T) {

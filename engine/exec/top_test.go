@@ -22,7 +22,7 @@ func TestTop(t *testing.T) {
 		t.Fatal(err)
 	}
 	sorted, inMemory := 0, 0
-	rapid.Check(t, func(rt *rapid.T) {
+	checkFraction(t, 4, func() bool { return sorted > 0 && inMemory > 0 }, func(rt *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		in := words(r, rapid.SampledFrom([]int{40_000, 40_000, 3000, 1, 0}).Draw(rt, "rows"), rapid.SampledFrom([]int{3, 30}).Draw(rt, "longest"))
 		n := rapid.SampledFrom([]int{30_000, 10, 1 << 40, 500, 1, 0}).Draw(rt, "n")
