@@ -29,6 +29,12 @@ func shuffled(job *engine.Job, n int64) engine.Dataset[string] {
 	})
 }
 
+// longLines returns n different lines of about 500 bytes, in no order. They fill memory at a tenth of the cost of short ones.
+func longLines(job *engine.Job, n int64) engine.Dataset[string] {
+	padding := strings.Repeat(".", 450)
+	return engine.Map(shuffled(job, n), func(line string) string { return line + padding })
+}
+
 // TestWithinItsMemory runs jobs over several times the minimum memory. No attempt may get more than all of them have
 // together.
 func TestWithinItsMemory(t *testing.T) {
@@ -37,7 +43,7 @@ func TestWithinItsMemory(t *testing.T) {
 			textio.Write(engine.Map(engine.Count(shuffled(job, 350_000)), func(kv engine.KV[string, int64]) string { return kv.Key }), path)
 		},
 		"repartition": func(job *engine.Job, path string) {
-			textio.Write(engine.Repartition(shuffled(job, 1_100_000), 5), path)
+			textio.Write(engine.Repartition(longLines(job, 120_000), 5), path)
 		},
 		"sort": func(job *engine.Job, path string) {
 			textio.Write(engine.SortBy(shuffled(job, 600_000), engine.Asc(func(line string) string { return line })), path)
@@ -71,7 +77,7 @@ func TestWithinItsMemory(t *testing.T) {
 // TestDamagedSpill damages the spill file of an attempt that has started merging. The attempt fails with an error that
 // names the file, and another one succeeds.
 func TestDamagedSpill(t *testing.T) {
-	const lines = 700_000
+	const lines = 80_000
 	for name, damage := range map[string]func(path string, size int64) error{
 		"flipped": func(path string, size int64) error {
 			f, err := os.OpenFile(path, os.O_RDWR, 0)
@@ -98,7 +104,7 @@ func TestDamagedSpill(t *testing.T) {
 			}
 			var damaged atomic.Int64
 			job := engine.NewJob("damaged")
-			sorted := engine.SortBy(shuffled(job, lines), engine.Asc(func(line string) string { return line }))
+			sorted := engine.SortBy(longLines(job, lines), engine.Asc(func(line string) string { return line }))
 			textio.Write(engine.Process(sorted, func(_ *engine.Task, line string, emit func(string)) error {
 				emit(line)
 				if damaged.Load() > 0 {
@@ -141,9 +147,13 @@ func TestDamagedSpill(t *testing.T) {
 func TestSpillStaysDamaged(t *testing.T) {
 	temp := t.TempDir()
 	job := engine.NewJob("damaged")
-	sorted := engine.SortBy(shuffled(job, 700_000), engine.Asc(func(line string) string { return line }))
+	sorted := engine.SortBy(longLines(job, 80_000), engine.Asc(func(line string) string { return line }))
+	var records atomic.Int64
 	textio.Write(engine.Process(sorted, func(_ *engine.Task, line string, emit func(string)) error {
 		emit(line)
+		if records.Add(1)%100 != 1 { // often enough to hit each attempt early
+			return nil
+		}
 		files, err := filepath.Glob(filepath.Join(temp, "fletch-*", "*.spill"))
 		for _, f := range files {
 			err = errors.Join(err, os.Truncate(f, 1000))

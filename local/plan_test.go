@@ -83,12 +83,12 @@ func TestJoinReadsBothExchanges(t *testing.T) {
 
 // TestSamplingStage sends a sample of a large file to tasks that read all of it.
 func TestSamplingStage(t *testing.T) {
-	const lines = 3_600_000 // of 10 bytes: eight splits of 4.5 MB, of which 2 MiB each are read
+	const lines = 360_000 // of 100 bytes: eight splits of 4.5 MB, of which 2 MiB each are read
 	dir := t.TempDir()
 	in, out := filepath.Join(dir, "in.txt"), filepath.Join(dir, "out")
 	var text []byte
 	for i := range lines {
-		text = fmt.Appendf(text, "%09d\n", i)
+		text = fmt.Appendf(text, "%099d\n", i)
 	}
 	if err := os.WriteFile(in, text, 0o600); err != nil {
 		t.Fatal(err)
@@ -102,7 +102,7 @@ func TestSamplingStage(t *testing.T) {
 	sample := engine.Repartition(read, 1)
 	ops := job.Program()
 	ops[len(ops)-1].Exchange.Thin = true
-	first := engine.Filter(read, func(line string) bool { return line == "000000000" })
+	first := engine.Filter(read, func(line string) bool { return strings.Trim(line, "0") == "" })
 	textio.Write(engine.Broadcast(first, sample, func(_ string, sample []string) iter.Seq[string] { return slices.Values(sample) }), out)
 	report, err := local.Run(context.Background(), job, local.Config{})
 	if err != nil {
@@ -119,7 +119,7 @@ func TestSamplingStage(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		switch next := fmt.Sprintf("%09d", before+1); {
+		switch next := fmt.Sprintf("%099d", before+1); {
 		case got[i] < next:
 			t.Fatalf("%s follows %s", got[i], got[i-1])
 		case got[i] > next:
@@ -127,10 +127,10 @@ func TestSamplingStage(t *testing.T) {
 		}
 	}
 	const sampled = 8 * 8 * 256 << 10
-	if sampling := report.Stages[0]; len(got)*10 < sampled-640 || len(got)*10 > sampled+640 || sampling.Tasks != 8 || sampling.Metrics.BytesIn > sampled*11/10 || sampling.ExpectedBytes != sampled {
+	if sampling := report.Stages[0]; len(got)*100 < sampled-6400 || len(got)*100 > sampled+6400 || sampling.Tasks != 8 || sampling.Metrics.BytesIn > sampled*11/10 || sampling.ExpectedBytes != sampled {
 		t.Errorf("%d lines are sampled by %+v", len(got), sampling)
 	}
-	if pieces != 64 || report.Counters["lines"] != lines || report.InputBytes != 10*lines {
+	if pieces != 64 || report.Counters["lines"] != lines || report.InputBytes != 100*lines {
 		t.Errorf("%d pieces, %v, %d bytes", pieces, report.Counters, report.InputBytes)
 	}
 }

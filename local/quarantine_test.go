@@ -360,17 +360,18 @@ func TestFailingSortKeys(t *testing.T) {
 
 // TestFailingTopKey makes the key function of a TopN fail when the kept records exceed the memory.
 func TestFailingTopKey(t *testing.T) {
-	const rows = 120_000
+	const rows = 12_500 // the first 12,000 take more than the 32 MiB that tasks have
+	padding := strings.Repeat(".", 3000)
 	run := func(most int) ([]string, error) {
 		job := engine.NewJob("top")
-		texts := engine.Map(engine.Range(job, 0, rows), func(n int64) string { return fmt.Sprintf("%0600d", n) })
+		texts := engine.Map(engine.Range(job, 0, rows), func(n int64) string { return fmt.Sprintf("%06d", n) + padding })
 		top := engine.TopN(texts, rows, engine.Desc(func(s string) string {
-			unless(strings.HasSuffix(s, "100000"), 0)
+			unless(strings.HasPrefix(s, "012000"), 0)
 			return s
 		}))
 		return local.CollectWith(t.Context(), top, local.Config{Partitions: 1, Parallelism: 1, MemoryBytes: 64 << 20, MaxFailedRecords: most})
 	}
-	if _, err := run(0); err == nil || !strings.Contains(err.Error(), "TopN (local/quarantine_test.go:") || !strings.Contains(err.Error(), "100000") {
+	if _, err := run(0); err == nil || !strings.Contains(err.Error(), "TopN (local/quarantine_test.go:") || !strings.Contains(err.Error(), "012000") {
 		t.Errorf("error %.300v, want one that names the record", err)
 	}
 	if got, err := run(1); err != nil || len(got) != rows-1 {
