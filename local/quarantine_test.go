@@ -371,7 +371,7 @@ func TestFailingTopKey(t *testing.T) {
 		}))
 		return local.CollectWith(t.Context(), top, local.Config{Partitions: 1, Parallelism: 1, MemoryBytes: 64 << 20, MaxFailedRecords: most})
 	}
-	if _, err := run(0); err == nil || !strings.Contains(err.Error(), "TopN (local/quarantine_test.go:") || !strings.Contains(err.Error(), "012000") {
+	if _, err := run(0); err == nil || !strings.Contains(err.Error(), "TopN (local/quarantine_test.go:") || !strings.Contains(err.Error(), "item 12000") {
 		t.Errorf("error %.300v, want one that names the record", err)
 	}
 	if got, err := run(1); err != nil || len(got) != rows-1 {
