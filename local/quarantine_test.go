@@ -417,7 +417,7 @@ func TestTooManyFailedRecords(t *testing.T) {
 		counts := engine.Count(engine.Map(engine.Range(job, 0, int64(files)*50_000), func(n int64) int64 { return unless(n%25_000 == 7, n) }))
 		jsonio.Write(counts, in)
 		_, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: 2*files - 1})
-		for _, part := range []string{"too many records fail", fmt.Sprintf("may quarantine %d", 2*files-1), "(local/quarantine_test.go:", "panic: bad record", "item 7"} {
+		for _, part := range []string{"too many records fail", fmt.Sprintf("may set %d aside", 2*files-1), "(local/quarantine_test.go:", "panic: bad record", "item 7"} {
 			if err == nil || !strings.Contains(err.Error(), part) {
 				t.Errorf("%d: error %v, want one with %q", files, err, part)
 			}

@@ -58,13 +58,14 @@ func (f *FailedRecord) Line() []byte {
 	return append(encode(line), '\n')
 }
 
-// TooManyFailed is the error of a task that has more failed records than its job may quarantine.
+// TooManyFailed is the error of a task that has more failed records than its job may quarantine. It reads like the error of
+// package state for a whole job, whose text is part of the replicated state.
 func TooManyFailed(failed []FailedRecord, most int) error {
 	var first []error
 	for i := range failed[:min(len(failed), shownFailed)] {
 		first = append(first, failed[i].Failure)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may quarantine %d (--max-failed-records); the first are\n%w", most, errors.Join(first...)))
+	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may set %d aside (--max-failed-records); the first are\n%w", most, errors.Join(first...)))
 }
 
 // Quarantine adds an unreadable record to the quarantine. It returns false if the job does not allow that. See engine.Task.Reject.
