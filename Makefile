@@ -129,7 +129,7 @@ soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failov
 		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
-	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^Test(RandomJobs|SpoiledRecords)$$' -jobs=200)
+	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^Test(RandomJobs|RandomJobsQuarantine)$$' -jobs=200)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 

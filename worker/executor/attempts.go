@@ -93,7 +93,7 @@ func (x *executor) start(m *api.StartAttempt) error {
 	}
 	r := &running{name: name, log: x.newLog(name)}
 	spec := attempt.Spec{
-		Name: name, Task: *task, Producers: j.producers[task.Stage].of, Omit: omit, Log: slog.New(logtext.New(r.log.add)),
+		Name: name, Task: *task, Producers: j.producers[task.Stage].of, Quarantined: omit, Log: slog.New(logtext.New(r.log.add)),
 	}
 	j.running[name] = r
 	r.Running = j.attempts.Start(x.serving, j.scheduler, j.id, spec, func(result plan.Result, err error) {
