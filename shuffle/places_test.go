@@ -94,6 +94,7 @@ type worker struct {
 	dir      string
 	mu       sync.Mutex
 	placed   map[string]*os.File
+	served   []string
 }
 
 func newWorker(t shuffle.TB) *worker {
@@ -104,7 +105,7 @@ func newWorker(t shuffle.TB) *worker {
 		for _, f := range w.placed {
 			f.Close()
 		}
-		if err := w.registry.DropJob("job")(); err != nil {
+		if err := w.registry.Drop("job", w.served...)(); err != nil {
 			t.Errorf("drop the outputs: %v", err)
 		}
 	})
@@ -142,6 +143,7 @@ func (w *worker) config(c shuffle.Config) shuffle.Config {
 func (w *worker) commit(attempt string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
+	w.served = append(w.served, attempt)
 	if f := w.placed[attempt]; f != nil {
 		delete(w.placed, attempt)
 		w.registry.Add("job", attempt, f)

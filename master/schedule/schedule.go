@@ -49,12 +49,3 @@ type Decision struct {
 	// is zero if no waiting task could use a free slot.
 	Wake time.Time
 }
-
-// Assign decides once, without a Scheduler.
-func Assign(jobs []*state.Job, workers []Worker, round Round) Decision {
-	b := New()
-	for _, w := range workers {
-		b.Put(w)
-	}
-	return b.Assign(jobs, round)
-}

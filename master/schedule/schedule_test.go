@@ -225,3 +225,12 @@ func commit(t fataler, m *state.Machine, id state.AttemptID, at time.Time) *stat
 	}
 	return j
 }
+
+// Assign decides once, without a Scheduler.
+func Assign(jobs []*state.Job, workers []Worker, round Round) Decision {
+	b := New()
+	for _, w := range workers {
+		b.Put(w)
+	}
+	return b.Assign(jobs, round)
+}

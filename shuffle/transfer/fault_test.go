@@ -179,7 +179,7 @@ func TestLostOnTheWorker(t *testing.T) {
 		"cut":      {cut, 100, "unexpected EOF", []string{"a1"}},
 		"long cut": {cut, 50_000, "unexpected EOF", []string{"a1"}},
 		"dropped":  {func(b *bench) { b.registry.Drop("job", "a0", "a2")() }, 100, "no output here", []string{"a0", "a2"}},
-		"job":      {func(b *bench) { b.registry.DropJob("job")() }, 100, "no output here", []string{"a0", "a1", "a2"}},
+		"job":      {func(b *bench) { b.registry.Drop("job", "a0", "a1", "a2")() }, 100, "no output here", []string{"a0", "a1", "a2"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			b := newBench(t, test.rows, 20, shuffle.Config{})
@@ -205,7 +205,7 @@ func TestEndInTheMiddle(t *testing.T) {
 			},
 		},
 		"dropped": {
-			func(b *bench, _ *coro.Coroutine) { b.registry.DropJob("job")() },
+			func(b *bench, _ *coro.Coroutine) { b.registry.Drop("job", "a0", "a1", "a2")() },
 			func(t *testing.T, err error) { wantLost(t, err, "no output here", "a0", "a1", "a2") },
 		},
 	} {

@@ -76,25 +76,10 @@ func (r *Registry) Drop(job string, attempts ...string) (remove func() error) {
 	if len(r.mu.jobs[job]) == 0 {
 		delete(r.mu.jobs, job)
 	}
-	return func() error { return removeAll(dropped) }
-}
-
-// DropJob is Drop for all outputs of a job.
-func (r *Registry) DropJob(job string) (remove func() error) {
-	var dropped []*shuffle.File
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for _, f := range r.mu.jobs[job] {
-		dropped = append(dropped, f)
+	return func() (err error) {
+		for _, f := range dropped {
+			err = errors.Join(err, f.Remove())
+		}
+		return err
 	}
-	delete(r.mu.jobs, job)
-	return func() error { return removeAll(dropped) }
-}
-
-func removeAll(files []*shuffle.File) error {
-	var errs []error
-	for _, f := range files {
-		errs = append(errs, f.Remove())
-	}
-	return errors.Join(errs...)
 }

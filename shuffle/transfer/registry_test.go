@@ -48,7 +48,7 @@ func TestRegistry(t *testing.T) {
 		if err := r.Drop("job", "a0", "a1", "a2", "never")(); err != nil {
 			t.Error(err)
 		}
-		if err := r.DropJob("other")(); err != nil {
+		if err := r.Drop("other", "a2")(); err != nil {
 			t.Error(err)
 		}
 	}
