@@ -144,7 +144,7 @@ linters:
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
@@ -152,7 +152,7 @@ linters:
         decisions:
           list-mode: lax
           files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          allow: [fletch/internal/units, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }

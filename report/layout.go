@@ -22,7 +22,7 @@ type fact struct {
 
 // facts are in the order in which a narrow terminal leaves them out.
 var facts = []fact{
-	{len("99.9 M rows"), func(s *Stage, _ string) string { return plural(units.Count(s.Metrics.RowsIn), "row") }},
+	{len("99.9 M rows"), func(s *Stage, _ string) string { return units.Plural(units.Count(s.Metrics.RowsIn), "row") }},
 	{len("99.9 GB"), func(s *Stage, _ string) string {
 		if s.Metrics.BytesIn == 0 {
 			return ""

@@ -3,7 +3,6 @@ package report
 import (
 	"bytes"
 	"fmt"
-	"strconv"
 	"strings"
 	"time"
 
@@ -53,7 +52,7 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 	if known == nil {
 		known = &stageState{said: now}
 		p.stages[s.ID] = known
-		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), plural(strconv.Itoa(s.Tasks), "task"))
+		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), units.Plural(s.Tasks, "task"))
 	}
 	known.meter.add(now, s.Metrics.BytesIn)
 	switch ended := s.ended(); {
@@ -70,11 +69,11 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 }
 
 func (p *plain) facts(s *Stage, known *stageState) string {
-	words := []string{plural(strconv.Itoa(s.Tasks), "task")}
+	words := []string{units.Plural(s.Tasks, "task")}
 	if !s.ended() {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
 	}
-	words = append(words, plural(units.Count(s.Metrics.RowsIn), "row"))
+	words = append(words, units.Plural(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {
 		bytes := units.Bytes(read)
 		if s.ExpectedBytes > read && !s.ended() {

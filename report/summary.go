@@ -35,7 +35,7 @@ func Summary(w io.Writer, j Job) {
 	}
 	fmt.Fprintf(w, "\n%s\n", totals(&j))
 	if j.LeftOut > 0 {
-		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
+		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", units.Plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}
 	if j.FailedRecords > 0 {
 		fmt.Fprintln(w, quarantined(&j))
@@ -175,14 +175,14 @@ func totals(j *Job) string {
 	if j.InputBytes > 0 {
 		read := "read " + units.Bytes(j.InputBytes)
 		if j.InputFiles > 0 {
-			read += " from " + plural(exact(int64(j.InputFiles)), "file")
+			read += " from " + units.Plural(exact(int64(j.InputFiles)), "file")
 		}
 		words = append(words, read)
 	}
 	if s := speed(j.InputBytes, j.Seconds); s != "" {
 		words = append(words, s)
 		if j.Parallelism > 0 {
-			words = append(words, fmt.Sprintf("%s per core on %s", speed(j.InputBytes, j.Seconds*float64(j.Parallelism)), plural(strconv.Itoa(j.Parallelism), "core")))
+			words = append(words, fmt.Sprintf("%s per core on %s", speed(j.InputBytes, j.Seconds*float64(j.Parallelism)), units.Plural(j.Parallelism, "core")))
 		}
 	}
 	if j.CPUSeconds > 0 {
@@ -196,7 +196,7 @@ func totals(j *Job) string {
 
 // quarantined returns the line about records that failed.
 func quarantined(j *Job) string {
-	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", plural(exact(j.FailedRecords), "record"))
+	text := fmt.Sprintf("quarantined %s because functions failed on them or they could not be read", units.Plural(exact(j.FailedRecords), "record"))
 	if j.Quarantine != "" {
 		text += ": see " + terminal.Line(j.Quarantine)
 	}
@@ -228,7 +228,7 @@ func counterTable(counters map[string]int64) []*column {
 func outputTable(outputs []Output) []*column {
 	table := []*column{{}, {right: true}, {right: true}, {right: true}}
 	for _, o := range outputs {
-		cells := []string{terminal.Line(o.Path), plural(strconv.Itoa(o.Parts), "part"), plural(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
+		cells := []string{terminal.Line(o.Path), units.Plural(o.Parts, "part"), units.Plural(units.Count(o.Rows), "row"), units.Bytes(o.Bytes)}
 		for i, cell := range cells {
 			table[i].cells = append(table[i].cells, cell)
 		}

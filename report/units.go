@@ -51,13 +51,5 @@ func exact(n int64) string {
 	return s
 }
 
-// plural returns a number, already formatted, with its noun: 1 task, 12.3 M rows.
-func plural(number, noun string) string {
-	if number == "1" {
-		return "1 " + noun
-	}
-	return number + " " + noun + "s"
-}
-
 // ofTasks returns the number of completed tasks out of all.
 func ofTasks(completed, tasks int) string { return fmt.Sprintf("%d/%d", completed, tasks) }

@@ -30,9 +30,6 @@ func TestUnits(t *testing.T) {
 		{exact(-100), "-100"},
 		{exact(-1000), "-1,000"},
 		{exact(1234567), "1,234,567"},
-		{plural("1", "row"), "1 row"},
-		{plural("0", "row"), "0 rows"},
-		{plural("12.3 M", "row"), "12.3 M rows"},
 	} {
 		if c.got != c.want {
 			t.Errorf("%q, want %q", c.got, c.want)

@@ -40,7 +40,7 @@ func Explain(g *Graph, stages []Stage, facts Facts) string {
 		}
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s: %s\n", g.Job, count(len(stages), "stage"))
+	fmt.Fprintf(&b, "%s: %s\n", g.Job, units.Plural(len(stages), "stage"))
 	for i, block := range blocks {
 		fmt.Fprintf(&b, "\n┌ stage %d: %s\n", i, e.header(&stages[i]))
 		for k, l := range block {
@@ -104,7 +104,7 @@ func (e *explainer) header(s *Stage) string {
 		words = append(words, fmt.Sprintf("only if %d has "+few, c.Exchange, units.Bytes(lookupBytes), lookupBlocks))
 	}
 	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
-		words = append(words, count(e.facts.Tasks[s.ID], "task"))
+		words = append(words, units.Plural(e.facts.Tasks[s.ID], "task"))
 	}
 	if e.facts.complete(s.ID) {
 		if len(s.If) > 0 && (s.ID >= len(e.facts.Tasks) || e.facts.Tasks[s.ID] == 0) {
@@ -117,7 +117,7 @@ func (e *explainer) header(s *Stage) string {
 }
 
 func (e *explainer) partitions(s *Stage) string {
-	words := count(s.Partitions, "partition")
+	words := units.Plural(s.Partitions, "partition")
 	if s.Partitions == 0 {
 		words = "partitions, as many as the input needs,"
 	}
@@ -146,11 +146,11 @@ func (e *explainer) splits(s *Stage, n *Node) string {
 	if err != nil {
 		return "input not listed"
 	}
-	words := count(len(splits), "split") + " of " + units.Bytes(bytesOf(splits))
+	words := units.Plural(len(splits), "split") + " of " + units.Bytes(bytesOf(splits))
 	if found := n.Source.Found; found != nil {
 		words += " in " + placesOf(found.Files, splits)
 		if found.LeftOut > 0 {
-			words += " (" + count(found.LeftOut, "name") + fmt.Sprintf(" left out, such as %q)", found.Example)
+			words += " (" + units.Plural(found.LeftOut, "name") + fmt.Sprintf(" left out, such as %q)", found.Example)
 		}
 	}
 	if s.Sampled {
@@ -206,7 +206,7 @@ func (e *explainer) describe(s *Stage, n *Node) []string {
 		}
 		return []string{note}
 	case n.Kind == Source:
-		return []string{"make " + count(n.Source.Items, "item")}
+		return []string{"make " + units.Plural(n.Source.Items, "item")}
 	case n.Kind == Sink:
 		var directories strings.Builder
 		for _, column := range n.Sink.By {
@@ -318,14 +318,6 @@ func clip(s string) string {
 		return s
 	}
 	return string([]rune(s)[:maxShownType-1]) + "…"
-}
-
-// count returns "1 task" or "2 tasks".
-func count[N int | int64](n N, noun string) string {
-	if n == 1 {
-		return "1 " + noun
-	}
-	return fmt.Sprintf("%d %ss", n, noun)
 }
 
 // stagesOf returns "stage 1" or "stages 1, 2".

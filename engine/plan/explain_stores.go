@@ -38,10 +38,10 @@ func placesOf(files int, splits []Split) string {
 	}
 	var words []string
 	if files > 0 || len(stores) == 0 {
-		words = append(words, count(files, "file"))
+		words = append(words, units.Plural(files, "file"))
 	}
 	for _, s := range stores {
-		words = append(words, fmt.Sprintf("%s of %s with %s", count(s.objects, "object"), s.store, units.Bytes(s.bytes)))
+		words = append(words, fmt.Sprintf("%s of %s with %s", units.Plural(s.objects, "object"), s.store, units.Bytes(s.bytes)))
 	}
 	return strings.Join(words, " and ")
 }

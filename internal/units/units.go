@@ -1,7 +1,10 @@
 // Package units formats sizes and counts for people.
 package units
 
-import "strconv"
+import (
+	"fmt"
+	"strconv"
+)
 
 // Bytes formats a size with a decimal unit: 850 B, 1.2 GB.
 func Bytes(n int64) string {
@@ -38,4 +41,12 @@ func scale(n, base int64, units [7]string) string {
 		value, unit = value/float64(base), unit+1
 	}
 	return sign + Number(value) + units[unit]
+}
+
+// Plural joins a number, which may be formatted already, and its noun: 1 task, 12.3 M rows.
+func Plural[N int | int64 | string](n N, noun string) string {
+	if number := fmt.Sprint(n); number != "1" {
+		return number + " " + noun + "s"
+	}
+	return "1 " + noun
 }

@@ -26,3 +26,10 @@ func TestFormats(t *testing.T) {
 		}
 	}
 }
+
+func TestPlural(t *testing.T) {
+	got := [...]string{Plural(0, "row"), Plural(1, "row"), Plural("1", "row"), Plural("12.3 M", "row")}
+	if want := [...]string{"0 rows", "1 row", "1 row", "12.3 M rows"}; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}

@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/internal/units"
 	"fletch/master/state"
 )
 
@@ -55,5 +56,5 @@ func (l *Coordinator) holdBack(active []*state.Job) {
 
 // whyHeldBack explains why a job may not start yet.
 func (l *Coordinator) whyHeldBack() string {
-	return fmt.Sprintf("the workers have memory for %s at a time: it starts when another job has ended (give the workers more with --memory)", count(l.jobsAtOnce(), "job"))
+	return fmt.Sprintf("the workers have memory for %s at a time: it starts when another job has ended (give the workers more with --memory)", units.Plural(l.jobsAtOnce(), "job"))
 }

@@ -145,11 +145,3 @@ func firstSorted(names []string, n int) []string {
 	slices.Sort(names)
 	return names[:min(len(names), n)]
 }
-
-// count returns a number and its noun: 1 job, 2 jobs.
-func count(n int, thing string) string {
-	if n == 1 {
-		return "1 " + thing
-	}
-	return fmt.Sprintf("%d %ss", n, thing)
-}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/units"
 	"fletch/master/state"
 )
 
@@ -87,7 +88,7 @@ func (l *Coordinator) noteLoss(now time.Time, w *worker, reason string) {
 	}
 	for _, id := range sorted(running) {
 		if l.jobs[id] != nil {
-			l.note(id, now, fmt.Sprintf("%s ended with worker %s, which was lost: %s", count(running[id], "attempt"), w.id, reason))
+			l.note(id, now, fmt.Sprintf("%s ended with worker %s, which was lost: %s", units.Plural(running[id], "attempt"), w.id, reason))
 		}
 	}
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/units"
 	"fletch/master/state"
 )
 
@@ -105,7 +106,7 @@ func (l *Coordinator) waits(j *job) string {
 	case l.whyNoWorker(j) != "":
 		return l.whyNoWorker(j)
 	case len(l.running) >= slots:
-		return fmt.Sprintf("other jobs use all %s", count(slots, "slot"))
+		return fmt.Sprintf("other jobs use all %s", units.Plural(slots, "slot"))
 	}
 	return "a failed task runs again in a moment, or some workers have not reported yet"
 }
@@ -123,5 +124,5 @@ func (l *Coordinator) describeRunning(job string) string {
 			}
 		}
 	}
-	return fmt.Sprintf("%s running without finishing a record: %s", count(len(names), "attempt"), strings.Join(firstSorted(names, maxNamed), ", "))
+	return fmt.Sprintf("%s running without finishing a record: %s", units.Plural(len(names), "attempt"), strings.Join(firstSorted(names, maxNamed), ", "))
 }
