@@ -109,3 +109,8 @@ func spacedTasks(s *Stage) []Task {
 	}
 	return tasks
 }
+
+// Writer is the name that 1.0 had.
+//
+// Deprecated: Use [WriterStage].
+func Writer(stages []Stage, s *Stage, exchange int) int { return WriterStage(stages, s, exchange) }

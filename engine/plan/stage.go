@@ -77,3 +77,8 @@ func CountedElsewhere(stages []Stage, s *Stage) []int {
 	}
 	return again
 }
+
+// Again is the name that 1.0 had.
+//
+// Deprecated: Use [CountedElsewhere].
+func Again(stages []Stage, s *Stage) []int { return CountedElsewhere(stages, s) }
