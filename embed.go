@@ -1,5 +1,5 @@
 // Package fletch carries the sources of its own packages that run a job: what a job links, and the program that opens its plugin.
-// So the command fletch builds jobs on machines without a copy of Fletch's repository.
+// So the command fletch builds jobs on machines without a copy of Fletch's repository. This package is not an API.
 package fletch
 
 import (

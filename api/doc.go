@@ -1,6 +1,6 @@
 // Package api defines how masters, workers, executors and clients talk to each other: the messages and services,
 // generated from the .proto files beside this one, their conversion to the engine's types, and errors that keep their
-// class across a call. Other packages use protobuf types only at their edges.
+// class across a call. Other packages use protobuf types only at their edges. This package is not an API.
 package api
 
 //go:generate go tool -modfile=../tools/go.mod buf lint

@@ -1,6 +1,6 @@
 // Package dashboard is the web page that shows jobs and the cluster. All its assets are embedded, so it works offline and makes no
 // requests to other hosts. The page draws a job from its journal (package master/journal), whether a master serves the journal or the page
-// carries it: Report makes a single file to send to others.
+// carries it: Report makes a single file to send to others. This package is not an API.
 package dashboard
 
 import (

@@ -11,7 +11,7 @@
 //
 // One goroutine, the leader's loop, owns everything that lives for one term: the lead.Coordinator, which knows what
 // runs where, and the commands that were proposed. Everything that must survive the term is in the replicated state. A
-// new leader finds it there. It learns the rest from the workers, which reconnect and report what they run.
+// new leader finds it there. It learns the rest from the workers, which reconnect and report what they run. This package is not an API.
 package master
 
 import (

@@ -5,5 +5,5 @@
 // docs/format/plugin.md. A Store keeps plugins by their SHA-256.
 //
 // The package never opens a plugin (see plugins/open) and never builds one (see plugins/build), because masters and
-// workers link it.
+// workers link it. This package is not an API.
 package plugins

@@ -3,7 +3,7 @@
 // clock. It knows jobs as the plain values below, whether the embedded engine or a cluster runs them.
 //
 // On a terminal, Progress redraws a line for each stage in place; elsewhere it prints plain lines. Sizes are decimal: 1
-// MB is 10^6 bytes.
+// MB is 10^6 bytes. This package is not an API.
 package report
 
 import (

@@ -24,4 +24,6 @@
 //  4. A committed output is served until the leader drops it or ends its job, whatever happens to the executor. A graceful shutdown
 //     leaves the outputs to the next process: see restart_state.go.
 //  5. No decision depends on the time of day.
+//
+// This package is not an API.
 package worker

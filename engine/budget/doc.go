@@ -39,5 +39,5 @@
 // # Common memory
 //
 // What several attempts use together is a Common. As long as it is taken, it lowers the limit that the shares divide, by half at most, and
-// the rule above applies. Taking it never waits.
+// the rule above applies. Taking it never waits. This package is not an API.
 package budget

@@ -12,5 +12,5 @@
 // # Errors
 //
 // Operators do not return errors through user code. An error below a record unwinds the run: it is a panic of an unexported
-// type, which Program.Run recovers. Program.Run also recovers panics of user code, and notices calls of runtime.Goexit.
+// type, which Program.Run recovers. Program.Run also recovers panics of user code, and notices calls of runtime.Goexit. This package is not an API.
 package exec

@@ -1,4 +1,4 @@
-// Package faulttest checks errors in tests.
+// Package faulttest checks errors in tests. This package is not an API.
 package faulttest
 
 import (

@@ -3,7 +3,7 @@
 //
 // A journal is the file JOB.journal. Each time something is added, a line with the index of the latest command follows. After a crash, the file is cut
 // after the last such line, and the replica applies the later commands again. JOB.logs has what the job has logged. It is fetched from the workers
-// when the job has ended.
+// when the job has ended. This package is not an API.
 package archive
 
 import (

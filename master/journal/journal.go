@@ -2,7 +2,7 @@
 // how the job ended. A journal is an append-only sequence of JSON lines, so a reader can resume where it stopped. It follows from the commands of package
 // state alone. So every master has the same journals without asking another one, and a job in one process has one, too. The package is pure.
 //
-// The page shows jobs from their journals. Format: docs/format/journal.md.
+// The page shows jobs from their journals. Format: docs/format/journal.md. This package is not an API.
 package journal
 
 import (

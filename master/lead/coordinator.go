@@ -8,7 +8,7 @@
 //	the functions that the Host was given -'  `----------> Stream.Send: orders
 //
 // What must survive the term is in the replicated state. A Coordinator learns the rest, which attempt runs where, from
-// the workers: they report it when they connect. So losing a leader restarts nothing.
+// the workers: they report it when they connect. So losing a leader restarts nothing. This package is not an API.
 package lead
 
 import (

@@ -7,7 +7,7 @@
 // committed.
 //
 // The replica stops when it cannot trust something: a write that fails or hangs, a damaged entry, or one of a newer
-// version. Run returns, the process must exit, and the other masters continue without it.
+// version. Run returns, the process must exit, and the other masters continue without it. This package is not an API.
 package replica
 
 import (

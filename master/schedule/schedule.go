@@ -1,6 +1,6 @@
 // Package schedule decides which attempts run where. It is pure: jobs, workers and the time go in, orders come out, and the caller sends
 // them. A Scheduler remembers what it was told and what it decided, so the cost of a decision depends on what has changed and what is started,
-// not on the size of the cluster. Decisions do not depend on the order in which workers and their attempts were reported.
+// not on the size of the cluster. Decisions do not depend on the order in which workers and their attempts were reported. This package is not an API.
 package schedule
 
 import (

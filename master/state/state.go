@@ -12,7 +12,7 @@
 // the path to one task in a tree of width 64. That is about two kilobytes, however many tasks a stage has.
 //
 // A job that has ended stays in the history for people, without its tasks. The history and the audit log are limited to
-// the latest entries, so the size of a Machine follows from the jobs that run.
+// the latest entries, so the size of a Machine follows from the jobs that run. This package is not an API.
 package state
 
 import (

@@ -1,5 +1,5 @@
 // Package traces sends what jobs did to an OpenTelemetry collector: a trace for each job, with a span for each stage and each attempt. It reads the
-// journals of jobs that have ended.
+// journals of jobs that have ended. This package is not an API.
 package traces
 
 import (

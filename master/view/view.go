@@ -1,5 +1,5 @@
 // Package view describes jobs for people. It turns the state of a job and its running attempts into a report.Job. It is
-// pure. The embedded engine and the masters share it.
+// pure. The embedded engine and the masters share it. This package is not an API.
 package view
 
 import (

@@ -1,6 +1,6 @@
 // Package host is what a program needs to run jobs' plugins: the commands "executor serve", "describe" and "run", each of which
 // opens one plugin in a process of its own. Only Fletch itself calls them. The program fletch has them, and so has cmd/executor,
-// which fletch build makes for a job whose engine, modules or version of Go are not those of fletch.
+// which fletch build makes for a job whose engine, modules or version of Go are not those of fletch. This package is not an API.
 package host
 
 import (

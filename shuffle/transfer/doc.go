@@ -5,5 +5,5 @@
 // sections go from the file to the socket within the kernel, which needs a plain connection (a *net.TCPConn).
 //
 // All other responses are JSON. They say which outputs are gone and why, or why the query is refused. Addresses, limits and the stream:
-// docs/format/shuffle.md.
+// docs/format/shuffle.md. This package is not an API.
 package transfer

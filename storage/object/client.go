@@ -1,5 +1,5 @@
 // Package object makes a storage.Store of an object store: it lists, reads ahead, and publishes outputs without a rename. Stores differ
-// only in their Client. It knows keys and bytes, not protocols.
+// only in their Client. It knows keys and bytes, not protocols. This package is not an API.
 package object
 
 import (

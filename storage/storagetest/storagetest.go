@@ -1,4 +1,4 @@
-// Package storagetest provides files in memory for tests.
+// Package storagetest provides files in memory for tests. This package is not an API.
 package storagetest
 
 import (

@@ -1,5 +1,5 @@
 // Package fakeworker is a worker without executors, for tests and benchmarks of masters. It takes orders as a real worker does, and a
-// function decides how each attempt ends.
+// function decides how each attempt ends. This package is not an API.
 package fakeworker
 
 import (

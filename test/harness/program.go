@@ -11,6 +11,8 @@
 //		fletch.Kill(t, c.Leader(t).PID)
 //		c.Run(t, 0, "job", "wait", "--quiet", id)
 //	}
+//
+// This package is not an API.
 package harness
 
 import (

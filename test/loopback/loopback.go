@@ -3,8 +3,7 @@
 //
 // Binding port 0 and releasing it is a race, because the kernel may give the port to any other socket meanwhile. Instead, each process
 // has an IP address of its own in 127.0.0.0/8, derived from its process ID, and counts up through ports that the kernel never assigns.
-//
-// This package is not an API: it may change in any release.
+// This package is not an API.
 package loopback
 
 import (

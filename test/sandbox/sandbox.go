@@ -11,6 +11,8 @@
 //		}
 //		os.Exit(code)
 //	}
+//
+// This package is not an API.
 package sandbox
 
 import (

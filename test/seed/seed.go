@@ -1,7 +1,6 @@
 // Package seed gives randomized tests their seed. It is fixed, so that a test fails only because of a change. make soak explores
 // other seeds through FLETCH_TEST_SEED.
-//
-// This package is not an API: it may change in any release.
+// This package is not an API.
 package seed
 
 import (

@@ -46,4 +46,6 @@
 //	go test ./test/sim                                                            the schedules from seed 1 on
 //	FLETCH_TEST_SEED=5000 go test ./test/sim -run TestSchedules -schedules 10000  the long run, from seed 5000 on
 //	FLETCH_TEST_SEED=17 go test ./test/sim -run TestSchedules -v -schedules 1     schedule 17, with what the masters log
+//
+// This package is not an API.
 package sim

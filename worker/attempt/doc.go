@@ -11,5 +11,5 @@
 // A join reads two exchanges together, with a shuffle.Reader for each.
 //
 // An attempt ends in one of two ways. Either everything that it wrote is committed under the attempt's name and
-// described by its plan.Result, or everything is discarded. Which attempt of a task counts is decided elsewhere.
+// described by its plan.Result, or everything is discarded. Which attempt of a task counts is decided elsewhere. This package is not an API.
 package attempt

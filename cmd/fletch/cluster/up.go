@@ -1,6 +1,6 @@
 // Package cluster runs a cluster as processes of this machine. Up starts masters and workers in the background and
 // waits until they are ready. Down stops exactly these processes. A directory holds the list of the processes and all
-// of their data, so that a later Up continues where the last one stopped.
+// of their data, so that a later Up continues where the last one stopped. This package is not an API.
 package cluster
 
 import (

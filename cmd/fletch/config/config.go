@@ -8,7 +8,7 @@
 //	[worker]
 //	memory = "8GiB"
 //
-// Every command checks the whole file for unknown keys.
+// Every command checks the whole file for unknown keys. This package is not an API.
 package config
 
 import (

@@ -1,4 +1,4 @@
-// Package doctor checks what Fletch needs on a machine.
+// Package doctor checks what Fletch needs on a machine. This package is not an API.
 package doctor
 
 import (

@@ -1,4 +1,4 @@
-// Package flock takes locks on files by path. Unlike internal/flock, it allows the holder to remove the locked file.
+// Package flock takes locks on files by path. Unlike internal/flock, it allows the holder to remove the locked file. This package is not an API.
 package flock
 
 import (

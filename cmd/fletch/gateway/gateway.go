@@ -1,5 +1,5 @@
 // Package gateway serves a cluster's dashboard on this machine, and proxies its requests with the user's credentials. So a browser needs neither
-// the cluster's certificates nor a token.
+// the cluster's certificates nor a token. This package is not an API.
 package gateway
 
 import (

@@ -1,5 +1,5 @@
 // Package scaffold creates a new job: a module with a job, its test, sample data and a README. The module carries Fletch's sources, as
-// fletch vendor copies them, so its text is the same on every machine.
+// fletch vendor copies them, so its text is the same on every machine. This package is not an API.
 package scaffold
 
 import (

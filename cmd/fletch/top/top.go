@@ -1,4 +1,4 @@
-// Package top draws a cluster and its jobs as text, for a terminal that is redrawn every second.
+// Package top draws a cluster and its jobs as text, for a terminal that is redrawn every second. This package is not an API.
 package top
 
 import (

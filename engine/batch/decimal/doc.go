@@ -7,5 +7,5 @@
 // with the operator and the record.
 //
 // The formats know the places of a column only when the job runs. For them, Parse, Append and Rescale work on units, which are a
-// decimal128.Num.
+// decimal128.Num. This package is not an API.
 package decimal

@@ -6,7 +6,7 @@
 // sides know the schema. It is not part of a frame, so each frame can be decoded separately.
 //
 // Decoding copies nothing: the columns of a record are views of the frame's bytes. These bytes must therefore never be changed or reused,
-// as strings of user code point into them. Layout: docs/format/frame.md.
+// as strings of user code point into them. Layout: docs/format/frame.md. This package is not an API.
 package frame
 
 import (

@@ -7,7 +7,7 @@
 // or safe for concurrent use.
 //
 // The columns are those that datasets have: Boolean, the integers, floats, Decimal128, Duration and Timestamp, String, Binary, Struct, List
-// and FixedSizeList, nested in any way.
+// and FixedSizeList, nested in any way. This package is not an API.
 package gather
 
 import (

@@ -1,5 +1,5 @@
 // Package where represents filters on columns as plain data. Formats evaluate them against statistics, to skip what can't match, and
-// against the values themselves. Listings evaluate them against directory names. It knows neither files nor records.
+// against the values themselves. Listings evaluate them against directory names. It knows neither files nor records. This package is not an API.
 package where
 
 import (

@@ -1,4 +1,5 @@
 // Package retry retries transient failures of requests to a store: throttling, overload and lost connections. It knows HTTP, but no store.
+// This package is not an API.
 package retry
 
 import (

@@ -1,5 +1,5 @@
 // Package transport is the HTTP transport of all object store clients. It pools connections for many parallel range reads, detects stalled
-// ones, and counts each store's traffic. It knows HTTP, not what a store means by it.
+// ones, and counts each store's traffic. It knows HTTP, not what a store means by it. This package is not an API.
 package transport
 
 import (
