@@ -70,8 +70,7 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 		{ echo 'state, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # Randomized tests get a fixed seed, so that they fail only because of a change.
-test test-integration race race-core safeguards: export RAPID_SEED := $(or $(SEED),1)
-test test-integration race race-core safeguards: export FLETCH_TEST_SEED := $(or $(SEED),1)
+test test-integration race race-core safeguards: export RAPID_SEED ?= 1
 
 # lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
 # and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.

@@ -1,4 +1,8 @@
-// Prepare changes a command so that it starts in a sandbox. self is the command line of the init process, which gets the argument of Enter appended.
+// Package confine runs a program in a sandbox, which hides directories from it, and the memory, files and signals of other processes. It
+// needs no privileges, only user namespaces. Package worker starts executors in this way.
+//
+// Prepare makes a command start in new namespaces, with an init process. Its Enter hides the directories, drops its capabilities and starts
+// the program. A Masker hides more directories while the program runs. This package is not an API.
 package confine
 
 import (
@@ -40,7 +44,7 @@ var capabilities = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP}
 // Command is the command of fletch that calls Enter.
 var Command = []string{"/proc/self/exe", "executor", "confine"}
 
-// Prepare changes a command so that it starts in a sandbox. self is the command line of the program whose Enter gets one more argument.
+// Prepare changes a command so that it starts in a sandbox. self is the command line of the init process, which gets the argument of Enter appended.
 func Prepare(cmd *exec.Cmd, r Sandbox, self ...string) error {
 	text, err := json.Marshal(spec{r, cmd.Path, cmd.Args, 3 + len(cmd.ExtraFiles), r.Masker != nil})
 	if err != nil {
