@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/backoff"
 	"fletch/internal/failpoint"
 	"fletch/master/lead"
 	"fletch/master/replica"
@@ -42,10 +43,7 @@ func (l *leader) flush() {
 		l.metrics.applied.Observe(time.Since(began).Seconds())
 		failpoint.Pass(failpoint.MasterApplied)
 		if slices.ContainsFunc(outcomes, func(o replica.Outcome) bool { return undecided(o.Err) }) {
-			select {
-			case <-time.After(undecidedPause):
-			case <-l.ctx.Done():
-			}
+			backoff.Sleep(l.ctx, undecidedPause) //nolint:errcheck // the batch is finished in either case
 		}
 		l.post(func() { l.finishBatch(batch, outcomes) })
 		return nil

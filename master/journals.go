@@ -10,6 +10,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/internal/backoff"
 	"fletch/internal/trust"
 	"fletch/master/archive"
 	"fletch/master/journal"
@@ -137,10 +138,7 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece
 		if err := closed(p); err != nil {
 			return nil, err
 		}
-		select {
-		case <-time.After(journalPollInterval):
-		case <-ctx.Done():
-		}
+		backoff.Sleep(ctx, journalPollInterval) //nolint:errcheck // the next round checks ctx
 	}
 }
 
