@@ -14,12 +14,12 @@ import (
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all
 // files below it) or a glob, in which ** matches any directories. Records come in the order of the files' names.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return read[T](job, &options{patterns: patterns})
+	return read[T](job, &options{Selection: dirs.Selection{Patterns: patterns}})
 }
 
 // ReadWith is Read with options.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
-	o := &options{patterns: []string{pattern}}
+	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
 	for _, option := range set {
 		option(o)
 	}
@@ -27,18 +27,18 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 }
 
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
-	from := input.Of(o.patterns, plan.CutBlocks)
-	from.Where = o.directories
+	from := input.Of(o.Patterns, plan.CutBlocks)
+	from.Where = o.Directories
 	return engine.From(job, engine.Source[T]{
 		Op:    "arrowio.Read",
 		Input: from,
-		Err:   o.err,
+		Err:   o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			codec, err := batch.CodecOf[T]()
 			if err != nil {
 				return nil, err
 			}
-			if split.Files, err = dirs.Choose(split.Files, o.directories); err != nil {
+			if split.Files, err = dirs.Choose(split.Files, o.Directories); err != nil {
 				return nil, err
 			}
 			return newReader(codec.Schema(), split, &settings{

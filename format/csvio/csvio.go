@@ -18,7 +18,7 @@ import (
 // --max-failed-records quarantines the record.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
-	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.patterns, Where: o.directories}, Err: o.err}
+	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
 	var l *layout
 	codec, err := batch.CodecOf[T]()
 	if err == nil { // else From says why T is not supported
@@ -29,7 +29,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.directories)
+		files, err := dirs.Choose(split.Files, o.Directories)
 		if err != nil {
 			return nil, err
 		}

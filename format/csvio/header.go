@@ -129,7 +129,7 @@ func (s *scanner) skip(text []byte, lines int, eof bool) (begin int, complete bo
 // separator returns the delimiter that a line such as sep=; names.
 func separator(line []byte) (c byte, ok bool) {
 	line = bytes.Trim(bytes.TrimSuffix(line, []byte{'\r'}), `"`)
-	if len(line) != len("sep=;") || !bytes.EqualFold(line[:4], []byte("sep=")) || newOptions("", []Option{Delimiter(rune(line[4]))}).err != nil {
+	if len(line) != len("sep=;") || !bytes.EqualFold(line[:4], []byte("sep=")) || newOptions("", []Option{Delimiter(rune(line[4]))}).Err != nil {
 		return 0, false
 	}
 	return line[4], true

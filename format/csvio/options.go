@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"fletch/engine/plan/where"
+	"fletch/format/internal/dirs"
 	"fletch/format/sink"
 )
 
@@ -18,7 +18,7 @@ import (
 type Option func(*options)
 
 type options struct {
-	patterns   []string
+	dirs.Selection
 	delimiter  byte
 	noHeader   bool
 	skipLines  int
@@ -32,39 +32,37 @@ type options struct {
 	comment     byte // zero: there are no comments
 	partial     bool // see Partial
 	encoding    encoding.Encoding
-	directories []where.Condition
-	err         error // from invalid options
 }
 
 func newOptions(pattern string, set []Option) *options {
-	o := &options{patterns: []string{pattern}, delimiter: ','}
+	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}, delimiter: ','}
 	for _, option := range set {
 		option(o)
 	}
 	refuse := func(is bool, format string, args ...any) {
 		if is {
-			o.err = errors.Join(o.err, fmt.Errorf(format, args...))
+			o.Err = errors.Join(o.Err, fmt.Errorf(format, args...))
 		}
 	}
 	refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
 	refuse(o.partial && o.noHeader, "csvio.Partial needs the names in the files' headers: remove it or csvio.NoHeader")
 	if o.encoding != nil {
-		o.err = errors.Join(o.err, checkEncoding(o.encoding, o.delimiter))
+		o.Err = errors.Join(o.Err, checkEncoding(o.encoding, o.delimiter))
 	}
 	return o
 }
 
 // isOnlyInput reports whether a file is the only one to read.
 func (o *options) isOnlyInput(path string) bool {
-	only := filepath.Clean(o.patterns[0])
-	return len(o.patterns) == 1 && (path == o.patterns[0] || path == only || strings.HasSuffix(path, "/"+only))
+	only := filepath.Clean(o.Patterns[0])
+	return len(o.Patterns) == 1 && (path == o.Patterns[0] || path == only || strings.HasSuffix(path, "/"+only))
 }
 
 // Delimiter separates the fields of a record by c instead of a comma. c is an ASCII character such as '\t', ';' or '|'.
 func Delimiter(c rune) Option {
 	return func(o *options) {
 		if c <= 0 || c >= utf8.RuneSelf || c == '"' || c == '\n' || c == '\r' {
-			o.err = errors.Join(o.err, fmt.Errorf("the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c))
+			o.Err = errors.Join(o.Err, fmt.Errorf("the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c))
 		}
 		o.delimiter = byte(c)
 	}
@@ -78,7 +76,7 @@ func NoHeader() Option { return func(o *options) { o.noHeader = true } }
 func SkipLines(n int) Option {
 	return func(o *options) {
 		if n < 0 {
-			o.err = errors.Join(o.err, fmt.Errorf("csvio.SkipLines(%d): the number of lines must be 0 or more", n))
+			o.Err = errors.Join(o.Err, fmt.Errorf("csvio.SkipLines(%d): the number of lines must be 0 or more", n))
 		}
 		o.skipLines = n
 	}
@@ -98,7 +96,7 @@ func EmptyLines() Option { return func(o *options) { o.emptyLines = true } }
 func DecimalMark(c rune) Option {
 	return func(o *options) {
 		if c != '.' && c != ',' {
-			o.err = errors.Join(o.err, fmt.Errorf("the decimal mark is %q: it must be a point or a comma", c))
+			o.Err = errors.Join(o.Err, fmt.Errorf("the decimal mark is %q: it must be a point or a comma", c))
 		}
 		o.decimalMark = c
 	}
@@ -124,7 +122,7 @@ func Null(words ...string) Option {
 func TimeLayout(layout string) Option {
 	return func(o *options) {
 		if time.Unix(0, 0).UTC().Format(layout) == time.Unix(4e9, 0).UTC().Format(layout) {
-			o.err = errors.Join(o.err, fmt.Errorf("the layout %q contains no part of a time: write it as package time does, for example \"02/01/2006\"", layout))
+			o.Err = errors.Join(o.Err, fmt.Errorf("the layout %q contains no part of a time: write it as package time does, for example \"02/01/2006\"", layout))
 		}
 		o.timeLayouts = append(o.timeLayouts, layout)
 	}
@@ -134,7 +132,7 @@ func TimeLayout(layout string) Option {
 func Comment(c rune) Option {
 	return func(o *options) {
 		if c <= ' ' || c >= utf8.RuneSelf || c == '"' {
-			o.err = errors.Join(o.err, fmt.Errorf("comments begin with %q: it must be an ASCII character, but not a quote or a space", c))
+			o.Err = errors.Join(o.Err, fmt.Errorf("comments begin with %q: it must be an ASCII character, but not a quote or a space", c))
 		}
 		o.comment = byte(c)
 	}
@@ -153,15 +151,12 @@ func Encoding(e encoding.Encoding) Option { return func(o *options) { o.encoding
 // comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
 // strings and missing values (nil) share one directory name, which is read if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) {
-		c, err := where.New(column, comparison, values)
-		o.directories, o.err = append(o.directories, c), errors.Join(o.err, err)
-	}
+	return func(o *options) { o.InDirectories(column, comparison, values) }
 }
 
 // Also adds further input patterns to Read. A file that several of them match is read once.
 func Also(patterns ...string) Option {
-	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
+	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
 }
 
 const (

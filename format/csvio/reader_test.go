@@ -289,7 +289,7 @@ func FuzzLikeEncodingCSV(f *testing.F) {
 	f.Add([]byte("\"\n\",\"\n\"\n\"\",\"\"\n"), byte(','), uint16(2), uint16(5), byte(1), byte(9))
 	f.Add([]byte("\xef\xbb\xbf\"a\"\tb\"\nc\td"), byte('\t'), uint16(4), uint16(4), byte(100), byte(100))
 	f.Fuzz(func(t *testing.T, content []byte, delimiter byte, a, b uint16, readSize, maxLine byte) {
-		if newOptions("", []Option{Delimiter(rune(delimiter))}).err != nil {
+		if newOptions("", []Option{Delimiter(rune(delimiter))}).Err != nil {
 			return
 		}
 		checkLikeReference(t, content, setup{delimiter, int(readSize) + 1, int(maxLine) + 1, int64(readSize), 1 << 20, []int64{int64(a), int64(b)}, nil})

@@ -129,11 +129,11 @@ func TestOptionsThatContradict(t *testing.T) {
 		"half of a character":        {Encoding(japanese.ShiftJIS), Delimiter('|')},
 		"an ASCII character, but":    {Comment('é')},
 	} {
-		if err := newOptions("", options).err; err == nil || !strings.Contains(err.Error(), words) {
+		if err := newOptions("", options).Err; err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%q: %v", words, err)
 		}
 	}
-	if err := newOptions("", []Option{Encoding(japanese.ShiftJIS)}).err; err != nil {
+	if err := newOptions("", []Option{Encoding(japanese.ShiftJIS)}).Err; err != nil {
 		t.Error(err)
 	}
 }

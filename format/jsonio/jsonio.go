@@ -20,12 +20,12 @@ import (
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does not
 // fit T fails the job, unless --max-failed-records quarantines it. A record longer than --max-line always fails the job.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return read[T](job, &options{patterns: patterns})
+	return read[T](job, &options{Selection: dirs.Selection{Patterns: patterns}})
 }
 
 // ReadWith is Read with options.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
-	o := &options{patterns: []string{pattern}}
+	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
 	for _, option := range set {
 		option(o)
 	}
@@ -33,19 +33,19 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 }
 
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
-	from := input.Of(o.patterns, plan.CutText)
-	from.Where = o.directories
+	from := input.Of(o.Patterns, plan.CutText)
+	from.Where = o.Directories
 	codec, err := batch.CodecOf[T]() // From says what is wrong with T
 	from.Multiline = err == nil && mayBeMultiline(codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()))
 	return engine.From(job, engine.Source[T]{
 		Op:    "jsonio.Read",
 		Input: from,
-		Err:   o.err,
+		Err:   o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err
 			}
-			files, err := dirs.Choose(split.Files, o.directories)
+			files, err := dirs.Choose(split.Files, o.Directories)
 			if err != nil {
 				return nil, err
 			}

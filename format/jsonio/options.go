@@ -1,31 +1,20 @@
 package jsonio
 
-import (
-	"errors"
-
-	"fletch/engine/plan/where"
-)
+import "fletch/format/internal/dirs"
 
 // Option configures how ReadWith reads files.
 type Option func(*options)
 
-type options struct {
-	patterns    []string
-	directories []where.Condition
-	err         error // from invalid options
-}
+type options struct{ dirs.Selection }
 
 // InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
 // comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
 // strings and missing values (nil) share one directory name, which is read if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) {
-		c, err := where.New(column, comparison, values)
-		o.directories, o.err = append(o.directories, c), errors.Join(o.err, err)
-	}
+	return func(o *options) { o.InDirectories(column, comparison, values) }
 }
 
 // Also adds further input patterns to ReadWith. A file that several of them match is read once.
 func Also(patterns ...string) Option {
-	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
+	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
 }

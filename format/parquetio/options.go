@@ -4,6 +4,7 @@ import (
 	"errors"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/dirs"
 	"fletch/format/sink"
 )
 
@@ -11,16 +12,13 @@ import (
 type Option func(*options)
 
 type options struct {
-	patterns   []string
+	dirs.Selection
 	partial    bool
 	conditions []where.Condition
-	// directories are conditions on columns in the names of directories.
-	directories []where.Condition
-	err         error // from invalid options
 }
 
 func newOptions(pattern string, set []Option) *options {
-	o := &options{patterns: []string{pattern}}
+	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
 	for _, option := range set {
 		option(o)
 	}
@@ -36,7 +34,7 @@ func newOptions(pattern string, set []Option) *options {
 func Where(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)
-		o.conditions, o.err = append(o.conditions, c), errors.Join(o.err, err)
+		o.conditions, o.Err = append(o.conditions, c), errors.Join(o.Err, err)
 	}
 }
 
@@ -44,10 +42,7 @@ func Where(column, comparison string, values ...any) Option {
 // the same arguments as Where. The other directories are not even listed. Empty strings and missing values have the same name, which is read
 // if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) {
-		c, err := where.New(column, comparison, values)
-		o.directories, o.err = append(o.directories, c), errors.Join(o.err, err)
-	}
+	return func(o *options) { o.InDirectories(column, comparison, values) }
 }
 
 // Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those fields then have no
@@ -56,7 +51,7 @@ func Partial() Option { return func(o *options) { o.partial = true } }
 
 // Also adds further input patterns to Read. A file that several of them match is read once.
 func Also(patterns ...string) Option {
-	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
+	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
 }
 
 const (

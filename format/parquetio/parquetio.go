@@ -16,7 +16,7 @@ import (
 // any directories. Records come in the order of the files' names. Only the columns that T names are read.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
-	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.patterns, Cut: plan.CutBlocks, Where: o.directories}, Err: o.err}
+	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
 	codec, err := batch.CodecOf[T]()
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
@@ -25,7 +25,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.directories)
+		files, err := dirs.Choose(split.Files, o.Directories)
 		if err != nil {
 			return nil, err
 		}

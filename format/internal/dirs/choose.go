@@ -1,6 +1,7 @@
 package dirs
 
 import (
+	"errors"
 	"fmt"
 
 	"fletch/engine/plan"
@@ -26,4 +27,17 @@ func Choose(files []plan.FileRange, conditions []where.Condition) ([]plan.FileRa
 		}
 	}
 	return chosen, nil
+}
+
+// Selection is the part of a format's options that says which files to read.
+type Selection struct {
+	Patterns    []string
+	Directories []where.Condition
+	Err         error // from invalid options
+}
+
+// InDirectories adds a condition on directories.
+func (s *Selection) InDirectories(column, comparison string, values []any) {
+	c, err := where.New(column, comparison, values)
+	s.Directories, s.Err = append(s.Directories, c), errors.Join(s.Err, err)
 }
