@@ -23,7 +23,7 @@ type linked struct {
 
 // TestSources sees that Sources holds what runs jobs: what the examples link, all formats, and the program that opens a plugin.
 func TestSources(t *testing.T) {
-	out, err := exec.Command("go", "list", "-deps", "-json", "./examples/...", "./format/...", "./engine/...", "./client", "./cmd/executor").Output()
+	out, err := exec.Command("go", "list", "-deps", "-json=ImportPath,GoFiles,SFiles,CgoFiles,CFiles,CXXFiles,HFiles,SysoFiles,EmbedPatterns", "./examples/...", "./format/...", "./engine/...", "./client", "./cmd/executor").Output()
 	if err != nil {
 		t.Fatal(err)
 	}

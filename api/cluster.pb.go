@@ -1097,7 +1097,7 @@ type Settings struct {
 	MaxUser          int32                  `protobuf:"varint,3,opt,name=max_user,json=maxUser,proto3" json:"max_user,omitempty"`                              // attempts at a task whose code fails
 	DeadlineMillis   int64                  `protobuf:"varint,4,opt,name=deadline_millis,json=deadlineMillis,proto3" json:"deadline_millis,omitempty"`         // after the submission: the job fails if it has not ended by then
 	SingleAttempts   bool                   `protobuf:"varint,5,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`         // no second attempt at a slow task
-	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be set aside
+	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }

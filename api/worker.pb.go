@@ -942,7 +942,7 @@ type StartOrder struct {
 	Job           string                 `protobuf:"bytes,2,opt,name=job,proto3" json:"job,omitempty"`
 	Task          *Task                  `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
 	Producers     uint64                 `protobuf:"varint,4,opt,name=producers,proto3" json:"producers,omitempty"` // version of the stage's ProducersOrder; zero for a source
-	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`            // records that were set aside before, as in Quarantine
+	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`            // records that were quarantined before, as in Quarantine
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }

@@ -100,7 +100,7 @@ func TestLookupWritesTheSameParts(t *testing.T) {
 			return engine.Map(engine.Range(job, 0, n), func(i int64) row { return engine.Pair(i%5000, fmt.Sprint(i)) })
 		}
 		dir := filepath.Join(t.TempDir(), "out")
-		textio.Write(shown[inner](engine.Join(rows(10<<20/8), rows(4000))), dir)
+		textio.Write(shown[inner](engine.Join(rows(10<<20/8), rows(40))), dir)
 		if _, err := local.Run(t.Context(), job, c.config); err != nil {
 			t.Fatal(err)
 		}

@@ -53,9 +53,9 @@ func (t *Task) Drop(n int64) { t.task.Drop(n) }
 // Alive reports progress in long work that yields no record. A task without progress is considered stuck.
 func (t *Task) Alive() { t.task.Alive() }
 
-// Reject asks to quarantine a record that a source can't read, given its position, its bytes and the reason. If aside is true, the record
-// is quarantined and the source continues without it. Otherwise the source must fail, with err if that is not nil.
-func (t *Task) Reject(file string, offset int64, record []byte, why error) (aside bool, err error) {
+// Reject asks to quarantine a record that a source can't read, given its position, its bytes and the reason. If the record is
+// quarantined, the source continues without it. Otherwise the source must fail, with err if that is not nil.
+func (t *Task) Reject(file string, offset int64, record []byte, why error) (quarantined bool, err error) {
 	return t.task.Quarantine(file, offset, record, why)
 }
 

@@ -3,10 +3,10 @@ package local_test
 import (
 	"fmt"
 	"math"
-	"math/rand/v2"
 	"slices"
 	"strconv"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"fletch/engine"
@@ -135,6 +135,7 @@ func TestCheckFolds(t *testing.T) {
 
 // TestCheckFoldsAllows uses correct folds whose results differ in the last digits, in their order, or by chance.
 func TestCheckFoldsAllows(t *testing.T) {
+	var calls atomic.Int64
 	for name, job := range map[string]func(*engine.Job) engine.Dataset[int]{
 		"sum":     reduces(func(a, b float64) float64 { return a + b }),
 		"product": reduces(func(a, b float64) float64 { return a * b }),
@@ -142,7 +143,7 @@ func TestCheckFoldsAllows(t *testing.T) {
 		"first":   reduces(func(a, _ float64) float64 { return a }),
 		"last":    reduces(func(_, b float64) float64 { return b }),
 		"any": reduces(func(a, b float64) float64 {
-			if rand.N(2) == 0 {
+			if calls.Add(1)%3 == 0 {
 				return a
 			}
 			return b

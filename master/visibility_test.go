@@ -7,7 +7,7 @@ import (
 	"fletch/master/state"
 )
 
-// TestOwner has people look for their jobs whose names are parts of each other, as certificates of a company may have them.
+// TestOwner lists the jobs of users whose names contain each other, as those in the certificates of an external CA may.
 func TestOwner(t *testing.T) {
 	for _, test := range []struct {
 		role       trust.Role

@@ -106,7 +106,7 @@ func TestBuiltOtherwise(t *testing.T) {
 			b.Settings["-trimpath"], b.Root, b.ModuleCache = "perhaps", "", ""
 		}, "-trimpath: the plugin has " + orNone(o.build.Settings["-trimpath"]) + ", this fletch perhaps"},
 		{"tags", set("-tags", "noasm"), "-tags: the plugin has none, this fletch noasm"},
-		{"gcflags", set("-gcflags", "all=-N -l"), "-gcflags: the plugin has none, this fletch all=-N -l"},
+		{"gcflags", set("-gcflags", "all=-N -l"), "-gcflags: the plugin has " + orNone(o.build.Settings["-gcflags"]) + ", this fletch all=-N -l"},
 		{"experiment", set("GOEXPERIMENT", "arenas"), "GOEXPERIMENT: the plugin has none, this fletch arenas"},
 		{"module", func(b *Build, _ map[string]string) { b.Modules[arrow] = "v15.0.1 h1:x" }, "module " + arrow + ": the plugin has " + o.build.Modules[arrow] + ", this fletch v15.0.1 h1:x"},
 		{"directory", func(b *Build, _ map[string]string) { b.Root = "/other" }, "directory of fletch's sources: the plugin has /fletch, this fletch /other"},

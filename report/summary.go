@@ -76,7 +76,7 @@ var stageColumns = []struct {
 	}},
 	{"ROWS IN", func(s *Stage) string { return units.Count(s.Metrics.RowsIn) }},
 	{"ROWS OUT", func(s *Stage) string { return units.Count(s.Metrics.RowsOut) }},
-	{"SET ASIDE", func(s *Stage) string {
+	{"QUARANTINED", func(s *Stage) string {
 		if s.FailedRecords == 0 {
 			return ""
 		}

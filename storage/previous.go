@@ -86,17 +86,17 @@ func unexpectedEntry(path string, mode plan.Mode) (reason string, err error) {
 	if _, err := os.Lstat(filepath.Join(path, manifestName)); mode == plan.Replace && isMissing(err) {
 		return "it has no file " + manifestName + ", so it is not the output of a job: remove it or choose another output", nil
 	}
-	return strangerAmong(entries, path, mode)
+	return unexpectedAmong(entries, path, mode)
 }
 
-func strangerAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason string, err error) {
+func unexpectedAmong(entries []fs.DirEntry, path string, mode plan.Mode) (reason string, err error) {
 	for _, e := range entries {
 		inner := filepath.Join(path, e.Name())
 		switch {
 		case e.IsDir() && strings.Contains(e.Name(), "=") && !isMounted(inner):
 			below, err := os.ReadDir(inner)
 			if err == nil {
-				reason, err = strangerAmong(below, inner, mode)
+				reason, err = unexpectedAmong(below, inner, mode)
 			}
 			if err != nil || reason != "" {
 				return reason, err

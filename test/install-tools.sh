@@ -9,14 +9,19 @@ command -v node >/dev/null || missing+=(nodejs)
 command -v npm >/dev/null || missing+=(npm)
 command -v g++ >/dev/null || missing+=(g++) # DuckDB links libstdc++
 python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
-((${#missing[@]} > 0)) || exit 0
 
-if ! command -v apt-get >/dev/null; then
-	echo "install these packages, or what your system has in their place: ${missing[*]}" >&2
-	exit 1
+if ((${#missing[@]} > 0)); then
+	if ! command -v apt-get >/dev/null; then
+		echo "install these packages, or what your system has in their place: ${missing[*]}" >&2
+		exit 1
+	fi
+	sudo=()
+	((EUID == 0)) || sudo=(sudo)
+	echo "installing ${missing[*]} with apt-get"
+	"${sudo[@]}" apt-get update -qq
+	"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
 fi
-sudo=()
-((EUID == 0)) || sudo=(sudo)
-echo "installing ${missing[*]} with apt-get"
-"${sudo[@]}" apt-get update -qq
-"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
+
+# Installing another version beside the system's is the user's decision.
+python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo 'put Python 3.11 or later first in PATH' >&2; exit 1; }
+node -e 'process.exit(+(parseInt(process.versions.node) < 18))' || { echo 'put Node.js 18 or later first in PATH' >&2; exit 1; }

@@ -19,6 +19,7 @@ import (
 	"fletch/cmd/fletch/config"
 	"fletch/internal/machine"
 	"fletch/internal/terminal"
+	"fletch/internal/units"
 )
 
 func clusterCommand() *cli.Command {
@@ -247,7 +248,7 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 	for _, w := range workers {
 		rows = append(rows, []string{
 			w.ID, w.Address, number(w.PID), strconv.Itoa(w.Slots), strconv.Itoa(w.Running),
-			fmt.Sprintf("%d MiB", w.MemoryBytes>>20), fmt.Sprintf("%.1f s ago", w.HeardSeconds), cmp.Or(w.Build, "-"), sandboxStatus(&w), w.StateText(),
+			units.Memory(w.MemoryBytes), fmt.Sprintf("%.1f s ago", w.HeardSeconds), cmp.Or(w.Build, "-"), sandboxStatus(&w), w.StateText(),
 		})
 	}
 	if err := printTable(c.App.Writer, "WORKER ADDRESS PID SLOTS RUNNING MEMORY HEARD BUILD JOBS STATE", rows); err != nil {

@@ -3,7 +3,7 @@
 import { advise, inputsOf } from './advice.js';
 import { h, inPlaces } from './dom.js';
 import { graph, parts } from './graph.js';
-import { atWork, elapsed, figures } from './journal.js';
+import { elapsed, figures, runningAttempts } from './journal.js';
 import { LogsView } from './logs.js';
 import { outcome, tasks, where } from './spread.js';
 import { ago, bytes, count, day, duration, moment, percent, several } from './text.js';
@@ -123,7 +123,7 @@ export class JobView {
 
   // running returns the attempts that run now.
   running() {
-    return this.status?.state === 'running' ? atWork(this.journal, this.status) : [];
+    return this.status?.state === 'running' ? runningAttempts(this.journal, this.status) : [];
   }
 
   renderTasks(stage) {

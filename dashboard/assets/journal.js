@@ -146,8 +146,8 @@ export const figures = (journal, stage) => once(stage, 'figures', () => {
   return sum;
 });
 
-// atWork returns the attempts that run now, as a master lists them, with the columns of those in the journal.
-export function atWork(journal, status) {
+// runningAttempts returns the attempts that run now, as a master lists them, with the columns of those in the journal.
+export function runningAttempts(journal, status) {
   const now = status.seconds * 1e6;
   return status.running.map((r) => {
     const values = { ...r, time: Math.max(0, now - r.start), outcome: 'running', rows_in: r.rows, bytes_in: r.bytes };

@@ -90,7 +90,7 @@ func TestStuckCoroutineIsNamed(t *testing.T) {
 	})
 }
 
-// Who overlooks the cause for most of the grace is unwound where it switches next, its defers included.
+// A coroutine that ignores the cause for most of the grace period is unwound where it switches next, its defers included.
 func TestCoroutineThatIgnoresCancelIsUnwound(t *testing.T) {
 	for name, deaf := range map[string]func(*coro.Coroutine){
 		"yields": func(c *coro.Coroutine) { c.Yield() },

@@ -6,9 +6,9 @@ import (
 	"time"
 )
 
-// stretch is how long a coroutine keeps priority over the others in its queue. What it has begun, such as a table, is in the caches and
+// timeSlice is how long a coroutine keeps priority over the others in its queue. What it has begun, such as a table, is in the caches and
 // takes memory, and each other coroutine that begins meanwhile takes as much again.
-const stretch = time.Second
+const timeSlice = time.Second
 
 // ring is a first-in-first-out queue.
 type ring[T comparable] struct {
@@ -135,14 +135,14 @@ func (q *runQueue) leave(queue *stageQueue) {
 	}
 }
 
-// push adds a ready coroutine. One that was interrupted keeps priority over the others in its queue until its stretch is used up. A
+// push adds a ready coroutine. One that was interrupted keeps priority over the others in its queue until its time slice is used up. A
 // cancelled one goes before all others of its job.
 func (q *runQueue) push(c *Coroutine, goesOn bool) {
 	j := c.queue.job
 	switch {
 	case goesOn && c.cancelled() != nil:
 		j.cancelled.push(c)
-	case goesOn && c.used < stretch.Nanoseconds():
+	case goesOn && c.used < timeSlice.Nanoseconds():
 		c.queue.ready.unshift(c)
 	default:
 		c.used = 0

@@ -96,7 +96,7 @@ func TestLaterStagesGoFirst(t *testing.T) {
 
 // A coroutine whose quantum is spent goes on before its equals, but not forever, and not before other jobs. One that has
 // waited goes on before them, too.
-func TestStretches(t *testing.T) {
+func TestTimeSlices(t *testing.T) {
 	tests := []struct {
 		name string
 		most int // times that one follows the other

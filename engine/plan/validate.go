@@ -137,7 +137,7 @@ func (p *problems) descriptions(name string, n *Node) {
 	}
 	if l := n.Sink; l != nil {
 		p.text(name, "path to write", l.Path, maxPath)
-		p.check(len(l.Suffix) <= maxName && !strings.ContainsAny(l.Suffix, "/\\"), "%s: %.*q is no suffix of a file's name", name, maxName, l.Suffix)
+		p.check(len(l.Suffix) <= maxName && !strings.ContainsAny(l.Suffix, "/\\"), "%s: %.*q is not a valid file name suffix", name, maxName, l.Suffix)
 		p.check(l.Mode <= Append, "%s: unknown mode %d", name, l.Mode)
 		p.check(l.FileBytes >= 0, "%s: files of %d bytes", name, l.FileBytes)
 		p.check(len(l.By) <= maxGiven, "%s: it makes directories by %d columns, more than %d", name, len(l.By), maxGiven)

@@ -36,7 +36,7 @@ func TestValidateStructure(t *testing.T) {
 		{"joins one", func(g *Graph) { g.Nodes[4] = Node{ID: 4, Op: "x", Kind: Join, Inputs: []int{2}} }, "x: it joins two inputs, and has 1"},
 		{"joins itself", func(g *Graph) { g.Nodes[4] = Node{ID: 4, Op: "x", Kind: Join, Inputs: []int{2, 2}} }, "and another operator reads one of them"},
 		{"joins rows", func(g *Graph) { g.Nodes[4] = Node{ID: 4, Op: "x", Kind: Join, Inputs: []int{1, 2}} }, ", one of which is no exchange"},
-		{"suffix", func(g *Graph) { g.Nodes[3].Sink.Suffix = "/x" }, `"/x" is no suffix`},
+		{"suffix", func(g *Graph) { g.Nodes[3].Sink.Suffix = "/x" }, `"/x" is not a valid file name suffix`},
 		{"no path", func(g *Graph) { g.Nodes[3].Sink.Path = "" }, "the path to write is empty"},
 		{"no pattern", func(g *Graph) { g.Nodes[0].Source.Patterns[0] = "" }, "the path to read is empty"},
 		{"no name", func(g *Graph) { g.Job = "" }, "job: the name is empty"},

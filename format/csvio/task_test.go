@@ -21,7 +21,7 @@ func open(task *exec.Task, in plan.FileRange) (exec.Source, error) {
 	return job.Program()[0].Open(task, plan.Split{Files: []plan.FileRange{in}})
 }
 
-// numbers is a file of several chunks, with an error at the end.
+// numbersFile returns a file of several chunks, with an error at the end.
 func numbersFile(t *testing.T, name string) plan.FileRange {
 	content := []byte("value\n")
 	for range 400_000 {

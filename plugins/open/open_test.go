@@ -1,7 +1,6 @@
 package open
 
 import (
-	"context"
 	"encoding/json"
 	"os"
 	"os/exec"
@@ -10,22 +9,16 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"time"
 
 	"go.uber.org/goleak"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
-// limit is how long anything here may take; the first build compiles the standard library for plugins.
-const limit = 5 * time.Minute
-
-// run runs a command and returns what it prints.
+// run runs a command and returns what it prints. Most of them compile, so only the timeout of go test limits it.
 func run(t *testing.T, name string, args ...string) (string, error) {
 	t.Helper()
-	ctx, stop := context.WithTimeout(t.Context(), limit)
-	defer stop()
-	out, err := exec.CommandContext(ctx, name, args...).CombinedOutput()
+	out, err := exec.CommandContext(t.Context(), name, args...).CombinedOutput()
 	return string(out), err
 }
 

@@ -45,7 +45,7 @@ func (j *job) awaitLoss(pid int) {
 	j.t.Helper()
 	id := j.Workers[slices.IndexFunc(j.Workers, func(w harness.Process) bool { return w.PID == pid })].ID
 	harness.Await(j.t, func() error {
-		ctx, cancel := context.WithTimeout(j.t.Context(), harness.Patience)
+		ctx, cancel := context.WithTimeout(j.t.Context(), harness.Timeout)
 		defer cancel()
 		status, err := j.client.Status(ctx)
 		if err == nil && slices.ContainsFunc(status.Workers, func(w client.Worker) bool { return w.ID == id }) {

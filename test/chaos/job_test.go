@@ -96,7 +96,7 @@ func (j *job) finish() {
 // status asks how the job goes. It waits for a leader.
 func (j *job) status() report.Job {
 	j.t.Helper()
-	ctx, cancel := context.WithTimeout(j.t.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(j.t.Context(), harness.Timeout)
 	defer cancel()
 	status, err := j.client.Job(ctx, j.id)
 	harness.Must(j.t, err)

@@ -54,7 +54,7 @@ func newField(t *testing.T, memory string, environment ...string) *field {
 	// There are slots for waiting tasks and for others.
 	f.Cluster = fletch.Cluster(t, harness.Size{Masters: 3, Workers: 4, Memory: memory, Slots: 4, Failpoints: true, Environment: environment})
 	var err error
-	f.client, err = client.New(client.Config{Masters: strings.Split(f.Addresses(), ","), Timeout: harness.Patience})
+	f.client, err = client.New(client.Config{Masters: strings.Split(f.Addresses(), ","), Timeout: harness.Timeout})
 	harness.Must(t, err)
 	t.Cleanup(func() { harness.Must(t, f.client.Close()) })
 	f.quiet = filepath.Join(f.dir, "quiet")

@@ -34,9 +34,9 @@ func as(t *testing.T, c *harness.Cluster, home, secret string, args ...string) (
 	return cmd.ProcessState.ExitCode(), string(text)
 }
 
-// TestStranger has other users of the machine use a cluster that is not theirs: one who has no cluster, and one who has an own one. They are
+// TestUnauthenticated has other users of the machine use a cluster that is not theirs: one who has no cluster, and one who has an own one. They are
 // refused at once, and not after the time for which a command looks for a leader. The masters log nothing about it.
-func TestStranger(t *testing.T) {
+func TestUnauthenticated(t *testing.T) {
 	t.Parallel()
 	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1})
 	job := plugin(t, "unruly")
@@ -131,9 +131,9 @@ func TestTokens(t *testing.T) {
 
 // pages says what each path answers to GET: without a token and with one, without encryption and with it, and to whoever has the secret.
 var pages = []struct {
-	path                                     string
-	stranger, hidden, open, reader, owner    int // on a master
-	strangerW, hiddenW, openW, readerW, ownW int // on a worker
+	path                                      string
+	anonymous, hidden, open, reader, owner    int // on a master
+	anonymousW, hiddenW, openW, readerW, ownW int // on a worker
 }{
 	{"/livez", 200, 200, 200, 200, 200, 200, 200, 200, 200, 200},
 	{"/readyz", 200, 200, 200, 200, 200, 200, 200, 200, 200, 200},
@@ -187,14 +187,14 @@ func TestPages(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)
 	token := strings.TrimSpace(c.Run(t, 0, "token", "create", "--role", "read", "prometheus").Stdout)
-	plain := &http.Client{Timeout: harness.Patience, Transport: &http.Transport{DisableKeepAlives: true}}
-	encrypted := &http.Client{Timeout: harness.Patience, Transport: &http.Transport{
+	plain := &http.Client{Timeout: harness.Timeout, Transport: &http.Transport{DisableKeepAlives: true}}
+	encrypted := &http.Client{Timeout: harness.Timeout, Transport: &http.Transport{
 		DisableKeepAlives: true, TLSClientConfig: &tls.Config{InsecureSkipVerify: true}, //nolint:gosec // this test is not about the server
 	}}
 	for _, test := range pages {
 		want := map[string][]int{
-			c.Leader(t).Address:  {test.stranger, test.hidden, test.open, test.reader, test.owner},
-			c.Workers[0].Address: {test.strangerW, test.hiddenW, test.openW, test.readerW, test.ownW},
+			c.Leader(t).Address:  {test.anonymous, test.hidden, test.open, test.reader, test.owner},
+			c.Workers[0].Address: {test.anonymousW, test.hiddenW, test.openW, test.readerW, test.ownW},
 		}
 		for address, codes := range want {
 			for i, way := range []struct {
@@ -221,7 +221,7 @@ func TestOtherSites(t *testing.T) {
 	closed := c.Leader(t).Address
 	open := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1, Environment: []string{"FLETCH_INSECURE=true"}}).Masters[0].Address
 	reader := "Bearer " + strings.TrimSpace(c.Run(t, 0, "token", "create", "--role", "read", "browser").Stdout)
-	plain := &http.Client{Timeout: harness.Patience, Transport: &http.Transport{DisableKeepAlives: true}}
+	plain := &http.Client{Timeout: harness.Timeout, Transport: &http.Transport{DisableKeepAlives: true}}
 	for _, test := range []struct {
 		address, method, path string
 		headers               []string
@@ -313,7 +313,7 @@ func TestHalfOpenHandshakes(t *testing.T) {
 		}
 	}()
 	for range 1200 {
-		conn, err := net.DialTimeout("tcp", c.Masters[0].Address, harness.Patience)
+		conn, err := net.DialTimeout("tcp", c.Masters[0].Address, harness.Timeout)
 		harness.Must(t, err)
 		open = append(open, conn)
 		_, err = conn.Write([]byte("\x16\x03\x01\x02\x00\x01"))
@@ -327,7 +327,7 @@ func TestHalfOpenHandshakes(t *testing.T) {
 	}
 }
 
-// TestTokenEndsCalls follows the log of a job with a token, by a command and over HTTP, among more strangers than the master has room for. Both go on until
+// TestTokenEndsCalls follows the log of a job with a token, by a command and over HTTP, among more unauthenticated connections than the master accepts. Both go on until
 // the token is revoked.
 func TestTokenEndsCalls(t *testing.T) {
 	t.Parallel()
@@ -336,7 +336,7 @@ func TestTokenEndsCalls(t *testing.T) {
 	token := strings.TrimSpace(c.Run(t, 0, "token", "create", "--role", "read", "eve").Stdout)
 	harness.Must(t, os.WriteFile(dir+"/token", []byte(token), 0o600))
 	id := c.Detach(t, plugin(t, "unruly"), "--wait", dir+"/never", "--output", dir+"/out")
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
 
 	var said strings.Builder
@@ -360,7 +360,7 @@ func TestTokenEndsCalls(t *testing.T) {
 
 	before := c.Masters[0].Metric(t, "process_open_fds")
 	for range 600 {
-		conn, err := net.DialTimeout("tcp", c.Masters[0].Address, harness.Patience)
+		conn, err := net.DialTimeout("tcp", c.Masters[0].Address, harness.Timeout)
 		harness.Must(t, err)
 		defer conn.Close()
 		_, err = io.WriteString(conn, "GET /livez HTTP/1.1\r\nHost: x\r\n\r\n")
@@ -369,10 +369,10 @@ func TestTokenEndsCalls(t *testing.T) {
 		harness.Must(t, err)
 	}
 	if more := c.Masters[0].Metric(t, "process_open_fds") - before; more > 300 {
-		t.Errorf("the master keeps %v connections of strangers", more)
+		t.Errorf("the master keeps %v unauthenticated connections", more)
 	}
 	if len(ended) > 0 {
-		t.Fatalf("strangers have ended a request with a token: %v", <-ended)
+		t.Fatalf("unauthenticated connections have ended a request with a token: %v", <-ended)
 	}
 
 	c.Run(t, 0, "token", "revoke", regexp.MustCompile(`(\w+) +eve`).FindStringSubmatch(c.Run(t, 0, "token", "list").Stdout)[1])

@@ -18,7 +18,7 @@ import (
 // interrupted presses Ctrl-C at a command that shows a job, when the job has begun. It returns the command that returns to the job.
 func interrupted(t *testing.T, c *harness.Cluster, args ...string) (back []string) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
 	cmd := c.Command(ctx, args...)
 	pipe, err := cmd.StderrPipe()

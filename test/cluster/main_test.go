@@ -28,7 +28,7 @@ var size = harness.Size{Masters: 3, Workers: 2, Memory: "1GiB", Slots: 8}
 func sharedCluster(t *testing.T) *harness.Cluster {
 	t.Helper()
 	shared := size
-	shared.Environment = []string{"FLETCH_LOST_AFTER=" + harness.Patience.String()} // a busy machine must not cost it a worker
+	shared.Environment = []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()} // a busy machine must not cost it a worker
 	return fletch.Shared(t, shared)
 }
 
@@ -36,6 +36,6 @@ func sharedCluster(t *testing.T) *harness.Cluster {
 func ownCluster(t *testing.T, environment ...string) *harness.Cluster {
 	t.Helper()
 	own := size
-	own.Masters, own.Environment = 1, append(environment, "FLETCH_LOST_AFTER="+harness.Patience.String())
+	own.Masters, own.Environment = 1, append(environment, "FLETCH_LOST_AFTER="+harness.Timeout.String())
 	return fletch.Cluster(t, own)
 }

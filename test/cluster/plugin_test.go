@@ -106,7 +106,7 @@ func submitUnseen(t *testing.T, c *harness.Cluster, path, output string) string 
 // submitAlone submits a plugin without the program that opens it, as programs of earlier versions do: the workers' own program has to.
 func submitAlone(t *testing.T, c *harness.Cluster, path string, graph *plan.Graph, args ...string) (id string, err error) {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
 	cl, err := client.Dial(ctx, strings.Split(c.Addresses(), ","))
 	harness.Must(t, err)

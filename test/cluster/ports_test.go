@@ -63,7 +63,7 @@ func hungUp(address, text string) error {
 		return err
 	}
 	defer conn.Close()
-	if err := conn.SetDeadline(time.Now().Add(harness.Patience)); err != nil {
+	if err := conn.SetDeadline(time.Now().Add(harness.Timeout)); err != nil {
 		return err
 	}
 	sent := make(chan error, 1)
@@ -98,7 +98,7 @@ func healthy(t *testing.T, p harness.Process) {
 func TestOversizedMessages(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)
-	ctx, cancel := context.WithTimeout(t.Context(), harness.Patience)
+	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
 	for _, m := range c.Masters {
 		conn, err := grpc.NewClient("passthrough:///"+m.Address, api.DialOptions(harness.Owner)...)

@@ -40,7 +40,7 @@ func TestQuarantine(t *testing.T) {
 		}
 	}
 	if j := c.Job(t, id); bytes.Count(lines, []byte("\n")) != 4 || j.FailedRecords != 4 || j.Stages[0].FailedRecords != 3 || j.Quarantine != dir+"/got/_quarantine.jsonl" {
-		t.Errorf("%d records are set aside in %q, %d of them by the first stage; the file has\n%s", j.FailedRecords, j.Quarantine, j.Stages[0].FailedRecords, lines)
+		t.Errorf("%d records are quarantined in %q, %d of them by the first stage; the file has\n%s", j.FailedRecords, j.Quarantine, j.Stages[0].FailedRecords, lines)
 	}
 	if status := c.Run(t, 0, "job", "status", id).Stdout; !strings.Contains(status, "quarantined 4 records") {
 		t.Errorf("the status does not tell of them:\n%s", status)

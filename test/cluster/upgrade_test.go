@@ -26,7 +26,7 @@ func TestUpgrade(t *testing.T) {
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	current := plugin(t, "unruly")
 	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds, and to elect a leader.
-	timeout := harness.Patience.String()
+	timeout := harness.Timeout.String()
 	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4,
 		Environment: []string{"FLETCH_LOST_AFTER=" + timeout, "FLETCH_TIMEOUT=" + timeout}})
 	after := before.By(fletch)

@@ -160,7 +160,7 @@ func (c *Cluster) By(p *Program) *Cluster {
 
 // Up starts the processes that do not run, and returns when the whole cluster is ready.
 func (c *Cluster) Up() error {
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	r, err := c.program.execute(ctx, c, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.flags...)...)
 	if err == nil && r.Code != 0 {

@@ -57,7 +57,7 @@ func (c *Cluster) Command(ctx context.Context, args ...string) *exec.Cmd {
 
 // Execute runs fletch. It returns an error only if there is no exit code.
 func (c *Cluster) Execute(args ...string) (Result, error) {
-	ctx, cancel := context.WithTimeout(context.Background(), Patience)
+	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
 	return c.program.execute(ctx, c, args...)
 }

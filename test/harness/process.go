@@ -100,10 +100,10 @@ func (p *Program) Gone(t *testing.T, pids ...int) {
 var Owner *trust.Credentials
 
 // HTTP requests the daemons' pages as the Owner, each over a new connection. The addresses begin with http:, as the connections are encrypted below that.
-var HTTP = http.Client{Timeout: Patience, Transport: &http.Transport{
+var HTTP = http.Client{Timeout: Timeout, Transport: &http.Transport{
 	DisableKeepAlives: true,
 	DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-		return Owner.Dialer(Patience)(ctx, network, address)
+		return Owner.Dialer(Timeout)(ctx, network, address)
 	},
 }}
 

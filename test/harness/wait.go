@@ -6,8 +6,8 @@ import (
 	"time"
 )
 
-// Patience is how long anything may take. Only something that hangs takes that long.
-const Patience = 90 * time.Second
+// Timeout is how long anything may take. Only something that hangs takes that long.
+const Timeout = 90 * time.Second
 
 // Eventually polls until f returns true.
 func Eventually(t *testing.T, what string, f func() bool) {
@@ -23,12 +23,12 @@ func Eventually(t *testing.T, what string, f func() bool) {
 // Await polls until f returns nil. If it never does, the test fails with its last error.
 func Await(t *testing.T, f func() error) {
 	t.Helper()
-	late := time.After(Patience)
+	late := time.After(Timeout)
 	for err := f(); err != nil; err = f() {
 		select {
 		case <-time.After(20 * time.Millisecond):
 		case <-late:
-			t.Fatalf("still after %v: %v", Patience, err)
+			t.Fatalf("still after %v: %v", Timeout, err)
 		}
 	}
 }

@@ -16,8 +16,8 @@ import (
 	"fletch/test/harness"
 )
 
-// patience is for commands that compile everything, on a busy machine.
-const patience = 20 * time.Minute
+// timeout is for commands that compile everything, on a busy machine.
+const timeout = 20 * time.Minute
 
 // work is what a user does in the directory of a job.
 const work = `
@@ -54,9 +54,9 @@ func (r *root) add(file string) (path string) {
 func useBy(ann, bob user) {
 	admin := ann.admin()
 	admin.run(time.Minute, "chown -R ann "+goCache)
-	ann.run(patience, "fletch version && fletch init traffic && cd traffic"+work)
+	ann.run(timeout, "fletch version && fletch init traffic && cd traffic"+work)
 	admin.run(time.Minute, "mkdir ~bob/jobs && cp -r ~ann/traffic ~bob/jobs/copy && chown -R bob ~bob/jobs "+goCache)
-	bob.run(patience, "cd jobs/copy"+work)
+	bob.run(timeout, "cd jobs/copy"+work)
 }
 
 // systemd stands for the real one, and records what the package asks of it.
@@ -90,7 +90,7 @@ func TestDeb(t *testing.T) {
 	}
 
 	useBy(r.newUser("ann", 4001), r.newUser("bob", 4002))
-	admin.run(patience, daemons)
+	admin.run(timeout, daemons)
 
 	admin.run(time.Minute, "dpkg --install "+deb)
 	if asked := r.asked(); asked != "" {

@@ -133,9 +133,9 @@ func (r *root) newUser(name string, id uint32) user {
 }
 
 // run runs a script in the user's home and returns what it prints. A command that fails ends the script and the test.
-func (u user) run(patience time.Duration, script string) string {
+func (u user) run(timeout time.Duration, script string) string {
 	u.t.Helper()
-	ctx, cancel := context.WithTimeout(u.t.Context(), patience)
+	ctx, cancel := context.WithTimeout(u.t.Context(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, "/bin/sh", "-euxc", script)
 	cmd.Dir = u.home

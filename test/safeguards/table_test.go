@@ -160,7 +160,7 @@ var quick = []file{
 	{"master/replica/directory.go", []safeguard{
 		{"fsync of a new directory's name", `errors.Join(sealed.Write(name, want), «sealed.SyncDir(filepath.Dir(d.path))»)`, "nil", "TestIdentityIsSynced"},
 		{"another cluster's directory", `case «have.Cluster != want.Cluster»:`, "false", "TestOpenRefuses"},
-		{"another process's directory", `if err == nil && «!locked» {`, "locked && false", "TestOpenRefuses"},
+		{"another process's directory", `if err == nil && «!locked» {`, "false", "TestOpenRefuses"},
 	}},
 	{"master/replica/node.go", []safeguard{
 		{"a log whose snapshot is gone", `if «first > covered+1» {`, "false", "TestMissingSnapshot"},

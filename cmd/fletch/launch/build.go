@@ -79,10 +79,10 @@ func Unpack(file string) (job *build.Job, release func() error, err error) { ret
 // unpack is Unpack if apart is true. Otherwise the plugin stays in the file: what follows a plugin does no harm when it is opened.
 func unpack(file string, apart bool) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
-	_, unfit := plugins.Preflight(file, "")
-	mismatch, _ := errors.AsType[*plugins.Mismatch](unfit)
-	if unfit != nil && mismatch == nil && !errors.Is(unfit, plugins.ErrNoCgo) || mismatch != nil && mismatch.OtherMachine {
-		return nil, release, unfit
+	_, preflightErr := plugins.Preflight(file, "")
+	mismatch, _ := errors.AsType[*plugins.Mismatch](preflightErr)
+	if preflightErr != nil && mismatch == nil && !errors.Is(preflightErr, plugins.ErrNoCgo) || mismatch != nil && mismatch.OtherMachine {
+		return nil, release, preflightErr
 	}
 	packed, err := plugins.OpenPacked(file)
 	if err != nil {
@@ -91,9 +91,9 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 	defer packed.Close()
 	job = &build.Job{Plugin: file, Program: plugins.ThisFile}
 	if !packed.HasProgram() {
-		return job, release, unfit
+		return job, release, preflightErr
 	}
-	if unfit == nil && !apart {
+	if preflightErr == nil && !apart {
 		return job, release, nil
 	}
 	dir, err := tempDir()
@@ -106,7 +106,7 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 		job.Final = true
 		err = packed.Plugin(job.Plugin)
 	}
-	if err == nil && unfit != nil {
+	if err == nil && preflightErr != nil {
 		job.Program, err = programOf(packed, dir)
 	}
 	if err != nil {

@@ -18,9 +18,9 @@ func TestClose(t *testing.T) {
 	c := newCluster(t, 3, 2, 256<<20, servers.S3Server{}, "--insecure")
 	r := &trial{t: t, cluster: c, random: rand.New(rand.NewPCG(*seed, 0)), quiet: quiet(t, c)}
 	secret := os.Getenv("FLETCH_SECRET") // that of the commands' user
-	strangers := func() (code int) {
+	unauthenticated := func() (code int) {
 		for _, d := range c.daemons() {
-			reply, err := (&http.Client{Timeout: harness.Patience, Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + d.process.Address + "/metrics")
+			reply, err := (&http.Client{Timeout: harness.Timeout, Transport: &http.Transport{DisableKeepAlives: true}}).Get("http://" + d.process.Address + "/metrics")
 			harness.Must(t, err)
 			harness.Must(t, reply.Body.Close())
 			code = max(code, reply.StatusCode)
@@ -28,8 +28,8 @@ func TestClose(t *testing.T) {
 		return code
 	}
 	for _, trust := range [][]string{{"--secret", secret, "--insecure"}, {"--secret", secret}} {
-		if code := strangers(); code != http.StatusOK {
-			t.Errorf("the open cluster answers a stranger with %d", code)
+		if code := unauthenticated(); code != http.StatusOK {
+			t.Errorf("the open cluster answers an unauthenticated client with %d", code)
 		}
 		for _, d := range c.daemons() {
 			j := r.begin()
@@ -42,7 +42,7 @@ func TestClose(t *testing.T) {
 			j.finish()
 		}
 	}
-	if code := strangers(); code != http.StatusForbidden {
-		t.Errorf("the closed cluster answers a stranger with %d", code)
+	if code := unauthenticated(); code != http.StatusForbidden {
+		t.Errorf("the closed cluster answers an unauthenticated client with %d", code)
 	}
 }
