@@ -76,27 +76,27 @@ test test-integration race race-core safeguards: export RAPID_SEED ?= 1
 # and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.
 TEST = $(GO) test $(EXEC) -count=1 -vet=off -p=$$((2 * $$(nproc))) -timeout=30m
 
-test: ## Run the tests that need only Go, gcc, make and git
+test: ## Run the quick tests, which need only Go, gcc, make and git
 	$(TEST) ./test/... ./...
-	for module in bench test/released; do (cd $$module && $(TEST) ./...); done
-	@echo 'Not run: the tests that need a browser, Python, an object store or an earlier release. Run them with: make test-integration'
+	cd test/released && $(TEST) ./...
+	@echo 'Not run: the tests that break clusters, or need a browser, Python or a server. Run them with: make test-integration'
 
-# These tests share their packages with others, so they are selected by name.
-test-integration: ## Run the tests that need a browser, Python, an object store or an earlier release; installs what is missing
+# The files with this tag. Some share their package with quick tests, so their tests are selected by name.
+INTEGRATION = $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)
+
+test-integration: ## Run the tests that break clusters, or need a browser, Python or a server; installs what is missing
 	test/install-tools.sh
-	for module in . bench; do (cd $$module && \
-		files=$$(git grep -l --untracked '^//go:build integration' -- '*_test.go' ':!bench/'); \
-		$(TEST) -tags=integration -run "^($$(grep -ohP '^func \KTest\w+' $$files | sort -u | paste -sd'|'))\$$" $$(dirname $$files | sort -u | sed 's|^|./|')); done
-	cd test/browser && $(TEST) ./...
+	@$(TEST) -tags=integration -run "^($$(grep -ohP '^func \KTest\w+' $(INTEGRATION) | sort -u | paste -sd'|'))$$" $(sort $(dir $(INTEGRATION)))
+	for module in bench test/browser; do (cd $$module && $(TEST) -tags=integration ./...); done
 
-race: ## Run the tests of make test with the race detector
-	$(TEST) -race ./...
+race: ## Run the tests of the main module with the race detector; needs what test-integration needs
+	$(TEST) -race -tags=integration -timeout=2h ./...
 
-race-core: ## The same for the concurrent core alone
+race-core: ## Run the tests of the concurrent core with the race detector
 	$(TEST) -race ./engine/coro ./engine/budget ./shuffle/... ./worker ./worker/attempt ./master ./master/replica ./client ./serve ./internal/queue
 
 safeguards: ## Show for each safeguard which test fails without it
-	go test -count=1 -v ./test/safeguards -all
+	go test -tags=integration -count=1 -v ./test/safeguards -all
 
 machines: ## Cut networks and fill disks while jobs run: SEED=1
 	go test -tags=machines -count=1 -v -timeout=30m ./test/chaos/machines -seed=$(or $(SEED),1)

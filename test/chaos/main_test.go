@@ -1,7 +1,9 @@
+//go:build integration
+
 // Package chaos runs jobs on a cluster of real processes during storms: masters, workers and executors are killed, stopped and slowed, at
 // random times and at failpoints. No fault may change a job's output, leave anything behind, or make a job hang.
 //
-// All random choices follow from a seed, which a failure's message names. go test runs a short set. make soak runs the long one and ends
+// All random choices follow from a seed, which a failure's message names. make test-integration runs a short set. make soak runs the long one and ends
 // with a table of figures.
 package chaos
 

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package cluster tests clusters of real processes: masters and workers that fletch cluster up starts, jobs as plugins, and their faults.
 package cluster
 

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+
+	"fletch/internal/backoff"
 )
 
 // Timeout is how long anything may take. Only something that hangs takes that long.
@@ -24,9 +26,10 @@ func Eventually(t *testing.T, what string, f func() bool) {
 func Await(t *testing.T, f func() error) {
 	t.Helper()
 	late := time.After(Timeout)
+	pauses := backoff.Backoff{First: 20 * time.Millisecond, Max: 200 * time.Millisecond} // f often starts a process
 	for err := f(); err != nil; err = f() {
 		select {
-		case <-time.After(20 * time.Millisecond):
+		case <-time.After(pauses.Next()):
 		case <-late:
 			t.Fatalf("still after %v: %v", Timeout, err)
 		}

@@ -1,3 +1,5 @@
+//go:build integration
+
 // Package safeguards shows that each safeguard is needed: without it, a test fails. A safeguard is a check, a checksum or an fsync whose
 // absence would go unnoticed on a good day.
 package safeguards

@@ -1,3 +1,5 @@
+//go:build integration
+
 package safeguards
 
 // quick has the safeguards with quick tests.
