@@ -58,7 +58,7 @@ func newMetrics() *metrics {
 	})
 	m.requests = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "fletch", Subsystem: "master", Name: "requests_total",
-		Help: "Requests that have changed something, by call and by the user who was proven to have made them; the user is empty if the cluster is open.",
+		Help: "Requests that have changed something, by call and authenticated user; the user is empty if the cluster is open.",
 	}, []string{"call", "user"})
 	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied, serve.Stores{Traffic: func(yield func(string, int64, int64, int64)) {
 		for store, t := range storage.Totals() {

@@ -22,14 +22,14 @@ type clientSettings struct {
 
 func (s *clientSettings) section() config.Section {
 	return config.Section{Name: "client", Settings: []config.Setting{
-		{Name: "master", Usage: "connect to the masters at `ADDRESSES`: host:port,... (default: those of fletch cluster up)", Value: config.Addresses(&s.masters)},
+		{Name: "master", Usage: "connect to the masters at `ADDRESSES`: host:port,... (default: those of the local cluster in the default directory)", Value: config.Addresses(&s.masters)},
 		secretSetting(&s.secret),
 		{Name: "timeout", Usage: "look for the leading master for up to `DURATION` (default: 10s)", Value: config.Duration(&s.timeout, time.Millisecond)},
 	}}
 }
 
 // errNoCluster means that no cluster was named and none is running on this machine.
-var errNoCluster = errors.New("no cluster is named and none is running on this machine: name its masters with --master host:port,... or FLETCH_MASTER, " +
+var errNoCluster = errors.New("no cluster is named and none is running in the default directory: name its masters with --master host:port,... or FLETCH_MASTER, " +
 	"or start one: fletch cluster up")
 
 // connect returns a client of the cluster in the settings, or else of the one that runs in the default directory.

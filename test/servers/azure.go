@@ -76,7 +76,7 @@ func azurite(t testing.TB) string {
 func installAzurite(ctx context.Context, dir string) error {
 	for _, program := range []string{"node", "npm"} {
 		if _, err := exec.LookPath(program); err != nil {
-			return fmt.Errorf("this test needs Node.js 20 or later with npm: make test-integration installs it: %w", err)
+			return fmt.Errorf("this test needs Node.js 18 or later with npm: make test-integration installs it: %w", err)
 		}
 	}
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {

@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// startTimeout is how long a server may take until it listens. Compiling or installing it does not count.
-const startTimeout = time.Minute
+// startTimeout is how long a server may take until it listens. On a busy machine, Node.js needs over a minute to load Azurite.
+const startTimeout = 5 * time.Minute
 
 // start runs a server until the test ends, and returns once it accepts connections at the address.
 func start(t testing.TB, server *exec.Cmd, address string) {
