@@ -133,6 +133,26 @@ func TestSwapInParallel(t *testing.T) {
 	}
 }
 
+// A master that found the output unpublished gets the lock only after another master has appended the same parts.
+func TestAppendAfterAnotherMaster(t *testing.T) {
+	mode := modes["append"]
+	path, parts, _ := stagedOver(t, mode.loc)
+	late, err := adoptOutput("job-1", mode.loc(path), systemDisk)
+	must(t, err)
+	d, swapped := systemDisk, false
+	d.listed = func() { // the first master has swapped, and the staged parts are still there
+		swapped = true
+		must(t, late.swap(late.names(), parts, nil))
+	}
+	first, err := adoptOutput("job-1", mode.loc(path), d)
+	must(t, err)
+	must(t, first.Publish(parts))
+	if !swapped {
+		t.Error("the late master did not swap")
+	}
+	wantParts(t, kinds[0], path, mode.after...)
+}
+
 // A reader that lists a directory and then reads its files gets all files of one state, or misses some. It never gets a mixture.
 func TestReadersSeeOneState(t *testing.T) {
 	const rounds = 25
