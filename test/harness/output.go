@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"testing"
 )
 
@@ -41,9 +42,11 @@ func Same(t *testing.T, got, want string) {
 	if len(g) != len(w) || bytesOf == 0 {
 		t.Errorf("%s has %d parts, %s has %d with %d bytes", got, len(g), want, len(w), bytesOf)
 	}
-	// The only other file is the manifest.
+	// The only other file is the manifest. In a store, an attempt that has lost may still be removing what it staged, and the test server
+	// may keep the empty directory. S3Server.Left waits for these files.
 	entries, err := os.ReadDir(got)
 	Must(t, err)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return e.Name() == "_temporary" })
 	if len(entries) != len(g)+1 {
 		t.Errorf("%s holds %v", got, entries)
 	}
