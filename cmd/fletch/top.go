@@ -90,7 +90,7 @@ func watchTop(ctx context.Context, w io.Writer, display report.Display, cluster 
 			return err
 		}
 		if backoff.Sleep(ctx, topInterval) != nil {
-			return nil //nolint:nilerr // Ctrl-C is the normal way to stop
+			return nil // Ctrl-C is the normal way to stop
 		}
 	}
 }

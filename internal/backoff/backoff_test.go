@@ -12,8 +12,8 @@ func TestNext(t *testing.T) {
 	b := Backoff{First: time.Second, Max: 5 * time.Second}
 	seen := map[time.Duration]bool{}
 	for range 100 {
-		for i, seconds := range []time.Duration{1, 2, 4, 5, 5} {
-			limit, pause := seconds*time.Second, b.Next()
+		for i, seconds := range []int{1, 2, 4, 5, 5} {
+			limit, pause := time.Duration(seconds)*time.Second, b.Next()
 			if pause < limit/2 || pause > limit {
 				t.Fatalf("pause %d is %v, want %v to %v", i, pause, limit/2, limit)
 			}

@@ -32,7 +32,7 @@ func checkOut(t *testing.T, repository, commit, dir string) error {
 	if err := os.MkdirAll(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
-	unfinished, err := os.MkdirTemp(filepath.Dir(dir), "checkout-")
+	unfinished, err := os.MkdirTemp(filepath.Dir(dir), "checkout-") //nolint:usetesting // a rename needs the same file system
 	if err != nil {
 		return err
 	}
