@@ -61,7 +61,7 @@ This page lists every flag, environment variable, configuration key and Promethe
 
 A flag overrides its variable, and a variable overrides the configuration file. The file is TOML or YAML, depending on its suffix. The key
 ` + "`worker.memory` is `memory` in the section `[worker]`. Sizes are written like `512MiB` or `2GB`, and durations like `500ms`, `10s` or `2h`." + `
-Lists are separated by commas; in the file they may also be arrays. If `+"`$XDG_STATE_HOME` is unset, it is `~/.local/state`."+`
+Lists are separated by commas; in the file they may also be arrays. If ` + "`$XDG_STATE_HOME` is unset, it is `~/.local/state`." + `
 [Records that fail](guide/jobs.md#records-that-fail) explains the quarantine.
 `
 
