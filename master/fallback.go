@@ -66,7 +66,7 @@ func (f *fallback[T]) do(ctx context.Context) (T, error) {
 	asking, cancel := context.WithCancel(ctx)
 	defer cancel()
 	others := make(chan result[T], 1)
-	go func() { others <- f.askOthers(asking, r.err) }()
+	go func(why error) { others <- f.askOthers(asking, why) }(r.err) // r may change below
 	var other result[T]
 	select {
 	case other = <-others:
