@@ -22,6 +22,7 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("words")
+	//nolint:gocritic // the closure keeps FlatMap from using its tuned splitter
 	words := engine.FlatMap(textio.Read(job, *input), func(line string) iter.Seq[string] { return strings.FieldsSeq(line) })
 	csvio.Write(engine.Count(words), *output)
 	return job, nil
