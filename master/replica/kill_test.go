@@ -2,13 +2,13 @@ package replica
 
 import (
 	"bufio"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
 
 	"fletch/internal/failpoint"
@@ -66,9 +66,16 @@ func TestKilledAtSnapshot(t *testing.T) {
 	if err != nil || len(unfinished) != 1 {
 		t.Fatalf("the process has left %v, %v", unfinished, err)
 	}
+	// The next process soon writes a snapshot of the same name, so only an open file shows what became of this one.
+	file, err := os.Open(unfinished[0])
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
 	c := alone(t, dir, address)
 	eventually(t, c.masters["m1"].replica, "has all jobs", func(m *state.Machine) bool { return len(m.Jobs()) >= answered })
-	if _, err := os.Stat(unfinished[0]); !errors.Is(err, os.ErrNotExist) {
+	var info syscall.Stat_t
+	if err := syscall.Fstat(int(file.Fd()), &info); err != nil || info.Nlink != 0 {
 		t.Errorf("%s is left: %v", unfinished[0], err)
 	}
 }
