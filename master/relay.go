@@ -11,6 +11,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/plugins"
 )
 
 type pluginStream = grpc.ClientStreamingServer[api.PluginChunk, api.PutPluginReply]
@@ -58,7 +59,11 @@ func (m *Master) replicatePlugin(stream pluginStream) error {
 // replicateLocal replicates a plugin that a local client has passed as a file to a quorum. All masters check it at the same time.
 func (m *Master) replicateLocal(ctx context.Context, plugin *api.PluginChunk) error {
 	g, ctx := errgroup.WithContext(ctx)
-	g.Go(func() error { return m.plugins.Take(ctx, plugin.GetLeft(), plugin.GetSha256(), plugin.GetSize()) })
+	var own error
+	g.Go(func() error {
+		own = m.plugins.Take(ctx, plugin.GetLeft(), plugin.GetSha256(), plugin.GetSize())
+		return own
+	})
 	g.Go(func() error {
 		return m.quorum(ctx, plugin.GetSha256(), func(ctx context.Context, to api.ClusterClient, sha256 string) error {
 			f, err := m.plugins.Left(plugin.GetLeft())
@@ -72,7 +77,10 @@ func (m *Master) replicateLocal(ctx context.Context, plugin *api.PluginChunk) er
 			return give(ctx, to, sha256, f)
 		})
 	})
-	return g.Wait()
+	if err := g.Wait(); !errors.Is(own, plugins.ErrDamaged) {
+		return err
+	}
+	return own // Take has removed the file, so the other masters may have failed first, for that reason
 }
 
 // relay holds the chunks of a plugin that is arriving.
