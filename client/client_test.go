@@ -197,8 +197,10 @@ func TestWatchGoesOn(t *testing.T) {
 	c.mu.states, c.mu.breakAt = []string{"waiting", "running", "succeeded"}, 2
 	var seen []report.State
 	last, err := c.client(t, testTimeout, 0).Watch(t.Context(), "a-1", func(j report.Job) { seen = append(seen, j.State) })
-	want := []report.State{"waiting", "running", "waiting", "running", "succeeded"}
-	if err != nil || last.State != report.Succeeded || !slices.Equal(seen, want) {
+	// The client may leave the first master before it has read both of that master's states.
+	want := []report.State{"waiting", "running", "succeeded"}
+	first := min(max(len(seen)-len(want), 0), 2)
+	if err != nil || last.State != report.Succeeded || !slices.Equal(seen, slices.Concat(want[:first], want)) {
 		t.Fatalf("%q, %v", seen, err)
 	}
 }

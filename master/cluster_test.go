@@ -25,8 +25,7 @@ import (
 // testTimeout ends a test that hangs. It is far longer than any wait takes, even on an overloaded machine.
 const testTimeout = 2 * time.Minute
 
-// cluster is a group of masters in this process, each with its own directory and loopback port. Tests with several masters mostly wait
-// for elections, so they run in parallel.
+// cluster is a group of masters in this process, each with its own directory and loopback port.
 type cluster struct {
 	t       *testing.T
 	masters []*member
@@ -45,7 +44,7 @@ func newCluster(t *testing.T, n int) *cluster {
 	for i := range n {
 		peers = append(peers, replica.Server{ID: fmt.Sprintf("m%d", i+1), Address: loopback.Address(), Voter: true})
 	}
-	electionTimeout := 500 * time.Millisecond
+	electionTimeout := 3 * time.Second // a leader that is stalled for so long steps down
 	if n == 1 {
 		electionTimeout = 50 * time.Millisecond // a single master is its own quorum, so it can't time out as leader
 	}

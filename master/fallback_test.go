@@ -42,7 +42,7 @@ func TestFallback(t *testing.T) {
 	}
 	for _, m := range c.masters {
 		eventually(t, "all masters know of the job's end", func() (ended bool) {
-			m.master.replica.Read(func(s *state.Machine) { ended = s.Job("job-1").Status.Ended() })
+			m.master.replica.Read(func(s *state.Machine) { ended = s.Job("job-1") != nil && s.Job("job-1").Status.Ended() })
 			return ended
 		})
 	}

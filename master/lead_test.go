@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"fletch/api"
 	"fletch/master/state"
@@ -22,12 +23,13 @@ func TestNewLeaderWaitsForWorkers(t *testing.T) {
 	<-connected
 	stop()
 	m.stop()
+	graceEnds := time.Now().Add(2 * time.Second) // at the earliest; after that the leader waits for nobody
 	c.start(m)
 	c.leader()
 	var early atomic.Int32
 	c.worker(&fakeworker.Worker{ID: "here", Slots: 10, Attempt: func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
 		m.master.replica.Read(func(s *state.Machine) {
-			if w, _ := s.Worker("away"); !w.Lost {
+			if w, _ := s.Worker("away"); !w.Lost && time.Now().Before(graceEnds) {
 				early.Add(1)
 			}
 		})

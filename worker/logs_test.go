@@ -175,19 +175,23 @@ func TestLogNotRead(t *testing.T) {
 	for range logBytes / logTextBytes {
 		log.add("INFO", strings.Repeat("x", logTextBytes-1000))
 	}
-	conn, err := net.Dial("tcp", b.worker.Address())
-	if err != nil {
-		t.Fatal(err)
+	var conn net.Conn
+	responds := func() bool { // a stalled worker gives up even before it has sent the header
+		if conn, err = net.Dial("tcp", b.worker.Address()); err != nil {
+			t.Fatal(err)
+		}
+		if err := conn.(*net.TCPConn).SetReadBuffer(4096); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := fmt.Fprintf(conn, "GET /v1/jobs/words/logs?follow=1 HTTP/1.1\r\nHost: worker\r\n\r\n"); err != nil {
+			t.Fatal(err)
+		}
+		if _, err = io.ReadFull(conn, make([]byte, len("HTTP/1.1 200"))); err != nil {
+			conn.Close()
+		}
+		return err == nil
 	}
-	if err := conn.(*net.TCPConn).SetReadBuffer(4096); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := fmt.Fprintf(conn, "GET /v1/jobs/words/logs?follow=1 HTTP/1.1\r\nHost: worker\r\n\r\n"); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := io.ReadFull(conn, make([]byte, len("HTTP/1.1 200"))); err != nil {
-		t.Fatal(err)
-	}
+	eventually(t, "it responds", responds, func() string { return err.Error() })
 	writersAlone := func() bool {
 		open := 0
 		for _, name := range openFiles(t) {
