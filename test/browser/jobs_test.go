@@ -74,7 +74,9 @@ func TestFailing(t *testing.T) {
 
 // TestKilledWorker shows what was lost with a worker, and that it ran again.
 func TestKilledWorker(t *testing.T) {
-	c := fletch.Cluster(t, size)
+	one := size
+	one.Masters = 1 // a leader's decisions are not replicated, so an election would lose them
+	c := fletch.Cluster(t, one)
 	release := filepath.Join(t.TempDir(), "release")
 	id := c.Detach(t, fletch.Plugin(t, unruly), "--wait", release, "--output", filepath.Join(t.TempDir(), "out"))
 	b := open(t, page(t, c))

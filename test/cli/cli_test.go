@@ -58,6 +58,7 @@ func TestScripts(t *testing.T) {
 			"damage":   damage,
 			"signal":   signalFletch,
 
+			"until":     fletchUntil,
 			"latest":    latestJob,
 			"leader":    clusterLeader,
 			"interrupt": interruptFletch,

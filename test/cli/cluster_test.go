@@ -8,6 +8,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -121,4 +123,28 @@ func interruptFletch(ts *testscript.TestScript, _ bool, args []string) {
 	}
 	ts.Logf("%v", err)
 	wantCode(ts, args[0], cmd.ProcessState.ExitCode())
+}
+
+// fletchUntil is the command
+//
+//	until 'ARGUMENT...' PATTERN...
+//
+// which repeats fletch until it succeeds and its standard output matches every PATTERN. On a busy machine, a single look at a cluster may
+// find an election, or a master that answers too late.
+func fletchUntil(ts *testscript.TestScript, _ bool, args []string) {
+	if len(args) < 2 {
+		ts.Fatalf("usage: until 'ARGUMENT...' PATTERN...")
+	}
+	missing := func(pattern string) bool {
+		return !regexp.MustCompile("(?m)" + pattern).MatchString(ts.ReadFile("stdout"))
+	}
+	for late := time.Now().Add(timeout); ; <-time.After(50 * time.Millisecond) {
+		err := ts.Exec("fletch", strings.Fields(args[0])...)
+		if err == nil && !slices.ContainsFunc(args[1:], missing) {
+			return
+		}
+		if time.Now().After(late) {
+			ts.Fatalf("after %v, fletch %s still does not print %q: %v", timeout, args[0], args[1:], err)
+		}
+	}
 }

@@ -43,6 +43,7 @@ func names(t *testing.T, text string) []string {
 	var all any
 	harness.Must(t, json.Unmarshal([]byte(text), &all))
 	visit("", all)
+	delete(found, "workers.reason") // it comes and goes with the faults that other tests cause
 	return slices.Sorted(maps.Keys(found))
 }
 

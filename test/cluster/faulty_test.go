@@ -76,13 +76,15 @@ func TestCodeGoesWrong(t *testing.T) {
 	for _, p := range append(c.Masters, c.Workers...) {
 		healthy(t, p)
 	}
-	entries, err := os.ReadDir(dir)
-	harness.Must(t, err)
-	for _, e := range entries {
-		if e.Name() != "free" && e.Name() != "neighbour" && e.Name() != "slow" {
-			t.Errorf("%s is left", e.Name())
+	harness.Await(t, func() error { // the staging directory of a failed job is removed after the job has ended
+		entries, err := os.ReadDir(dir)
+		for _, e := range entries {
+			if e.Name() != "free" && e.Name() != "neighbour" && e.Name() != "slow" {
+				return fmt.Errorf("%s is left", e.Name())
+			}
 		}
-	}
+		return err
+	})
 }
 
 // halfDone reports whether an unruly job has done everything that it can before it is released. It was submitted with --single-attempts: a

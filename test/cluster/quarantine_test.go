@@ -13,7 +13,7 @@ import (
 	"fletch/test/harness"
 )
 
-// TestQuarantine runs a job that sets failing records aside. The result must be that of an input without them.
+// TestQuarantine runs a job that quarantines failing records. The result must be that of an input without them.
 func TestQuarantine(t *testing.T) {
 	t.Parallel()
 	c := sharedCluster(t)

@@ -276,10 +276,10 @@ func (c *Cluster) Leader(t *testing.T) *Process {
 // Busy returns a worker that runs an attempt.
 func (c *Cluster) Busy(t *testing.T) *Process {
 	t.Helper()
-	s := c.Status(t)
-	i := slices.IndexFunc(s.Workers, func(w client.Worker) bool { return w.Running > 0 })
-	if i < 0 {
-		t.Fatalf("no worker runs anything: %+v", s.Workers)
-	}
-	return &Process{s.Workers[i].ID, s.Workers[i].Address, s.Workers[i].PID}
+	var busy []client.Worker
+	Eventually(t, "a worker runs an attempt", func() bool { // a new leader knows of none until the workers reconnect
+		busy = slices.DeleteFunc(c.Status(t).Workers, func(w client.Worker) bool { return w.Running == 0 })
+		return len(busy) > 0
+	})
+	return &Process{busy[0].ID, busy[0].Address, busy[0].PID}
 }

@@ -107,7 +107,7 @@ getent passwd fletch`)
 	}
 }
 
-// daemons starts a master and a worker as their units do, with a secret, and lets bob submit his job to them with a token.
+// daemons starts a master and a worker as their units do, with a secret, and lets bob submit a job to them with a token.
 const daemons = `
 fletch secret create /etc/fletch/secret
 chgrp fletch /etc/fletch/secret
