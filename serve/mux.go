@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/backoff"
 	"fletch/internal/trust"
 )
 
@@ -101,10 +102,7 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 			return nil //nolint:nilerr // ctx has ended, which closed the listener
 		case isTransient(err):
 			<-peeking
-			select {
-			case <-time.After(acceptPause):
-			case <-ctx.Done():
-			}
+			backoff.Sleep(ctx, acceptPause) //nolint:errcheck // the next Accept fails if ctx has ended
 		default:
 			return fmt.Errorf("accept connections: %w", err)
 		}

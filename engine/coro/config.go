@@ -1,6 +1,7 @@
 package coro
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"runtime"
@@ -33,18 +34,10 @@ func (c *Config) setDefaults() {
 			c.Runners = 1
 		}
 	}
-	if c.Quantum == 0 {
-		c.Quantum = 10 * time.Millisecond
-	}
-	if c.BlockedAfter == 0 {
-		c.BlockedAfter = time.Second
-	}
-	if c.Grace == 0 {
-		c.Grace = 2 * time.Second
-	}
-	if c.IO == 0 {
-		c.IO = max(16, 4*runtime.GOMAXPROCS(0))
-	}
+	c.Quantum = cmp.Or(c.Quantum, 10*time.Millisecond)
+	c.BlockedAfter = cmp.Or(c.BlockedAfter, time.Second)
+	c.Grace = cmp.Or(c.Grace, 2*time.Second)
+	c.IO = cmp.Or(c.IO, max(16, 4*runtime.GOMAXPROCS(0)))
 }
 
 func (c *Config) validate() error {

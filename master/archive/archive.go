@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"fletch/internal/backoff"
 	"fletch/internal/queue"
 	"fletch/master/journal"
 	"fletch/master/state"
@@ -162,10 +163,7 @@ func (a *Archive) Run(ctx context.Context) error {
 			a.write(a.observed.Take())
 			return nil
 		}
-		select { // the next ones together
-		case <-time.After(batchDelay):
-		case <-ctx.Done():
-		}
+		backoff.Sleep(ctx, batchDelay) //nolint:errcheck // lets entries accumulate; the next round checks ctx
 	}
 }
 
