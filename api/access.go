@@ -105,8 +105,8 @@ func TokenOptions(identify func(ctx context.Context) (trust.Identity, error)) []
 		grpc.Creds(credentials{}),
 		grpc.InTapHandle(func(ctx context.Context, call *tap.Info) (context.Context, error) {
 			who, err := identify(ctx)
-			if vouch := infoIn(ctx).vouch; err == nil && who.Role != "" && vouch != nil {
-				vouch()
+			if markAuthenticated := infoIn(ctx).markAuthenticated; err == nil && who.Role != "" && markAuthenticated != nil {
+				markAuthenticated()
 			}
 			if err == nil {
 				err = permit(who, call.FullMethodName)

@@ -18,8 +18,8 @@ type credentials struct{ creds *trust.Credentials }
 // authInfo is what gRPC knows of the other end.
 type authInfo struct {
 	grpccredentials.CommonAuthInfo
-	peer  trust.Identity
-	vouch func() // tells the listener that a call has proved something; nil if it does not care
+	peer              trust.Identity
+	markAuthenticated func() // tells the listener that a call has proved something; nil if it does not care
 }
 
 func (authInfo) AuthType() string { return "fletch" }
@@ -42,7 +42,7 @@ func (credentials) ServerHandshake(conn net.Conn) (net.Conn, grpccredentials.Aut
 		Peer() trust.Identity
 		MarkAuthenticated()
 	}); ok {
-		info.peer, info.vouch = known.Peer(), known.MarkAuthenticated
+		info.peer, info.markAuthenticated = known.Peer(), known.MarkAuthenticated
 	}
 	return conn, info, nil
 }

@@ -165,7 +165,7 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 	l.number = s.Attempt.Number + 1
 	spec := attempt.Spec{
 		Name: s.Attempt.String(), Task: s.Task,
-		Producers: map[int][]shuffle.Producer{}, Quarantined: l.job().Omit(s.Task.Stage, s.Task.Index),
+		Producers: map[int][]shuffle.Producer{}, Quarantined: l.job().QuarantinedRecords(s.Task.Stage, s.Task.Index),
 		Log: l.config.Log.With("job", l.id, "stage", s.Attempt.Stage, "task", s.Attempt.Task, "attempt", s.Attempt.Number),
 	}
 	for exchange, producers := range l.job().Producers(s.Task.Stage) {

@@ -265,7 +265,7 @@ func (l *lossy) attempt(id state.AttemptID, t *state.Task, producers map[int][]s
 	l.t.Helper()
 	spec := attempt.Spec{
 		Name: id.String(), Task: t.Task, Log: slog.New(slog.NewTextHandler(io.Discard, nil)), Progress: &exec.Progress{},
-		Producers: map[int][]shuffle.Producer{}, Quarantined: l.machine.Job(id.Job).Omit(id.Stage, id.Task),
+		Producers: map[int][]shuffle.Producer{}, Quarantined: l.machine.Job(id.Job).QuarantinedRecords(id.Stage, id.Task),
 	}
 	for exchange, list := range producers {
 		for _, p := range list {

@@ -80,7 +80,7 @@ func (g *aggregator[V, A]) collect(src Source) error {
 			decoded = g.task.decoded
 		}
 		g.keyer.Normalise(&vector, &rows[0].Key, unsafe.Sizeof(rows[0]), len(rows))
-		for !g.table.Room(&vector) {
+		for !g.table.Reserve(&vector) {
 			g.task.check(g.makeRoom(&vector))
 		}
 		g.table.Locate(&vector, at, fresh)
@@ -102,7 +102,7 @@ func (g *aggregator[V, A]) pointedBy(rows []batch.KV[string, A]) (bytes int64) {
 func (g *aggregator[V, A]) makeRoom(keys *batch.Vector) error {
 	switch {
 	case g.table.Len() == 0, g.task.small(g.table.Bytes() + g.table.Missing(keys)):
-		return awaitRoom(g.task, g.table, keys)
+		return awaitReserve(g.task, g.table, keys)
 	case g.ordered, g.pointed != nil, !g.task.Share.Take(0):
 		// A part of the table would not be enough: accumulators of other parts may point to the same batches, and an overdrawn
 		// share has to return what other tasks are entitled to.

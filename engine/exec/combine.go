@@ -76,13 +76,13 @@ func (c *combiner[V, A]) take(keys, values strided, n int) {
 			c.table.Clear()
 			c.pointed.reset()
 		}
-		if c.table.Room(&c.keys) {
+		if c.table.Reserve(&c.keys) {
 			c.add(values, n)
 			return
 		}
 		if !c.task.emptyLargest(c) {
 			row := c.task.enterMany(c.keyed.Node)
-			c.task.check(awaitRoom(c.task, c.table, &c.keys))
+			c.task.check(awaitReserve(c.task, c.table, &c.keys))
 			c.task.row = row
 		}
 	}

@@ -52,13 +52,13 @@ func (g *groupCollector[K, V]) collect(src Source) error {
 		if err != nil {
 			return err
 		}
-		room := func(from int) {
+		reserve := func(from int) {
 			if from == 0 {
 				g.task.check(g.takeBatch(rec))
 			}
 			g.task.check(g.takeKeys(from))
 		}
-		if err := g.groups.add(rec, room); err != nil {
+		if err := g.groups.add(rec, reserve); err != nil {
 			return err
 		}
 	}
@@ -86,12 +86,12 @@ func (g *groupCollector[K, V]) takeBatch(rec arrow.Record) error {
 // takeKeys makes room in the table for the next keys of the last batch. The argument from is their first row.
 func (g *groupCollector[K, V]) takeKeys(from int) error {
 	table, keys := g.groups.table, &g.groups.vector
-	for !table.Room(keys) {
+	for !table.Reserve(keys) {
 		var err error
 		if held := g.maxHeld(); held > 0 && !g.task.small(held+table.Missing(keys)) {
 			err = g.spillLarger(from)
 		} else {
-			err = awaitRoom(g.task, table, keys)
+			err = awaitReserve(g.task, table, keys)
 		}
 		if err != nil {
 			return err

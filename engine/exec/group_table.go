@@ -133,16 +133,16 @@ func (g *groupTable[K, V]) collect(src Source, seen func(rows []batch.KV[K, V]))
 	}
 }
 
-// add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls room with the number of the first one. Their
+// add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls reserve with the number of the first one. Their
 // keys are in g.vector.
-func (g *groupTable[K, V]) add(rec arrow.Record, room func(from int)) error {
+func (g *groupTable[K, V]) add(rec arrow.Record, reserve func(from int)) error {
 	d := g.codec.NewDecoder()
 	g.records, g.decoders = append(g.records, rec), append(g.decoders, d)
 	rec.Retain()
 	_, err := recordVectors(g.task, d, rec, g.read[:], func(rows []batch.KV[K, V], from int) bool {
 		g.task.maybeYield()
 		g.keyer.Normalise(&g.vector, &rows[0].Key, unsafe.Sizeof(rows[0]), len(rows))
-		room(from)
+		reserve(from)
 		g.number(len(rows))
 		return true
 	})

@@ -38,11 +38,11 @@ func (g *joinGroup) keep(rec arrow.Record) error {
 	if g.writer != nil {
 		return g.writer.Write(rec)
 	}
-	room, err := g.room()
+	fits, err := g.fits()
 	if err != nil {
 		return err
 	}
-	if room {
+	if fits {
 		rec.Retain()
 		g.batches = append(g.batches, rec)
 		g.bytes += batch.SizeOf(rec)
@@ -62,8 +62,8 @@ func (g *joinGroup) keep(rec arrow.Record) error {
 	return w.Write(rec)
 }
 
-// room reports whether another batch may stay in memory. The task's allocator has already taken its bytes from the share.
-func (g *joinGroup) room() (bool, error) {
+// fits reports whether another batch may stay in memory. The task's allocator has already taken its bytes from the share.
+func (g *joinGroup) fits() (bool, error) {
 	if g.small {
 		return true, nil
 	}

@@ -58,8 +58,8 @@ func (t *Task) await(n int64) error {
 	}
 }
 
-// awaitRoom waits until a table has room for keys. The next call of Room returns true.
-func awaitRoom[A any](t *Task, table *hashtable.Table[A], keys *batch.Vector) error {
+// awaitReserve waits until a table has room for keys. The next call of Reserve returns true.
+func awaitReserve[A any](t *Task, table *hashtable.Table[A], keys *batch.Vector) error {
 	if err := t.await(table.Missing(keys)); err != nil {
 		return err
 	}

@@ -65,7 +65,7 @@ func TooManyFailed(failed []FailedRecord, most int) error {
 	for i := range failed[:min(len(failed), shownFailed)] {
 		first = append(first, failed[i].Failure)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may set %d aside (--max-failed-records); the first are\n%w", most, errors.Join(first...)))
+	return fault.WithClass(fault.User, fmt.Errorf("too many records fail: the job may set %d aside (--max-failed-records)\n%w", most, errors.Join(first...)))
 }
 
 // Quarantine adds an unreadable record to the quarantine. It returns false if the job does not allow that. See engine.Task.Reject.

@@ -41,7 +41,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 		c.jobs[j.state.ID] = sent
 		c.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: jobOrder(j.state)}})
 	}
-	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.Omit(s.Task.Stage, s.Task.Index))}
+	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
 		p := l.producersOf(j, s.Task.Stage)
 		if p.bytes > maxProducersBytes || p.count > api.MaxProducers {

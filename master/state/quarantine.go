@@ -26,9 +26,9 @@ const (
 	maxFailedText = 500
 )
 
-// Omit returns the records that attempts of a task leave out. Records that a later pass over the same root has
+// QuarantinedRecords returns the records that attempts of a task leave out. Records that a later pass over the same root has
 // quarantined are not among them until rerunEarlierPasses runs, because that pass has read what this stage wrote with them.
-func (j *Job) Omit(stage, task int) (records []plan.RecordID) {
+func (j *Job) QuarantinedRecords(stage, task int) (records []plan.RecordID) {
 	s := j.Stages[stage]
 	if s.Sampled { // bounds are made from the sample, so it must be the same each time
 		return nil
@@ -102,7 +102,7 @@ func (j *Job) quarantine(c *Commit) *Job {
 		return &after
 	}
 	line, _, _ := strings.Cut(kept.First, "\n")
-	return after.note(c.At, "the first record was set aside: "+line)
+	return after.note(c.At, "the first record was set aside: "+line) // replicated state, so it can't be reworded
 }
 
 // tooManyFailed returns the error of the job. Like the texts of events, it is replicated state, so all versions must word it alike.

@@ -234,7 +234,7 @@ func (s *script) show(t *testing.T, d *datadriven.TestData) string {
 				t.Fatal(err)
 			}
 		}
-		for _, id := range j.Omit(at[0], at[1]) {
+		for _, id := range j.QuarantinedRecords(at[0], at[1]) {
 			fmt.Fprintln(&b, strings.TrimRight(string(id[:]), "\x00"))
 		}
 	case "parts":

@@ -12,7 +12,7 @@ func (t *Table[A]) begin(hash uint64) uint64 { return t.rank(hash) >> (t.shift &
 
 func (t *Table[A]) rank(hash uint64) uint64 { return hash * t.factor }
 
-// Locate finds the slot of each key and adds the keys that are missing. The caller has made Room for them. at[i] is the place
+// Locate finds the slot of each key and adds the keys that are missing. The caller has called Reserve for them. at[i] is the place
 // of keys.Words[i] and is valid until the next Locate. fresh[i] tells that the key was added, with a zero accumulator.
 func (t *Table[A]) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	words := keys.Words
@@ -66,7 +66,7 @@ func (t *Table[A]) Find(keys *batch.Vector, at []uint32, found []bool) {
 
 func (t *Table[A]) mustFit(words []batch.Words) {
 	if !t.fits(len(words)) {
-		panic("hashtable: there is no room for the keys; call Room first")
+		panic("hashtable: there is no room for the keys; call Reserve first")
 	}
 }
 

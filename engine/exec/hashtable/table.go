@@ -37,7 +37,7 @@ type Table[A any] struct {
 	long   longKeys
 	share  *budget.Share // nil if the owner has taken the memory
 	taken  int64         // from share
-	ready  bool          // Grow has made room for the next call of Room
+	ready  bool          // Grow has made room for the next call of Reserve
 }
 
 // slot is empty if hi is zero, which it is for no key. The other values of lo and hi are those of batch.Words, but for the
@@ -149,12 +149,12 @@ func (t *Table[A]) SlotBytes() uintptr { return unsafe.Sizeof(slot[A]{}) }
 func (t *Table[A]) Bytes() int64 { return t.taken }
 
 // Hold adds bytes that accumulators point to. They exist already, so the share cannot refuse them. If they overdraw it, it
-// refuses the next Room. Clear and Release give them back.
+// refuses the next Reserve. Clear and Release give them back.
 func (t *Table[A]) Hold(bytes int64) { t.must(bytes) }
 
-// Room makes room for keys, all of which may be new. It returns false and changes nothing if the share does not grant the
+// Reserve makes room for keys, all of which may be new. It returns false and changes nothing if the share does not grant the
 // memory, or is overdrawn and the table holds something that it could release.
-func (t *Table[A]) Room(keys *batch.Vector) bool {
+func (t *Table[A]) Reserve(keys *batch.Vector) bool {
 	switch {
 	case t.ready:
 		t.ready = false
@@ -175,7 +175,7 @@ func (t *Table[A]) Room(keys *batch.Vector) bool {
 	return true
 }
 
-// Missing returns how many bytes the share has to grant before Room returns true.
+// Missing returns how many bytes the share has to grant before Reserve returns true.
 func (t *Table[A]) Missing(keys *batch.Vector) int64 {
 	if n := t.slotsWith(len(keys.Words)); n > len(t.slots) {
 		return keys.LongBytes + t.slotBytes(n)
@@ -184,10 +184,10 @@ func (t *Table[A]) Missing(keys *batch.Vector) int64 {
 }
 
 // Grow makes room for keys after the caller has taken the bytes of Missing from the share, which now belong to the table. The
-// next call of Room returns true.
+// next call of Reserve returns true.
 func (t *Table[A]) Grow(keys *batch.Vector) {
 	t.taken += t.Missing(keys)
-	t.give(keys.LongBytes) // as in Room
+	t.give(keys.LongBytes) // as in Reserve
 	if n := t.slotsWith(len(keys.Words)); n > len(t.slots) {
 		t.rehash(n)
 	}

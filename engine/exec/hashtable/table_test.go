@@ -52,7 +52,7 @@ func newShare(t *testing.T, bytes int64) *budget.Share {
 func (c *counter) add(keys []string) {
 	for some := range slices.Chunk(keys, vectorKeys) {
 		c.keyer.Normalise(&c.vector, &some[0], unsafe.Sizeof(some[0]), len(some))
-		c.table.Room(&c.vector)
+		c.table.Reserve(&c.vector)
 		c.table.Locate(&c.vector, c.at, c.fresh)
 		for i := range some {
 			*c.table.Acc(c.at[i])++
@@ -150,7 +150,7 @@ func TestRoom(t *testing.T) {
 	c.add(keys[:3*vectorKeys])
 	refused := keys[3*vectorKeys:]
 	c.keyer.Normalise(&c.vector, &refused[0], unsafe.Sizeof(refused[0]), len(refused))
-	if before := share.Used(); c.table.Room(&c.vector) || share.Used() != before {
+	if before := share.Used(); c.table.Reserve(&c.vector) || share.Used() != before {
 		t.Fatalf("a full table has room, or took memory: %d bytes, before that %d", share.Used(), before)
 	}
 	share.Must(c.table.Missing(&c.vector))
