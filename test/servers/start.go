@@ -3,6 +3,7 @@ package servers
 import (
 	"net"
 	"os/exec"
+	"runtime"
 	"strings"
 	"syscall"
 	"testing"
@@ -18,14 +19,18 @@ func start(t testing.TB, server *exec.Cmd, address string) {
 	var output strings.Builder
 	server.Stdout, server.Stderr = &output, &output
 	server.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
-	if err := server.Start(); err != nil {
+	started, exited := make(chan error), make(chan struct{})
+	go func() {
+		defer close(exited)
+		// The kernel sends Pdeathsig when the thread that started the server ends, and tests that enter namespaces end threads.
+		runtime.LockOSThread()
+		defer runtime.UnlockOSThread()
+		started <- server.Start()
+		server.Wait() //nolint:errcheck // it is killed in the end
+	}()
+	if err := <-started; err != nil {
 		t.Fatal(err)
 	}
-	exited := make(chan struct{})
-	go func() {
-		server.Wait() //nolint:errcheck // it is killed in the end
-		close(exited)
-	}()
 	stop := func() {
 		server.Process.Kill() //nolint:errcheck // it may have exited
 		<-exited
