@@ -107,7 +107,7 @@ func (j *job) status() report.Job {
 
 // abandon has a job that went wrong not disturb the next one.
 func (j *job) abandon() {
-	err := errors.Join(j.Disarm(), j.Up())
+	err := j.Up()
 	if j.id != "" {
 		_, cancelErr := j.Execute("job", "cancel", j.id)
 		err = errors.Join(err, cancelErr)

@@ -106,6 +106,7 @@ func (f *field) run(t *testing.T, s storm, seed uint64, g *figures) {
 				j.abandon()
 			}
 		})
+		harness.Must(t, j.Disarm())
 		began := time.Now()
 		s.strike(j)
 		j.finish()

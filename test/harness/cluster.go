@@ -228,7 +228,8 @@ func (c *Cluster) Arm(t *testing.T, p failpoint.Point, o failpoint.Order) (fired
 	}
 }
 
-// Disarm withdraws orders that were not carried out.
+// Disarm removes all orders, also those that were carried out. A process locks the file of an order whenever it passes the point, so if a
+// test stops it with a signal just then, all other processes wait there.
 func (c *Cluster) Disarm() error {
 	orders, err := filepath.Glob(filepath.Join(c.failpoints(), "*.*"))
 	for _, path := range orders {
