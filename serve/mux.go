@@ -11,7 +11,6 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sys/unix"
 
-	"fletch/internal/backoff"
 	"fletch/internal/trust"
 )
 
@@ -102,7 +101,10 @@ func (m *Mux) accept(ctx context.Context, g *errgroup.Group) error {
 			return nil //nolint:nilerr // ctx has ended, which closed the listener
 		case isTransient(err):
 			<-peeking
-			backoff.Sleep(ctx, acceptPause) //nolint:errcheck // the next Accept fails if ctx has ended
+			select {
+			case <-time.After(acceptPause):
+			case <-ctx.Done():
+			}
 		default:
 			return fmt.Errorf("accept connections: %w", err)
 		}
