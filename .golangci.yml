@@ -92,7 +92,7 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/exec]
+          allow: [fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/exec]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         engine:
@@ -194,7 +194,7 @@ linters:
         api:
           list-mode: lax
           files: ["${config-path}/api/**", "!$test"]
-          allow: [fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/api]
+          allow: [fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api]
           deny:
             - { pkg: fletch, desc: "messages mirror plans, reports and failures; who sends them is above" }
         serve:
@@ -206,7 +206,7 @@ linters:
         report:
           list-mode: lax
           files: ["${config-path}/report/**", "!$test"]
-          allow: [fletch/internal/units, fletch/internal/terminal, fletch/fault, fletch/engine/plan, fletch/report]
+          allow: [fletch/internal/units, fletch/internal/terminal, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report]
           deny:
             - { pkg: fletch, desc: "a report is made from facts, not by what runs the job" }
         client:

@@ -162,6 +162,8 @@ func mend(v any) {
 	switch v := v.(type) {
 	case *plan.Stage:
 		v.OutputPartitions = slices.Repeat(v.OutputPartitions[:1], len(v.Outputs))
+	case *report.Job:
+		v.Warnings = slices.Compact(slices.Sorted(slices.Values(v.Warnings)))
 	case *plan.Task:
 		v.Hi += v.Lo
 	case *plan.FileRange:

@@ -3,6 +3,7 @@ package api
 import (
 	"time"
 
+	"fletch/internal/warning"
 	"fletch/report"
 )
 
@@ -13,7 +14,7 @@ func JobOf(j *report.Job) *Job {
 		Id:              j.ID,
 		Name:            Text(j.Name),
 		State:           string(j.State),
-		Counters:        countersOf(j.Counters),
+		Counters:        countersOf(warning.Join(j.Counters, j.Warnings)),
 		Error:           Text(j.Error),
 		Seconds:         j.Seconds,
 		CpuSeconds:      j.CPUSeconds,
@@ -50,7 +51,6 @@ func (m *Job) Report() (*report.Job, error) {
 		ID:              m.GetId(),
 		Name:            m.GetName(),
 		State:           c.state(m.GetState()),
-		Counters:        c.counters(m.GetCounters()),
 		Error:           m.GetError(),
 		Seconds:         c.seconds(m.GetSeconds()),
 		CPUSeconds:      c.seconds(m.GetCpuSeconds()),
@@ -70,6 +70,8 @@ func (m *Job) Report() (*report.Job, error) {
 	for _, s := range m.GetStages() {
 		j.Stages = append(j.Stages, c.jobStage(s))
 	}
+	*j = j.WithCounters(m.GetCounters()) // a master before 1.8 sends the warnings as its tasks reported them
+	j.Counters = c.counters(j.Counters)
 	for _, o := range m.GetOutputs() {
 		j.Outputs = append(j.Outputs, report.Output{
 			Path:  o.GetPath(),

@@ -26,6 +26,27 @@ func (t *Task) Context() context.Context { return t.task.Context }
 // limited: the attempt fails if there are more than a thousand names, or if a name is longer than 256 bytes.
 func (t *Task) Add(counter string, n int64) { t.task.Count(counter, n) }
 
+// Warn adds a warning to the job's summary, which shows it even if the job runs quietly. Equal texts are shown once, and only those of
+// attempts whose results were used. A text is cut off after 1000 bytes. An attempt keeps 10 texts of each operator and a job shows 20, so a
+// text should describe a kind of record, not a single one. Warn may be called from any goroutine.
+func (t *Task) Warn(text string) {
+	if !t.task.Sampled {
+		t.task.Warnings.Add(t.op.ID, text)
+	}
+}
+
+// WarnIfAll is Warn for what is worth a warning only if it holds for the whole input, of which a task sees a part. The warning is shown if
+// every task of the operator calls WarnIfAll with the same topic. It consists of the operator's name and the most common text. A task that
+// can't tell, for example because it has no records, passes an empty text. An attempt keeps 256 topics.
+func (t *Task) WarnIfAll(topic, text string) {
+	if text != "" {
+		text = t.op.String() + ": " + text
+	}
+	if !t.task.Sampled {
+		t.task.Warnings.Vote(t.op.ID, topic, text)
+	}
+}
+
 // Logger logs for the attempt and adds the operator's name.
 func (t *Task) Logger() *slog.Logger { return t.task.Log.With("operator", t.op.String()) }
 

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -15,17 +16,18 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/batch/frame"
 	"fletch/engine/plan"
+	"fletch/internal/terminal"
 	"fletch/storage"
 )
 
 // Collect computes a dataset in this process, with the default configuration. It returns the records in the order of
 // their parts. The sinks of the dataset's job are not written. It is meant for tests, and for programs whose results
-// fit into memory.
+// fit into memory. The warnings of its tasks go to slog's default logger.
 func Collect[T any](ctx context.Context, in engine.Dataset[T]) ([]T, error) {
 	return CollectWith(ctx, in, Config{})
 }
 
-// CollectWith is Collect with a configuration.
+// CollectWith is Collect with a configuration. Warnings go to config.Log if that is set.
 func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config) ([]T, error) {
 	codec, err := batch.CodecOf[T]()
 	path := "mem:collect-" + rand.Text()
@@ -38,8 +40,12 @@ func CollectWith[T any](ctx context.Context, in engine.Dataset[T], config Config
 	if err := cmp.Or(job.Err(), err); err != nil { // the job's error names the operator
 		return nil, err
 	}
-	if _, err := Run(ctx, job, config); err != nil {
+	done, err := Run(ctx, job, config)
+	if err != nil {
 		return nil, err
+	}
+	for _, text := range done.Warnings {
+		cmp.Or(config.Log, slog.Default()).Warn(terminal.Line(text))
 	}
 	parts, ok := storage.MemParts(path)
 	if !ok {

@@ -49,7 +49,7 @@ type Config struct {
 	// JSON prints the result as JSON on standard output. What the job itself prints there goes to standard error. Only
 	// Main uses it.
 	JSON bool
-	// Quiet prints no progress and no summary. Only Main uses it.
+	// Quiet prints no progress and no summary, but warnings. Only Main uses it.
 	Quiet bool
 	// Log receives what the engine and user code log. Default: nothing is logged. Main logs to standard error.
 	Log *slog.Logger

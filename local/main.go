@@ -163,11 +163,13 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	if err != nil && out.State == "" { // it did not start
 		out.Name, out.State, out.Error = job.Name(), report.Failed, err.Error()
 	}
+	if err == nil && !config.Quiet && !config.JSON {
+		report.Summary(os.Stderr, out)
+	} else {
+		report.Warnings(os.Stderr, out)
+	}
 	if config.JSON {
 		return errors.Join(err, report.JSON(result, out))
-	}
-	if err == nil && !config.Quiet {
-		report.Summary(os.Stderr, out)
 	}
 	return err
 }

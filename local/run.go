@@ -31,7 +31,8 @@ const maxBlockBytes = 32 << 20
 
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If the disk fails while several outputs are published, the earlier ones
-// stay. When ctx ends, the job is cancelled, and the error wraps the cause.
+// stay. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's tasks,
+// which the caller should show.
 func Run(ctx context.Context, job *engine.Job, config Config) (report.Job, error) {
 	return run(ctx, job, config, nil)
 }

@@ -275,7 +275,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 		Running []attemptResponse `json:"running"`
 	}{jobResponseOf(known, attempts, waits), []attemptResponse{}}
 	if !known.Status.Ended() {
-		out.Counters = known.Counters()
+		out.Job = out.WithCounters(known.Counters())
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {
 		start := max(a.Ordered.Sub(known.Submitted).Microseconds(), 0)

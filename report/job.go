@@ -13,6 +13,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/terminal"
+	"fletch/internal/warning"
 )
 
 // State is the lifecycle state of a job.
@@ -35,6 +36,7 @@ type Job struct {
 	Stages          []Stage          `json:"stages"`
 	Outputs         []Output         `json:"outputs"`
 	Counters        map[string]int64 `json:"counters"`             // the user's counters
+	Warnings        []string         `json:"warnings,omitempty"`   // of the job's tasks
 	FailedRecords   int64            `json:"failed_records"`       // records that were quarantined
 	Quarantine      string           `json:"quarantine,omitempty"` // the file with these records
 	Error           string           `json:"error,omitempty"`
@@ -77,6 +79,19 @@ type Output struct {
 	Parts int    `json:"parts"`
 	Rows  int64  `json:"rows"`
 	Bytes int64  `json:"bytes"`
+}
+
+// WithCounters returns the job with the counters and the warnings that are in the sums of its tasks' counters. Stages must be set.
+func (j Job) WithCounters(sums map[string]int64) Job {
+	j.Counters, j.Warnings = warning.Split(sums, func(stage int) int {
+		for i := range j.Stages {
+			if j.Stages[i].ID == stage {
+				return j.Stages[i].Tasks
+			}
+		}
+		return 0
+	})
+	return j
 }
 
 // WithLists returns the job with its nil lists replaced by empty ones, so that JSON never shows them as null.

@@ -22,8 +22,8 @@ const (
 // minWait is how long the attempts of a stage must have waited for spilled data before the summary shows it.
 const minWait = 100 * time.Millisecond
 
-// Summary writes the result of a job: a table of its stages, a line about the whole job, the user's counters, and the
-// outputs.
+// Summary writes the result of a job: a table of its stages, a line about the whole job, the user's counters, the
+// outputs, and the warnings.
 func Summary(w io.Writer, j Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
 	if len(j.Stages) > 0 {
@@ -59,6 +59,17 @@ func Summary(w io.Writer, j Job) {
 	if len(j.Outputs) > 0 {
 		fmt.Fprint(w, "\noutputs\n")
 		writeTable(w, "  ", outputTable(j.Outputs))
+	}
+	if len(j.Warnings) > 0 {
+		fmt.Fprint(w, "\n")
+		Warnings(w, j)
+	}
+}
+
+// Warnings writes the warnings of a job. Commands call it when they print no summary.
+func Warnings(w io.Writer, j Job) {
+	for _, text := range j.Warnings {
+		fmt.Fprintf(w, "warning: %s\n", terminal.Line(text))
 	}
 }
 

@@ -85,6 +85,8 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 		return exitCode(local.ExitFailed)
 	case !v.json && !v.quiet:
 		report.Summary(c.App.ErrWriter, j.Job)
+	default:
+		report.Warnings(c.App.ErrWriter, j.Job)
 	}
 	return nil
 }

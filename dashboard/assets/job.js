@@ -64,6 +64,7 @@ export class JobView {
       (this.partial || begin?.partial) && h('p', { class: 'notice' }, 'Some of what happened is missing here: this master was away, or the journal is full.'),
       !begin && this.stagesOf(job),
       job?.waits && h('p', { class: 'notice' }, `Waiting: ${job.waits}`),
+      job?.warnings?.length > 0 && h('section', { 'aria-label': 'warnings' }, job.warnings.map((text) => h('p', { class: 'notice' }, `Warning: ${text}`))),
       job?.error && h('section', { class: 'failure', 'aria-label': 'error' }, h('h2', null, state === 'cancelled' ? 'Why it was cancelled' : 'Why it failed'), h('pre', null, job.error)),
       begin && this.renderAdvice(state),
       this.summary(job),

@@ -10,6 +10,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
+	"fletch/internal/warning"
 )
 
 // Task is one attempt, as its operators see it. The attempt fills in the exported fields. It then calls Program.Run, once per
@@ -62,6 +63,8 @@ type Task struct {
 	// Check makes the run look for functions that change what others read, or return something else when they are called again.
 	// Such a run takes many times as long.
 	Check bool
+	// Warnings collects what operators want the job's summary to say.
+	Warnings warning.Set
 
 	program Program // of the last call of Run or Guard
 	failure error   // of the last call of Run or Guard

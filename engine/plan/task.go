@@ -16,7 +16,7 @@ type Task struct {
 type Result struct {
 	Shuffles []ShuffleOutput  `json:"shuffles,omitempty"`
 	Parts    []Part           `json:"parts,omitempty"`
-	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, and the traffic with object stores
+	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, the traffic with object stores, and warnings
 	Metrics  Metrics          `json:"metrics"`
 	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
 	Quarantine *Quarantine `json:"quarantine,omitempty"`

@@ -108,7 +108,7 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 	if c.After.Status.Ended() {
 		end := End{Event: "end", At: w.at(c.After.Finished), Job: w.Describe(c.After, c.After.Finished).WithLists()}
 		if c.After.Status != state.Succeeded && c.Before != nil {
-			end.Counters = c.Before.Counters()
+			end.Counters = end.Job.WithCounters(c.Before.Counters()).Counters
 		}
 		dst = line(dst, end)
 	}

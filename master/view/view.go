@@ -40,7 +40,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	if j.Status == state.Succeeded {
-		out.Counters = j.Counters()
+		out = out.WithCounters(j.Counters())
 		out.Outputs = outputs(j)
 		if out.FailedRecords > 0 && len(out.Outputs) > 0 {
 			out.Quarantine = storage.QuarantineOf(out.Outputs[0].Path)

@@ -40,7 +40,7 @@ func manyJobs(t *testing.T) (address string) {
 			{"id":"w1","state":"ready","build":"a","slots":2,"running":1},{"id":"w2","state":"aside","build":"b","slots":2,"running":0,"reason":"its <b>disk</b> is full"}]}`)
 	})
 	mux.HandleFunc("/api/v1/jobs/old", func(w http.ResponseWriter, _ *http.Request) {
-		fmt.Fprint(w, `{"id":"old","name":"old","state":"succeeded","submitted":"2020-12-24T12:00:00Z","seconds":1,"running":[],
+		fmt.Fprint(w, `{"id":"old","name":"old","state":"succeeded","submitted":"2020-12-24T12:00:00Z","seconds":1,"running":[],"warnings":["no <b>field</b>"],
 			"stages":[{"id":0,"name":"Read → Write","tasks":2,"completed":2,"seconds":1,"metrics":{"rows_in":5,"rows_out":5,"shuffle_bytes":9000000,"spilled_bytes":7000000}}]}`)
 	})
 	s := httptest.NewServer(mux)
@@ -70,7 +70,7 @@ func TestTroubledCluster(t *testing.T) {
 // TestSummary shows a job whose journal was removed, and claims nothing that only the journal could tell.
 func TestSummary(t *testing.T) {
 	b := open(t, manyJobs(t)+"/#/jobs/old")
-	b.sees("Only the summary is left", `Read → Write\s+2 of 2`, `shuffled\s+9.0 MB\s+spilled\s+7.0 MB`)
+	b.sees("Only the summary is left", "Warning: no <b>field</b>", `Read → Write\s+2 of 2`, `shuffled\s+9.0 MB\s+spilled\s+7.0 MB`)
 	b.holds("!/Nothing stands out|logged nothing/.test(document.body.innerText)")
 }
 

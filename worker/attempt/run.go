@@ -223,6 +223,7 @@ func (r *run) commit() (plan.Result, error) {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory
 	}
 	result.Counters = addCounters(result.Counters, storage.Bill())
+	result.Counters = addCounters(result.Counters, r.task.Warnings.Counters(r.stage.ID))
 	return result, nil
 }
 

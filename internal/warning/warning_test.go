@@ -1,0 +1,95 @@
+package warning
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"testing"
+	"unicode/utf8"
+)
+
+// summed returns the warnings of a job whose stage 3 has the given tasks.
+func summed(t *testing.T, tasks ...func(s *Set)) []string {
+	t.Helper()
+	own := map[string]int64{"warning: rows": 7, "fletch.warnings: x": 1, "fletch.warning": 2}
+	sums := maps.Clone(own)
+	for _, task := range tasks {
+		var s Set
+		task(&s)
+		for name, n := range s.Counters(3) {
+			sums[name] += n
+		}
+	}
+	counters, warnings := Split(sums, func(stage int) int { return map[int]int{3: len(tasks)}[stage] })
+	if !maps.Equal(counters, own) {
+		t.Errorf("the counters are %v", counters)
+	}
+	if c, w := Split(Join(counters, warnings), nil); !maps.Equal(c, own) || !slices.Equal(w, warnings) {
+		t.Errorf("%q arrive as %q, with %v", warnings, w, c)
+	}
+	return warnings
+}
+
+func TestSplit(t *testing.T) {
+	type tasks = []func(*Set)
+	warn := func(texts ...string) func(*Set) {
+		return func(s *Set) {
+			for _, text := range texts {
+				s.Add(0, text)
+			}
+		}
+	}
+	vote := func(node int, topic string, texts ...string) func(*Set) {
+		return func(s *Set) {
+			for _, text := range texts {
+				s.Vote(node, topic, text)
+			}
+		}
+	}
+	for name, c := range map[string]struct {
+		tasks tasks
+		want  []string
+	}{
+		"none":                 {tasks{warn(), warn("")}, nil},
+		"the most common":      {tasks{warn("a", "a", "a", "b: c"), warn("b: c")}, []string{"b: c", "a"}},
+		"all vote":             {tasks{vote(0, "x", "a"), vote(0, "x", "b"), vote(0, "x", "b")}, []string{"b"}},
+		"a tie":                {tasks{vote(0, "x", "b"), vote(0, "x", "a")}, []string{"a"}},
+		"one does not vote":    {tasks{vote(0, "x", "a"), warn()}, nil},
+		"one votes twice":      {tasks{vote(0, "x", "a", "b"), warn()}, nil},
+		"other topics":         {tasks{vote(0, "x", "a"), vote(0, "y", "a")}, nil},
+		"other operators":      {tasks{vote(0, "x", "a"), vote(1, "x", "a")}, nil},
+		"most can't tell":      {tasks{vote(0, "x", ""), vote(0, "x", ""), vote(0, "x", "", "a", "")}, []string{"a"}},
+		"none can tell":        {tasks{vote(0, "x", ""), vote(0, "x", "")}, nil},
+		"bytes that aren't ok": {tasks{warn("a\xff", "a\xfe")}, []string{"a\uFFFD"}},
+	} {
+		if got := summed(t, c.tasks...); !slices.Equal(got, c.want) {
+			t.Errorf("%s: got %q, want %q", name, got, c.want)
+		}
+	}
+}
+
+func TestLimits(t *testing.T) {
+	flood := func(from, nodes int) func(*Set) {
+		return func(s *Set) {
+			for i := range 5000 {
+				s.Add(i%nodes, fmt.Sprint(from+i, strings.Repeat("é", 2000)))
+				s.Vote(0, fmt.Sprint(from+i), "")
+			}
+			s.Add(nodes, "of another operator")
+			if n := len(s.Counters(0)); n > maxOfTask+1+maxTopics {
+				t.Errorf("an attempt reports %d counters", n)
+			}
+		}
+	}
+	one := summed(t, flood(0, 1))
+	if len(one) != maxOfNode+2 || !slices.Equal(one[maxOfNode:], []string{"of another operator", leftOut}) {
+		t.Errorf("one task: %.20q", one)
+	}
+	if text := one[0]; len(text) > maxBytes || !utf8.ValidString(text) || !strings.HasSuffix(text, "é...") {
+		t.Errorf("a long text became %q", text)
+	}
+	if many := summed(t, flood(0, 500), flood(10_000, 500)); len(many) != maxOfJob+1 || many[maxOfJob] != leftOut {
+		t.Errorf("two tasks: %.20q", many)
+	}
+}
