@@ -42,7 +42,7 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 				return nil, err
 			}
 			return newReader(codec.Schema(), split, &settings{
-				ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject,
+				ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
 	})

@@ -19,6 +19,7 @@ type settings struct {
 	memory input.Memory
 	start  input.Start[result]
 	reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	warn   func(topic, text string) // see engine.Task.WarnIfAll; nil: nothing is reported
 }
 
 // reader returns the records of a split, one batch for each of the files'. It reads the next one while the task works on the
@@ -27,6 +28,7 @@ type reader struct {
 	*settings
 	schema *arrow.Schema // of the records
 	sample *sampler
+	names  *names
 
 	files       []plan.FileRange // not yet begun
 	file        *file            // with a read in progress; nil before the first file and after the last
@@ -40,7 +42,7 @@ type reader struct {
 }
 
 func newReader(schema *arrow.Schema, split plan.Split, s *settings) *reader {
-	return &reader{settings: s, schema: schema, sample: newSampler(split), files: split.Files}
+	return &reader{settings: s, schema: schema, sample: newSampler(split), names: newNames(schema), files: split.Files}
 }
 
 // Next returns the records of one batch.
@@ -61,6 +63,7 @@ func (r *reader) next() error {
 	for {
 		if r.file == nil {
 			if len(r.files) == 0 {
+				r.names.report(r.warn)
 				return io.EOF
 			}
 			r.file = &file{ctx: r.ctx, in: r.files[0], schema: r.schema, sample: r.sample}
@@ -83,12 +86,13 @@ func (r *reader) next() error {
 		if found.rec == nil {
 			f := r.file
 			r.file = nil
+			r.names.add(f)
 			if err := f.close(); err != nil {
 				return err
 			}
 			continue
 		}
-		r.last, r.in = found, r.file.in
+		r.last, r.in, r.names.records = found, r.file.in, true
 		r.readAhead()
 		return nil
 	}
