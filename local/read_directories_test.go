@@ -211,7 +211,7 @@ func TestFileBeforeDirectory(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err = local.Collect(t.Context(), csvio.Read[other](engine.NewJob("read"), dir))
-	faulttest.Want(t, err, fault.User, "the directory Year=unknown does not fit the field", "Optional")
+	faulttest.Want(t, err, fault.User, "the directory Year=unknown does not fit the field", "such as a string")
 }
 
 // TestDirectoryInOtherCase reads directories whose names differ from the fields' in upper and lower case only, as columns of files may. A

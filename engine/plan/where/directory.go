@@ -10,15 +10,19 @@ import (
 // NullDirectory is the value in a directory name that stands for null or an empty string.
 const NullDirectory = "__HIVE_DEFAULT_PARTITION__"
 
+// MayBeNull reports whether a value in a directory name stands for null in a column that is not text. DuckDB has written NULL, and Iceberg
+// writes null. In a column of text it stands for itself, because it may be real data.
+func MayBeNull(value string) bool { return value == "" || strings.EqualFold(value, "NULL") }
+
 // Directory parses a Hive-style partition directory name, such as country=DE, into its column and value.
 func Directory(name string) (column, value string, ok bool) {
 	column, value, ok = strings.Cut(name, "=")
-	return unescaped(column), unescaped(value), ok && column != ""
+	return Unescape(column), Unescape(value), ok && column != ""
 }
 
-// unescaped replaces % and two hexadecimal digits by the byte that they stand for. Other percent signs stay. Package net/url would do, but
+// Unescape replaces % and two hexadecimal digits by the byte that they stand for. Other percent signs stay. Package net/url would do, but
 // every job would contain it.
-func unescaped(s string) string {
+func Unescape(s string) string {
 	var out []byte
 	for i := 0; i < len(s); i++ {
 		c := s[i]
@@ -32,10 +36,12 @@ func unescaped(s string) string {
 	return string(out)
 }
 
-// Excludes reports whether no record below a directory of that name can match all conditions.
+// Excludes reports whether no record below a directory of that name can match all conditions, whatever the column's type is.
 func Excludes(conditions []Condition, directory string) bool {
 	column, text, ok := Directory(directory)
-	return ok && slices.ContainsFunc(conditions, func(c Condition) bool { return strings.EqualFold(c.Column, column) && !c.matchText(text) })
+	return ok && slices.ContainsFunc(conditions, func(c Condition) bool {
+		return strings.EqualFold(c.Column, column) && !c.MatchText(text) && (!MayBeNull(text) || !c.Match(Value{}))
+	})
 }
 
 // Below returns the conditions that the names of the directories above a file do not decide. It returns false if they exclude the file.
@@ -53,8 +59,8 @@ func Below(conditions []Condition, path string) (rest []Condition, ok bool) {
 	return rest, true
 }
 
-// matchText is Match for a value in the name of a directory. It is read as the kind of value with which it is compared.
-func (c *Condition) matchText(text string) bool {
+// MatchText is Match for a value in the name of a directory. It is read as the kind of value with which it is compared.
+func (c *Condition) MatchText(text string) bool {
 	if text == NullDirectory { // either way, no record is lost
 		isText := !slices.ContainsFunc(c.Values, func(v Value) bool { return v.Kind != Text })
 		return c.Match(Value{}) || isText && c.Match(Value{Kind: Text})

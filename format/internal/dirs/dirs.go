@@ -66,10 +66,21 @@ func JSON(path string, f arrow.Field) []byte {
 		}
 		return []byte("null")
 	}
+	if where.MayBeNull(value) && !isText(f) {
+		return []byte("null")
+	}
 	if arrow.IsInteger(f.Type.ID()) && len(value) > 1 {
 		value = cmp.Or(strings.TrimLeft(value, "0"), "0") // month=01
 	}
 	return quoted(value)
+}
+
+// isText reports whether a field holds strings or bytes.
+func isText(f arrow.Field) bool {
+	if inner, ok := jsontext.Boxed(f); ok {
+		return isText(inner)
+	}
+	return arrow.IsBaseBinary(f.Type.ID())
 }
 
 // New returns the column that the directories of a file give a field, or nil if they don't name it.
@@ -81,8 +92,10 @@ func New(path string, f arrow.Field) (*Column, error) {
 	c.parser = jsontext.NewParser(f)
 	if err := c.grow(1); err != nil {
 		value, _ := valueOf(path, f.Name)
-		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the directory %s=%s does not fit the field: %w: use another type, such as a string, or an Optional if there may be no value",
-			path, f.Name, value, err))
+		if string(c.text) != "null" { // else the error advises an Optional
+			err = fmt.Errorf("%w: use another type, such as a string", err)
+		}
+		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the directory %s=%s does not fit the field: %w", path, f.Name, value, err))
 	}
 	return c, nil
 }

@@ -1,7 +1,9 @@
 package dirs
 
 import (
+	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -51,6 +53,34 @@ func TestForNothing(t *testing.T) {
 	for _, path := range []string{"month=1/x", "in/x", "country=DE", ""} {
 		if g, err := For(path, records, has("Month", "page")); g != nil || err != nil {
 			t.Errorf("%s: %v, %v", path, g, err)
+		}
+	}
+}
+
+// TestNullWords reads NULL as a null, except into a string.
+func TestNullWords(t *testing.T) {
+	number, text := arrow.PrimitiveTypes.Int64, arrow.BinaryTypes.String
+	for _, test := range []struct {
+		value    string
+		as       arrow.DataType
+		optional bool
+		want     string // the column, or a part of the error
+	}{
+		{"NULL", number, true, "[(null)]"},
+		{"null", arrow.FixedWidthTypes.Boolean, true, "[(null)]"},
+		{"", arrow.PrimitiveTypes.Float64, true, "[(null)]"},
+		{"NULL", text, true, `["NULL"]`},
+		{"NULL", text, false, `["NULL"]`},
+		{"NULL", number, false, "make it an Optional"},
+		{"none", number, true, "use another type"},
+	} {
+		c, err := New("p="+test.value+"/x", arrow.Field{Name: "p", Type: test.as, Nullable: test.optional})
+		got := fmt.Sprint(err)
+		if err == nil {
+			got = array.MakeFromData(c.Rows(1)).String()
+		}
+		if !strings.Contains(got, test.want) || test.optional && strings.Contains(got, "Optional") {
+			t.Errorf("%+v: %s", test, got)
 		}
 	}
 }
