@@ -45,6 +45,11 @@ type listing struct {
 	files   []file
 	left    int    // the number of names that were left out: ignored ones, and those that are not regular files
 	example string // one of them
+
+	// On a disk, base is the directory in which the pattern begins, and glob is the rest. Both are empty for a single file.
+	base, glob string
+	// Elsewhere, metadata has the directories that the listing has seen and that may hold the metadata of a table.
+	metadata map[string]bool
 }
 
 func (l *listing) leaveOut(name string) {
@@ -53,11 +58,24 @@ func (l *listing) leaveOut(name string) {
 	}
 }
 
+// leaveOutAll leaves out the files at some indexes.
+func (l *listing) leaveOutAll(at func(i int) bool) {
+	kept := l.files[:0]
+	for i, f := range l.files {
+		if at(i) {
+			l.leaveOut(f.Name)
+		} else {
+			kept = append(kept, f)
+		}
+	}
+	l.files = kept
+}
+
 // List finds files by a path, a directory or a glob. A name that exists is never read as a glob. Below a directory, and
 // among the matches of a glob, List
 //
 //   - takes regular files, and follows symbolic links, except links to a directory that contains them;
-//   - leaves out sockets, pipes and devices;
+//   - leaves out sockets, pipes, devices, and empty files that stand for directories;
 //   - leaves out names that begin with a dot and files that tools leave next to data, such as _SUCCESS and _temporary,
 //     unless the pattern itself names them. So the output of one job can be the input of the next one.
 func (l local) List(ctx context.Context, pattern string) ([]Info, error) {
@@ -127,7 +145,7 @@ func realPath(path string) (string, error) {
 }
 
 func listDir(ctx context.Context, pattern, path string, conditions []where.Condition) (listing, error) {
-	w := walk{ctx: ctx, where: conditions, named: glob.New("")}
+	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, named: glob.New("")}
 	if err := w.begin(path); err != nil {
 		return listing{}, listError(err)
 	}
@@ -142,7 +160,7 @@ func listGlob(ctx context.Context, pattern, path string, conditions []where.Cond
 		return listing{}, permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
 	}
 	base, rest := doublestar.SplitPattern(path)
-	w := walk{ctx: ctx, where: conditions, named: glob.New(rest)}
+	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, named: glob.New(rest)}
 	if _, err := os.Stat(base); isMissing(err) {
 		return listing{}, permanentf("input %s: directory %s does not exist", pattern, base)
 	}
@@ -182,7 +200,10 @@ type walk struct {
 	ctx   context.Context
 	named *glob.Pattern
 	where []where.Condition
+	limit int // the walk ends with errEnough at this number of files; zero: never
 }
+
+var errEnough = errors.New("there are more files")
 
 // directory is a directory during the walk.
 type directory struct {
@@ -259,11 +280,14 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 		return w.dir(in, parents)
 	case mode.IsDir() || !wanted:
 		return nil
-	case !mode.IsRegular():
+	case !mode.IsRegular() || glob.IsMarker(e.Name(), info.Size()):
 		w.leaveOut(in.path)
 		return nil
 	}
 	w.files = append(w.files, localFile(in.path, info, in.target, in.linked))
+	if len(w.files) == w.limit {
+		return errEnough
+	}
 	return checkReadable(in.path)
 }
 

@@ -8,14 +8,13 @@ import (
 	"io"
 	"math"
 	"slices"
-	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/storage/content"
-	"fletch/storage/internal/glob"
+	"fletch/storage/internal/table"
 )
 
 // Splitting depends only on the total size. So the same input gives the same splits on every machine, and therefore the
@@ -39,7 +38,7 @@ func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]
 		if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || splits[n.ID] != nil {
 			continue
 		}
-		cut, found, err := findAs(ctx, n.Source)
+		cut, found, err := findAs(ctx, n.Source, n.Op)
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
@@ -58,16 +57,18 @@ func Splits(ctx context.Context, patterns []string) ([]plan.Split, error) {
 
 // Find lists what the patterns name and makes at least one split of it, in the order of the files' names. A file that
 // has several names, or that several patterns match, is read once. A large file is divided into equal ranges of bytes
-// if it is plain text. Small files are packed together. Split.Bytes is the estimated uncompressed size.
+// if it is plain text. Small files are packed together. Split.Bytes is the estimated uncompressed size. Files of a table, such as one
+// of Delta Lake, are an error unless its metadata proves that they hold its current rows.
 func Find(ctx context.Context, patterns []string) ([]plan.Split, plan.Found, error) {
-	return findAs(ctx, &plan.Input{Patterns: patterns})
+	return findAs(ctx, &plan.Input{Patterns: patterns}, "")
 }
 
-// findAs is Find for files of any kind. Their content matters only if they are text.
-func findAs(ctx context.Context, in *plan.Input) ([]plan.Split, plan.Found, error) {
+// findAs is Find for files of any kind. Their content matters only if they are text. op names the source.
+func findAs(ctx context.Context, in *plan.Input, op string) ([]plan.Split, plan.Found, error) {
 	var all listing
+	tables := &tables{in: in, op: op, checkers: map[string]*table.Checker{}}
 	for _, pattern := range in.Patterns {
-		found, err := list(ctx, pattern, in.Where)
+		found, err := list(ctx, pattern, in.Where, tables)
 		if err != nil {
 			return nil, plan.Found{}, err
 		}
@@ -91,7 +92,7 @@ func findAs(ctx context.Context, in *plan.Input) ([]plan.Split, plan.Found, erro
 	return splits, found, err
 }
 
-func list(ctx context.Context, pattern string, conditions []where.Condition) (listing, error) {
+func list(ctx context.Context, pattern string, conditions []where.Condition, tables *tables) (listing, error) {
 	if err := checkName("input", pattern); err != nil {
 		return listing{}, err
 	}
@@ -100,49 +101,19 @@ func list(ctx context.Context, pattern string, conditions []where.Condition) (li
 		return listing{}, err
 	}
 	if l, ok := p.(local); ok {
-		return l.list(ctx, pattern, conditions)
-	}
-	out, err := provided(ctx, p, pattern, conditions)
-	if err == nil && len(out.files) == 0 && !isEmptyOutput(ctx, p, manifestIn(pattern)) {
-		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(conditions))
-	}
-	return out, err
-}
-
-// provided lists the files of a provider other than the local one.
-func provided(ctx context.Context, p Provider, pattern string, conditions []where.Condition) (out listing, err error) {
-	excluded := func(name string) bool {
-		_, ok := where.Below(conditions, name)
-		return !ok
-	}
-	if v, ok := p.(Versioned); ok {
-		found, left, err := v.Find(ctx, pattern, excluded)
-		for _, f := range found {
-			if !excluded(f.Name) {
-				out.files = append(out.files, file{Info: f.Info, version: f.Version, whole: f.Whole})
-			}
-		}
-		for _, name := range left {
-			out.leaveOut(name)
+		out, err := l.list(ctx, pattern, conditions)
+		if err == nil && len(out.files) > 0 {
+			err = tables.checkDisk(ctx, pattern, &out)
 		}
 		return out, err
 	}
-	found, err := p.List(ctx, pattern)
-	base, rest := pattern, ""
-	if glob.Is(pattern) {
-		base, rest = glob.Split(pattern)
-	}
-	named := glob.New(rest)
-	for _, f := range found {
-		below := strings.Split(strings.TrimPrefix(strings.TrimPrefix(f.Name, base), "/"), "/")
-		last := len(below) - 1
-		switch {
-		case excluded(f.Name):
-		case f.Name != pattern && (slices.ContainsFunc(below[:last], named.IgnoresDir) || named.Ignores(below[last])):
-			out.leaveOut(f.Name)
-		default:
-			out.files = append(out.files, file{Info: f})
-		}
+	out, err := provided(ctx, p, pattern, conditions)
+	switch {
+	case err != nil:
+	case len(out.files) > 0:
+		err = tables.checkProvided(ctx, p, pattern, &out)
+	case !isEmptyOutput(ctx, p, manifestIn(pattern)):
+		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(conditions))
 	}
 	return out, err
 }

@@ -1,8 +1,10 @@
 package glob
 
 import (
+	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/bmatcuk/doublestar/v4"
 
@@ -49,6 +51,17 @@ func (p *Pattern) Ignores(name string) bool {
 func (p *Pattern) IgnoresDir(name string) bool {
 	_, _, isValue := where.Directory(name)
 	return p.Ignores(name) && (!isValue || strings.HasPrefix(name, "."))
+}
+
+// IsMarker reports whether a file stands for a directory. Tools for object stores write such empty objects, and copies to a disk keep them:
+// Hadoop's end in _$folder$, others have the directory's name. A name such as p=1 is taken for a directory's unless it has an extension. A
+// glob does not name markers, because p=* is meant for the directories.
+func IsMarker(name string, size int64) bool {
+	if size > 0 {
+		return false
+	}
+	_, value, isValue := where.Directory(path.Base(name))
+	return strings.HasSuffix(name, "_$folder$") || isValue && !strings.ContainsFunc(path.Ext(value), unicode.IsLetter)
 }
 
 // namesEnd reports whether a part of a pattern names an ignored name by its end, as *.bak does.

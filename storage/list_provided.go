@@ -1,0 +1,72 @@
+package storage
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"fletch/engine/plan/where"
+	"fletch/storage/internal/glob"
+	"fletch/storage/internal/table"
+)
+
+// provided lists the files of a provider other than the local one.
+func provided(ctx context.Context, p Provider, pattern string, conditions []where.Condition) (out listing, err error) {
+	excluded := func(name string) bool {
+		_, ok := where.Below(conditions, name)
+		return !ok
+	}
+	out.metadata = map[string]bool{}
+	observe := func(name string) {
+		if dir, ok := table.MetadataDir(name); ok {
+			out.metadata[dir] = true
+		}
+	}
+	var found []Object
+	var left []string
+	switch p := p.(type) {
+	case browser:
+		found, left, err = p.FindObserved(ctx, pattern, excluded, observe)
+	case Versioned:
+		found, left, err = p.Find(ctx, pattern, excluded)
+	default:
+		found, left, err = findPlain(ctx, p, pattern, excluded)
+	}
+	for _, name := range left {
+		observe(name)
+		out.leaveOut(name)
+	}
+	for _, f := range found {
+		observe(f.Name)
+		switch {
+		case excluded(f.Name):
+		case glob.IsMarker(f.Name, f.Size) && (len(found) > 1 || !strings.HasPrefix(pattern, f.Name)):
+			out.leaveOut(f.Name)
+		default:
+			out.files = append(out.files, file{Info: f.Info, version: f.Version, whole: f.Whole})
+		}
+	}
+	return out, err
+}
+
+// findPlain is Versioned.Find for a provider that only lists, and may not know which names are left out.
+func findPlain(ctx context.Context, p Provider, pattern string, skip func(name string) bool) (found []Object, left []string, err error) {
+	listed, err := p.List(ctx, pattern)
+	base, rest := pattern, ""
+	if glob.Is(pattern) {
+		base, rest = glob.Split(pattern)
+	}
+	named := glob.New(rest)
+	for _, f := range listed {
+		below := strings.Split(strings.TrimPrefix(strings.TrimPrefix(f.Name, base), "/"), "/")
+		last := len(below) - 1
+		switch {
+		case skip(f.Name):
+		case f.Name != pattern && (slices.ContainsFunc(below[:last], named.IgnoresDir) || named.Ignores(below[last])):
+			left = append(left, f.Name)
+		default:
+			found = append(found, Object{Info: f})
+		}
+	}
+	return found, left, err
+}

@@ -1,0 +1,75 @@
+package object
+
+import (
+	"context"
+
+	"fletch/storage"
+)
+
+// The methods in this file let package storage look for the tables around an input.
+
+// Resolve returns a pattern without its options, and the options.
+func (s *store) Resolve(pattern string) (bare, options string, err error) {
+	n, err := parse(pattern, s.options)
+	return n.String(), n.options, err
+}
+
+// FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the input or not. So at
+// least one object of each directory is observed whose parent Find has entered.
+func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string)) (
+	found []storage.Object, left []string, err error,
+) {
+	n, c, err := s.bucket(ctx, pattern)
+	if err != nil {
+		return nil, nil, err
+	}
+	observed := &store{scheme: s.scheme, options: s.options, clients: map[name]*opened{n: {client: observer{c, n.String(), observe}}}}
+	return observed.Find(ctx, pattern, skip)
+}
+
+// observer is a Client that reports what it lists.
+type observer struct {
+	Client
+	bucket  string // what the names begin with
+	observe func(name string)
+}
+
+func (o observer) List(ctx context.Context, prefix string, from Cursor) (Page, error) {
+	page, err := o.Client.List(ctx, prefix, from)
+	for _, listed := range page.Objects {
+		o.observe(o.bucket + listed.Key)
+	}
+	return page, err
+}
+
+// Browse returns the objects whose names begin with a prefix, in the bucket and with the options of a pattern. It stops after the page that
+// gives it enough objects, and sets more if that is not the last one.
+func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) (found []storage.Object, more bool, err error) {
+	n, c, err := s.bucket(ctx, pattern)
+	if err != nil {
+		return nil, false, err
+	}
+	for from := (Cursor{}); ; {
+		page, err := c.List(ctx, prefix[len(n.String()):], from)
+		if err != nil {
+			return nil, false, err
+		}
+		for _, o := range page.Objects {
+			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamp(n, o.Version)})
+		}
+		if page.Next == "" || len(found) >= enough {
+			return found, page.Next != "", nil
+		}
+		from = Cursor{Token: page.Next}
+	}
+}
+
+// bucket returns the name of a pattern's bucket, and its client.
+func (s *store) bucket(ctx context.Context, pattern string) (name, Client, error) {
+	n, err := parse(pattern, s.options)
+	if err != nil {
+		return name{}, nil, err
+	}
+	c, err := s.client(ctx, n)
+	return n.with(""), c, err
+}

@@ -1,0 +1,122 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"fletch/engine/plan"
+	"fletch/storage/internal/glob"
+	"fletch/storage/internal/table"
+)
+
+// diskTree is the table.Tree of the file system.
+type diskTree struct{}
+
+// entriesAtOnce is how many entries of a directory are read together, like a page of a store.
+const entriesAtOnce = 1000
+
+func (diskTree) List(ctx context.Context, prefix string, enough int) (files []table.File, more bool, err error) {
+	dir, begin := filepath.Split(prefix) // dir ends in a slash, so a named pipe is not opened
+	d, err := os.Open(dir)
+	if isMissing(err) {
+		return nil, false, nil
+	}
+	if err != nil {
+		return nil, false, listError(err)
+	}
+	defer d.Close()
+	for len(files) < enough && ctx.Err() == nil {
+		names, err := d.Readdirnames(entriesAtOnce)
+		if errors.Is(err, io.EOF) {
+			return files, false, nil
+		}
+		if err != nil {
+			return nil, false, listError(err)
+		}
+		for _, name := range names {
+			if !strings.HasPrefix(name, begin) {
+				continue
+			}
+			info, err := os.Stat(dir + name)
+			if err != nil && !isMissing(err) { // writers remove their temporary files
+				return nil, false, listError(err)
+			}
+			if err == nil && info.Mode().IsRegular() {
+				files = append(files, table.File{Name: dir + name, Size: info.Size()})
+			}
+		}
+	}
+	return files, ctx.Err() == nil, context.Cause(ctx)
+}
+
+func (diskTree) Walk(ctx context.Context, dir string, enough int) (files []table.File, more bool, err error) {
+	w := walk{ctx: ctx, named: glob.New(""), limit: enough}
+	if err := w.begin(dir); err != nil {
+		return nil, errors.Is(err, errEnough), listError(err)
+	}
+	for _, f := range w.files {
+		files = append(files, table.File{Name: f.Name, Size: f.Size})
+	}
+	return files, false, nil
+}
+
+func (diskTree) Open(ctx context.Context, f table.File) (io.ReadCloser, error) {
+	return providedTree{provider: local{}}.Open(ctx, f)
+}
+
+// browser is a provider that can look at the objects around an input. Package object has the methods' contracts.
+type browser interface {
+	Resolve(pattern string) (bare, options string, err error)
+	FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string)) (found []Object, left []string, err error)
+	Browse(ctx context.Context, pattern, prefix string, enough int) (found []Object, more bool, err error)
+}
+
+// providedTree is the table.Tree of a provider.
+type providedTree struct {
+	provider Provider
+	pattern  string // any in the bucket, for its options
+}
+
+func (t providedTree) List(ctx context.Context, prefix string, enough int) (files []table.File, more bool, err error) {
+	var found []Object
+	if b, ok := t.provider.(browser); ok {
+		found, more, err = b.Browse(ctx, t.pattern, prefix, enough)
+	} else {
+		var infos []Info
+		infos, err = t.provider.List(ctx, prefix[:strings.LastIndexByte(prefix, '/')])
+		for _, info := range infos {
+			found = append(found, Object{Info: info})
+		}
+	}
+	for _, o := range found {
+		if strings.HasPrefix(o.Name, prefix) {
+			files = append(files, table.File{Name: o.Name, Size: o.Size, Version: o.Version})
+		}
+	}
+	return files, more, err
+}
+
+func (t providedTree) Walk(ctx context.Context, dir string, enough int) (files []table.File, more bool, err error) {
+	return t.List(ctx, dir, enough)
+}
+
+func (t providedTree) Open(ctx context.Context, f table.File) (io.ReadCloser, error) {
+	var opened File
+	var err error
+	if f.Version != "" {
+		opened, err = open(ctx, plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Stamp: f.Version})
+	} else {
+		opened, err = t.provider.Open(ctx, f.Name)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return struct {
+		io.Reader
+		io.Closer
+	}{io.NewSectionReader(opened, 0, f.Size), opened}, nil
+}

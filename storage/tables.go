@@ -1,0 +1,131 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"fletch/engine/plan"
+	"fletch/storage/internal/table"
+)
+
+// tables checks the patterns of one source for tables, such as those of Delta Lake.
+type tables struct {
+	in       *plan.Input
+	op       string                    // of the source, such as parquetio.Read
+	checkers map[string]*table.Checker // by file system or store
+}
+
+// checkDisk checks what a pattern has found in the file system. A file is also checked under its real path, because a symbolic link may lead
+// into a table.
+func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) error {
+	wd := "/"
+	if !filepath.IsAbs(l.files[0].Name) {
+		var err error
+		if wd, err = realPath("."); err != nil {
+			return listError(err)
+		}
+	}
+	absolute := func(path string) string {
+		if filepath.IsAbs(path) {
+			return path
+		}
+		return filepath.Join(wd, path)
+	}
+	has := func(dir string) (exists, known bool) {
+		_, err := os.Stat(dir)
+		return err == nil, true
+	}
+	named, targets := &table.Input{Glob: l.glob, Has: has}, &table.Input{Has: has}
+	if l.base != "" {
+		named.Dir = strings.TrimSuffix(absolute(l.base), "/") + "/"
+	}
+	for _, f := range l.files {
+		name := absolute(f.Name)
+		named.Files = append(named.Files, table.File{Name: name, Size: f.Size})
+		if f.target != name {
+			targets.Files = append(targets.Files, table.File{Name: f.target, Size: f.Size})
+		}
+	}
+	c := t.checker("", diskTree{})
+	notData, err := t.check(ctx, c, pattern, named)
+	if err != nil {
+		return err
+	}
+	l.leaveOutAll(func(i int) bool { return notData[named.Files[i].Name] })
+	_, err = t.check(ctx, c, pattern, targets)
+	return err
+}
+
+// checkProvided checks what a pattern has found through a provider other than the local one.
+func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, l *listing) error {
+	bare, options := pattern, ""
+	b, browses := p.(browser)
+	if browses {
+		var err error
+		if bare, options, err = b.Resolve(pattern); err != nil {
+			return err
+		}
+	}
+	if !browses && l.files[0].Name == pattern { // such as a file on a web server, around which nothing can be seen
+		return nil
+	}
+	fixed := bare // what all names begin with that the listing has seen
+	if i := strings.IndexAny(bare, `*?[{\`); i >= 0 {
+		fixed = bare[:i]
+	}
+	in := &table.Input{Has: func(dir string) (exists, known bool) {
+		return l.metadata[dir], !browses || strings.HasPrefix(dir, fixed)
+	}}
+	switch first, dir := l.files[0].Name, strings.TrimSuffix(bare, "/")+"/"; {
+	case strings.HasPrefix(first, dir):
+		in.Dir = dir
+	case first != bare:
+		in.Dir = bare[:strings.LastIndexByte(fixed, '/')+1]
+		in.Glob = strings.TrimSuffix(bare[len(in.Dir):], "/")
+	}
+	for _, f := range l.files {
+		in.Files = append(in.Files, table.File{Name: f.Name, Size: f.Size})
+	}
+	_, rest, _ := strings.Cut(bare, "://")
+	bucket, _, _ := strings.Cut(rest, "/")
+	notData, err := t.check(ctx, t.checker(schemeOf(bare)+"://"+bucket+"?"+options, providedTree{p, pattern}), pattern, in)
+	l.leaveOutAll(func(i int) bool { return notData[l.files[i].Name] })
+	return err
+}
+
+// checker returns the one for a file system or store.
+func (t *tables) checker(key string, tree table.Tree) *table.Checker {
+	if t.checkers[key] == nil {
+		t.checkers[key] = &table.Checker{Tree: tree}
+	}
+	return t.checkers[key]
+}
+
+func (t *tables) check(ctx context.Context, c *table.Checker, pattern string, in *table.Input) (notData map[string]bool, err error) {
+	in.Where, in.Columnar = t.in.Where, t.in.Cut == plan.CutBlocks
+	notData, err = c.Check(ctx, in)
+	if _, refused := errors.AsType[*table.Error](err); refused {
+		return nil, permanentf("input %s: %w. Export the rows with a program that reads the format, such as Spark, and read the export. To read the "+
+			"files as they are, with any deleted, outdated or uncommitted rows, %s and build the job again", pattern, err, t.option())
+	}
+	if err != nil {
+		return nil, fmt.Errorf("input %s: %w", pattern, err)
+	}
+	return notData, nil
+}
+
+// option says how the source is made to read the files of tables.
+func (t *tables) option() string {
+	switch pkg, _, _ := strings.Cut(t.op, "."); {
+	case slices.Contains([]string{"csvio.Read", "parquetio.Read"}, t.op):
+		return fmt.Sprintf("give %s the option %s.TablesAsFiles()", t.op, pkg)
+	case slices.Contains([]string{"arrowio", "jsonio", "textio"}, pkg):
+		return fmt.Sprintf("give %sWith the option %s.TablesAsFiles()", t.op, pkg)
+	}
+	return "set TablesAsFiles in the source's plan.Input"
+}
