@@ -1,4 +1,5 @@
-// Package jsonio reads and writes JSON Lines: one record on each line. It also reads files that are one array of records.
+// Package jsonio reads and writes JSON Lines: one record on each line. It also reads arrays of records, and objects that
+// span or share lines.
 //
 // A record of a scalar type is a bare value. Any other record is an object of its columns: "key" and "value" for a KV,
 // the fields' names for a struct. Read returns what Write wrote as the same type. The values are
@@ -23,15 +24,16 @@
 // A field of T has the name in its tag `fletch:"name"`, or else its own. If no name in an object matches exactly, one that
 // differs only in case is used. Names that T does not have are skipped. If an object has a name twice, the last one wins.
 // A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise a field that is
-// missing or null is an error, unless it is an Optional, a slice or a []byte.
+// missing or null is an error, unless it is an Optional, a slice or a []byte. If no record of the input has such a field,
+// the job's summary warns.
 //
 // Bytes in a string that are not UTF-8 stay as they are, and half a surrogate pair becomes \ufffd. Commas after the last
 // element, control characters in strings, and the floats NaN, Infinity and -Infinity are accepted.
 //
-// Empty lines are ignored. Records may also span several lines, or share a line. This is detected from how the file begins:
-// with a [, with an object that does not end on its line, or with two objects on one line. Such a file can't be split, so one
-// task streams all of it, while large files of JSON Lines are cut into ranges that many tasks read. Records that are
-// themselves arrays are always read from lines.
+// Empty lines are ignored. Objects may span several lines, or share a line, anywhere in a file. Large files are cut into ranges
+// that many tasks read. A file that begins with a [ holds arrays of records, unless the records are themselves arrays. One task
+// streams all of it, as it does a file whose first object does not end on its line. RecordsAt reads an array within an object.
 //
+// A line that is not valid JSON is one record that can't be read. So is such an object with the lines that are indented below it.
 // A record that can't be read fails the job with the file, the line and the field, unless --max-failed-records quarantines it.
 package jsonio

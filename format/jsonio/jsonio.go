@@ -37,6 +37,9 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from.Where = o.Directories
 	codec, err := batch.CodecOf[T]() // From says what is wrong with T
 	from.Multiline = err == nil && mayBeMultiline(codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()))
+	if len(o.path) > 0 {
+		from.Cut, from.Multiline = plan.CutNever, false
+	}
 	return engine.From(job, engine.Source[T]{
 		Op:    "jsonio.Read",
 		Input: from,
@@ -50,8 +53,8 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 				return nil, err
 			}
 			return newReader(files, codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()), &settings{
-				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
-				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
+				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, memory: t,
+				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
 	})
@@ -92,7 +95,7 @@ func isScalar(schema *arrow.Schema, t reflect.Type) bool {
 	return true // a time or an Optional
 }
 
-// mayBeMultiline reports whether files may have records that span several lines. Records that are themselves arrays are always in lines.
+// mayBeMultiline reports whether a file may be one array of records. If the records are themselves arrays, it is the first of them.
 func mayBeMultiline(schema *arrow.Schema, scalar bool) bool {
 	return !scalar || !isList(schema.Field(0))
 }

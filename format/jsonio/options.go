@@ -5,7 +5,10 @@ import "fletch/format/internal/dirs"
 // Option configures how ReadWith reads files.
 type Option func(*options)
 
-type options struct{ dirs.Selection }
+type options struct {
+	dirs.Selection
+	path []string
+}
 
 // InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
 // comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
@@ -17,4 +20,12 @@ func InDirectories(column, comparison string, values ...any) Option {
 // Also adds further input patterns to ReadWith. A file that several of them match is read once.
 func Also(patterns ...string) Option {
 	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
+}
+
+// RecordsAt reads the elements of an array within an object: RecordsAt("Records") for {"Records": [...]}, and RecordsAt("data", "items")
+// for {"data": {"items": [...]}}. The array may have any size. Other members are skipped, and null holds no records. A file may have
+// several such objects, and arrays of them where the path expects one. The names must match exactly. An object that lacks one is a failed
+// record. One task reads all of a file.
+func RecordsAt(name string, more ...string) Option {
+	return func(o *options) { o.path = append([]string{name}, more...) }
 }

@@ -5,6 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -16,206 +18,272 @@ import (
 	"fletch/format/internal/lines"
 )
 
-// batchBytes is the total size of columns at which a batch is full.
-const batchBytes = 4 << 20
+const (
+	// batchBytes is the total size of columns at which a batch is full.
+	batchBytes = 4 << 20
+	// sequelBytes is how far a reader looks beyond the longest record to find its end.
+	sequelBytes = 4 << 10
+)
 
-// settings are what a reader needs from its task.
+// settings are what a reader needs from its task and its options.
 type settings struct {
 	ctx     context.Context
-	maxLine int  // the longest record, in bytes
-	sample  bool // see engine.Task.Sampled
+	maxLine int      // the longest record, in bytes
+	sample  bool     // see engine.Task.Sampled
+	path    []string // see RecordsAt
 	memory  input.Memory
 	start   input.Start[lines.Block]
 	do      func(f func() error) error // runs f, which may block
 	alive   func()                     // see engine.Task.Alive
 	reject  func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	warn    func(topic, text string) // see engine.Task.WarnIfAll; nil: nothing is reported
 }
 
-// reader returns the records of a split. It reads the next block of text while the task works on the current one.
+// reader returns the records of a split. It reads the next piece of text while the task works on the current one. Only the
+// parser knows where a record ends, so the reader parses what the window has, and again with more text if that was too little.
 type reader struct {
 	*settings
-	blocks  *lines.Reader
+	window  // Lines is set while a sample guesses: see form.whole
 	schema  *arrow.Schema
 	scalar  bool
 	records *jsontext.Records
+	names   names
 
-	block lines.Block
-	text  jsontext.Text // of the block
-	at    int           // where the next record begins in the text
-	array bool          // the file is one array, whose end has not been reached
+	reading  bool // the current range has not ended
+	form     form
+	around   []container // the outermost first
+	previous int         // the length of the last record
 
-	starts []uint32    // where the batch's rows begin in the block
-	hold   *input.Hold // the memory of the batch
-	held   int         // what its columns have allocated
-	rows   int         // of the last batch; the columns begin with room for as many
-	bytes  int64       // of the text so far
-	err    error       // the error that ended Next
+	starts  []int64     // where the batch's rows begin in the file's text
+	hold    *input.Hold // the memory of the batch
+	held    int         // what its columns have allocated
+	rows    int         // of the last batch; the columns begin with room for as many
+	bytes   int64       // of the text that has been read, up to counted
+	counted int64       // an offset in the current file's text
+	err     error       // the error that ended Next
 }
 
 // newReader returns a reader of objects, or of the bare values of the one column if scalar is set.
 func newReader(files []plan.FileRange, schema *arrow.Schema, scalar bool, s *settings) *reader {
-	r := &reader{settings: s, schema: schema, scalar: scalar, hold: input.NewHold(s.memory)}
-	r.records = jsontext.NewRecords(schema, scalar, r.reserve)
-	c := lines.Config{
-		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Sample: s.sample,
-	}
-	if mayBeMultiline(schema, scalar) {
-		c.Records = cutterOf
-	}
-	r.blocks = lines.NewReader(files, c)
+	r := &reader{settings: s, schema: schema, scalar: scalar, names: newNames(schema, scalar), hold: input.NewHold(s.memory)}
+	r.records = jsontext.NewRecords(schema, scalar, r.reserveColumn)
+	r.window = window{onRead: s.alive, joinedHold: input.NewHold(s.memory), blocks: lines.NewReader(files, lines.Config{
+		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Pieces: true,
+	})}
 	return r
 }
 
-// Next returns the records of one block, or a part of them if they are large.
+// Next returns the records of about one piece, or a part of them if they are large.
 func (r *reader) Next() (arrow.Record, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
 	rec, err := r.next()
-	r.err = err
+	if r.err = err; err == io.EOF && r.warn != nil { //nolint:errorlint // a wrapped io.EOF is damage
+		r.names.report(r.records, r.warn)
+	}
 	return rec, err
 }
 
 func (r *reader) next() (arrow.Record, error) {
 	r.hold.Release()
 	r.held, r.starts = 0, r.starts[:0]
-	for {
-		if r.at == len(r.text.Bytes) {
-			if err := r.nextBlock(); err != nil {
+	for r.records.Len() == 0 {
+		if !r.reading {
+			if err := r.nextFile(); err != nil {
 				return nil, err
 			}
 		}
 		if err := r.fill(); err != nil {
 			return nil, err
 		}
-		if r.records.Len() > 0 {
-			r.rows = r.records.Len()
-			return r.records.Take(), nil
+		r.bytes, r.counted = r.bytes+r.offset()-r.counted, r.offset()
+		if !r.reading && !r.last {
+			if err := r.blocks.SkipFile(); err != nil {
+				return nil, err
+			}
 		}
 	}
+	r.rows = r.records.Len()
+	return r.records.Take(), nil
 }
 
-// setMissing makes a file's directory names supply the fields that its records lack.
-func (r *reader) setMissing(path string) {
-	if r.scalar || r.block.In.Path == path {
-		return
-	}
-	for i, f := range r.schema.Fields() {
-		r.records.SetMissing(i, dirs.JSON(path, f))
-	}
-}
-
-func (r *reader) nextBlock() error {
-	b, err := r.blocks.Next()
-	if err != nil {
+// nextFile begins the next range, or returns io.EOF.
+func (r *reader) nextFile() (err error) {
+	if err := r.open(); err != nil {
 		return err
 	}
-	r.setMissing(b.In.Path)
-	r.array = r.array && !r.block.Last
-	r.block, r.at = b, 0
-	r.bytes += int64(len(b.Text))
-	text, last := b.Text, len(b.Text)-1
-	switch {
-	case text[last] == '\n':
-	case b.Cut && text[last] == ',':
-		text[last] = '\n'
-	case b.Last:
-		text = append(text, '\n')
-	default: // the next block is being made from what follows
-		if err := r.reserve(len(text) + 1); err != nil {
+	if !r.scalar {
+		for i, f := range r.schema.Fields() {
+			value := dirs.JSON(r.in.Path, f)
+			if r.records.SetMissing(i, value); value != nil {
+				r.names.fields.Supply(i)
+			}
+		}
+	}
+	r.form, r.around, r.Lines = formOf(r.span.Head, !mayBeMultiline(r.schema, r.scalar)), r.around[:0], false
+	r.reading, r.counted = r.span.From < r.span.To, r.offset()
+	if r.reading && r.span.From > 0 {
+		r.reading, err = r.begin()
+		r.counted = r.offset() // the range before this one counts what was skipped
+	} else if r.reading {
+		r.counted = 0 // with a byte order mark
+	}
+	return err
+}
+
+// fill reads records until one has needed another piece, the batch is large, or the range ends.
+func (r *reader) fill() (err error) {
+	for piece := r.pieces; r.reading && r.pieces == piece && (r.held < batchBytes || r.records.Len() < max(r.rows, 1)); {
+		if r.reading, err = r.seek(); r.reading {
+			err = r.read()
+		}
+		if err != nil {
 			return err
 		}
-		text = append(bytes.Clone(text), '\n')
 	}
-	r.text.Bytes, r.text.Lines = text, !b.Cut
 	return nil
 }
 
-// fill reads records until the block ends or the batch is large.
-func (r *reader) fill() error {
-	for r.at < len(r.text.Bytes) && (r.held < batchBytes || r.records.Len() < r.rows) {
-		start := r.text.Space(r.at)
-		if c := r.text.Bytes[start]; c == '\n' || r.block.Cut && r.isBetween(c) {
-			r.at = start + 1
-			continue
+// read adds the record at the current offset to the batch, or quarantines it.
+func (r *reader) read() error {
+	if r.partial() && r.end-r.at < r.previous { // it is probably incomplete
+		if err := r.extend(r.previous + r.previous/8); err != nil {
+			return err
 		}
-		next, err := r.records.Read(&r.text, start)
-		if err != nil {
-			if err := r.quarantine(start, err); err != nil {
-				return err
+	}
+	for {
+		end, err := r.records.Read(&r.Text, r.at)
+		if err == nil {
+			if err = r.checkSequel(end); err == nil {
+				return r.accept(end)
 			}
-			continue
+			r.records.Drop()
 		}
-		if next-start > r.blocks.MaxLine {
-			return lines.TooLong(input.Position(r.block.In.Path, r.block.Start+int64(start)), r.blocks.MaxLine)
+		wrong, ok := errors.AsType[*jsontext.Error](err)
+		if !ok {
+			return r.withAdvice(err)
 		}
-		r.starts = append(r.starts, uint32(start))
-		r.at = next
+		switch {
+		case r.Lines && (!r.partial() || len(r.rest()) > r.blocks.MaxLine || bytes.Contains(r.rest(), newline)):
+			return r.skipLine(r.span.To)
+		case r.Lines:
+			end = -1
+		case len(r.around) > 0:
+			end = r.elementEnd()
+		default:
+			end = r.recordEnd()
+		}
+		most := r.blocks.MaxLine + sequelBytes
+		switch {
+		case end >= 0:
+			return r.quarantine(end, wrong)
+		case len(r.rest()) > most:
+			return r.tooLong()
+		}
+		if err := r.extend(min(2*len(r.rest()), most)); err != nil {
+			return r.withAdvice(err)
+		}
 	}
-	if r.at == len(r.text.Bytes) && r.block.Last && r.array && !r.sample {
-		r.array = false
-		return r.fail(r.at-1, r.at-1, &jsontext.Error{Why: "the file ends within its array: it was probably truncated, so write it again"})
-	}
-	return nil
 }
 
-// isBetween reports whether a character is not part of a record, but of the array around the records.
-func (r *reader) isBetween(c byte) bool {
-	switch {
-	case c == '[' && !r.array, c == ']' && r.array:
-		r.array = !r.array
-		return true
-	}
-	return c == ','
-}
-
-// quarantine skips the record at an offset of the text, which can't be read.
-func (r *reader) quarantine(start int, err error) error {
-	wrong, ok := errors.AsType[*jsontext.Error](err)
-	if !ok {
-		return err
-	}
-	rest := r.text.Bytes[start:]
-	end := bytes.IndexByte(rest, '\n')
-	if r.block.Cut {
-		end = r.recordEnd(rest)
-	}
-	r.at = start + end
-	if r.block.Guess {
+// checkSequel fails unless a value that was read up to an offset is a whole record.
+func (r *reader) checkSequel(end int) error {
+	if end < r.end && (r.Bytes[end] == '\n' || len(r.around) > 0) {
 		return nil
 	}
-	return r.fail(start, r.at, wrong)
+	if next, at := r.sequel(end); next == unknown || next == garbage {
+		return r.Invalid(at, "something follows the record in its line")
+	}
+	return nil
 }
 
-// recordEnd returns the length of a record that may span several lines and can't be read.
-func (r *reader) recordEnd(text []byte) int {
-	c := cutter{array: r.array}
-	if r.array {
-		c.depth = 1
+// accept moves past the record that was added to the batch.
+func (r *reader) accept(end int) error {
+	if r.previous = end - r.at; r.previous > r.blocks.MaxLine {
+		return r.tooLong()
 	}
-	switch n := c.Next(text); {
-	case n == 0:
-		return len(text) - 1
-	case text[n-1] == ',' || r.array && text[n-1] == ']':
-		return n - 1
-	default:
-		return n
+	if !r.names.records {
+		r.names.first(r.records, r.advice)
 	}
+	r.starts = append(r.starts, r.offset())
+	r.consume(end)
+	return nil
 }
 
-// fail returns the error for a part of the text, or nil if it was quarantined.
-func (r *reader) fail(from, to int, wrong *jsontext.Error) error {
-	path, offset := r.block.In.Path, r.block.Start+int64(from)
-	if quarantined, err := r.reject(path, offset, bytes.TrimRight(r.text.Bytes[from:to], " \t\r\n,"), wrong); err != nil || quarantined {
+func (r *reader) tooLong() error {
+	return r.withAdvice(lines.TooLong(input.Position(r.in.Path, r.offset()), r.blocks.MaxLine))
+}
+
+// withAdvice adds advice to the error about a record that is too large.
+func (r *reader) withAdvice(err error) error {
+	if fault.ClassOf(err) != fault.User {
 		return err
 	}
-	where := input.Position(path, offset)
+	return fmt.Errorf("%w%s", err, r.advice())
+}
+
+// advice names the option that reads the array within the value at the current offset, if it has one.
+func (r *reader) advice() string {
+	inner := r.LargestArray(r.at)
+	if inner == nil {
+		return ""
+	}
+	var path []string
+	for _, name := range append(r.path[:len(r.path):len(r.path)], inner...) {
+		path = append(path, fmt.Sprintf("%.*q", maxNameBytes, name))
+	}
+	return fmt.Sprintf("; if the records are the elements of the array %s, read them with the option jsonio.RecordsAt(%s)", path[len(path)-1], strings.Join(path, ", "))
+}
+
+// quarantine skips the record that ends at an offset of the window, which can't be read.
+func (r *reader) quarantine(end int, wrong *jsontext.Error) error {
+	if end-r.at > r.blocks.MaxLine {
+		return r.tooLong()
+	}
+	record := bytes.TrimRight(r.Bytes[r.at:end], spaces)
+	if len(r.around) == 0 {
+		wrong = r.alone(record, wrong)
+	}
+	if wrong.Missing && !r.names.records && !strings.ContainsAny(wrong.Field, ".[") {
+		wrong.Why += r.advice()
+	}
+	err := r.fail(r.offset(), bytes.TrimRight(record, spaces+","), wrong)
+	r.consume(end)
+	return err
+}
+
+// alone returns what is wrong with a record by itself. The first attempt may have run into the lines after it.
+func (r *reader) alone(record []byte, first *jsontext.Error) *jsontext.Error {
+	t := jsontext.Text{Bytes: append(bytes.Clone(record), '\n'), Lines: r.fresh && !bytes.Contains(record, newline)}
+	_, err := r.records.Read(&t, 0)
+	if err == nil {
+		r.records.Drop()
+	}
+	if wrong, ok := errors.AsType[*jsontext.Error](err); ok {
+		return wrong
+	}
+	return first
+}
+
+// fail returns the error for a record at an offset of the file's text, or nil if it was quarantined.
+func (r *reader) fail(offset int64, record []byte, wrong *jsontext.Error) error {
+	if quarantined, err := r.reject(r.in.Path, offset, record, wrong); err != nil || quarantined {
+		return err
+	}
+	return r.errorAt(offset, fmt.Errorf("%w (--max-failed-records quarantines such records)", wrong))
+}
+
+// errorAt adds the file and the line to an error.
+func (r *reader) errorAt(offset int64, wrong error) error {
+	in, isLine := r.in, r.fresh && len(r.around) == 0
+	where := input.Position(in.Path, offset)
 	err := r.do(func() error {
-		line, err := input.LineAt(r.ctx, r.block.In, offset, r.alive)
-		if err == nil && r.block.Cut {
-			where = fmt.Sprintf("%s line %d (byte %d)", path, line, offset)
+		line, err := input.LineAt(r.ctx, in, offset, r.alive)
+		if err == nil && isLine {
+			where = fmt.Sprintf("%s line %d", in.Path, line)
 		} else if err == nil {
-			where = fmt.Sprintf("%s line %d", path, line)
+			where = fmt.Sprintf("%s line %d (byte %d)", in.Path, line, offset)
 		}
 		return err
 	})
@@ -223,14 +291,14 @@ func (r *reader) fail(from, to int, wrong *jsontext.Error) error {
 		return err
 	}
 	// If the file could not be read again, the record is still the more useful error.
-	return fault.WithClass(fault.User, fmt.Errorf("%s, %w (--max-failed-records quarantines such records)", where, wrong))
+	return fault.WithClass(fault.User, fmt.Errorf("%s, %w", where, wrong))
 }
 
-// reserve takes the memory for a column's buffer.
-func (r *reader) reserve(bytes int) error {
+// reserveColumn takes the memory for a column's buffer.
+func (r *reader) reserveColumn(bytes int) error {
 	r.held += bytes
 	if missing := r.hold.Grow(r.held); missing > 0 {
-		return r.hold.Await(missing, input.Position(r.block.In.Path, r.block.Start+int64(r.at))+": to read the record")
+		return r.hold.Await(missing, input.Position(r.in.Path, r.offset())+": to read the record")
 	}
 	return nil
 }
@@ -243,12 +311,11 @@ func (r *reader) BytesRead() int64 { return r.bytes }
 func (r *reader) Position(row int) string { return input.Position(r.Place(row)) }
 
 // Place is like Position, but returns the file and the offset separately.
-func (r *reader) Place(row int) (file string, offset int64) {
-	return r.block.In.Path, r.block.Start + int64(r.starts[row])
-}
+func (r *reader) Place(row int) (file string, offset int64) { return r.in.Path, r.starts[row] }
 
 // Close waits for a read in progress.
 func (r *reader) Close() error {
 	r.hold.Release()
+	r.joinedHold.Release()
 	return r.blocks.Close()
 }

@@ -12,6 +12,8 @@ type Error struct {
 	// Field is the path of the field whose value it is, such as user.tags[2]. It is empty for the record itself.
 	Field string
 	Why   string
+	// Missing is set if an object lacks the field.
+	Missing bool
 }
 
 func (e *Error) Error() string {
@@ -37,8 +39,8 @@ func within(part string, err error) error {
 	return e
 }
 
-// invalid returns the error for text that is not JSON.
-func (t *Text) invalid(at int, why string) error {
+// Invalid returns the error for text that is not JSON.
+func (t *Text) Invalid(at int, why string) error {
 	switch {
 	case t.Bytes[at] == '\n' && t.Lines:
 		why = "the line ends within a value"

@@ -116,7 +116,7 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 			return n, value, nil
 		}
 	}
-	text, value, err := t.key(at)
+	text, value, err := t.Key(at)
 	if err != nil {
 		return nil, at, err
 	}
@@ -126,7 +126,8 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 	} else if i, ok := c.byFold[string(bytes.ToLower(text))]; ok {
 		found.field = i
 	}
-	if *expected >= maxNames || value-at > maxNameBytes {
+	// A name with a newline could match the end of another text, after which there is no value.
+	if *expected >= maxNames || value-at > maxNameBytes || bytes.IndexByte(t.Bytes[at:value], '\n') >= 0 {
 		return &found, value, nil
 	}
 	if *expected == len(c.names) {
@@ -188,7 +189,7 @@ func (c *members) addMissing() error {
 			continue
 		}
 		if !f.nullable {
-			return within(f.name, &Error{Why: "it is missing: make it an Optional if it may be, or give it the name that the file has, with a tag such as `fletch:\"user_id\"`"})
+			return within(f.name, &Error{Missing: true, Why: "it is missing: make it an Optional if it may be, or give it the name that the file has, with a tag such as `fletch:\"user_id\"`"})
 		}
 		if err := f.resize(c.rows + 1); err != nil {
 			return err

@@ -50,6 +50,12 @@ func (r *Records) Read(t *Text, at int) (next int, err error) {
 	return next, nil
 }
 
+// Drop removes the last record.
+func (r *Records) Drop() {
+	r.rows--
+	r.record.resize(r.rows) //nolint:errcheck // dropping values needs no memory
+}
+
 // Len returns the number of records collected.
 func (r *Records) Len() int { return r.rows }
 

@@ -76,13 +76,13 @@ func (t *Text) quoted(at int) (end int, escaped bool) {
 func (t *Text) text(at int) (s []byte, next int, err error) {
 	end, escaped := t.quoted(at)
 	if t.Bytes[end] == '\n' {
-		return nil, at, t.invalid(at, "the string is not closed")
+		return nil, at, t.Invalid(at, "the string is not closed")
 	}
 	s = t.Bytes[at+1 : end]
 	if escaped {
 		var bad int
 		if t.scratch, bad = appendUnescaped(t.scratch[:0], s); bad >= 0 {
-			return nil, at, t.invalid(at+1+bad, "the escape is not valid")
+			return nil, at, t.Invalid(at+1+bad, "the escape is not valid")
 		}
 		s = t.scratch
 	}
@@ -187,7 +187,7 @@ func (n *number) whole() (magnitude uint64, ok bool) {
 	return magnitude, true
 }
 
-// Skip returns where the value at an offset ends.
+// Skip returns where the value at an offset ends. With an error, it returns where the token begins that is wrong.
 func (t *Text) Skip(at int) (next int, err error) { return t.skip(at, 0) }
 
 func (t *Text) skip(at, depth int) (next int, err error) {
@@ -201,7 +201,7 @@ func (t *Text) skip(at, depth int) (next int, err error) {
 		return end + 1, nil
 	case '{', '[':
 		if depth == maxDepth {
-			return at, t.invalid(at, "there are too many arrays and objects within each other")
+			return at, t.Invalid(at, "there are too many arrays and objects within each other")
 		}
 		return t.skipNested(at, depth)
 	default:
@@ -216,7 +216,7 @@ func (t *Text) skip(at, depth int) (next int, err error) {
 			}
 		}
 	}
-	return at, t.invalid(at, "")
+	return at, t.Invalid(at, "")
 }
 
 func (t *Text) skipNested(at, depth int) (next int, err error) {
@@ -227,7 +227,7 @@ func (t *Text) skipNested(at, depth int) (next int, err error) {
 	}
 	for {
 		if open == '{' {
-			if _, at, err = t.key(at); err != nil {
+			if _, at, err = t.Key(at); err != nil {
 				return at, err
 			}
 		}
@@ -241,17 +241,17 @@ func (t *Text) skipNested(at, depth int) (next int, err error) {
 	}
 }
 
-// key returns the name of the member at an offset, and where its value begins. The name is valid until the next call.
-func (t *Text) key(at int) (name []byte, value int, err error) {
+// Key returns the name of the member at an offset, and where its value begins. The name is valid until the next call.
+func (t *Text) Key(at int) (name []byte, value int, err error) {
 	if t.Bytes[at] != '"' {
-		return nil, at, t.invalid(at, "a name in quotes is missing")
+		return nil, at, t.Invalid(at, "a name in quotes is missing")
 	}
 	name, at, err = t.text(at)
 	if err != nil {
 		return nil, at, err
 	}
 	if at = t.Space(at); t.Bytes[at] != ':' {
-		return nil, at, t.invalid(at, "a colon is missing")
+		return nil, at, t.Invalid(at, "a colon is missing")
 	}
 	return name, t.Space(at + 1), nil
 }
@@ -277,7 +277,7 @@ func (t *Text) after(at int, end byte) (next int, more bool, err error) {
 	case end:
 		return at + 1, false, nil
 	}
-	return at, false, t.invalid(at, "a comma or "+string(end)+" is missing")
+	return at, false, t.Invalid(at, "a comma or "+string(end)+" is missing")
 }
 
 // endLine returns the offset of the newline after a record that ends at an offset.
@@ -286,7 +286,7 @@ func (t *Text) endLine(at int) (end int, err error) {
 		end = t.Space(end + 1)
 	}
 	if t.Bytes[end] != '\n' {
-		return at, t.invalid(end, "something follows the record in its line")
+		return at, t.Invalid(end, "something follows the record in its line")
 	}
 	return end, nil
 }

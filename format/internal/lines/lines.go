@@ -2,8 +2,7 @@
 // can read a large file, each of them a range of it: a range holds the lines that begin in it. So its reader skips the
 // line that began before the range, and reads the last line to its end.
 //
-// A format may have files whose records span several lines. Each of these is read as a whole, with the range at its
-// beginning. What is in the lines is up to the formats.
+// A format whose records may span or share lines gets pieces instead, and finds its records itself: see Config.Pieces.
 package lines
 
 import (
@@ -21,8 +20,6 @@ const (
 	ChunkBytes = 256 << 10
 	// MaxLineLimit keeps the offsets in a batch within int32.
 	MaxLineLimit = 1 << 30
-	// headBytes is how much of a file's beginning Config.Records is given.
-	headBytes = 4 << 10
 )
 
 var newline = []byte{'\n'}
@@ -34,31 +31,19 @@ type Config struct {
 	MaxLine int             // the longest line, in bytes
 	Memory  input.Memory
 	Start   input.Start[Block]
-	Sample  bool // see engine.Task.Sampled
-
-	// Records returns what cuts a file that begins with head, or nil if each line of the file is a record. If Records is nil,
-	// that is true for all files.
-	Records func(head []byte) Cutter
-}
-
-// Cutter finds where the records of a file end that may span several lines.
-type Cutter interface {
-	// Next returns the length of the text up to the end of the first record that ends in it, or zero if none does. The next
-	// text it is given follows there, or after the text.
-	Next(text []byte) int
+	// Pieces makes the blocks pieces of the file, of about Chunk bytes. A piece ends with a line if one ends in it. The first
+	// begins BeforeBytes before the range. They continue until the file ends or the caller calls SkipFile. The last may be empty.
+	Pieces bool
 }
 
 // Block is a part of a file. Nothing else ever uses the buffer of its text.
 type Block struct {
 	In    plan.FileRange
 	Start int64 // offset of the first byte; in a compressed file, the offset in the text
-	// Text has whole lines or records. The last line of a file may lack its end; the buffer then has room for it.
-	Text []byte
-	Cut  bool // the records may span several lines
-	// Guess means that records may span lines, but a sample assumes that they don't, so that it can read beyond the file's
-	// beginning. Text that does not parse must be ignored.
-	Guess bool
-	Last  bool // the file's last block
+	// Text has whole lines, or is a piece. If it does not end with a newline, the buffer has room for one.
+	Text  []byte
+	Range Range // only in pieces
+	Last  bool  // the file's last block
 
 	rest []byte      // the beginning of a line that the next block completes
 	hold *input.Hold // the memory of the buffer
@@ -84,7 +69,7 @@ func NewReader(files []plan.FileRange, c Config) *Reader {
 	return &Reader{Config: c, files: files, lastHold: input.NewHold(c.Memory)}
 }
 
-// Next returns the next block, which has some text, or io.EOF. The memory of the last block is released, so its text must
+// Next returns the next block, which has some text unless it is a piece, or io.EOF. The memory of the last block is released, so its text must
 // not be kept much longer.
 func (r *Reader) Next() (Block, error) {
 	r.lastHold.Release()
@@ -104,7 +89,7 @@ func (r *Reader) Next() (Block, error) {
 			continue
 		}
 		r.lastHold = b.hold
-		b.In, b.Cut = r.file.in, r.file.cut != nil
+		b.In = r.file.in
 		if !b.Last {
 			r.readAhead(b.rest, input.NewHold(r.Memory))
 		} else if err := r.file.close(); err != nil {
@@ -112,7 +97,7 @@ func (r *Reader) Next() (Block, error) {
 		} else {
 			r.nextFile()
 		}
-		if len(b.Text) > 0 {
+		if len(b.Text) > 0 || r.Pieces {
 			return b, nil
 		}
 	}
@@ -136,17 +121,23 @@ func (r *Reader) readAhead(rest []byte, hold *input.Hold) {
 	r.await, r.join = r.Start(func() (Block, error) { return in.next(rest, hold) })
 }
 
-// Close waits for a read in progress.
-func (r *Reader) Close() error {
-	r.lastHold.Release()
+// SkipFile leaves out the rest of the current file. The last block must not have been the file's last.
+func (r *Reader) SkipFile() error {
 	if r.file == nil {
 		return nil
 	}
-	r.join() //nolint:errcheck // after Close, neither the result nor its error matters
+	r.join() //nolint:errcheck // neither the result nor its error matters any more
 	r.hold.Release()
 	in := r.file
-	r.file, r.files = nil, nil
+	r.file = nil
 	return in.close()
+}
+
+// Close waits for a read in progress.
+func (r *Reader) Close() error {
+	r.lastHold.Release()
+	r.files = nil
+	return r.SkipFile()
 }
 
 // TooLong returns the error for the line that begins at a position.

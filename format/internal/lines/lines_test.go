@@ -103,37 +103,22 @@ func TestMemory(t *testing.T) {
 	faulttest.Want(t, err, fault.User, "test://large byte 0: to read the line, ", "--memory")
 }
 
-// semicolons ends records at each semicolon.
-type semicolons struct{}
-
-func (semicolons) Next(text []byte) int { return bytes.IndexByte(text, ';') + 1 }
-
-// TestCutter reads records that span several lines: all of them belong to the range at the beginning of their file. A sample looks for lines in the
-// others, too.
-func TestCutter(t *testing.T) {
-	const text = "a\nb;c\n;d\ne;"
-	first := storagetest.Put("records", []byte(text))
-	first.Plain = true
-	second := first
-	first.Length, second.Offset, second.Length = 4, 4, first.Size-4
-	c := Config{Chunk: 3, MaxLine: 1000, Records: func(head []byte) Cutter {
-		if string(head) != text {
-			t.Errorf("the file begins with %q", head)
+// TestPieces reads from before a range to the end of its file, in pieces that are small however long a line is.
+func TestPieces(t *testing.T) {
+	text := "a\nb\n" + strings.Repeat("c", 200) + "\nd"
+	in := storagetest.Put("pieces", []byte(content.Mark+text))
+	in.Plain, in.Length = true, 4
+	for from, want := range map[int64]string{0: text, 5: text, 100: (content.Mark + text)[100-BeforeBytes:]} {
+		in.Offset = from
+		blocks, err := read(t, inputtest.Ample(), Config{Chunk: 8, MaxLine: 10, Pieces: true}, in)
+		all := ""
+		for _, b := range blocks {
+			if all += string(b.Text); len(b.Text) > 16 || b.Range.From != from || b.Range.To != from+4 || string(b.Range.Head) != text {
+				t.Errorf("piece %+v", b)
+			}
 		}
-		return semicolons{}
-	}}
-	all := ""
-	blocks, err := read(t, inputtest.Ample(), c, first, second)
-	for _, b := range blocks {
-		if all += string(b.Text); !b.Cut || b.Guess || !strings.HasSuffix(all, ";") {
-			t.Errorf("block %+v", b)
+		if err != nil || all != want {
+			t.Errorf("from %d: %q, %v", from, all, err)
 		}
-	}
-	if err != nil || all != text {
-		t.Errorf("%q, %v", all, err)
-	}
-	c.Sample = true
-	if blocks, err = read(t, inputtest.Ample(), c, second); err != nil || len(blocks) == 0 || !blocks[0].Guess || string(blocks[0].Text[:2]) != ";d" {
-		t.Errorf("%+v, %v", blocks, err)
 	}
 }

@@ -2,11 +2,9 @@ package lines
 
 import (
 	"bytes"
-	"math"
 
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
-	"fletch/storage/content"
 )
 
 // rangeReader reads one range of a file as blocks. Only one goroutine may use it at a time.
@@ -19,8 +17,7 @@ type rangeReader struct {
 	begun    bool        // the file is at the first block
 	end      int64       // lines that begin at this offset or later belong to other ranges; MaxInt64: none do
 	skipping bool        // the line that began before the range is being skipped
-	cut      Cutter      // nil: each line is a record
-	guess    bool        // see Block.Guess
+	span     Range       // of pieces
 }
 
 // next returns the block that begins with rest, which the previous block left. The block has at least one line, unless
@@ -41,6 +38,9 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 			return Block{}, err
 		}
 	}
+	if in.Pieces {
+		return in.piece(rest, hold)
+	}
 	buf := rest
 	for {
 		old, beyond := len(buf), in.file.Pos() >= in.end
@@ -60,21 +60,18 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 		if in.skipping {
 			buf, old = in.skip(buf), 0
 		}
-		if in.guess && (in.skipping || len(buf) > in.MaxLine+1) {
-			return Block{Last: true, hold: hold}, nil // there are no lines to speak of
-		}
 		start := in.file.Pos() - int64(len(buf))
 		if beyond {
-			if n := in.first(buf[old:]); n > 0 {
+			if n := bytes.IndexByte(buf[old:], '\n') + 1; n > 0 {
 				buf, last = buf[:old+n], true // the following lines belong to another range
 			}
 		}
 		if last {
-			return Block{Start: start, Text: buf, Guess: in.guess, Last: true, hold: hold}, nil
+			return Block{Start: start, Text: buf, Last: true, hold: hold}, nil
 		}
-		if n := in.whole(buf[old:]); n > 0 {
+		if n := bytes.LastIndexByte(buf[old:], '\n') + 1; n > 0 {
 			n += old
-			return Block{Start: start, Text: buf[:n:n], Guess: in.guess, rest: buf[n:], hold: hold}, nil
+			return Block{Start: start, Text: buf[:n:n], rest: buf[n:], hold: hold}, nil
 		}
 		if len(buf) > in.MaxLine+1 { // the additional byte may be a carriage return
 			return Block{}, TooLong(input.Position(in.in.Path, start), in.MaxLine)
@@ -89,20 +86,8 @@ func (in *rangeReader) begin() error {
 	from, to := f.Range()
 	in.end = to
 	first := f.Begin()
-	if in.Records != nil {
-		head, err := f.Peek(headBytes)
-		if err != nil {
-			return err
-		}
-		in.cut = in.Records(bytes.TrimPrefix(head, []byte(content.Mark)))
-	}
-	switch {
-	case in.cut != nil && from > 0 && in.Sample:
-		in.cut, in.guess = nil, true
-	case in.cut != nil && from > 0:
-		in.end = 0 // all records belong to the file's first range
-	case in.cut != nil && !in.Sample && to < math.MaxInt64:
-		in.end = in.in.Size
+	if in.Pieces {
+		return in.beginPieces(from, first)
 	}
 	if from > 0 {
 		// Read the byte before the range, too. If it is a newline, a line begins exactly here, and only that newline is
@@ -115,35 +100,13 @@ func (in *rangeReader) begin() error {
 	return nil
 }
 
-// whole returns the length of the whole records in a text. If a record began before the text, its remainder counts.
-func (in *rangeReader) whole(text []byte) int {
-	if in.cut == nil {
-		return bytes.LastIndexByte(text, '\n') + 1
-	}
-	for end := 0; ; {
-		n := in.cut.Next(text[end:])
-		if n == 0 {
-			return end
-		}
-		end += n
-	}
-}
-
-// first is like whole, but for the first record that ends in the text.
-func (in *rangeReader) first(text []byte) int {
-	if in.cut == nil {
-		return bytes.IndexByte(text, '\n') + 1
-	}
-	return in.cut.Next(text)
-}
-
 // reserve returns how many bytes to read after a buffer of the given size. It adds them to hold. If even a few bytes are
 // not available, it returns how many are missing.
 func (in *rangeReader) reserve(size int, hold *input.Hold) (n int, missing int64) {
 	least, pos := in.Chunk, in.file.Pos()
 	border := in.end
 	if pos >= in.end {
-		least, border = min(least, input.OverrunBytes), in.file.Size()
+		least, border = int(min(int64(least), max(input.OverrunBytes, pos-in.end))), in.file.Size()
 	}
 	n = int(min(int64(input.ReadSize(least, size, in.MaxLine)), border-pos))
 	if hold.Grow(size+n) == 0 {

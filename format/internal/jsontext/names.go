@@ -1,0 +1,78 @@
+package jsontext
+
+import "github.com/apache/arrow/go/v15/arrow"
+
+// Seen returns the names that the records so far had, as the fields of a struct. It has all that T has too, with the structs
+// in their values, and some of the others. Reading keeps them anyway, so this costs nothing for each record.
+func (r *Records) Seen() arrow.DataType { return seen(r.record) }
+
+func seen(c column) arrow.DataType {
+	switch c := c.(type) {
+	case *nulls:
+		return seen(c.value)
+	case *box:
+		return seen(c.value)
+	case *elements:
+		return seen(c.element)
+	case *members:
+		if c.serial > 0 {
+			return c.seen()
+		}
+	}
+	return arrow.Null
+}
+
+func (c *members) seen() arrow.DataType {
+	var fields []arrow.Field
+	for i := range c.fields {
+		if f := &c.fields[i]; f.seen > 0 {
+			fields = append(fields, arrow.Field{Name: f.name, Type: seen(f.column)})
+		}
+	}
+	for i := range c.names {
+		if n := &c.names[i]; n.field == unknown {
+			t := Text{Bytes: append(n.text[:len(n.text):len(n.text)], '\n')}
+			if name, _, err := t.text(0); err == nil {
+				fields = append(fields, arrow.Field{Name: string(name), Type: arrow.Null})
+			}
+		}
+	}
+	return arrow.StructOf(fields...)
+}
+
+// maxWrappers is how many objects within each other LargestArray looks into.
+const maxWrappers = 8
+
+// LargestArray returns the names that lead from the object at an offset to its largest array of objects, or nil if it has
+// none. The text may end early. The array in which it ends counts whatever its elements are.
+func (t *Text) LargestArray(at int) []string {
+	path, _ := t.largestArray(at, maxWrappers)
+	return path
+}
+
+func (t *Text) largestArray(at, depth int) (path []string, size int) {
+	if t.Bytes[at] != '{' || depth == 0 {
+		return nil, 0
+	}
+	at = t.Space(at + 1)
+	for more := true; more; {
+		key, value, err := t.Key(at)
+		if err != nil {
+			break
+		}
+		name := string(key)
+		end, err := t.Skip(value)
+		inner, n := t.largestArray(value, depth-1)
+		if t.Bytes[value] == '[' && (err != nil || t.Bytes[t.Space(value+1)] == '{') {
+			n = end - value
+		}
+		if n > size {
+			path, size = append([]string{name}, inner...), n
+		}
+		if err == nil {
+			at, more, err = t.after(end, '}')
+		}
+		more = more && err == nil
+	}
+	return path, size
+}

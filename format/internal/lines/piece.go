@@ -1,0 +1,55 @@
+package lines
+
+import (
+	"bytes"
+
+	"fletch/format/internal/input"
+	"fletch/storage/content"
+)
+
+const (
+	// BeforeBytes is how much of the text before a range its first piece has.
+	BeforeBytes = 64
+	// headBytes is the size of Range.Head.
+	headBytes = 4 << 10
+)
+
+// Range tells a format that reads pieces which records are its own.
+type Range struct {
+	From, To int64  // see input.File.Range
+	Head     []byte // the beginning of the file's text, without a byte order mark
+}
+
+// beginPieces finds the first piece.
+func (in *rangeReader) beginPieces(from, first int64) error {
+	head, err := in.file.Peek(headBytes)
+	if err != nil {
+		return err
+	}
+	in.span = Range{From: from, To: in.end, Head: bytes.TrimPrefix(head, []byte(content.Mark))}
+	if from > 0 {
+		first = max(from-BeforeBytes, int64(len(head)-len(in.span.Head)))
+	}
+	if first > 0 {
+		in.file.SkipTo(first)
+	}
+	return nil
+}
+
+// piece is next for Config.Pieces.
+func (in *rangeReader) piece(rest []byte, hold *input.Hold) (Block, error) {
+	start := in.file.Pos() - int64(len(rest))
+	n, missing := in.reserve(len(rest), hold)
+	if missing > 0 {
+		return Block{rest: rest, hold: hold, missing: missing, wanting: hold, purpose: input.Position(in.in.Path, start) + ": to read the line"}, nil
+	}
+	buf, last, err := in.read(rest, n)
+	if err != nil {
+		return Block{}, err
+	}
+	b := Block{Range: in.span, Start: start, Text: buf, Last: last, hold: hold}
+	if n := bytes.LastIndexByte(buf, '\n') + 1; n > 0 && !last {
+		b.Text, b.rest = buf[:n:n], buf[n:]
+	}
+	return b, nil
+}
