@@ -49,6 +49,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 			MaxFailedRecords: int32(s.MaxFailedRecords),
 		},
 	}
+	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		reply, err := master.Submit(ctx, request)
 		warnings = reply.GetWarnings()

@@ -1,6 +1,7 @@
 package local_test
 
 import (
+	"fmt"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -50,15 +51,24 @@ func TestSmallResultIsOneFile(t *testing.T) {
 		few := engine.Filter(engine.Range(job, 0, 4<<20), func(i int64) bool { return i == n })
 		return engine.Map(few, func(int64) string { return "found" })
 	}
+	sorted := func(every int64) func(job *engine.Job) engine.Dataset[string] {
+		return func(job *engine.Job) engine.Dataset[string] {
+			some := engine.Filter(engine.Range(job, 0, 4<<20), func(i int64) bool { return i%every == 0 })
+			return engine.SortBy(engine.Map(some, func(i int64) string { return fmt.Sprintf("%0100d", i) }), engine.Desc(func(s string) string { return s }))
+		}
+	}
 	for name, test := range map[string]struct {
 		result     func(job *engine.Job) engine.Dataset[string]
 		partitions int
 		want       int
 	}{
-		"splits":      {func(job *engine.Job) engine.Dataset[string] { return found(job, 3<<20) }, 0, 1},
-		"nothing":     {func(job *engine.Job) engine.Dataset[string] { return found(job, -1) }, 0, 1},
-		"repartition": {func(job *engine.Job) engine.Dataset[string] { return engine.Repartition(found(job, 3<<20), 4) }, 0, 4},
-		"partitions":  {func(job *engine.Job) engine.Dataset[string] { return engine.Distinct(found(job, 3<<20)) }, 3, 3},
+		"splits":                 {func(job *engine.Job) engine.Dataset[string] { return found(job, 3<<20) }, 0, 1},
+		"nothing":                {func(job *engine.Job) engine.Dataset[string] { return found(job, -1) }, 0, 1},
+		"repartition":            {func(job *engine.Job) engine.Dataset[string] { return engine.Repartition(found(job, 3<<20), 4) }, 0, 4},
+		"sorted":                 {sorted(20_000), 0, 1},
+		"sorted 10 MB":           {sorted(50), 0, 3},
+		"sorted into partitions": {sorted(20_000), 5, 5},
+		"partitions":             {func(job *engine.Job) engine.Dataset[string] { return engine.Distinct(found(job, 3<<20)) }, 3, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			out, job := filepath.Join(t.TempDir(), "out"), engine.NewJob("small")

@@ -118,7 +118,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
 	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
-		p.config.Log.Warn("a function keeps its core busy: other tasks continue on the remaining cores", "attempt", name, "running", running.Round(time.Second))
+		p.config.Log.Warn("an attempt has kept its core busy without a pause: other tasks continue on the remaining cores", "attempt", name, "running", running.Round(time.Second))
 	}})
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
@@ -137,7 +137,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		attempts: &attempt.Job{
 			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(pool, seats, seats), TempDir: temp, MaxLineBytes: p.config.MaxLineBytes,
-			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check,
+			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check, FewParts: p.config.Partitions == 0,
 		},
 		running: map[state.AttemptID]*attempt.Running{},
 		reads:   map[state.AttemptID]attempt.Spec{},

@@ -56,6 +56,9 @@ func runInPool(t testing.TB, task *Task, pool *budget.Pool, f func(*Task) error)
 	if tables == nil {
 		task.Tables = NewSharedTables(pool)
 	}
+	if task.Partitions == nil {
+		task.Partitions = func(int) int { return 1 }
+	}
 	if task.Writers == nil {
 		task.Writers = func(int) string { return "" }
 	}

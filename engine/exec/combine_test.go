@@ -155,7 +155,7 @@ func TestEmptiedForOthers(t *testing.T) {
 		for i := range int64(100_000) {
 			counts.Consume.(func(int64) bool)(i % 20_000)
 		}
-		task.SideInput = func(int) (Source, error) {
+		task.SideInput = func(_, _, _ int) (Source, error) {
 			return &recordsSource[word]{memory.NewGoAllocator(), side, make([]word, 20_000), 1000}, nil
 		}
 		task.Enter(3)

@@ -56,7 +56,7 @@ func lookupIntegers[K integer](t *testing.T, least, greatest K) {
 			}
 		}
 		OnCoroutine(t, func(task *Task) error {
-			task.SideInput = func(int) (Source, error) {
+			task.SideInput = func(_, _, _ int) (Source, error) {
 				return &recordsSource[batch.KV[K, string]]{memory.NewGoAllocator(), codec, build, 2}, nil
 			}
 			j := Join[K, string, string]{Left: codec, Right: codec, Keyer: keyer.Clone, Pair: func(k *K, _, w *string) bool {

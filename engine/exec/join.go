@@ -1,10 +1,6 @@
 package exec
 
-import (
-	"unsafe"
-
-	"fletch/engine/batch"
-)
+import "fletch/engine/batch"
 
 // Join joins two partitions of records with keys. The functions take the results. A function that is nil is not needed, and one that
 // returns false wants no more. They are called in an unspecified order, which depends on which input is in memory.
@@ -44,60 +40,38 @@ func (j *Join[K, V, W]) buildLeft() joinOutputs[K, V, W] {
 
 // Run joins two sources. It reads both in turn, always from the one that has read less, until one of them ends. That is the
 // smaller one. It stays in memory, and the other one streams past a table of its keys. If the share has no room for that, both
-// are sorted and merged.
+// are split into buckets that fit.
 func (j *Join[K, V, W]) Run(t *Task, left, right Source) error {
+	_, err := j.run(t, left, right)
+	return err
+}
+
+// run is Run, and returns false if no more results are wanted.
+func (j *Join[K, V, W]) run(t *Task, left, right Source) (more bool, err error) {
 	l, r := &joinInput{task: t, memory: t.Share, src: left}, &joinInput{task: t, memory: t.Share, src: right}
 	defer l.release()
 	defer r.release()
-	for !l.ended && !r.ended {
-		fill := r.fill
-		if l.bytes < r.bytes {
-			fill = l.fill
-		}
-		switch granted, err := fill(); {
-		case err != nil:
-			return err
-		case !granted:
-			return j.merge(t, l, r)
-		}
-	}
-	if r.ended && r.takeTable() {
-		return joinByHash(t, j.Keyer(), r, l, j.Right, j.Left, j.buildRight())
-	}
-	if l.ended && l.takeTable() {
-		return joinByHash(t, j.Keyer(), l, r, j.Left, j.Right, j.buildLeft())
-	}
-	return j.merge(t, l, r)
-}
-
-// merge joins two inputs that are too large for the share.
-func (j *Join[K, V, W]) merge(t *Task, l, r *joinInput) error {
 	keyer := j.Keyer()
-	m := &mergeJoin{
-		task: t, node: j.Node, keyer: keyer.Rows(), left: mergeInput{typ: typeOf(j.Left)}, right: mergeInput{typ: typeOf(j.Right)},
-		matched: byAddress(j.Matched), leftAlone: byAddress(j.LeftAlone), rightAlone: byAddress(j.RightAlone),
-	}
-	if j.Pair != nil {
-		var shown K
-		exact := keyer.Exact()
-		m.pair = func(encoded []byte, left, right unsafe.Pointer) bool {
-			kv := (*batch.KV[K, V])(left)
-			if shown = kv.Key; !exact { // as in a hash join
-				shown = keyer.Decode(string(encoded))
-			}
-			return j.Pair(&shown, &kv.Value, &(*batch.KV[K, W])(right).Value)
+	hash := func(side int, build *joinInput, probe Source, chunk bool) (bool, error) {
+		if side == leftSide {
+			return joinByHash(t, keyer, build, probe, j.Left, j.Right, j.buildLeft(), chunk)
 		}
+		out := j.buildRight()
+		if chunk {
+			out.pair = nil // the chunks of the left side have made them
+		}
+		return joinByHash(t, keyer, build, probe, j.Right, j.Left, out, chunk)
 	}
-	return m.join(l, r)
-}
-
-// byAddress returns a function of a Join for records by their addresses. It is nil if f is.
-func byAddress[K, V any](f func(K, V) bool) func(rec unsafe.Pointer) bool {
-	if f == nil {
-		return nil
-	}
-	return func(rec unsafe.Pointer) bool {
-		kv := (*batch.KV[K, V])(rec)
-		return f(kv.Key, kv.Value)
+	granted, err := fillBoth(l, r)
+	switch {
+	case err != nil:
+		return false, err
+	case granted && r.ended && r.takeTable():
+		return hash(rightSide, r, l, false)
+	case granted && l.ended && l.takeTable():
+		return hash(leftSide, l, r, false)
+	default:
+		types := [2]*recordType{typeOf(j.Left), typeOf(j.Right)}
+		return (&graceJoin{task: t, keyer: keyer.Rows(), types: types, hash: hash, rightAlone: j.RightAlone != nil}).run(l, r)
 	}
 }

@@ -7,24 +7,27 @@ import (
 	"fletch/engine/exec/hashtable"
 )
 
-// joinByHash joins the build side, which is in memory, with the probe side. The memory of the table has been taken.
-func joinByHash[K, B, P any](t *Task, keyer *batch.Keyer[K], build *joinInput, probe *joinInput,
-	buildCodec *batch.Codec[batch.KV[K, B]], probeCodec *batch.Codec[batch.KV[K, P]], out joinOutputs[K, B, P]) error {
+// joinByHash joins the build side, which it holds in memory, with the probe side. The memory has been taken. If the build side is
+// only a chunk of its input, it can't tell whether a probe record has a match, and passes on none of these by itself. It returns false
+// if no more results are wanted.
+func joinByHash[K, B, P any](t *Task, keyer *batch.Keyer[K], build *joinInput, probe Source,
+	buildCodec *batch.Codec[batch.KV[K, B]], probeCodec *batch.Codec[batch.KV[K, P]], out joinOutputs[K, B, P], chunk bool,
+) (more bool, err error) {
+	if chunk {
+		out.probeMatched, out.probeAlone = nil, nil
+	}
 	h, err := newHashJoin(t, keyer, build, buildCodec, out, build.take)
 	defer h.build.release()
 	if err != nil {
-		return err
+		return false, err
 	}
-	t.row = -1
-	more := true
+	t.row, more = -1, true
 	err = vectors(t, probe, probeCodec, func(rows []batch.KV[K, P], _ int) bool {
 		more = h.probe(rows)
-		return more
+		// A chunk nearly always has one key. Without pairs, its first match settles it.
+		return more && !(chunk && out.pair == nil && len(h.matched) == 1 && h.matched[0])
 	})
-	if err == nil && more {
-		h.finish()
-	}
-	return err
+	return err == nil && more && h.finish(), err
 }
 
 // newHashJoin makes the table of the build side. The result is not nil even if there is an error. The join calls spare for memory that is
@@ -36,6 +39,7 @@ func newHashJoin[K, B, P any](
 	h := &hashJoin[K, B, P]{task: t, keyer: keyer, exact: keyer.Exact(), views: batch.Listed[B]() == nil, out: out, spare: spare}
 	slots := hashtable.SlotsFor(build.rows + vectorRows) // a table needs room for a whole vector, even if no key is new
 	h.build = newGroupTable(t, codec, keyer, hashtable.New[uint32](nil, slots, hashtable.Aggregating))
+	h.build.group = make([]uint32, 0, build.rows)
 	if err := h.build.collect(build, func([]batch.KV[K, B]) {}); err != nil {
 		return h, err
 	}
@@ -228,12 +232,12 @@ func (h *hashJoin[K, B, P]) valuesOf(group uint32) []B {
 	return values
 }
 
-// finish passes on the records in memory by whether they have matched.
-func (h *hashJoin[K, B, P]) finish() {
-	if h.out.buildMatched == nil && h.out.buildAlone == nil {
-		return
+// finish passes on the records in memory by whether they have matched. It returns false if no more are wanted.
+func (h *hashJoin[K, B, P]) finish() bool {
+	if h.matched == nil {
+		return true
 	}
-	b := h.build
+	b, row := h.build, make([]batch.KV[K, B], 1)
 	for place := range uint32(b.table.Slots()) {
 		if !b.table.Has(place) {
 			continue
@@ -248,11 +252,12 @@ func (h *hashJoin[K, B, P]) finish() {
 		}
 		for _, id := range b.rowsOf(group) {
 			h.task.advance()
-			row := []batch.KV[K, B]{{}}
+			clear(row)
 			b.decoders[id.record].Read(row, int(id.row))
 			if !out(row[0].Key, row[0].Value) {
-				return
+				return false
 			}
 		}
 	}
+	return true
 }

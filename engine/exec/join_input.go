@@ -6,6 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
+	"fletch/engine/exec/hashtable"
 )
 
 // joinInput is one input of a join. Its first batches are in memory, as they came.
@@ -36,11 +37,27 @@ func (in *joinInput) fill() (granted bool, err error) {
 	if err != nil {
 		return false, err
 	}
+	in.keep(rec)
+	return in.take(batch.SizeOf(rec)), nil
+}
+
+// keep adds a batch to those in memory.
+func (in *joinInput) keep(rec arrow.Record) {
 	in.batches = append(in.batches, rec)
-	n := batch.SizeOf(rec)
-	in.bytes += n
+	in.bytes += batch.SizeOf(rec)
 	in.rows += rec.NumRows()
-	return in.take(n), nil
+}
+
+// fillBoth reads two inputs into memory, always from the one that has read less, until one ends or the memory is refused.
+func fillBoth(l, r *joinInput) (granted bool, err error) {
+	for granted = true; granted && err == nil && !l.ended && !r.ended; {
+		if l.bytes < r.bytes {
+			granted, err = l.fill()
+		} else {
+			granted, err = r.fill()
+		}
+	}
+	return granted, err
 }
 
 // take takes n more bytes until release, if they are granted.
@@ -58,11 +75,16 @@ func (in *joinInput) give(n int64) {
 }
 
 // takeTable takes the memory for a table of all rows, if it is granted.
-func (in *joinInput) takeTable() bool {
-	// A row needs its group and its place in the group. A group needs its beginning, whether it has matched, and a slot in a
-	// table that is between three eighths and three quarters full. A long key may be copied.
-	const perRow = 4 + 8 + 16 + 1 + 64
-	return in.take(perRow*in.rows + in.bytes)
+func (in *joinInput) takeTable() bool { return in.take(hashBytes(in.rows, in.bytes) - in.bytes) }
+
+// slotBytes is the size of a slot in the table of a join.
+const slotBytes = 24
+
+// hashBytes returns the memory of the build side of a hash join, given the size of its batches.
+func hashBytes(rows, bytes int64) int64 {
+	// A row needs its group and its place in the group. A group needs its beginning, and whether it has matched. A long key is copied.
+	const perRow = 4 + 8 + 8 + 1
+	return int64(hashtable.SlotsFor(rows+vectorRows))*slotBytes + perRow*rows + 2*bytes
 }
 
 // Next returns the batches in memory, and then those of src. It keeps none of them.

@@ -14,7 +14,7 @@ import (
 // pass on right records without a match, as each task sees only a part of the left input.
 func (j *Join[K, V, W]) ProbeRight(t *Task, right int) Stream {
 	l := newLookupJoin(t, j.Node, right, j.Keyer(), j.Right, j.Left, j.buildRight())
-	l.run = func(right, left Source) error { return j.Run(t, left, right) }
+	l.run = func(right, left Source) (bool, error) { return j.run(t, left, right) }
 	return collect(t, t.blamedRows(), l.join, l.finish)
 }
 
@@ -22,13 +22,13 @@ func (j *Join[K, V, W]) ProbeRight(t *Task, right int) Stream {
 // right records without a match.
 func (j *Join[K, V, W]) ProbeLeft(t *Task, left int) Stream {
 	l := newLookupJoin(t, j.Node, left, j.Keyer(), j.Left, j.Right, j.buildLeft())
-	l.run = func(left, right Source) error { return j.Run(t, left, right) }
+	l.run = func(left, right Source) (bool, error) { return j.run(t, left, right) }
 	return collect(t, t.blamedRows(), l.join, l.finish)
 }
 
 // lookupJoin joins records that stream with a table of a whole side input, which all attempts at the stage share. If there is no
-// memory for the table, the records are spilled. At the end of the run they are joined as two inputs of a
-// partition are.
+// memory for the table, the records are spilled in buckets that match the partitions of the side input. At the end of the run,
+// each bucket is joined with its partitions, as two inputs of a partition are.
 type lookupJoin[K, B, P any] struct {
 	task  *Task
 	node  int
@@ -37,12 +37,12 @@ type lookupJoin[K, B, P any] struct {
 	build *batch.Codec[batch.KV[K, B]]
 	probe *batch.Codec[batch.KV[K, P]]
 	out   joinOutputs[K, B, P]
-	run   func(build, probe Source) error
+	run   func(build, probe Source) (more bool, err error)
 
-	begun   bool
-	table   *hashJoin[K, B, P] // nil if there is no memory for it
-	spiller *encoder           // writes the records to spill if there is no table
-	spill   SpillWriter
+	begun    bool
+	table    *hashJoin[K, B, P] // nil if there is no memory for it
+	spiller  *encoder           // passes the records to splitter if there is no table
+	splitter *joinSplitter
 }
 
 func newLookupJoin[K, B, P any](
@@ -87,10 +87,13 @@ func (l *lookupJoin[K, B, P]) begin() {
 		l.table.out = l.out
 		return
 	}
-	w, err := l.task.Spill.Create(l.probe.Schema())
-	l.task.check(l.task.withOperator(err))
-	l.spill = w
-	l.spiller = newInnerEncoder(l.task, l.node, typeOf(l.probe), spillBytes, func(rec arrow.Record) error { return w.Write(rec) })
+	t, typ := l.task, typeOf(l.probe)
+	s, err := newJoinSplitter(t, typ, l.keyer.Rows(), bucketing{partitions: t.Partitions(l.side)}, new(joinBucketSet))
+	t.check(t.withOperator(err))
+	t.atEnd = append(t.atEnd, s.held.clear)
+	// The task's allocator takes the memory of the batches. They get little, as a stage may have several such joins.
+	room := t.Share.Sure() / 8
+	l.splitter, l.spiller = s, newInnerEncoder(t, l.node, typ, spillBytes, func(rec arrow.Record) error { return s.add(rec, room) })
 }
 
 // getTable returns the attempt's own view of the table, or nil if there is no memory for the table.
@@ -109,7 +112,7 @@ func (l *lookupJoin[K, B, P]) getTable() (*hashJoin[K, B, P], error) {
 
 // makeTable makes the table of the side input. It returns nil if there is no memory for it.
 func (l *lookupJoin[K, B, P]) makeTable(memory inputMemory) (table any, err error) {
-	src, err := l.task.SideInput(l.side)
+	src, err := l.task.SideInput(l.side, 0, l.task.Partitions(l.side))
 	if err != nil {
 		return nil, err
 	}
@@ -143,23 +146,31 @@ func (l *lookupJoin[K, B, P]) finish() error {
 	if err := l.spiller.finish(); err != nil {
 		return err
 	}
-	run, err := l.spill.Close()
-	if err != nil {
+	if err := l.splitter.spill(); err != nil {
 		return err
 	}
-	defer run.Drop()
-	return l.joinSpilled(run)
+	for bucket := range joinBuckets {
+		if more, err := l.joinSpilled(bucket); err != nil || !more {
+			return err
+		}
+	}
+	return nil
 }
 
-func (l *lookupJoin[K, B, P]) joinSpilled(run Run) error {
-	probe, err := openRun(run)
-	if err != nil {
-		return err
+// joinSpilled joins the records of one bucket, and deletes them. It returns false if no more results are wanted.
+func (l *lookupJoin[K, B, P]) joinSpilled(bucket int) (more bool, err error) {
+	spilled, by := &l.splitter.to[bucket], &l.splitter.by
+	if spilled.rows == 0 {
+		return true, nil
 	}
+	defer spilled.drop()
+	l.task.Share.Must(spilled.readBytes)
+	defer l.task.Share.Give(spilled.readBytes)
+	probe := spilled.open()
 	defer probe.Close()
-	build, err := l.task.SideInput(l.side)
+	build, err := l.task.SideInput(l.side, by.first(bucket), by.first(bucket+1))
 	if err != nil {
-		return err
+		return false, err
 	}
 	defer build.Close()
 	defer l.task.uncountRows()()

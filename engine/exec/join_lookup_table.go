@@ -19,7 +19,6 @@ type lookupTable[K, B any] struct {
 
 // makeLookupTable makes the table of an input that is in memory. It returns nil if there is no memory for it.
 func makeLookupTable[K, B any](t *Task, keyer *batch.Keyer[K], in *joinInput, codec *batch.Codec[batch.KV[K, B]]) (any, error) {
-	const slotBytes = 24     // of the hash table
 	const groupBytes = 4 + 8 // of a row in rowGroups.group and in integers
 	slots := hashtable.SlotsFor(in.rows + vectorRows)
 	if !in.take(int64(slots)*slotBytes + in.rows*(groupBytes+int64(unsafe.Sizeof(*new(B)))) + in.bytes) { // long keys are copied

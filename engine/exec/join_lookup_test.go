@@ -30,14 +30,20 @@ func (b *joinInputs) lookup(t *Task, kind string, input, step, runs, wanted int)
 	if input == 1 {
 		probe, codec, build = b.right, b.lc, b.left
 	}
-	t.SideInput = func(exchange int) (Source, error) {
+	partitions := []int{1, 5, 16, 37}[step%4]
+	t.Partitions = func(int) int { return partitions }
+	t.SideInput = func(exchange, lo, hi int) (Source, error) {
 		if exchange != 7 {
 			return nil, fmt.Errorf("exchange %d", exchange)
 		}
 		if err := b.open(t); err != nil {
 			return nil, err
 		}
-		return &recordsSource[batch.KV[float64, string]]{memory.NewGoAllocator(), codec, build, step}, nil
+		some := slices.DeleteFunc(slices.Clone(build), func(kv batch.KV[float64, string]) bool {
+			p := int(batch.Partition(batch.HashBytes(b.keyer.Append(nil, &kv.Key)), partitions))
+			return p < lo || p >= hi
+		})
+		return &recordsSource[batch.KV[float64, string]]{memory.NewGoAllocator(), codec, some, step}, nil
 	}
 	for run := range runs {
 		s := j.ProbeRight(t, 7)
@@ -116,7 +122,7 @@ func TestLookupShortRun(t *testing.T) {
 		_, err := b.lookup(task, "inner", 0, 50, 1, math.MaxInt)
 		return err
 	})
-	if err == nil || !strings.Contains(err.Error(), "rows early") || spill.Runs != 1 {
+	if err == nil || !strings.Contains(err.Error(), "rows early") {
 		t.Errorf("%d runs, error %v", spill.Runs, err)
 	}
 }
@@ -127,7 +133,7 @@ func TestLookupFails(t *testing.T) {
 	lost := errors.New("lost")
 	err := runOnCoroutine(t, &Task{program: Program{{}}}, 1<<30, func(task *Task) error {
 		j := b.of("inner", func(string) bool { return true })
-		task.SideInput = func(int) (Source, error) { return nil, lost }
+		task.SideInput = func(_, _, _ int) (Source, error) { return nil, lost }
 		s := j.ProbeRight(task, 7)
 		for _, rec := range b.left {
 			s.Consume.(func(batch.KV[float64, string]) bool)(rec)

@@ -283,3 +283,44 @@ func TestJoinKeepsValues(t *testing.T) {
 		t.Errorf("without the values %d bytes are taken, with them %d", least, most)
 	}
 }
+
+// TestJoinHotKeys has a key whose records do not fit into the share on either side, beside a hot key of each side alone, and rare ones.
+func TestJoinHotKeys(t *testing.T) {
+	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 400, 400, 200)
+	for i := range 120 {
+		large := strings.Repeat("x", 8<<10)
+		b.left = append(b.left, batch.KV[float64, string]{Key: 7, Value: fmt.Sprint("l", i, large)}, batch.KV[float64, string]{Key: -1, Value: large})
+		b.right = append(b.right, batch.KV[float64, string]{Key: 7, Value: fmt.Sprint("r", i, large)}, batch.KV[float64, string]{Key: -2, Value: large})
+	}
+	short := *b // the expected results, without the bulk of the values
+	short.left, short.right = slices.Clone(b.left), slices.Clone(b.right)
+	trim := func(v string) string { return v[:min(len(v), 500)] }
+	for i := range short.left {
+		short.left[i].Value, short.right[i].Value = trim(short.left[i].Value), trim(short.right[i].Value)
+	}
+	for _, kind := range joinKinds {
+		var got []string
+		j := b.of(kind, func(s string) bool { got = append(got, s); return true })
+		if pair := j.Pair; pair != nil {
+			j.Pair = func(k *float64, v, w *string) bool { return pair(k, new(trim(*v)), new(trim(*w))) }
+		}
+		for _, alone := range []*func(float64, string) bool{&j.Matched, &j.LeftAlone, &j.RightAlone} {
+			if f := *alone; f != nil {
+				*alone = func(k float64, v string) bool { return f(k, trim(v)) }
+			}
+		}
+		spill := &MemorySpill{}
+		task := &Task{Spill: spill}
+		err := runOnCoroutine(t, task, joinShare, func(task *Task) error {
+			return j.Run(task, &recordsSource[batch.KV[float64, string]]{arriving(task), b.lc, b.left, 5},
+				&recordsSource[batch.KV[float64, string]]{arriving(task), b.rc, b.right, 5})
+		})
+		slices.Sort(got)
+		if want := short.naive(kind); err != nil || !slices.Equal(got, want) {
+			t.Errorf("%s join: %d records, want %d; error %v", kind, len(got), len(want), err)
+		}
+		if in := task.Metrics().RowsIn; in != int64(len(b.left)+len(b.right)) || spill.Open() > 0 || kind == "inner" && spill.Read <= spill.Rows {
+			t.Errorf("%s join: %d rows are counted, %d runs are open; %d rows were spilled and %d read", kind, in, spill.Open(), spill.Rows, spill.Read)
+		}
+	}
+}

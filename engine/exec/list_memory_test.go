@@ -28,7 +28,7 @@ func TestListsAreCounted(t *testing.T) {
 	OnCoroutine(t, func(task *Task) error {
 		codec := normalisedCodec[int64, []string]()
 		g := newAggregator(task, Keyed[string, []string]{Codec: codec, Fold: fold, Spares: new(Spares)}, true)
-		defer g.release()
+		defer g.table.Release()
 		err := g.collect(&recordsSource[batch.KV[string, []string]]{memory.NewGoAllocator(), codec, normalised(keyerOf[int64](), in), 1000})
 		if used := task.Share.Used(); used < least {
 			t.Errorf("accumulators of %d bytes are counted as %d", least, used)
@@ -37,7 +37,7 @@ func TestListsAreCounted(t *testing.T) {
 	})
 	OnCoroutine(t, func(task *Task) error {
 		codec := codecOf[batch.KV[int64, []string]](t)
-		task.SideInput = func(int) (Source, error) {
+		task.SideInput = func(_, _, _ int) (Source, error) {
 			return &recordsSource[batch.KV[int64, []string]]{memory.NewGoAllocator(), codec, in, 1000}, nil
 		}
 		all := ReadSideInput(task, 0, codec)

@@ -22,8 +22,9 @@ type MemorySpill struct {
 	Short  bool        // runs are read without their last batch
 	Calls  int         // that can fail
 	Runs   int
-	Rows   int64
-	open   int // sources
+	Rows   int64 // written
+	Read   int64 // rows
+	open   int   // sources
 	held   []arrow.Record
 }
 
@@ -129,6 +130,7 @@ func (s *memorySource) Next() (arrow.Record, error) {
 	}
 	rec := s.left[0]
 	s.left = s.left[1:]
+	s.run.spill.Read += rec.NumRows()
 	rec.Retain()
 	return rec, nil
 }

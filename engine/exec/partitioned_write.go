@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -11,7 +10,6 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch"
-	"fletch/engine/batch/gather"
 	"fletch/engine/plan"
 	"fletch/fault"
 )
@@ -29,11 +27,11 @@ func WriteBatches(t *Task, node int, port Port) Stream {
 // directory. It calls out with batches that each belong to one directory: directories in increasing order, and their rows in input order.
 // Rows are never decoded. What does not fit in the task's share of memory is spilled.
 func GroupByDirectory(t *Task, node int, src Source, schema *arrow.Schema, rows *batch.RowCodec, out func(arrow.Record) error) error {
-	builder, err := gather.NewBuilder(schema)
+	buckets, err := newBuckets(t, schema, batchBytes)
 	if err != nil {
 		return err
 	}
-	s := &directorySorter{task: t, schema: schema, numbers: map[string]uint32{}, builder: builder, runs: runList{task: t, node: node, rows: rows}}
+	s := &directorySorter{task: t, buckets: buckets, numbers: map[string]uint32{}, runs: runList{task: t, node: node, rows: rows}}
 	defer s.release()
 	for {
 		rec, err := t.next(src)
@@ -60,49 +58,34 @@ func GroupByDirectory(t *Task, node int, src Source, schema *arrow.Schema, rows 
 // directorySorter buffers batches and returns their rows ordered by directory.
 type directorySorter struct {
 	task    *Task
-	schema  *arrow.Schema
-	numbers map[string]uint32 // the number of each directory name
-	batches []directoryBatch
+	buckets *buckets
+	numbers map[string]uint32 // the bucket of each directory name
 	held    int64
-	builder *gather.Builder // of the batch that is written next
-	runs    runList         // spilled, each in the order of the names
+	runs    runList // spilled, each in the order of the names
 }
 
-// directoryBatch is a batch with its rows grouped by directory number. Directories first seen in later batches have no group.
-type directoryBatch struct {
-	arrow.Record
-	source *gather.Source
-	rows   gather.Selection
-	names  uint32 // directories seen up to and including this batch
-}
-
-// add reserves memory for a batch and takes ownership of it.
+// add reserves memory for a batch, adds it and releases it.
 func (s *directorySorter) add(rec arrow.Record) error {
-	const rowBytes = 4 // in a Selection
-	bytes := batch.SizeOf(rec) + rowBytes*(rec.NumRows()+int64(len(s.numbers))) + groupBatchBytes*(1+rec.NumCols())
+	defer rec.Release()
+	bytes := bucketBytes(rec, len(s.numbers))
 	for {
 		granted, err := s.task.grant(bytes, s.held)
 		if err != nil {
-			rec.Release()
 			return err
 		}
 		if granted {
 			break
 		}
 		if err := s.spill(); err != nil {
-			rec.Release()
 			return err
 		}
 	}
 	s.held += bytes
-	s.batches = append(s.batches, directoryBatch{Record: rec, source: gather.NewSource(s.schema)})
-	b := &s.batches[len(s.batches)-1]
 	numbers, err := s.number(rec.Column(0).(*array.String))
 	if err != nil {
 		return err
 	}
-	b.names = uint32(len(s.numbers))
-	return errors.Join(b.source.Reset(rec), b.rows.Group(numbers, len(s.numbers)))
+	return s.buckets.add(rec, numbers, len(s.numbers))
 }
 
 // number returns the directory number of each row.
@@ -136,7 +119,7 @@ func (s *directorySorter) each(out func(arrow.Record) error) error {
 	}
 	slices.Sort(names)
 	for _, name := range names {
-		if err := s.rowsOf(s.numbers[name], out); err != nil {
+		if err := s.buckets.each(int(s.numbers[name]), out); err != nil {
 			return err
 		}
 	}
@@ -144,52 +127,11 @@ func (s *directorySorter) each(out func(arrow.Record) error) error {
 	return nil
 }
 
-// rowsOf calls out with the rows of one directory.
-func (s *directorySorter) rowsOf(number uint32, out func(arrow.Record) error) error {
-	for i := range s.batches {
-		s.task.advance()
-		b := &s.batches[i]
-		if number >= b.names {
-			continue
-		}
-		rows := b.rows.Rows(int(number))
-		if len(rows) == 0 {
-			continue
-		}
-		if s.builder.Rows() == 0 && int64(len(rows)) == b.NumRows() { // there is nothing to select
-			if err := out(b.Record); err != nil {
-				return err
-			}
-			continue
-		}
-		s.builder.Append(b.source, rows)
-		if s.builder.Bytes() >= batchBytes {
-			if err := s.flush(out); err != nil {
-				return err
-			}
-		}
-	}
-	return s.flush(out)
-}
-
-func (s *directorySorter) flush(out func(arrow.Record) error) error {
-	if s.builder.Rows() == 0 {
-		return nil
-	}
-	rec := s.builder.Record()
-	err := out(rec)
-	rec.Release()
-	s.builder.Reset()
-	return err
-}
-
 // reset releases the batches in memory.
 func (s *directorySorter) reset() {
-	for i := range s.batches {
-		s.batches[i].Release()
-	}
+	s.buckets.clear()
 	s.task.Share.Give(s.held)
-	s.batches, s.held = nil, 0
+	s.held = 0
 	clear(s.numbers)
 }
 
@@ -203,7 +145,7 @@ func (s *directorySorter) spill() error {
 }
 
 func (s *directorySorter) write(batches func(out func(arrow.Record) error) error) (Run, error) {
-	w, err := s.task.Spill.Create(s.schema)
+	w, err := s.task.Spill.Create(s.buckets.schema)
 	if err != nil {
 		return nil, err
 	}

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"bytes"
+	"math"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -13,14 +14,17 @@ type Bound struct {
 	Key []byte // see Sampled
 }
 
+// rangeBytes is the smallest size for which a sort makes another partition, and so another file.
+const rangeBytes = 4 << 20
+
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to out. There are fewer bounds if
-// the samples have too few different keys.
+// the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
 func Bounds(t *Task, node int, src Source, codec *batch.Codec[Sampled], partitions int, out func(Bound) bool) error {
-	total, collecting := 0.0, true // a key is computed once while records are collected, and again when runs are merged
+	total, size, collecting := 0.0, 0.0, true // a key is computed once while records are collected, and again when runs are merged
 	s := newSorter(t, node, typeOf(codec), func(dst []byte, p unsafe.Pointer) []byte {
 		rec := (*Sampled)(p)
 		if collecting {
-			total += rec.Weight
+			total, size = total+rec.Weight, size+rec.Bytes
 		}
 		return append(dst, rec.Key...)
 	})
@@ -29,6 +33,9 @@ func Bounds(t *Task, node int, src Source, codec *batch.Codec[Sampled], partitio
 		return err
 	}
 	collecting = false
+	if t.FewParts {
+		partitions = int(min(float64(partitions), math.Ceil(size/rangeBytes)))
+	}
 	var sum float64
 	var last []byte
 	next := 1 // the partition whose bound comes next

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
+	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -19,6 +20,7 @@ import (
 type Sampled struct {
 	Key    []byte  // at most sampledBytes of it, followed by its place
 	Weight float64 // the number of records that it represents
+	Bytes  float64 // their size
 }
 
 // sampleKeys is the size of the sample of one split or partition. With the samples of 16 splits and as many partitions, the sizes
@@ -42,16 +44,21 @@ func WriteSample[T any](t *Task, node, sorted int, port Port, codec *batch.Codec
 	place := t.place(sorted)
 	e := newEncoder(t, node, port, typeOf(codec))
 	var scratch []byte
+	var chosen T // a parameter would be allocated for each record, as its address is taken
+	size, sizes := batch.NewSizer(reflect.TypeFor[T]()), make([]int64, sampleKeys)
 	return Stream{Consume: func(rec T) bool {
 		if at, ok := r.choose(); ok {
-			scratch = key(scratch[:0], &rec)
+			chosen = rec
+			scratch = key(scratch[:0], &chosen)
+			sizes[at] = int64(unsafe.Sizeof(rec)) + size.Of(unsafe.Pointer(&chosen))
 			r.keys[at] = append(append(r.keys[at][:0], scratch[:min(len(scratch), sampledBytes)]...), place...)
 		}
 		return true
 	}, Finish: func() error {
-		for _, key := range r.keys {
+		for i, key := range r.keys {
 			e.parts = append(e.parts, 0)
-			put(e, Sampled{Key: key, Weight: t.Weight * float64(r.seen) / float64(len(r.keys))})
+			weight := t.Weight * float64(r.seen) / float64(len(r.keys))
+			put(e, Sampled{Key: key, Weight: weight, Bytes: weight * float64(sizes[i])})
 		}
 		return e.finish()
 	}}

@@ -54,9 +54,26 @@ func (r *runs) write(records func(add func(rec unsafe.Pointer))) (Run, error) {
 	return r.writer.Close()
 }
 
-// openAll opens all runs in their order. The caller has released all the memory that it can. OpenAll waits for the memory to read
-// two runs, and takes more if the share grants it. If that is not enough for all runs, it merges some of them first. Closing a
-// cursor gives back its memory.
+// openWith opens all runs in their order, followed by the cursor that held returns for the records in memory. If the share has no
+// room for that, it calls spill to make these records the last run, and waits for the memory to read two runs. If the share does
+// not grant enough for all runs, it merges some of them first. All memory is taken before the first record is read, as downstream
+// operators may take the rest of the share afterwards. Closing a cursor gives back its memory.
+func (r *runs) openWith(held func() mergesort.Cursor, spill func() error) ([]mergesort.Cursor, error) {
+	read := r.reading()
+	if r.task.Share.Take(read.bytes()) {
+		open, err := r.openRead(read)
+		if err != nil {
+			return nil, err
+		}
+		return append(open, held()), nil
+	}
+	if err := spill(); err != nil {
+		return nil, err
+	}
+	return r.openAll()
+}
+
+// openAll opens all runs. The caller has released all the memory that it can.
 func (r *runs) openAll() ([]mergesort.Cursor, error) {
 	read := r.reading()
 	if err := r.task.awaitReading(&read); err != nil {
@@ -65,7 +82,7 @@ func (r *runs) openAll() ([]mergesort.Cursor, error) {
 	return r.openRead(read)
 }
 
-// openRead is openAll with memory that has been taken.
+// openRead opens all runs with memory that has been taken. It merges some of them first if that is not enough for all.
 func (r *runs) openRead(read reading) (open []mergesort.Cursor, err error) {
 	defer func() {
 		if open == nil {
@@ -119,9 +136,9 @@ func closeAll(open []mergesort.Cursor) {
 }
 
 // merge feeds the records of sorted runs to f until f returns false: in the order of their keys, and for equal keys in the order
-// of the runs. The argument run is the number of the run that has the record. The record and its key are valid during the call.
+// of the runs. The record and its key are valid during the call.
 // Merge closes the runs at the end.
-func merge(t *Task, runs []mergesort.Cursor, f func(rec unsafe.Pointer, key []byte, run int) bool) error {
+func merge(t *Task, runs []mergesort.Cursor, f func(rec unsafe.Pointer, key []byte) bool) error {
 	m := mergesort.NewMerger(runs)
 	defer m.Close()
 	for {
@@ -130,7 +147,7 @@ func merge(t *Task, runs []mergesort.Cursor, f func(rec unsafe.Pointer, key []by
 			return err
 		}
 		t.maybeYield()
-		if !f(m.Record(), m.Key(), m.Run()) {
+		if !f(m.Record(), m.Key()) {
 			return nil
 		}
 	}
@@ -139,12 +156,12 @@ func merge(t *Task, runs []mergesort.Cursor, f func(rec unsafe.Pointer, key []by
 // mergeFolded is merge, but makes one record of those with equal keys if there is a fold.
 func (r *runs) mergeFolded(open []mergesort.Cursor, f func(rec unsafe.Pointer, key []byte) bool) error {
 	if r.fold == nil {
-		return merge(r.task, open, func(rec unsafe.Pointer, key []byte, _ int) bool { return f(rec, key) })
+		return merge(r.task, open, f)
 	}
 	folded := r.typ.make(1).first
 	var of []byte // the key of folded
 	begun, more := false, true
-	err := merge(r.task, open, func(rec unsafe.Pointer, key []byte, _ int) bool {
+	err := merge(r.task, open, func(rec unsafe.Pointer, key []byte) bool {
 		if begun && string(of) == string(key) {
 			r.fold(folded, rec)
 			return true

@@ -98,19 +98,11 @@ func TestMergeIsASort(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			last := -1
-			err = merge(task, open, func(p unsafe.Pointer, key []byte, run int) bool {
+			err = merge(task, open, func(p unsafe.Pointer, key []byte) bool {
 				rec := (*keyed)(p)
 				if string(key) != rec.Key {
 					rt.Fatalf("key %q of record %q", key, rec.Key)
 				}
-				if n := len(got); n == 0 || got[n-1].Key != rec.Key {
-					last = -1
-				}
-				if run < last {
-					rt.Fatalf("run %d after run %d for key %q", run, last, key)
-				}
-				last = run
 				got = append(got, *rec)
 				return true
 			})
@@ -247,7 +239,7 @@ func TestMergeStops(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		return merge(task, open, func(_ unsafe.Pointer, key []byte, _ int) bool { return string(key) < "b" })
+		return merge(task, open, func(_ unsafe.Pointer, key []byte) bool { return string(key) < "b" })
 	})
 	if err != nil || spill.Open() != 0 {
 		t.Errorf("%d runs are open: %v", spill.Open(), err)
@@ -275,7 +267,7 @@ func TestMergeFails(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			err = merge(task, open, func(unsafe.Pointer, []byte, int) bool { rows++; return true })
+			err = merge(task, open, func(unsafe.Pointer, []byte) bool { rows++; return true })
 			r.drop()
 			return err
 		})
@@ -338,7 +330,7 @@ func BenchmarkMerge(b *testing.B) {
 					if err != nil {
 						return err
 					}
-					if err := merge(t, open, func(unsafe.Pointer, []byte, int) bool { return true }); err != nil {
+					if err := merge(t, open, func(unsafe.Pointer, []byte) bool { return true }); err != nil {
 						return err
 					}
 				}

@@ -57,7 +57,7 @@ func TestAttemptsShareTables(t *testing.T) {
 }
 
 // TestTableDoesNotFit has no memory for the table. One attempt finds that out for all. Each of them then spills its records, and reads the
-// side input once for each of its two runs.
+// side input once for each of its two runs, in as many parts as there are buckets.
 func TestTableDoesNotFit(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 3000, 2000, 100)
 	var opened atomic.Int64
@@ -71,7 +71,7 @@ func TestTableDoesNotFit(t *testing.T) {
 	if err := errors.Join(lookupTogether(t, b, pool, "a", "a", "a", "a")...); err != nil {
 		t.Error(err)
 	}
-	if n := opened.Load(); n != 1+4*2 {
+	if n := opened.Load(); n != 1+4*2*joinBuckets {
 		t.Errorf("the side input was opened %d times", n)
 	}
 }
@@ -121,7 +121,7 @@ func TestLookupOwnLists(t *testing.T) {
 		all.Go(func() {
 			pairs := 0
 			err := runInPool(t, &Task{Tables: tables}, pool, func(task *Task) error {
-				task.SideInput = func(int) (Source, error) {
+				task.SideInput = func(_, _, _ int) (Source, error) {
 					return &recordsSource[kv]{memory.NewGoAllocator(), codec, []kv{{Key: 1, Value: []int64{1, 2}}, {Key: 2, Value: []int64{3}}}, 1}, nil
 				}
 				j := Join[int64, []int64, []int64]{Left: codec, Right: codec, Keyer: keyer.Clone, Pair: func(_ *int64, _, w *[]int64) bool {

@@ -34,7 +34,7 @@ func (t *Task) cacheSide(node int, made any) {
 }
 
 func readAllRecords[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []T, err error) {
-	src, err := t.SideInput(exchange)
+	src, err := t.SideInput(exchange, 0, t.Partitions(exchange))
 	if err != nil {
 		return nil, err
 	}

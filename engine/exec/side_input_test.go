@@ -63,7 +63,7 @@ func TestReadSideInput(t *testing.T) {
 			defer checked.AssertSize(t, 0)
 			opened, closed := 0, 0
 			task := &Task{Memory: checked, program: Program{{}}}
-			task.SideInput = func(exchange int) (Source, error) {
+			task.SideInput = func(exchange, _, _ int) (Source, error) {
 				if opened++; exchange != 7 {
 					t.Errorf("exchange %d is opened", exchange)
 				}

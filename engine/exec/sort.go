@@ -46,28 +46,11 @@ func (s *sorter) feed(f func(rec unsafe.Pointer) bool) error {
 		s.emit(f)
 		return nil
 	}
-	open, err := s.open()
+	open, err := s.runs.openWith(func() mergesort.Cursor { return &sorterCursor{sorter: s, rows: s.sorted()} }, s.spillAll)
 	if err != nil {
 		return err
 	}
-	return merge(s.task, open, func(rec unsafe.Pointer, _ []byte, _ int) bool { return f(rec) })
-}
-
-// open opens the runs, followed by the records in memory. If the share has no room for reading the runs, it spills the records in
-// memory too.
-func (s *sorter) open() ([]mergesort.Cursor, error) {
-	read := s.runs.reading()
-	if !s.task.Share.Take(read.bytes()) {
-		if err := s.spillAll(); err != nil {
-			return nil, err
-		}
-		return s.runs.openAll()
-	}
-	open, err := s.runs.openRead(read)
-	if err != nil {
-		return nil, err
-	}
-	return append(open, &sorterCursor{sorter: s, rows: s.sorted()}), nil
+	return merge(s.task, open, func(rec unsafe.Pointer, _ []byte) bool { return f(rec) })
 }
 
 // sorterCursor is the cursor over the records in memory.

@@ -57,33 +57,29 @@ func (s *sorter) collect(src Source) error {
 }
 
 // add adds a batch, and owns it afterwards. If memory is short, it spills the earlier batches.
-func (s *sorter) add(rec arrow.Record) error { return s.addTaken(rec, 0, s.task.grant) }
-
-// addTaken is add for a batch of which some bytes have been taken from the share. It takes the others by grant, which has the
-// contract of Task.grant.
-func (s *sorter) addTaken(rec arrow.Record, taken int64, grant func(n, held int64) (bool, error)) error {
-	s.held = append(s.held, heldBatch{rec: rec, decoder: s.runs.rows.NewDecoder(), taken: taken})
+func (s *sorter) add(rec arrow.Record) error {
+	s.held = append(s.held, heldBatch{rec: rec, decoder: s.runs.rows.NewDecoder()})
 	b := &s.held[len(s.held)-1]
 	if err := b.decoder.Reset(rec); err != nil {
 		return s.task.blame(err, nil)
 	}
 	s.readKeys(b)
 	s.takePending()
-	n, held := b.bytes()-taken, s.bytes
+	n, held := b.bytes(), s.bytes
 	s.bytes += b.bytes()
 	if s.counted {
 		n -= batch.SizeOf(rec)
 	}
-	granted, err := grant(n, held)
+	granted, err := s.task.grant(n, held)
 	if err == nil && !granted {
 		if err = s.spill(len(s.held) - 1); err == nil {
-			_, err = grant(n, 0)
+			_, err = s.task.grant(n, 0)
 		}
 	}
 	if err != nil {
 		return err
 	}
-	s.held[len(s.held)-1].taken += n
+	s.held[len(s.held)-1].taken = n
 	if len(s.pending) >= pieceRows {
 		s.cut()
 	}

@@ -43,8 +43,10 @@ type Task struct {
 	WriterStage func(exchange int) int
 	// Partitions returns the number of partitions of any exchange of the job.
 	Partitions func(exchange int) int
-	// SideInput opens a side input of the stage, with its partitions one after another. The caller closes it.
-	SideInput func(exchange int) (Source, error)
+	// FewParts is set unless the user has asked for a number of partitions. A sort of few records then leaves partitions empty.
+	FewParts bool
+	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
+	SideInput func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts that wrote a side input.
 	Writers func(exchange int) string
 	// Tables holds the lookup tables that all attempts at the stage share.

@@ -35,7 +35,8 @@ type Graph struct {
 	// RowBytes is set if the job's program measures shuffled data by the size of its rows: see ShuffleOutput. Programs before version 1.2
 	// measure frames, whose size depends on the memory.
 	RowBytes bool `json:"row_bytes,omitempty"`
-	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly.
+	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly. It also lets a sort of few records leave
+	// partitions empty, so a client clears it if the user has set their number.
 	OmitEmpty bool `json:"omit_empty,omitempty"`
 }
 

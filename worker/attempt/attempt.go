@@ -35,6 +35,8 @@ type Job struct {
 	MaxFailed int
 	// Check finds functions that change values which others read; see exec.Task.
 	Check bool
+	// FewParts keeps a small result of a sort in one partition; see exec.Task.
+	FewParts bool
 
 	tables sharedTables
 }
@@ -119,7 +121,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	r := &run{job: j, spec: a.spec, coroutine: a.coroutine, stage: stage, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check,
+		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check, FewParts: j.FewParts,
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)

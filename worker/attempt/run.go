@@ -141,12 +141,12 @@ func (r *run) read(exchange, lo, hi int) exec.Source {
 	return &blockSource{Reader: reader, share: r.task.Share, partition: lo}
 }
 
-// side opens an exchange that every task of the stage reads in full.
-func (r *run) side(exchange int) (exec.Source, error) {
+// side opens some partitions of an exchange that every task of the stage reads in full.
+func (r *run) side(exchange, lo, hi int) (exec.Source, error) {
 	if !slices.Contains(r.stage.Sides, exchange) {
 		return nil, fmt.Errorf("%v is not a side input of stage %d", r.job.Program[exchange], r.stage.ID)
 	}
-	return r.read(exchange, 0, r.job.partitions(exchange)), nil
+	return r.read(exchange, lo, hi), nil
 }
 
 // runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.

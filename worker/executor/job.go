@@ -64,7 +64,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 		attempts: &attempt.Job{
 			Program: code.Program(), Stages: d.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
-			MaxFailed: d.maxFailed,
+			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty,
 		},
 	}, nil
 }
@@ -89,7 +89,7 @@ func (d *description) outputs() (map[int]storage.Output, error) {
 
 // blocked adds to an attempt's log that it keeps a core busy.
 func (x *executor) blocked(name string, running time.Duration) {
-	x.note(name, fmt.Sprintf("the function has kept its core busy for %v without a pause: other tasks continue on the remaining cores", running.Round(time.Second)))
+	x.note(name, fmt.Sprintf("the attempt has kept its core busy for %v without a pause: other tasks continue on the remaining cores", running.Round(time.Second)))
 }
 
 // serve lets attempts run until close.

@@ -2,7 +2,6 @@ package hashtable
 
 import (
 	"encoding/binary"
-	"sort"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -14,7 +13,7 @@ type Entries[A any] struct {
 	slots  []slot[A]
 	long   *longKeys
 	byHash bool // sorted by rank, and by key within a rank
-	table  *Table[A]
+	use    Use
 }
 
 // Len returns the number of entries.
@@ -32,7 +31,7 @@ func (e *Entries[A]) SortKey(i int, buf *[]byte) []byte {
 	s := &e.slots[i]
 	key := s.key(e.long)
 	if e.byHash {
-		*buf = append(binary.BigEndian.AppendUint64((*buf)[:0], e.table.rank(s.hash())), key...)
+		*buf = append(binary.BigEndian.AppendUint64((*buf)[:0], e.use.Rank(s.hash())), key...)
 		return *buf
 	}
 	return unsafe.Slice(unsafe.StringData(key), len(key))
@@ -66,16 +65,4 @@ func (e *Entries[A]) Take(keys []string) []string {
 		}
 	}
 	return keys
-}
-
-// Split returns the entries of each range. They must be sorted by rank.
-func (e *Entries[A]) Split() []Entries[A] {
-	ranges := make([]Entries[A], Ranges)
-	rest := e.slots
-	for r := range ranges {
-		n := sort.Search(len(rest), func(i int) bool { return rangeOf(e.table.rank(rest[i].hash())) > r })
-		ranges[r] = *e
-		ranges[r].slots, rest = rest[:n], rest[n:]
-	}
-	return ranges
 }

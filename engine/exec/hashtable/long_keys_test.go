@@ -20,7 +20,7 @@ func TestLongKeys(t *testing.T) {
 			n = maxChunk - 5 + i/1000 // about a chunk
 		}
 		key := strings.Repeat(string(rune('a'+i%26)), n)
-		mark, grown := l.add(key, r.Uint64())
+		mark, grown := l.add(key)
 		if _, ok := keys[mark]; ok || mark <= batch.LongTag {
 			t.Fatalf("key %d has the mark %x", i, mark)
 		}
@@ -33,7 +33,7 @@ func TestLongKeys(t *testing.T) {
 			t.Fatalf("mark %x finds a key of %d bytes, want %d", mark, len(got), len(key))
 		}
 	}
-	if held < bytes || held > bytes+bytes/8+Ranges*maxChunk {
+	if held < bytes || held > bytes+bytes/8+maxChunk {
 		t.Errorf("%d bytes of keys take %d", bytes, held)
 	}
 }

@@ -1,6 +1,7 @@
 package hashtable
 
 import (
+	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -8,9 +9,7 @@ import (
 
 // begin returns the place where the search for a key with this hash begins. The loops over vectors of keys repeat its
 // expression, as the compiler does not keep the table's fields in registers there.
-func (t *Table[A]) begin(hash uint64) uint64 { return t.rank(hash) >> (t.shift & 63) }
-
-func (t *Table[A]) rank(hash uint64) uint64 { return hash * t.factor }
+func (t *Table[A]) begin(hash uint64) uint64 { return hash * t.factor >> (t.shift & 63) }
 
 // Locate finds the slot of each key and adds the keys that are missing. The caller has called Reserve for them. at[i] is the place
 // of keys.Words[i] and is valid until the next Locate. fresh[i] tells that the key was added, with a zero accumulator.
@@ -109,7 +108,7 @@ func (t *Table[A]) locate(w *batch.Words, long string) (place uint32, fresh bool
 		}
 		if s.hi == 0 {
 			s.lo, s.hi = w.Lo, w.Hi
-			t.used++
+			t.added(w, i)
 			return uint32(i), true
 		}
 	}
@@ -123,15 +122,40 @@ func (t *Table[A]) locateLong(w *batch.Words, key string) (place uint32, fresh b
 			return uint32(i), false
 		}
 		if s.hi == 0 {
-			mark, bytes := t.long.add(key, t.rank(w.Hash))
+			mark, bytes := t.long.add(key)
 			if bytes > 0 {
 				t.must(bytes)
 			}
 			s.lo, s.hi = w.Lo, mark
-			t.used++
+			t.added(w, i)
 			return uint32(i), true
 		}
 	}
+}
+
+// added counts a key that has been added at a place.
+func (t *Table[A]) added(w *batch.Words, place uint64) {
+	passed := (place - t.begin(w.Hash)) & uint64(len(t.slots)-1)
+	t.used++
+	t.probes += int64(passed) + 1
+	t.clustered = t.clustered || passed > maxProbes
+}
+
+// Probes returns how many slots the searches for all keys that were ever added have looked at.
+func (t *Table[A]) Probes() int64 { return t.probes }
+
+// maxProbes is the longest search that chance explains. With three quarters of the slots in use, one key in a billion needs more.
+const maxProbes = 512
+
+// scatter moves the keys to the places that another factor gives them.
+func (t *Table[A]) scatter() {
+	copies := t.slotBytes(t.used)
+	t.must(copies)
+	defer t.give(copies)
+	keys := slices.Clone(t.Compact().slots)
+	clear(t.slots)
+	t.factor, t.clustered = mix(t.factor), false
+	t.place(keys)
 }
 
 // find searches for a key. The argument long has the bytes of a long key.

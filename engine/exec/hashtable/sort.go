@@ -15,17 +15,26 @@ import (
 // Afterwards the table may be read by place and must be cleared or released before it is used again.
 func (t *Table[A]) Sort(byHash bool, pause func()) Entries[A] {
 	e := t.Compact()
-	if e.byHash = byHash; byHash {
-		t.settle(e.slots, pause)
-	} else {
-		s := slotSort[A]{long: &t.long, pause: pause}
+	e.byHash = byHash
+	switch s := (slotSort[A]{long: &t.long, pause: pause}); {
+	case !byHash:
 		s.sort(e.slots)
+	case t.factor == uint64(t.use):
+		t.settle(e.slots, pause)
+	default:
+		slices.SortFunc(e.slots, func(a, b slot[A]) int {
+			s.step(1)
+			if c := cmp.Compare(t.use.Rank(a.hash()), t.use.Rank(b.hash())); c != 0 {
+				return c
+			}
+			return compare(&a, &b, &t.long)
+		})
 	}
 	return e
 }
 
-// Compact is Sort without an order. The result is almost in the order of ranks: only keys whose searches pass the same slots may
-// have changed places.
+// Compact is Sort without an order. Unless keys have clustered, the result is almost in the order of ranks: only keys whose searches
+// pass the same slots may have changed places.
 func (t *Table[A]) Compact() Entries[A] {
 	n := 0
 	var last []slot[A]
@@ -41,7 +50,7 @@ func (t *Table[A]) Compact() Entries[A] {
 	}
 	n += copy(t.slots[n:], last)
 	clear(t.slots[n:]) // of what accumulators point to
-	return Entries[A]{slots: t.slots[:n], long: &t.long, table: t}
+	return Entries[A]{slots: t.slots[:n], long: &t.long, use: t.use}
 }
 
 // wrapped reports whether the search for the key at place i begins at the end of the table and goes on at its beginning.
@@ -56,14 +65,14 @@ func (t *Table[A]) settle(slots []slot[A], pause func()) {
 		if i%pauseSlots == 0 {
 			pause()
 		}
-		rank := t.rank(slots[i].hash())
+		rank := t.use.Rank(slots[i].hash())
 		if rank > before || i == 0 {
 			before = rank
 			continue
 		}
 		e, k := slots[i], i
 		for ; k > 0; k-- {
-			if r := t.rank(slots[k-1].hash()); r < rank || r == rank && compare(&slots[k-1], &e, &t.long) <= 0 {
+			if r := t.use.Rank(slots[k-1].hash()); r < rank || r == rank && compare(&slots[k-1], &e, &t.long) <= 0 {
 				break
 			}
 			slots[k] = slots[k-1]
@@ -89,7 +98,7 @@ const (
 	wordBytes = 8
 	// maxCompared is the number of slots up to which comparing is faster than counting.
 	maxCompared = 24
-	// maxDepth is how many equal bytes counting skips; after that, slots are compared. Each word is a level of recursion.
+	// maxDepth is how many bytes counting looks at; after that, slots are compared. Each word is a level of recursion.
 	maxDepth = 64 * wordBytes
 	// pauseSlots is how many slots are moved between two calls of pause.
 	pauseSlots = 1 << 14
@@ -192,9 +201,26 @@ func (s *slotSort[A]) sortRest(slots []slot[A], depth int) {
 		}
 		s.compared(slots[:ended])
 		slots = slots[ended:]
+		depth += s.shared(slots, depth)
 	}
 	s.load(slots, depth)
 	s.sortWord(slots, depth)
+}
+
+// shared returns how many bytes from depth on are the same in all keys, which are long, in whole words. Each key is a cache miss, so
+// one pass over a long prefix, such as that of URLs, is much faster than a pass for each of its words.
+func (s *slotSort[A]) shared(slots []slot[A], depth int) int {
+	if len(slots) == 0 {
+		return 0
+	}
+	prefix := s.long.at(slots[0].hi)[depth:]
+	prefix = prefix[:len(prefix)&^(wordBytes-1)]
+	for i := 1; i < len(slots) && prefix != ""; i++ {
+		for rest := s.long.at(slots[i].hi)[depth:]; !strings.HasPrefix(rest, prefix); {
+			prefix = prefix[:len(prefix)-wordBytes]
+		}
+	}
+	return len(prefix)
 }
 
 func (s *slotSort[A]) insertion(slots []slot[A], depth int) {

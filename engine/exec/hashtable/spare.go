@@ -18,7 +18,7 @@ type Spare struct {
 
 // Reuse is New for a table that has the size of the last one that was recycled, and if possible its memory.
 func Reuse[A any](s *Spare, share *budget.Share, use Use) *Table[A] {
-	t := &Table[A]{factor: uint64(use), share: share}
+	t := &Table[A]{factor: uint64(use), use: use, share: share}
 	slots, unused := s.take()
 	old, _ := unused.([]slot[A])
 	t.empty(old, max(slots, MinSlots))

@@ -1,6 +1,6 @@
 // Package hashtable has the hash table of all keyed operators. It maps keys to accumulators. The keys are normalised: package
-// batch encodes them as bytes. A table takes its memory from a share of package budget. It can be sorted in place and emptied in
-// parts, so that an operator can spill it. When to do that, and what becomes of the records, is up to package exec. This package is not an API.
+// batch encodes them as bytes. A table takes its memory from a share of package budget. It can be sorted in place,
+// so that an operator can spill it. When to do that, and what becomes of the records, is up to package exec. This package is not an API.
 package hashtable
 
 import (
@@ -26,18 +26,23 @@ import (
 //
 // The place where a search begins is given by the high bits of the key's rank, which is the hash times a factor. So the keys are
 // almost in the order of their ranks: see Sort. The factor differs between the uses of tables. Without that, keys that arrive in
-// the order of another table would fill this one from its beginning, and searches would get longer and longer.
+// the order of another table would fill this one from its beginning, and searches would get longer and longer. That
+// still happens if a job reads its own unordered output. A table that notices it changes its factor.
 //
 // The memory of slots and long keys is taken from a share. The table does not see what accumulators point to: see Hold.
 type Table[A any] struct {
 	slots  []slot[A] // a power of two; nil after Release
-	factor uint64    // see Use
-	shift  uint      // by which a rank becomes a place
+	factor uint64    // of a hash, for its place; it is use unless keys have clustered
+	shift  uint      // by which that product becomes a place
+	use    Use
 	used   int
 	long   longKeys
 	share  *budget.Share // nil if the owner has taken the memory
 	taken  int64         // from share
 	ready  bool          // Grow has made room for the next call of Reserve
+
+	probes    int64 // see Probes
+	clustered bool  // a search has passed more than maxProbes slots
 }
 
 // slot is empty if hi is zero, which it is for no key. The other values of lo and hi are those of batch.Words, but for the
@@ -60,10 +65,13 @@ const (
 )
 
 // Of returns the use of the tables of one operator after the shuffle.
-func Of(node int) Use {
-	x := (uint64(node) + 1) * uint64(Aggregating)
+func Of(node int) Use { return Use(mix(uint64(node) + 1)) }
+
+// mix returns an odd number that seems unrelated to x.
+func mix(x uint64) uint64 {
+	x *= uint64(Aggregating)
 	x = (x ^ x>>31) * uint64(Combining)
-	return Use(x^x>>29) | 1
+	return (x ^ x>>29) | 1
 }
 
 // Rank returns the place of a hash in the order of Table.Sort.
@@ -72,7 +80,7 @@ func (u Use) Rank(hash uint64) uint64 { return hash * uint64(u) }
 // New returns an empty table. It has the given number of slots, a power of two, or fewer if the share does not grant them.
 // A table without a share always has that many, and must not be given more keys than fit: see SlotsFor.
 func New[A any](share *budget.Share, slots int, use Use) *Table[A] {
-	t := &Table[A]{factor: uint64(use), share: share}
+	t := &Table[A]{factor: uint64(use), use: use, share: share}
 	t.resize(t.allocate(slots))
 	return t
 }
@@ -155,6 +163,9 @@ func (t *Table[A]) Hold(bytes int64) { t.must(bytes) }
 // Reserve makes room for keys, all of which may be new. It returns false and changes nothing if the share does not grant the
 // memory, or is overdrawn and the table holds something that it could release.
 func (t *Table[A]) Reserve(keys *batch.Vector) bool {
+	if t.clustered {
+		t.scatter()
+	}
 	switch {
 	case t.ready:
 		t.ready = false
@@ -211,6 +222,11 @@ func (t *Table[A]) rehash(n int) {
 	old := t.slots
 	defer t.give(t.slotBytes(len(old)))
 	t.resize(n)
+	t.place(old)
+}
+
+// place adds the keys of slots that are not the table's own.
+func (t *Table[A]) place(old []slot[A]) {
 	mask := uint64(len(t.slots) - 1)
 	for k := range old {
 		if old[k].hi == 0 {
@@ -227,7 +243,7 @@ func (t *Table[A]) rehash(n int) {
 // Has reports whether there is a key at a place.
 func (t *Table[A]) Has(place uint32) bool { return t.slots[place].hi != 0 }
 
-// Acc returns the accumulator at a place. It is valid until the next Locate, Sort, Evict or Clear.
+// Acc returns the accumulator at a place. It is valid until the next Locate, Reserve, Sort or Clear.
 func (t *Table[A]) Acc(place uint32) *A { return &t.slots[place].acc }
 
 // Key returns the normalised key at a place. It is a view of the table, which must not change while the key is in use.
@@ -267,5 +283,5 @@ func (t *Table[A]) empty(old []slot[A], n int) {
 // Release gives back all memory. Only Clear makes the table usable again.
 func (t *Table[A]) Release() {
 	t.give(t.taken)
-	t.slots, t.used, t.long, t.ready = nil, 0, longKeys{}, false
+	t.slots, t.used, t.long, t.ready, t.clustered = nil, 0, longKeys{}, false, false
 }

@@ -138,9 +138,9 @@ func TestFind(t *testing.T) {
 	}
 }
 
-// TestRoom fills a table until the share refuses to double it. The caller then overdraws the share, and the table must accept the
+// TestReserve fills a table until the share refuses to double it. The caller then overdraws the share, and the table must accept the
 // refused keys.
-func TestRoom(t *testing.T) {
+func TestReserve(t *testing.T) {
 	share := newShare(t, 60<<10) // for the smallest table, but not for one of twice the size as well
 	c := newCounter(t, New[int64](share, MinSlots, Combining))
 	var keys []string
@@ -263,5 +263,26 @@ func TestLongKeysOfOneHash(t *testing.T) {
 	_, got := c.sorted(false)
 	if want := map[string]int64{keys[0]: 3, keys[1]: 3, keys[2]: 3}; !maps.Equal(got, want) {
 		t.Errorf("got %v, want each key three times", got)
+	}
+}
+
+// TestKeysInTheirOwnOrder adds keys in the order in which a table of the same use has them. The table must notice the cluster, and
+// still sort its keys by their ranks.
+func TestKeysInTheirOwnOrder(t *testing.T) {
+	first := newCounter(t, combining())
+	for i := range 20_000 {
+		first.add([]string{strings.Repeat("x", i%2*20) + fmt.Sprint(i)})
+	}
+	keys, _ := first.sorted(true)
+	share := newShare(t, 1<<30)
+	c := newCounter(t, New[int64](share, MinSlots, Combining))
+	c.add(keys)
+	c.add(keys)
+	if probes := c.table.Probes(); probes > 30*int64(len(keys)) || share.Used() != c.table.Bytes() {
+		t.Errorf("%d probes for %d keys; the table has taken %d bytes of %d", probes, len(keys), c.table.Bytes(), share.Used())
+	}
+	got, counts := c.sorted(true)
+	if !slices.Equal(got, keys) || slices.ContainsFunc(keys, func(key string) bool { return counts[key] != 2 }) {
+		t.Errorf("%d keys, want %d; or their order or their counts differ", len(got), len(keys))
 	}
 }

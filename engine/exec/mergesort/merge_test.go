@@ -74,8 +74,8 @@ func TestMerger(t *testing.T) {
 				break
 			}
 			row := *(*Row)(m.Record())
-			if string(m.Key()) != string(keys[row.At]) || runs[m.Run()].Record() != m.Record() {
-				t.Fatalf("row %d comes with key %q and run %d", row.At, m.Key(), m.Run())
+			if string(m.Key()) != string(keys[row.At]) {
+				t.Fatalf("row %d comes with key %q", row.At, m.Key())
 			}
 			got = append(got, row)
 		}

@@ -78,9 +78,6 @@ func (m *Merger) Key() []byte { return m.runs[m.tree.first()].Key() }
 // Record implements Cursor.
 func (m *Merger) Record() unsafe.Pointer { return m.runs[m.tree.first()].Record() }
 
-// Run returns the number of the run that has the current record.
-func (m *Merger) Run() int { return m.tree.first() }
-
 // Close closes the runs.
 func (m *Merger) Close() {
 	for _, run := range m.runs {

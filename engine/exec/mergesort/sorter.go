@@ -111,6 +111,7 @@ func (s *Sorter) sortRest(rows []Row, depth int) {
 		s.compared(rows, depth)
 		return
 	}
+	depth += s.shared(rows, depth)
 	// The keys that end here come first. They differ in their number of zeroes. The others are sorted by their next word.
 	longer, ended := s.Scratch[:0], 0
 	for _, row := range rows {
@@ -132,6 +133,23 @@ func (s *Sorter) sortRest(rows []Row, depth int) {
 	for i := range rest {
 		rest[i].Prefix = word
 	}
+}
+
+// shared returns how many bytes from depth on are the same in the tails of all rows. Each tail is a cache miss, so one pass over a
+// long prefix, such as that of URLs, is much faster than a pass for each of its words.
+func (s *Sorter) shared(rows []Row, depth int) int {
+	rest := func(row Row) []byte {
+		tail := s.Tail(row.At)
+		return tail[min(depth, len(tail)):]
+	}
+	prefix := rest(rows[0])
+	prefix = prefix[:len(prefix)&^(PrefixBytes-1)]
+	for i := 1; i < len(rows) && len(prefix) > 0; i++ {
+		for tail := rest(rows[i]); !bytes.HasPrefix(tail, prefix); {
+			prefix = prefix[:len(prefix)-PrefixBytes]
+		}
+	}
+	return len(prefix)
 }
 
 // compared sorts rows whose tails have the same bytes before depth by comparison. They are few, or end before depth.
