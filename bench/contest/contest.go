@@ -29,6 +29,7 @@ type Contest struct {
 	Name        string
 	Scratch     string // directory for results and temporary files, which are removed at the end
 	Rounds      int
+	NoWarmUp    bool          // the contestants read no files, so the first round counts, too
 	Timeout     time.Duration // of one run
 	Judge       Judge
 	Contestants []Contestant
@@ -70,6 +71,9 @@ func (c Contest) Run(ctx context.Context) (scores []Score, err error) {
 		r.last++
 	}
 	for round := range r.last + 1 {
+		if round == 0 && c.NoWarmUp {
+			continue
+		}
 		fmt.Fprintf(c.Progress, "%s: round %d of %d:", c.Name, round, r.last)
 		for i := range c.Contestants {
 			if round%2 == 1 { // otherwise the same contestant would always run right after another one's disk writes

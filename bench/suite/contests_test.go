@@ -3,6 +3,7 @@
 package suite
 
 import (
+	"io"
 	"log"
 	"os"
 	"slices"
@@ -83,5 +84,18 @@ func TestSmallContests(t *testing.T) {
 		if own := rows[len(rows)-1]; len(own.Targets) == 0 {
 			t.Errorf("%s has no target", name)
 		}
+	}
+}
+
+// The sweep runs with very few rows, to check that the job knows all operators and shapes, and that memory does not change a result.
+func TestSweep(t *testing.T) {
+	c := newConfig(t)
+	c.Progress = io.Discard
+	rows, err := sweep(t.Context(), c)
+	if want := len(sweepOperators) * (len(sweepShapes(1)) + 2); err != nil || len(rows) != want {
+		t.Fatalf("%d rows, want %d; error %v", len(rows), want, err)
+	}
+	if first, second := rows[0].Targets[0].Value, rows[1].Targets[0].Value; second <= 0 || first < second {
+		t.Errorf("the worst cells have the ratios %v and %v", first, second)
 	}
 }

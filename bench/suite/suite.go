@@ -59,6 +59,7 @@ var benchmarks = map[string]benchmark{
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against all peers", sortInMemory},
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
+	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
 	"groupby":          {"db-benchmark's group-by of 10 million rows, from CSV to CSV", groupBy},
 	"parquet":          {"four of these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},
 	"join":             {"db-benchmark's join of 10 million rows with 1 million, from CSV to CSV", join},
