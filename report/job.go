@@ -42,7 +42,7 @@ type Job struct {
 	Error           string           `json:"error,omitempty"`
 	Seconds         float64          `json:"seconds"` // wall-clock time
 	CPUSeconds      float64          `json:"cpu_seconds"`
-	InputBytes      int64            `json:"input_bytes"`
+	InputBytes      int64            `json:"input_bytes"` // the size of the input files, however much of them was read
 	InputFiles      int              `json:"input_files"`
 	LeftOut         int              `json:"left_out"`                   // files beside the input files that are not input
 	LeftOutExample  string           `json:"left_out_example,omitempty"` // one of them
@@ -68,7 +68,7 @@ type Stage struct {
 	Attempts      int          `json:"attempts"` // started so far
 	Metrics       plan.Metrics `json:"metrics"`
 	Seconds       float64      `json:"seconds"`                  // from the start of its first attempt until now, or until it ended
-	ExpectedBytes int64        `json:"expected_bytes,omitempty"` // of input; zero if it is unknown
+	ExpectedBytes int64        `json:"expected_bytes,omitempty"` // of its input files; zero if it reads none
 	FailedRecords int64        `json:"failed_records"`           // records that it has quarantined
 	Skew          *plan.Skew   `json:"skew,omitempty"`           // a partition that it reads and that is much larger than the others
 }
@@ -117,6 +117,16 @@ func JSON(w io.Writer, j Job) error {
 	encoder.SetIndent("", "  ")
 	encoder.SetEscapeHTML(false)
 	return encoder.Encode(j.WithLists())
+}
+
+// bytesRead returns what the stages have read from files, in the attempts that have won or are running.
+func (j *Job) bytesRead() (n int64) {
+	for i := range j.Stages {
+		if s := &j.Stages[i]; s.ExpectedBytes > 0 {
+			n += s.Metrics.BytesIn
+		}
+	}
+	return n
 }
 
 func (s *Stage) started() bool { return s.Attempts > 0 || s.Running > 0 || s.Completed > 0 }

@@ -183,17 +183,14 @@ func totals(j *Job) string {
 	default:
 		words = append(words, fmt.Sprintf("%s after %s", j.State, duration(j.Seconds)))
 	}
+	read := j.bytesRead()
 	if j.InputBytes > 0 {
-		read := "read " + units.Bytes(j.InputBytes)
-		if j.InputFiles > 0 {
-			read += " from " + units.Plural(exact(int64(j.InputFiles)), "file")
-		}
-		words = append(words, read)
+		words = append(words, input(j, read))
 	}
-	if s := speed(j.InputBytes, j.Seconds); s != "" {
+	if s := speed(read, j.Seconds); s != "" {
 		words = append(words, s)
 		if j.Parallelism > 0 {
-			words = append(words, fmt.Sprintf("%s per core on %s", speed(j.InputBytes, j.Seconds*float64(j.Parallelism)), units.Plural(j.Parallelism, "core")))
+			words = append(words, fmt.Sprintf("%s per core on %s", speed(read, j.Seconds*float64(j.Parallelism)), units.Plural(j.Parallelism, "core")))
 		}
 	}
 	if j.CPUSeconds > 0 {
@@ -203,6 +200,22 @@ func totals(j *Job) string {
 		words = append(words, "peak memory "+units.Bytes(j.PeakMemoryBytes))
 	}
 	return strings.Join(words, ", ")
+}
+
+// input says how much was read, and how large the input is if that differs: a job may not have got to its end, may skip parts of
+// files, read them twice, or decompress them.
+func input(j *Job, read int64) string {
+	size, files := units.Bytes(j.InputBytes), "files"
+	if j.InputFiles > 0 {
+		files = units.Plural(exact(int64(j.InputFiles)), "file")
+	}
+	switch {
+	case read == 0:
+		return fmt.Sprintf("input %s in %s", size, files)
+	case units.Bytes(read) == size:
+		return fmt.Sprintf("read %s from %s", size, files)
+	}
+	return fmt.Sprintf("read %s from %s of %s", units.Bytes(read), files, size)
 }
 
 // quarantined returns the line about records that failed.

@@ -55,7 +55,7 @@ const source = (stage) => stage.operators[0]?.kind === 'source';
 function oneFile(f) {
   const { stage, times, total } = f;
   if (!stage.whole || times.most < matters * 2 * total || (stage.tasks > 1 && !lags(f))) return null;
-  const text = `One task reads ${stage.whole.file} (${bytes(stage.whole.bytes)}) alone, and ${took(f)}. A compressed file can't be divided: store it as several files, or as Parquet.`;
+  const text = `One task reads ${stage.whole.file} (${bytes(stage.whole.bytes)}) alone, and ${took(f)}. A compressed file can't be divided, nor can a JSON wrapper: store it as several files, or as Parquet.`;
   return { stage: stage.id, kind: 'file', text };
 }
 
