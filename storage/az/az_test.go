@@ -55,8 +55,8 @@ func TestUnfinished(t *testing.T) {
 	if again, err := c.Stat(ctx, "out/a"); err != nil || again != first {
 		t.Errorf("completing twice has changed the object: %v, then %v, %v", first, again, err)
 	}
-	if err := c.Complete(ctx, "out/a", staged, []string{tags["out/b"]}); !errors.Is(err, object.ErrChanged) {
-		t.Errorf("complete an object that exists with another content: %v", err)
+	if err := c.Complete(ctx, "out/a", staged, []string{tags["out/b"]}); !errors.Is(err, object.ErrNotFound) {
+		t.Errorf("replace an object by an unknown upload: %v", err)
 	}
 	want := object.Upload{Key: "out/b", ID: staged}
 	if left, err := c.Unfinished(ctx, "out/"); err != nil || len(left) != 1 || left[0] != want {

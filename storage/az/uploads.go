@@ -19,7 +19,8 @@ import (
 )
 
 // A piece is a staged block, and Complete commits a list of blocks. Azure keeps staged blocks by the name of their blob and knows no uploads. So
-// all uploads of a key are one, which is enough, because keys are unique to each attempt. Blocks that nobody commits vanish after a week.
+// all uploads of a key are one, and completing it discards the blocks of the others. That is enough, because all that write a key at the same time
+// write the same bytes. Blocks that nobody commits vanish after a week.
 
 // staged is the ID of every upload.
 const staged = "staged"
@@ -46,21 +47,26 @@ func (c *client) Upload(ctx context.Context, key, _ string, number int, content 
 // Complete implements object.Client. A blob that this has already made stays as it is, with its version.
 func (c *client) Complete(ctx context.Context, key, _ string, tags []string) error {
 	blocks := slices.DeleteFunc(slices.Clone(tags), func(tag string) bool { return tag == empty })
-	b := c.container.NewBlockBlobClient(key)
-	err := c.do(ctx, toWrite, key, func() error {
-		_, err := b.CommitBlockList(ctx, blocks, &blockblob.CommitBlockListOptions{AccessConditions: isAbsent()})
-		if bloberror.HasCode(err, bloberror.InvalidBlockList, bloberror.InvalidBlobOrBlock) {
-			return notFound("upload of " + key)
-		}
-		return err
-	})
-	if !errors.Is(err, object.ErrChanged) {
+	if err := c.commit(ctx, key, blocks, isAbsent()); !errors.Is(err, object.ErrChanged) {
 		return err
 	}
-	return c.do(ctx, toRead, key, func() error {
-		is, err := b.GetBlockList(ctx, blockblob.BlockListTypeCommitted, nil)
-		if err == nil && !slices.EqualFunc(is.CommittedBlocks, blocks, func(b *blockblob.Block, tag string) bool { return value(b.Name) == tag }) {
-			err = fmt.Errorf("az://%s/%s exists with another content: %w", c.name, key, object.ErrChanged)
+	var is blockblob.GetBlockListResponse
+	err := c.do(ctx, toRead, key, func() (err error) {
+		is, err = c.container.NewBlockBlobClient(key).GetBlockList(ctx, blockblob.BlockListTypeCommitted, nil)
+		return err
+	})
+	same := slices.EqualFunc(is.CommittedBlocks, blocks, func(b *blockblob.Block, tag string) bool { return value(b.Name) == tag })
+	if err != nil || same && len(blocks) > 0 { // a blob that Put has written has no blocks either
+		return err
+	}
+	return c.commit(ctx, key, blocks, nil)
+}
+
+func (c *client) commit(ctx context.Context, key string, blocks []string, when *blob.AccessConditions) error {
+	return c.do(ctx, toWrite, key, func() error {
+		_, err := c.container.NewBlockBlobClient(key).CommitBlockList(ctx, blocks, &blockblob.CommitBlockListOptions{AccessConditions: when})
+		if bloberror.HasCode(err, bloberror.InvalidBlockList, bloberror.InvalidBlobOrBlock) {
+			return notFound("upload of " + key)
 		}
 		return err
 	})

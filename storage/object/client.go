@@ -36,8 +36,8 @@ type Client interface {
 	// Upload stores a piece. Pieces are numbered from 0. Each has at least MinPiece bytes, except the last one, which may be empty. A piece that is
 	// stored again replaces the earlier one. It returns the piece's tag, which Complete needs.
 	Upload(ctx context.Context, key, upload string, number int, content []byte) (tag string, err error)
-	// Complete assembles the object from all pieces. If it does not know the upload, the error is ErrNotFound: it was abandoned, or completed
-	// by an earlier call.
+	// Complete assembles the object from all pieces, and replaces one that has the key. If it does not know the upload, the error is ErrNotFound:
+	// it was abandoned, or completed by an earlier call.
 	Complete(ctx context.Context, key, upload string, tags []string) error
 	// Abandon removes the pieces of an upload that was not completed. An unknown upload is not an error.
 	Abandon(ctx context.Context, key, upload string) error

@@ -19,6 +19,7 @@ import (
 func Test(t *testing.T, place func(t *testing.T) string) {
 	for name, test := range map[string]func(*testing.T, string){
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
+		"quarantine": testQuarantine,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}
@@ -151,6 +152,38 @@ func testModes(t *testing.T, path string) {
 	want(t, path, "two\n")
 	publish(t, "words-3-0", at(path, plan.Append), "three\n")
 	want(t, path, "two\n", "three\n")
+}
+
+// testQuarantine replaces and extends a quarantine that is too large for a single request to a store. Each output is published twice, as by two
+// masters.
+func testQuarantine(t *testing.T, path string) {
+	var texts []string
+	var quarantined string
+	for i, mode := range []plan.Mode{plan.Create, plan.Append, plan.Append, plan.Replace, plan.Replace} {
+		job, loc := fmt.Sprintf("words-%d-0", i), at(path, mode)
+		if mode == plan.Replace {
+			texts, quarantined = nil, ""
+		}
+		must(t, storage.Stage(job, loc))
+		executor, err := storage.JoinOutput(job, loc)
+		must(t, err)
+		parts := commit(t, executor, job, job+"\n")
+		lines := strings.Repeat(job+"\n", 30_000)
+		w, err := executor.Create(attempt(job, 0, 1)+"-quarantine", 0)
+		must(t, err)
+		_, err = io.WriteString(w, lines)
+		must(t, err)
+		quarantine, err := w.Commit()
+		must(t, err)
+		texts, quarantined = append(texts, job+"\n"), quarantined+lines
+		for range 2 {
+			master, err := storage.AdoptOutput(job, loc)
+			must(t, err)
+			must(t, master.Publish(parts, quarantine))
+			want(t, path, texts...)
+			want(t, storage.QuarantineOf(path), quarantined)
+		}
+	}
 }
 
 func testReserved(t *testing.T, path string) {

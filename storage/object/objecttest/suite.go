@@ -19,7 +19,8 @@ func Test(t *testing.T, c object.Client) {
 		name string
 		test func(*testing.T, object.Client)
 	}{
-		{"put", testPut}, {"delete", testDeleteVersion}, {"race", testRace}, {"get", testGet}, {"list", testList}, {"upload", testUpload}, {"abandon", testAbandon},
+		{"put", testPut}, {"delete", testDeleteVersion}, {"race", testRace}, {"get", testGet}, {"list", testList}, {"upload", testUpload},
+		{"replace", testReplace}, {"abandon", testAbandon},
 	} {
 		t.Run(part.name, func(t *testing.T) { part.test(t, c) })
 	}
@@ -180,6 +181,33 @@ func testUpload(t *testing.T, c object.Client) {
 		}
 		remove(t, c, key)
 	}
+}
+
+// testReplace completes uploads of a key that has an object: one that was put, and one that was uploaded.
+func testReplace(t *testing.T, c object.Client) {
+	const key = "again/x"
+	ctx, was := t.Context(), "put"
+	put(t, c, key, was, object.Condition{})
+	for _, text := range []string{"first upload", "other upload"} {
+		id, err := c.Begin(ctx, key)
+		if err != nil {
+			t.Fatal(err)
+		}
+		tag, err := c.Upload(ctx, key, id, 0, []byte(text))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if is := get(t, c, key, "", 0, 100); is != was {
+			t.Errorf("during an upload the object is %q, want %q", is, was)
+		}
+		if err := c.Complete(ctx, key, id, []string{tag}); err != nil {
+			t.Fatal(err)
+		}
+		if was = get(t, c, key, "", 0, 100); was != text {
+			t.Errorf("the object is %q, want %q", was, text)
+		}
+	}
+	remove(t, c, key)
 }
 
 func testAbandon(t *testing.T, c object.Client) {
