@@ -53,6 +53,8 @@ type Config struct {
 	Quiet bool
 	// Log receives what the engine and user code log. Default: nothing is logged. Main logs to standard error.
 	Log *slog.Logger
+
+	status status // where Main reports to the parent process
 }
 
 // Settings are the settings that the environment can change, in the order of help texts.

@@ -131,15 +131,23 @@ func (l *loop) performStep() error {
 	case state.StepCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:
-		parts, quarantine := job.Parts(), job.QuarantineParts()
-		for _, sink := range slices.Sorted(maps.Keys(parts)) {
-			if err := l.outputs[sink].Publish(parts[sink], quarantine[sink]...); err != nil {
-				message := fmt.Sprintf("%v: %v", &job.Graph.Nodes[sink], err)
-				return l.apply(state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: message, At: time.Now()})
-			}
-		}
-		return l.apply(state.Published{Job: l.id, At: time.Now()})
+		return l.apply(l.publish(job))
 	}
+}
+
+// publish publishes the outputs, and returns the command that ends the job.
+func (l *loop) publish(job *state.Job) state.Command {
+	parts, quarantine := job.Parts(), job.QuarantineParts()
+	var all []storage.Publication
+	for _, sink := range slices.Sorted(maps.Keys(parts)) {
+		open := func() (storage.Output, error) { return l.outputs[sink], nil }
+		all = append(all, storage.Publication{Sink: &job.Graph.Nodes[sink], Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
+	}
+	l.config.status.publishing()
+	if err := storage.PublishAll(all); err != nil && !errors.Is(err, storage.ErrLeftovers) { // run removes leftovers, or logs them
+		return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
+	}
+	return state.Published{Job: l.id, At: time.Now()}
 }
 
 // assign starts and stops attempts. The returned channel fires when a failed task may be tried again. It is nil if none

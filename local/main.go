@@ -76,6 +76,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	}
 	machine.LimitHeap(config.MemoryBytes)
 	status.outputs(job)
+	config.status = status
 	ctx, stop := interruptible(status)
 	defer stop()
 	if config.Explain {
@@ -169,7 +170,11 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 		report.Warnings(os.Stderr, out)
 	}
 	if config.JSON {
-		return errors.Join(err, report.JSON(result, out))
+		failed := report.JSON(result, out)
+		if failed != nil && err == nil {
+			return fmt.Errorf("the job's outputs are published, but: write the result: %w", failed)
+		}
+		return errors.Join(err, failed)
 	}
 	return err
 }

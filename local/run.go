@@ -30,9 +30,9 @@ import (
 const maxBlockBytes = 32 << 20
 
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
-// published before every task has succeeded. If the disk fails while several outputs are published, the earlier ones
-// stay. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's tasks,
-// which the caller should show.
+// published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
+// names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's
+// tasks, which the caller should show.
 func Run(ctx context.Context, job *engine.Job, config Config) (report.Job, error) {
 	return run(ctx, job, config, nil)
 }
@@ -90,6 +90,9 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, er
 // run opens what the job needs, runs the job, and closes everything.
 func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out report.Job, err error) {
 	defer func() {
+		if err != nil && out.State == report.Succeeded {
+			err = fmt.Errorf("the job's outputs are published, but: %w", err)
+		}
 		if err != nil {
 			out.Error = err.Error()
 		}
@@ -114,7 +117,13 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	if err != nil {
 		return report.Job{}, err
 	}
-	defer func() { err = errors.Join(err, abort(outputs)) }()
+	defer func() {
+		if left := abort(outputs); out.State != report.Succeeded {
+			err = errors.Join(err, left)
+		} else if left != nil {
+			p.config.Log.Warn("the outputs are published, but their temporary files could not be removed", "error", left)
+		}
+	}()
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
 	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {

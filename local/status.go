@@ -13,14 +13,15 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output. Just before it exits, it writes a line "ended" with the exit code.
+// each output. Before it publishes the first one, it writes a line "publishing". Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
-	Outputs []string // the outputs that the job writes: absolute paths or URLs
-	Ended   bool     // Main ended the process itself, with Code
-	Code    int      // one of the Exit constants
+	Outputs    []string // the outputs that the job writes: absolute paths or URLs
+	Publishing bool     // outputs may be published
+	Ended      bool     // Main ended the process itself, with Code
+	Code       int      // one of the Exit constants
 }
 
 // ParseStatus parses what Main wrote. It ignores a line that the end of the process has cut off.
@@ -37,6 +38,8 @@ func ParseStatus(text string) Status {
 			if path, err := strconv.Unquote(rest); err == nil {
 				s.Outputs = append(s.Outputs, path)
 			}
+		case "publishing":
+			s.Publishing = true
 		case "ended":
 			code, err := strconv.Atoi(rest)
 			s.Ended, s.Code = err == nil, code
@@ -79,6 +82,12 @@ func (s status) outputs(job *engine.Job) {
 		if n.Sink != nil {
 			fmt.Fprintf(s.file, "output %q\n", n.Sink.Path)
 		}
+	}
+}
+
+func (s status) publishing() {
+	if s.file != nil {
+		fmt.Fprintln(s.file, "publishing")
 	}
 }
 

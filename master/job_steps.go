@@ -21,7 +21,7 @@ import (
 const (
 	publishTimeout = time.Hour
 	// missingFilesTimeout limits the tries if all masters can be reached and none finds the staged files: perhaps somebody removed
-	// them.
+	// them. It also limits the tries to remove them once all outputs are complete.
 	missingFilesTimeout = 2 * time.Minute
 )
 
@@ -57,29 +57,43 @@ func (l *leader) publishJob(j *state.Job) state.Command {
 	failpoint.Pass(failpoint.MasterPublishing)
 	publish := l.outputs(publishOutputs, j)
 	noted := false
-	var gone time.Time // since when no master finds the staged files; zero while one may
+	var gone time.Time // since when no master finds the staged files, or only they are left to remove; zero otherwise
 	err := l.retry(publishTimeout, func() (final bool, err error) {
 		_, err = publish.do(l.ctx)
+		if err != nil && !retryable(err) && !errors.Is(err, storage.ErrPublished) {
+			_, err = publish.do(l.ctx) // the other masters have tried after this one, and may have published some of the outputs
+		}
 		if err != nil && !noted && retryable(err) && l.ctx.Err() == nil {
 			noted = true
-			l.post(func() {
-				text := fmt.Sprintf("the outputs can't be published yet, trying again: %v", err)
-				l.Propose(state.Note{Job: j.ID, Text: text, At: time.Now()}, func(time.Time, state.Outcome, error) {})
-			})
+			l.note(j, fmt.Sprintf("publishing is not finished, trying again: %v", err))
 		}
+		missing := !publish.unreachable && (errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist))
 		switch {
-		case publish.unreachable || !errors.Is(err, storage.ErrNotVisible) && !errors.Is(err, fs.ErrNotExist):
+		case !missing && !errors.Is(err, storage.ErrLeftovers):
 			gone = time.Time{}
 		case gone.IsZero():
 			gone = time.Now()
 		}
 		return !gone.IsZero() && time.Since(gone) > missingFilesTimeout, err
 	})
-	if err != nil {
+	if errors.Is(err, errHangs) {
+		err = fmt.Errorf("the job's outputs %w: before you run it again, check whether _SUCCESS there names it: %w", storage.ErrMaybePublished, err)
+	}
+	if errors.Is(err, storage.ErrLeftovers) {
+		l.config.Log.Warn("could not remove all staged parts of an output", "job", j.ID, "error", err)
+		l.note(j, err.Error())
+	} else if err != nil {
 		return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
 	}
 	failpoint.Pass(failpoint.MasterPublished)
 	return state.Published{Job: j.ID, At: time.Now()}
+}
+
+// note adds an event to a job.
+func (l *leader) note(j *state.Job, text string) {
+	l.post(func() {
+		l.Propose(state.Note{Job: j.ID, Text: text, At: time.Now()}, func(time.Time, state.Outcome, error) {})
+	})
 }
 
 // retry calls f until it succeeds, fails permanently, or the timeout has passed. f returns final if its error is permanent.

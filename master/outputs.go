@@ -27,25 +27,17 @@ const (
 
 // handleOutputs performs a step for all outputs of a job on this master's file systems.
 func (m *Master) handleOutputs(s outputStep, j *state.Job) error {
-	parts, quarantine := map[int][]plan.Part{}, map[int][]plan.Part{}
 	if s == publishOutputs {
-		parts, quarantine = j.Parts(), j.QuarantineParts()
+		return m.publish(j)
 	}
 	var left []error
 	for _, sink := range slices.Sorted(maps.Keys(outputs(j))) {
 		location := *j.Graph.Nodes[sink].Sink
 		var err error
-		if s != removeOutputs {
-			err = m.checkHidden(location)
-		}
-		switch {
-		case err != nil:
-		case s == stageOutputs:
+		if s == removeOutputs {
+			err = abortOutput(storage.OutputID(j.ID, sink), location)
+		} else if err = m.checkHidden(location); err == nil {
 			err = m.stage(storage.OutputID(j.ID, sink), location)
-		case s == publishOutputs:
-			err = withOutput(storage.OutputID(j.ID, sink), location, func(o storage.Output) error { return o.Publish(parts[sink], quarantine[sink]...) })
-		case s == removeOutputs:
-			err = withOutput(storage.OutputID(j.ID, sink), location, storage.Output.Abort)
 		}
 		if err != nil {
 			left = append(left, fmt.Errorf("%v: %w", &j.Graph.Nodes[sink], err))
@@ -57,12 +49,28 @@ func (m *Master) handleOutputs(s outputStep, j *state.Job) error {
 	return errors.Join(left...)
 }
 
-func withOutput(id string, location plan.Location, f func(storage.Output) error) error {
+func (m *Master) publish(j *state.Job) error {
+	parts, quarantine := j.Parts(), j.QuarantineParts()
+	var all []storage.Publication
+	for _, sink := range slices.Sorted(maps.Keys(outputs(j))) {
+		node := &j.Graph.Nodes[sink]
+		open := func() (storage.Output, error) {
+			if err := m.checkHidden(*node.Sink); err != nil {
+				return nil, err
+			}
+			return storage.AdoptOutput(storage.OutputID(j.ID, sink), *node.Sink)
+		}
+		all = append(all, storage.Publication{Sink: node, Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
+	}
+	return storage.PublishAll(all)
+}
+
+func abortOutput(id string, location plan.Location) error {
 	o, err := storage.AdoptOutput(id, location)
 	if err != nil {
 		return err
 	}
-	return f(o)
+	return o.Abort()
 }
 
 // stage reserves an output. An earlier leader may have been stopped while it reserved the output, and finished after
@@ -73,7 +81,7 @@ func (m *Master) stage(id string, output plan.Location) error {
 	if !ok || !m.leftOver(reserved.Holder) {
 		return err
 	}
-	if err := withOutput(reserved.Holder, output, storage.Output.Abort); err != nil {
+	if err := abortOutput(reserved.Holder, output); err != nil {
 		return err
 	}
 	return storage.Stage(id, output)

@@ -17,7 +17,8 @@ type Output interface {
 	// Publish makes the output from committed parts, in the given order. An empty result still has one part. After a
 	// failure, it may be called again with the same parts, and continues where it stopped. It never replaces anything:
 	// if something has appeared under the output's name, Publish fails and changes neither that nor the parts. The
-	// parts of the quarantine become one file next to the others. An output in memory ignores them.
+	// parts of the quarantine become one file next to the others. An output in memory ignores them. An error wraps
+	// ErrPublished or ErrMaybePublished, unless the output is certainly not published.
 	Publish(parts []plan.Part, quarantine ...plan.Part) error
 	// Abort removes what has not been published. After Publish it does nothing.
 	Abort() error

@@ -185,10 +185,10 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		err = nil
 	}
 	if err != nil {
-		return err
+		return o.explain(err)
 	}
 	if err := syncUp(filepath.Dir(o.path), o.synced, o.disk); err != nil {
-		return o.wrap(err)
+		return fmt.Errorf("output %s %w, but may not survive a crash of the machine: %w", o.path, ErrPublished, err)
 	}
 	if o.hasSwapped() {
 		o.disk.listed()
@@ -197,13 +197,25 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	return nil
 }
 
+// explain adds to an error that the output is published, or may be, by this process or another one.
+func (o *dirOutput) explain(err error) error {
+	switch m, unread := readManifest(o.path); {
+	case errors.Is(err, ErrPublished):
+	case unread != nil:
+		return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
+	case o.isIn(m):
+		return fmt.Errorf("output %s %w: %w", o.path, ErrPublished, err)
+	}
+	return err
+}
+
 // ensureVisible makes the output visible, unless this was already done.
 func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
 	m := newManifest(o.jobID, names, parts, quarantine)
 	text := m.Encode()
 	there, err := o.holds(text)
 	if err == nil && !there {
-		if err = o.makeVisible(names, m, parts, quarantine, text); err != nil && o.isPublished(text) {
+		if err = o.makeVisible(names, m, parts, quarantine, text); err != nil && !errors.Is(err, ErrPublished) && o.isPublished(text) {
 			err = nil
 		}
 		return err
@@ -219,7 +231,7 @@ func (o *dirOutput) isComplete() bool {
 
 // isIn reports whether a manifest has the parts of this output. There may be none.
 func (o *dirOutput) isIn(m manifest.Manifest) bool {
-	return m.Job == o.jobID || o.names().among(m.Parts)
+	return m.Job == o.jobID || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
 }
 
 func (o *dirOutput) names() partNames {
@@ -271,10 +283,10 @@ func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, qua
 }
 
 func (o *dirOutput) wrap(err error) error {
-	if err != nil {
+	if err != nil && !errors.Is(err, ErrPublished) {
 		return fmt.Errorf("publish output %s: %w", o.path, err)
 	}
-	return nil
+	return err
 }
 
 // assemble fills the directory that becomes the output.

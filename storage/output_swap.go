@@ -148,8 +148,21 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := o.disk.exchange(ready, o.path); err != nil {
 		return err
 	}
-	// Others may have added files since they were linked.
-	return errors.Join(linkDirectory(ready, o.path, o.disk), o.disk.syncDir(o.path))
+	return o.keepLateFiles(ready)
+}
+
+// keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
+// the staging directory, where it would be removed.
+func (o *dirOutput) keepLateFiles(old string) error {
+	err := errors.Join(linkDirectory(old, o.path, o.disk), o.disk.syncDir(o.path))
+	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another master may have cleaned up
+		return nil
+	}
+	kept := filepath.Join(filepath.Dir(o.path), "."+filepath.Base(o.path)+".before-"+o.jobID)
+	if failed := o.disk.renameNoReplace(old, kept); failed != nil {
+		return fmt.Errorf("output %s %w, but may lack files that others have just added: %w", o.path, ErrPublished, errors.Join(err, failed))
+	}
+	return fmt.Errorf("output %s %w, but may lack files that others have just added; these are in %s: %w", o.path, ErrPublished, kept, err)
 }
 
 // hasSwapped reports whether the staging directory holds the previous output.

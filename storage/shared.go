@@ -2,6 +2,7 @@ package storage
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -156,12 +157,19 @@ type adoptedOutput struct {
 
 func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	err := o.dirOutput.Publish(parts, quarantine...)
-	if isMissing(err) {
-		if missing := o.reservation.check(); missing != nil {
-			return fmt.Errorf("publish output %s: %w", o.path, missing)
-		}
+	if err == nil || errors.Is(err, ErrPublished) {
+		return err
 	}
-	return err
+	missing := o.reservation.check()
+	if missing == nil {
+		return err
+	}
+	if isMissing(err) {
+		err = missing
+	}
+	// Publishing removes the staging directory. Another master may have done that in a file system that this one lacks, or another job may
+	// have replaced the output since.
+	return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
 }
 
 // durableFile is a part whose name must survive a crash of the machine, like the commit of its attempt.

@@ -31,6 +31,11 @@ func (o *output) clean(ctx context.Context) error {
 		return err
 	}
 	reserved := holder.Job == o.jobID
+	if reserved { // the process that has published the output may have failed or died before this step
+		if err := o.publishQuarantine(ctx, m); err != nil {
+			return err
+		}
+	}
 	if !reserved {
 		there.jobs, there.others = map[string]bool{o.jobID: true}, nil
 	}

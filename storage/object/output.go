@@ -24,6 +24,8 @@ type output struct {
 	loc    plan.Location
 	ended  atomic.Bool // this process has published or aborted it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
+	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
+	unpublished atomic.Bool
 }
 
 // Output implements storage.Store.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"hash/crc32"
 	"io/fs"
@@ -12,7 +11,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
-	"fletch/storage/internal/manifest"
 )
 
 // expandLists replaces each list among the parts by its files.
@@ -72,36 +70,4 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 		return "", err
 	}
 	return c.Part, o.complete(ctx, o.key(c.Part), c, Condition{Absent: true})
-}
-
-// completeQuarantine concatenates the records that attempts have quarantined, after the existing ones.
-func (o *output) completeQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
-	if len(parts) == 0 || m.Quarantine == nil {
-		return nil
-	}
-	before := m.Quarantine.Bytes
-	for _, p := range parts {
-		before -= p.Bytes
-	}
-	f := &file{output: o, name: manifest.QuarantineName, key: o.key(manifest.QuarantineName)}
-	var err error
-	if before > 0 {
-		_, err = o.copy(ctx, f, f.key, before)
-	}
-	for _, p := range parts {
-		var sum uint32
-		if err == nil {
-			sum, err = o.copy(ctx, f, o.staged(p.Name), p.Bytes)
-		}
-		if err == nil {
-			err = o.checkSum(p.Name, p, sum)
-		}
-	}
-	if err == nil {
-		err = f.store()
-	}
-	if err = errors.Join(err, f.Close()); err != nil {
-		err = errors.Join(err, f.Remove()) // the upload
-	}
-	return err
 }

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
+	"fletch/storage"
 	"fletch/storage/internal/manifest"
 )
 
@@ -23,34 +24,57 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
-	m, version, err := o.readManifest(ctx)
-	for tries := 0; err == nil && !o.isPublished(m); tries++ {
-		next, failed := o.commitParts(ctx, m, version, parts, quarantine)
-		if failed == nil {
-			m = next
-			break
-		}
-		m, version, err = o.readManifest(ctx) // another master may have been faster, or an answer was lost
-		if err == nil && !o.isPublished(m) && (tries == maxReads || !errors.Is(failed, ErrChanged)) {
-			err = failed
-		}
-	}
-	if err == nil && o.loc.Mode != plan.Create {
-		if err = o.completeQuarantine(ctx, m, quarantine); errors.Is(err, ErrNotFound) { // it was done, and what had been staged was removed
-			err = nil
-		}
-	}
-	if err == nil {
-		err = o.clean(ctx)
-	}
+	m, found, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
 		if _, held := o.held(ctx); errors.Is(held, errEnded) { // another master has aborted the job: what has appeared after that must go
 			err = errors.Join(err, o.clean(ctx))
 		}
-		return fmt.Errorf("publish output %s: %w", o.name, err)
+		return err
+	}
+	if found && m.Job == o.jobID && o.loc.Mode != plan.Create {
+		// A master of version 1.7 writes the manifest without staging the quarantine. If the attempts' files are gone, it has finished.
+		if err = o.assembleQuarantine(ctx, m, quarantine); errors.Is(err, ErrNotFound) {
+			err = nil
+		}
+	}
+	if err == nil {
+		err = o.publishQuarantine(ctx, m)
+	}
+	if err != nil {
+		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
+	}
+	if err := o.clean(ctx); err != nil && o.loc.Mode == plan.Replace {
+		return fmt.Errorf("output %s %w, but parts that %s no longer names may still be there: %w", o.name, storage.ErrPublished, manifestName, err)
+	} else if err != nil {
+		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrLeftovers, err)
 	}
 	o.ended.Store(true)
 	return nil
+}
+
+// commit returns a manifest that has the job's parts. It writes one, unless it has found one.
+func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m manifest.Manifest, found bool, err error) {
+	m, version, err := o.readManifest(ctx)
+	for tries := 0; err == nil && !o.isPublished(m); tries++ {
+		next, failed := o.commitParts(ctx, m, version, parts, quarantine)
+		if failed == nil {
+			return next, false, nil
+		}
+		m, version, err = o.readManifest(ctx) // another master may have been faster, or an answer was lost
+		if err == nil && !o.isPublished(m) && (tries == maxReads || !errors.Is(failed, ErrChanged)) {
+			if !errors.Is(failed, errEnded) { // otherwise the job may have published the output, and another one has replaced it since
+				return m, false, fmt.Errorf("publish output %s: %w", o.name, failed)
+			}
+			err = failed
+		}
+	}
+	switch {
+	case err == nil:
+		return m, true, nil
+	case o.unpublished.Load():
+		return m, false, fmt.Errorf("publish output %s: %w", o.name, err)
+	}
+	return m, false, fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
 }
 
 // isPublished reports whether a manifest has parts of the job.
@@ -83,20 +107,20 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if _, err := o.held(ctx); err != nil {
 		return m, err
 	}
-	if before := m.Quarantine; o.loc.Mode == plan.Append && before != nil {
-		quarantine = append([]plan.Part{{Rows: before.Rows, Bytes: before.Bytes, CRC32C: before.Sum()}}, quarantine...)
+	before, err := o.previousQuarantine(ctx, m, there)
+	if err != nil {
+		return m, err
 	}
-	next := manifest.New(o.jobID, func(i int) string { return names[i] }, files, quarantine)
-	switch o.loc.Mode {
-	case plan.Create:
-		err = o.completeQuarantine(ctx, next, quarantine)
-	case plan.Append:
+	next := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
+	if o.loc.Mode == plan.Append {
 		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
 	}
+	err = o.assembleQuarantine(ctx, next, quarantine)
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
 	}
 	if err == nil {
+		o.unpublished.Store(false)
 		err = o.write(ctx, o.key(manifestName), next.Encode(), Condition{Absent: version == "", Version: version})
 	}
 	if errors.Is(err, ErrChanged) && o.loc.Mode != plan.Append { // else the job can add its parts to what is there now

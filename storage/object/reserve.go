@@ -27,6 +27,7 @@ func (o *output) Reserve(shared bool) error {
 	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}}
 	if !shared {
 		mine.Process = thisProcess()
+		o.unpublished.Store(true)
 	}
 	holder, _, err := o.holder(ctx)
 	if err == nil && isDead(holder.Process) { // only its reservation says what it has begun, so that is finished first

@@ -176,14 +176,17 @@ func (f *file) Close() error {
 }
 
 func (f *file) Remove() error {
-	ctx := context.Background()
-	var err error
+	return errors.Join(f.abandon(), f.output.client.Delete(context.Background(), f.output.staged(f.name)))
+}
+
+// abandon removes the file's upload, if it has begun.
+func (f *file) abandon() (err error) {
 	if f.stop != nil {
 		if id, failed := f.begin(); failed == nil {
-			err = f.output.client.Abandon(ctx, f.key, id)
+			err = f.output.client.Abandon(context.Background(), f.key, id)
 		}
 	}
-	return errors.Join(err, f.output.client.Delete(ctx, f.output.staged(f.name)))
+	return err
 }
 
 // complete creates the object from the committed content or pieces. It succeeds if that was already done.

@@ -80,7 +80,7 @@ var quick = []file{
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
 		{"parts that another process has added", `if err != nil || «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
-		{"files that others add meanwhile", `return errors.Join(«linkDirectory(ready, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
+		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
@@ -100,6 +100,9 @@ var quick = []file{
 	{"storage/object/publish.go", []safeguard{
 		{"a manifest that has appeared", `next.Encode(), Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
 		{"an output that another master has aborted", `if _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
+	}},
+	{"storage/object/clean.go", []safeguard{
+		{"the quarantine of a process that died after publishing", `if err := «o.publishQuarantine(ctx, m)»; err != nil {`, "nil", "TestErrorsSayWhatIsPublished"},
 	}},
 	{"storage/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `if err == nil && «!f.listed» {`, "false", "TestLateAttempt"},
@@ -175,8 +178,8 @@ var quick = []file{
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
-	{"master/outputs.go", []safeguard{
-		{"an output with hidden files", `err = «m.checkHidden(location)»`, "nil", "TestOutputsAvoidHiddenFiles"},
+	{"master/hidden.go", []safeguard{
+		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},

@@ -10,6 +10,7 @@ import (
 	"os/exec"
 	"runtime"
 	"strconv"
+	"strings"
 	"syscall"
 	"time"
 
@@ -107,17 +108,24 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 	if !status.Ended || status.Code != local.ExitDone {
 		local.Sweep(c.config, status.Outputs) // a second signal stops the child immediately, without cleaning up
 	}
-	if status.Ended {
+	if status.Ended && (!status.Publishing || status.Code != local.ExitInterrupted) { // a second signal ends the child without a message
 		return status.Code, nil // not the exit code of the process, which a second signal may have killed after that
 	}
-	if interrupted || endedBy(state, os.Interrupt) || endedBy(state, syscall.SIGTERM) { // a signal to the process group may reach the child first
-		return 0, ErrInterrupted
+	published := nothingPublished
+	if status.Publishing {
+		published = "the job had begun to publish its outputs: before you run it again, check _SUCCESS in " + strings.Join(status.Outputs, ", ")
+	}
+	// A signal to the process group may reach the child first.
+	if interrupted || status.Ended || endedBy(state, os.Interrupt) || endedBy(state, syscall.SIGTERM) {
+		return 0, fmt.Errorf("%w: %s", ErrInterrupted, published)
 	}
 	if state.ExitCode() == 0 && c.help {
 		return local.ExitDone, nil
 	}
-	return 0, &EndError{state}
+	return 0, &EndError{state, published}
 }
+
+const nothingPublished = "no output was published"
 
 // endedBy reports whether a signal ended the process.
 func endedBy(state *os.ProcessState, s os.Signal) bool {
@@ -132,20 +140,23 @@ func (c *child) readStatus() (local.Status, error) {
 }
 
 // EndError means that the child ended without a status from local.Main.
-type EndError struct{ state *os.ProcessState }
+type EndError struct {
+	state     *os.ProcessState
+	published string // what became of the outputs
+}
 
 func (e *EndError) Error() string {
 	switch {
 	case endedBy(e.state, syscall.SIGKILL):
-		return "the job's process was killed, which the kernel does if memory runs out: give the job less with --memory, or the machine more; no output was published"
+		return "the job's process was killed, which the kernel does if memory runs out: give the job less with --memory, or the machine more; " + e.published
 	case !e.state.Exited():
-		return fmt.Sprintf("the job's process was ended by a signal (%v); no output was published", e.state)
+		return fmt.Sprintf("the job's process was ended by a signal (%v); %s", e.state, e.published)
 	case e.state.ExitCode() == 0:
 		return "the job's process ended with exit code 0, but reported no result: its main function must call local.Main(Job), and its code must not call os.Exit"
 	case e.state.ExitCode() == goCrash:
-		return "the job's process ended with exit code 2: its code crashed (see Go's output above), refused its flags, or called os.Exit; no output was published"
+		return "the job's process ended with exit code 2: its code crashed (see Go's output above), refused its flags, or called os.Exit; " + e.published
 	}
-	return fmt.Sprintf("the job's process ended with exit code %d: its code called os.Exit or log.Fatal; no output was published", e.state.ExitCode())
+	return fmt.Sprintf("the job's process ended with exit code %d: its code called os.Exit or log.Fatal; %s", e.state.ExitCode(), e.published)
 }
 
 // goCrash is the exit code of a Go program after an unrecovered panic or a fatal error.

@@ -31,7 +31,7 @@ func (e *UsageError) Error() string { return e.Err.Error() }
 func (e *UsageError) Unwrap() error { return e.Err }
 
 // ErrInterrupted means that a signal ended the run before the job could report it.
-var ErrInterrupted = errors.New("interrupted: no output was published")
+var ErrInterrupted = errors.New("interrupted")
 
 // Run builds the job's package if necessary and runs the job. If the child reported a result, Run returns its exit
 // code. Otherwise it returns the error of the build or of the child.
@@ -69,7 +69,7 @@ func prepare(ctx context.Context, config Config) (program, error) {
 	defer slow.Stop()
 	p, err := compile(building, config.Job)
 	if building.Err() != nil {
-		return p, ErrInterrupted
+		return p, fmt.Errorf("%w: %s", ErrInterrupted, nothingPublished)
 	}
 	return p, err
 }

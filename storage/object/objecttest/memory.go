@@ -42,6 +42,14 @@ func (m *Memory) Requests() map[string]int {
 	return maps.Clone(m.requests)
 }
 
+// Has reports whether there is an object. It is not a request.
+func (m *Memory) Has(key string) bool {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	_, ok := m.objects[key]
+	return ok
+}
+
 func (m *Memory) begin(method, key string) error {
 	if m.Fail != nil {
 		if err := m.Fail(method, key); err != nil {

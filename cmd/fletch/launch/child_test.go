@@ -1,0 +1,37 @@
+package launch
+
+import (
+	"errors"
+	"os/exec"
+	"strconv"
+	"strings"
+	"testing"
+
+	"fletch/local"
+)
+
+// TestEndWhilePublishing ends a child that has begun to publish its outputs. The message must not say that there are none.
+func TestEndWhilePublishing(t *testing.T) {
+	for name, test := range map[string]struct {
+		script, last string
+		interrupted  bool
+	}{
+		"killed":        {script: "kill -KILL $$"},
+		"crashed":       {script: "exit 2"},
+		"terminated":    {script: "kill -TERM $$", interrupted: true},
+		"second signal": {script: "exit 130", last: "ended 130\n", interrupted: true},
+	} {
+		output := t.TempDir() + "/out"
+		status, err := statusFile()
+		if err != nil {
+			t.Fatal(err)
+		}
+		status.WriteString("output " + strconv.Quote(output) + "\npublishing\n" + test.last)
+		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: local.Config{TempDir: t.TempDir()}}
+		_, err = c.outcome(c.cmd.Run(), false)
+		status.Close()
+		if err == nil || !strings.HasSuffix(err.Error(), "check _SUCCESS in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"fletch/engine/plan"
+)
+
+// TestErrorsSayWhatIsPublished breaks the disk at each step of publishing, in one process and in a master.
+func TestErrorsSayWhatIsPublished(t *testing.T) {
+	for name, loc := range map[string]func(string) plan.Location{"create": at, "replace": replacing, "append": appending} {
+		for _, shared := range []bool{false, true} {
+			t.Run(fmt.Sprintf("%s, shared %t", name, shared), func(t *testing.T) {
+				t.Parallel()
+				fast := systemDisk
+				fast.syncDir, fast.listed = func(string) error { return nil }, func() {}
+				deathsOn(t, map[string]disk{"": fast}, func(t *testing.T, d disk, m *mortal) {
+					path := filepath.Join(t.TempDir(), "out")
+					if name != "create" {
+						must(t, os.Mkdir(path, 0o777))
+						must(t, errors.Join(os.WriteFile(path+"/part-00000.txt", nil, 0o666), os.WriteFile(path+"/"+manifestName, nil, 0o666)))
+					}
+					o, parts := committedOn(t, loc(path), shared, d, m)
+					err := o.Publish(parts)
+					found, unread := readManifest(path)
+					must(t, unread)
+					if published := found.Job == "job-1"; published != (err == nil || errors.Is(err, ErrPublished)) || errors.Is(err, ErrMaybePublished) {
+						t.Errorf("published: %t, but the error is %v", published, err)
+					}
+					o.Abort()
+				})
+			})
+		}
+	}
+}
+
+// committedOn returns an output with a committed part. Its disk fails from now on as m says.
+func committedOn(t *testing.T, loc plan.Location, shared bool, d disk, m *mortal) (Output, []plan.Part) {
+	if !shared {
+		o, err := newDirOutput("job-1", loc, d)
+		must(t, err)
+		parts := []plan.Part{writePart(t, o, "a", 0, "new")}
+		o.disk = m.disk(d)
+		return o, parts
+	}
+	must(t, stage("job-1", loc, d))
+	executor, err := joinOutput("job-1", loc, d)
+	must(t, err)
+	o, err := adoptOutput("job-1", loc, m.disk(d))
+	must(t, err)
+	return o, []plan.Part{writePart(t, executor, "a", 0, "new")}
+}
+
+// TestReplacedAfterPublishing lets a master repeat the work of another one, after a second job has replaced the output.
+func TestReplacedAfterPublishing(t *testing.T) {
+	path, parts := staged(t)
+	o, err := AdoptOutput("job-1", at(path))
+	must(t, err)
+	must(t, o.Publish(parts))
+	publish(t, "job-2", replacing(path), "next")
+	if err := o.Publish(parts); !errors.Is(err, ErrMaybePublished) {
+		t.Errorf("published again with %v", err)
+	}
+}
+
+// TestLateFilesAreKept can't link a file that another program adds just before an output is swapped.
+func TestLateFilesAreKept(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "out")
+	publish(t, "job-0", at(path), "old")
+	d := systemDisk
+	d.exchange = func(a, b string) error {
+		if b == path {
+			must(t, os.WriteFile(filepath.Join(path, "late.txt"), nil, 0o666))
+		}
+		return exchange(a, b)
+	}
+	d.link = func(from, to string) error {
+		if filepath.Base(to) == "late.txt" {
+			return errDied
+		}
+		return os.Link(from, to)
+	}
+	o, err := newDirOutput("job-1", appending(path), d)
+	must(t, err)
+	err = o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")})
+	must(t, o.Abort())
+	kept := filepath.Join(filepath.Dir(path), ".out.before-job-1")
+	if !errors.Is(err, ErrPublished) || !strings.Contains(err.Error(), kept) || !exists(filepath.Join(kept, "late.txt")) {
+		t.Errorf("published with %v", err)
+	}
+}
+
+// endsWith is an output whose Publish returns an error.
+type endsWith struct {
+	Output
+	err error
+}
+
+func (o endsWith) Publish([]plan.Part, ...plan.Part) error { return o.err }
+
+func TestPublishAll(t *testing.T) {
+	broken := errors.New("broken")
+	for _, test := range []struct {
+		errs   []error // of the outputs a, b and c that are tried
+		begins string
+		is     []error
+	}{
+		{[]error{broken}, "Write: broken", nil},
+		{[]error{ErrMaybePublished}, "a, b, c may be published", []error{ErrMaybePublished}},
+		{[]error{nil, broken}, "the job's result is published in a, but not in b, c", []error{ErrPublished}},
+		{[]error{ErrLeftovers, nil, broken}, "the job's result is published in a, b, but not in c", []error{ErrPublished}},
+		{[]error{nil, ErrMaybePublished}, "the job's result is published in a, and perhaps in b, c", []error{ErrPublished, ErrMaybePublished}},
+		{[]error{ErrPublished, ErrLeftovers, nil}, "the job's result is published in a, b, c: ", []error{ErrPublished}},
+		{[]error{ErrLeftovers, nil, nil}, "Write: is published, but its temporary files", []error{ErrPublished, ErrLeftovers}},
+	} {
+		var all []Publication
+		tried := 0
+		for i, path := range []string{"a", "b", "c"} {
+			all = append(all, Publication{Sink: &plan.Node{Op: "Write", Sink: &plan.Location{Path: path}}, Open: func() (Output, error) {
+				tried++
+				return endsWith{err: test.errs[i]}, nil
+			}})
+		}
+		err := PublishAll(all)
+		if err == nil || !strings.HasPrefix(err.Error(), test.begins) || tried != len(test.errs) {
+			t.Errorf("%v: tried %d outputs: %v", test.errs, tried, err)
+		}
+		for _, mark := range []error{ErrPublished, ErrLeftovers, ErrMaybePublished} {
+			if errors.Is(err, mark) != slices.Contains(test.is, mark) {
+				t.Errorf("%v: wraps %q: %t", test.errs, mark, errors.Is(err, mark))
+			}
+		}
+	}
+}
