@@ -28,7 +28,7 @@ import (
 // Config sets up a Tracer.
 type Config struct {
 	// Collector is the URL of a collector that takes OTLP over HTTP, such as http://localhost:4318. The variables OTEL_EXPORTER_OTLP_* set what else the
-	// collector needs, such as headers.
+	// collector needs, such as headers. OTEL_SERVICE_NAME and OTEL_RESOURCE_ATTRIBUTES describe the sender.
 	Collector string
 	Cluster   string
 	// Journal returns the journal of a job that has ended.
@@ -71,10 +71,13 @@ func New(ctx context.Context, config Config) (*Tracer, error) {
 		return nil, fmt.Errorf("send traces to %s: %w", config.Collector, err)
 	}
 	made := &made{}
-	provider := sdk.NewTracerProvider(
-		sdk.WithSpanProcessor(made), sdk.WithIDGenerator(ids{}),
-		sdk.WithResource(resource.NewSchemaless(attribute.String("service.name", "fletch"), attribute.String("fletch.cluster", config.Cluster))),
-	)
+	// Later options win, so the variables replace the default name.
+	about, err := resource.New(ctx, resource.WithAttributes(attribute.String("service.name", "fletch")), resource.WithFromEnv(),
+		resource.WithAttributes(attribute.String("fletch.cluster", config.Cluster)))
+	if err != nil { // the valid ones are there
+		config.Log.Warn("OTEL_RESOURCE_ATTRIBUTES has entries that are not key=value", "error", err)
+	}
+	provider := sdk.NewTracerProvider(sdk.WithSpanProcessor(made), sdk.WithIDGenerator(ids{}), sdk.WithResource(about))
 	return &Tracer{config: config, exporter: exporter, provider: provider, made: made, ended: queue.New[string]()}, nil
 }
 

@@ -99,6 +99,39 @@ func TestTraces(t *testing.T) {
 	}
 }
 
+// TestServiceName sets the standard variables that name the sender of traces.
+func TestServiceName(t *testing.T) {
+	for _, test := range []struct{ name, attributes, want string }{
+		{"", "", "fletch"}, {"batch", "", "batch"}, {"", "service.name=etl", "etl"}, {"batch", "service.name=etl,broken", "batch"},
+	} {
+		t.Setenv("OTEL_SERVICE_NAME", test.name)
+		t.Setenv("OTEL_RESOURCE_ATTRIBUTES", test.attributes)
+		names := make(chan string, 1)
+		server := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) {
+			var m collector.ExportTraceServiceRequest
+			if body, err := io.ReadAll(r.Body); err != nil || proto.Unmarshal(body, &m) != nil {
+				return
+			}
+			for _, a := range m.GetResourceSpans()[0].GetResource().GetAttributes() {
+				if a.GetKey() == "service.name" {
+					names <- a.GetValue().GetStringValue()
+				}
+			}
+		}))
+		tracer, err := New(t.Context(), Config{Collector: server.URL, Log: slog.New(slog.DiscardHandler), Journal: func(string) (io.ReadCloser, error) {
+			return io.NopCloser(strings.NewReader(lines)), nil
+		}})
+		if err == nil {
+			err = tracer.send(t.Context(), "j-1")
+		}
+		server.Close()
+		close(names)
+		if got := <-names; err != nil || got != test.want {
+			t.Errorf("%+v: the service is %q, %v", test, got, err)
+		}
+	}
+}
+
 // TestManyAttempts has more attempts in its first stage than get spans. The span of the second stage still says when that ran.
 func TestManyAttempts(t *testing.T) {
 	received := make(chan []string, maxSpans/sentSpans+2) // all requests
