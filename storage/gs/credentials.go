@@ -52,7 +52,7 @@ func (c *credentials) sign(r *http.Request) error {
 	}
 	token.SetAuthHeader(r)
 	if c.project != "" {
-		r.Header.Set("X-Goog-User-Project", c.project)
+		r.Header.Set(projectHeader, c.project)
 	}
 	return nil
 }

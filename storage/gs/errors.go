@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"regexp"
 	"slices"
+	"strings"
 
 	"fletch/fault"
 	"fletch/storage/object"
@@ -93,10 +94,14 @@ func (c *client) explain(r request, err error) error {
 		return fmt.Errorf("%s: %w", name, r.absent)
 	case e.status == http.StatusPreconditionFailed:
 		return fmt.Errorf("%s: %w", name, object.ErrChanged)
+	case e.status == http.StatusBadRequest && strings.Contains(strings.ToLower(e.message), "requester pays"): // the JSON API has no code for it
+		return permanentf("%s: the bucket charges those who use it (%w): name the project that pays, as in gs://%s/dir?billing_project=ID", name, e, c.bucket)
 	case e.status == http.StatusUnauthorized && c.credentials == nil:
 		return permanentf("%s: not everybody may do this (%w): leave out anonymous=true, so that Fletch uses your credentials", name, e)
 	case e.status == http.StatusUnauthorized:
 		return fault.OfMachine(permanentf("%s: the store does not accept the credentials (%w): %s", name, e, logIn))
+	case e.status == http.StatusForbidden && c.billingProject != "":
+		return permanentf("%s: refused (%w): this needs %s on the bucket, and serviceusage.services.use on the project %s", name, e, r.right, c.billingProject)
 	case e.status == http.StatusForbidden:
 		return permanentf("%s: refused (%w): this needs %s on the bucket", name, e, r.right)
 	}

@@ -4,7 +4,8 @@
 //
 // Credentials are found as by Google's tools: the file that GOOGLE_APPLICATION_CREDENTIALS names, that of gcloud auth application-default
 // login, or the machine's service account. gs://bucket/dir?anonymous=true reads a public bucket without credentials. If
-// STORAGE_EMULATOR_HOST is set, requests go there, without credentials.
+// STORAGE_EMULATOR_HOST is set, requests go there, without credentials. gs://bucket/dir?billing_project=ID names the project that pays
+// for the requests to a bucket with Requester Pays.
 //
 // Objects are read and listed by the store's JSON API, and uploaded in pieces by its XML API, which is the only one that keeps them invisible
 // until they are complete. Incomplete uploads cost money until a lifecycle rule of the bucket deletes them (AbortIncompleteMultipartUpload).
@@ -16,6 +17,7 @@ import (
 	"net/http"
 	"net/url"
 	"os"
+	"regexp"
 	"strconv"
 	"strings"
 
@@ -24,7 +26,7 @@ import (
 	"fletch/storage/object/transport"
 )
 
-func init() { object.Register("gs", open, "anonymous") }
+func init() { object.Register("gs", open, "anonymous", "billing_project") }
 
 // client is an object.Client for one bucket.
 type client struct {
@@ -32,13 +34,22 @@ type client struct {
 	endpoint    string // without a slash at the end
 	http        *http.Client
 	credentials *credentials // nil: none are sent
+	// billingProject pays for the requests. Empty: the project of the credentials, or the bucket's owner.
+	billingProject string
 }
 
 // defaultEndpoint is the endpoint of all buckets.
 const defaultEndpoint = "https://storage.googleapis.com"
 
+// projectForm matches the ID of a project, which may begin with a domain, or nothing.
+var projectForm = regexp.MustCompile(`^[A-Za-z0-9.:_-]*$`)
+
 func open(_ context.Context, bucket string, options url.Values) (object.Client, error) {
 	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
+	c.billingProject = options.Get("billing_project")
+	if !projectForm.MatchString(c.billingProject) {
+		return nil, permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
+	}
 	anonymous := false
 	if text := options.Get("anonymous"); text != "" {
 		var err error

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strings"
@@ -22,6 +23,9 @@ const (
 	// minBytesPerSecond is the lowest expected speed of an upload.
 	minBytesPerSecond = 64 << 10
 )
+
+// projectHeader names the project that pays for a request.
+const projectHeader = "X-Goog-User-Project"
 
 // request is a request about a key, or about all keys with a prefix.
 type request struct {
@@ -41,8 +45,12 @@ func escape(name string) string { return strings.ReplaceAll(url.QueryEscape(name
 
 // call sends a request, retries transient failures, and returns the whole response.
 func (c *client) call(ctx context.Context, r request) (body []byte, header http.Header, err error) {
+	timeout := tryTimeout
+	if retry.IsSlow(ctx) {
+		timeout = retry.SlowTimeout
+	}
 	err = retry.Do(ctx, func() error {
-		ctx, cancel := context.WithTimeout(ctx, tryTimeout+time.Duration(len(r.body)/minBytesPerSecond)*time.Second)
+		ctx, cancel := context.WithTimeout(ctx, timeout+time.Duration(len(r.body)/minBytesPerSecond)*time.Second)
 		defer cancel()
 		answer, err := c.send(ctx, r)
 		if err != nil {
@@ -64,9 +72,13 @@ func (c *client) call(ctx context.Context, r request) (body []byte, header http.
 
 // send sends a request once. An error response becomes an apiError.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
-	address := c.endpoint + r.path
-	if len(r.query) > 0 {
-		address += "?" + r.query.Encode()
+	address, query := c.endpoint+r.path, url.Values{}
+	maps.Copy(query, r.query)
+	if c.billingProject != "" { // the JSON API documents the parameter, and the XML API the header
+		query.Set("userProject", c.billingProject)
+	}
+	if len(query) > 0 {
+		address += "?" + query.Encode()
 	}
 	h, err := http.NewRequestWithContext(ctx, r.method, address, bytes.NewReader(r.body))
 	if err != nil {
@@ -79,6 +91,9 @@ func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 		if err := c.credentials.sign(h); err != nil {
 			return nil, err
 		}
+	}
+	if c.billingProject != "" { // it replaces the project of the credentials
+		h.Header.Set(projectHeader, c.billingProject)
 	}
 	answer, err := c.http.Do(h)
 	if err != nil {

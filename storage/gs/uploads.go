@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"fletch/storage/object"
+	"fletch/storage/object/retry"
 )
 
 func (c *client) xmlPath(key string) string { return "/" + escape(c.bucket) + "/" + escape(key) }
@@ -71,7 +72,7 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 	var made struct {
 		XMLName xml.Name `xml:"CompleteMultipartUploadResult"`
 	}
-	return c.getXML(ctx, request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
+	return c.getXML(retry.Slow(ctx), request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
 		header: map[string]string{"Content-Type": "application/xml"}, body: []byte("<CompleteMultipartUpload>" + list.String() + "</CompleteMultipartUpload>"),
 		key: key, right: mayUpload, absent: object.ErrNotFound}, &made)
 }

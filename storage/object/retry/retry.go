@@ -62,12 +62,27 @@ type reachedKey struct{}
 // retries for the full MaxElapsed.
 func Reached(ctx context.Context) context.Context { return context.WithValue(ctx, reachedKey{}, true) }
 
+// SlowTimeout is how long a store may be silent during a Slow request.
+const SlowTimeout = 15 * time.Minute
+
+type slowKey struct{}
+
+// Slow returns a context for a request that a store may work on for minutes before it answers, such as completing an upload. Giving up earlier
+// and sending it again would never succeed.
+func Slow(ctx context.Context) context.Context { return context.WithValue(ctx, slowKey{}, true) }
+
+// IsSlow reports whether a context comes from Slow.
+func IsSlow(ctx context.Context) bool { return ctx.Value(slowKey{}) != nil }
+
 // Do calls try until it succeeds, fails with an error that is not marked Transient, or MaxElapsed has passed. It gives up sooner on a
 // NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once.
 func Do(ctx context.Context, try func() error) error {
 	begin, pauses := time.Now(), backoff.Backoff{First: firstPause, Max: longestPause}
-	for {
+	for first := true; ; first = false {
 		err := try()
+		if first && IsSlow(ctx) { // or the try could use up all the time
+			begin = time.Now()
+		}
 		p, ok := errors.AsType[*transientError](err)
 		if !ok {
 			return err

@@ -31,6 +31,7 @@ func countsOf(store string) *counts {
 type counting struct {
 	counts *counts
 	next   *http.Transport
+	slow   *http.Transport // for requests that are retry.Slow
 
 	answered sync.Map // the hosts that have
 }
@@ -39,7 +40,11 @@ type counting struct {
 func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 	c.counts.requests.Add(1)
 	c.counts.written.Add(max(r.ContentLength, 0))
-	response, err := c.next.RoundTrip(r)
+	pool := c.next
+	if retry.IsSlow(r.Context()) {
+		pool = c.slow
+	}
+	response, err := pool.RoundTrip(r)
 	if err != nil {
 		_, answered := c.answered.Load(r.URL.Host)
 		if _, ok := errors.AsType[tls.RecordHeaderError](err); answered || ok { // http.Client explains the second one
@@ -53,7 +58,10 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // CloseIdleConnections is what http.Client.CloseIdleConnections calls.
-func (c *counting) CloseIdleConnections() { c.next.CloseIdleConnections() }
+func (c *counting) CloseIdleConnections() {
+	c.next.CloseIdleConnections()
+	c.slow.CloseIdleConnections()
+}
 
 type body struct {
 	io.ReadCloser

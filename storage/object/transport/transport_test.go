@@ -1,7 +1,9 @@
 package transport
 
 import (
+	"bufio"
 	"bytes"
+	"context"
 	"io"
 	"net"
 	"net/http"
@@ -79,7 +81,7 @@ func TestStall(t *testing.T) {
 		ours, theirs := net.Pipe()
 		defer ours.Close()
 		defer theirs.Close()
-		c := &conn{ours}
+		c := &conn{ours, stallTimeout}
 		answer := func(after time.Duration) {
 			time.Sleep(after)
 			if _, err := theirs.Write([]byte("x")); err != nil {
@@ -96,6 +98,37 @@ func TestStall(t *testing.T) {
 		began := time.Now()
 		if _, err := c.Read(make([]byte, 1)); err == nil || time.Since(began) != stallTimeout {
 			t.Errorf("%v after %v", err, time.Since(began))
+		}
+	})
+}
+
+// TestSlow has a store that is silent for five minutes before it answers. Only a request that expects this waits for it.
+func TestSlow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var servers sync.WaitGroup
+		defer servers.Wait()
+		client := http.Client{Transport: newCounting("slow", nil, func(context.Context, string, string) (net.Conn, error) {
+			ours, theirs := net.Pipe()
+			servers.Go(func() {
+				defer theirs.Close()
+				http.ReadRequest(bufio.NewReader(theirs))
+				time.Sleep(5 * time.Minute)
+				io.WriteString(theirs, "HTTP/1.1 204 No Content\r\nConnection: close\r\n\r\n")
+			})
+			return ours, nil
+		})}
+		for _, ctx := range []context.Context{t.Context(), retry.Slow(t.Context())} {
+			r, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://127.0.0.1/", nil)
+			if err != nil {
+				t.Fatal(err)
+			}
+			answer, err := client.Do(r)
+			if (err == nil) != retry.IsSlow(ctx) {
+				t.Errorf("slow %t: %v", retry.IsSlow(ctx), err)
+			}
+			if err == nil {
+				answer.Body.Close()
+			}
 		}
 	})
 }
