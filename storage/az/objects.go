@@ -50,7 +50,7 @@ func (c *client) list(ctx context.Context, prefix, token string, include contain
 func isDirectory(metadata map[string]*string) bool {
 	for name, v := range metadata {
 		if strings.EqualFold(name, "hdi_isfolder") {
-			return value(v) == "true"
+			return strings.EqualFold(value(v), "true")
 		}
 	}
 	return false

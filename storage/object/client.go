@@ -45,6 +45,27 @@ type Client interface {
 	Unfinished(ctx context.Context, prefix string) ([]Upload, error)
 }
 
+// Limited is a Client whose bucket may be unable to do what most can.
+type Limited interface {
+	Limits() Limits
+}
+
+// Limits are the differences of a bucket from most others.
+type Limits struct {
+	// Unordered means that the store lists objects in no order. List still sorts them, but needs many requests for that. So a page does not show
+	// the bucket at one moment, and a prefix that does not end in a slash costs as much as its whole directory.
+	Unordered bool
+	// PieceBytes is the size that all pieces but the last one must have. 0: sizes may differ.
+	PieceBytes int
+}
+
+func limitsOf(c Client) Limits {
+	if l, ok := c.(Limited); ok {
+		return l.Limits()
+	}
+	return Limits{}
+}
+
 // Object is an object as a listing shows it.
 type Object struct {
 	Key     string
@@ -80,6 +101,9 @@ const (
 	MinPiece  = 5 << 20
 	MaxPieces = 10_000
 )
+
+// EqualPieces is how many pieces of an object have the same size in any store: 54 GiB in all.
+const EqualPieces = 7000
 
 // Errors of a Client.
 var (

@@ -3,6 +3,7 @@ package object
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -78,6 +79,7 @@ type listing struct {
 	below     []Object // in the directory of the name
 	matches   []Object // of the glob
 	left      []string
+	markers   markers
 	suspects  map[string]*suspect // by directory
 	manifests map[string]string   // the versions of those that were listed, by directory
 
@@ -88,7 +90,7 @@ type listing struct {
 }
 
 func newListing(c Client, n name, skip func(string) bool) *listing {
-	l := &listing{client: c, name: n, skip: skip, suspects: map[string]*suspect{}, manifests: map[string]string{}}
+	l := &listing{client: c, name: n, skip: skip, markers: markers{}, suspects: map[string]*suspect{}, manifests: map[string]string{}}
 	if glob.Is(n.key) {
 		l.base = n.key[:strings.LastIndexByte(l.fixed(), '/')+1]
 		if rest := strings.TrimSuffix(n.key[len(l.base):], "/"); doublestar.ValidatePattern(rest) {
@@ -117,6 +119,15 @@ func (l *listing) directory() string {
 // read lists the store, page by page.
 func (l *listing) read(ctx context.Context) error {
 	prefix, from, after := l.fixed(), Cursor{}, ""
+	if limitsOf(l.client).Unordered && prefix == l.name.key && prefix != l.directory() { // spare the listing of the directory above
+		if o, err := l.client.Stat(ctx, prefix); err == nil {
+			l.markers.note(o)
+			l.exact = &o
+		} else if !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		prefix = l.directory()
+	}
 	for first := true; ; first = false {
 		page, err := l.client.List(ctx, prefix, from)
 		if err != nil {
@@ -129,6 +140,7 @@ func (l *listing) read(ctx context.Context) error {
 			return strings.HasPrefix(key, prefix) && key > after && (page.Next == "" || len(page.Objects) > 0 && key <= page.Objects[len(page.Objects)-1].Key)
 		}
 		for _, o := range page.Objects {
+			l.markers.note(o)
 			l.add(o, covers)
 		}
 		if page.Next == "" {
@@ -278,6 +290,11 @@ func (l *listing) leaveOut(key string) {
 // choose returns the objects that the name means.
 func (l *listing) choose() ([]Object, error) {
 	n := l.name
+	if l.exact != nil && l.markers[l.exact.Key] {
+		l.exact = nil
+	}
+	listed := len(l.below) + len(l.matches)
+	l.below, l.matches = slices.DeleteFunc(l.below, l.markers.has), slices.DeleteFunc(l.matches, l.markers.has)
 	switch {
 	case l.exact != nil && len(l.below) > 0 && l.exact.Size > 0:
 		return nil, permanentf("input %v is an object, and there are others below %[1]v/: name %[1]v/ to read those, or move them", n)
@@ -287,7 +304,7 @@ func (l *listing) choose() ([]Object, error) {
 		return []Object{*l.exact}, nil
 	case glob.Is(n.key) && l.glob == nil:
 		return nil, permanentf("input %v is not a valid glob: check its brackets and braces", n)
-	case len(l.matches)+len(l.left)+len(l.suspects) > 0:
+	case listed+len(l.left)+len(l.suspects) > 0 || l.markers[n.key]:
 		return l.matches, nil
 	case glob.Is(n.key):
 		return nil, permanentf("no object matches the input %v (* stays within a directory, ** does not)", n)

@@ -104,3 +104,29 @@ func TestFindEmptyOutput(t *testing.T) {
 	_, err := storage.Splits(t.Context(), []string{root + "lost"})
 	faulttest.Want(t, err, fault.Permanent, "holds no files")
 }
+
+// TestDirectoryMarkers has empty objects that stand for directories, and others that are files.
+func TestDirectoryMarkers(t *testing.T) {
+	m := new(objecttest.Memory)
+	for _, key := range []string{"t", "t/", "t/p=1", "t/p=2", "t/p=2/", "t/p=2.5", "t/plain", "t/plain/deep", "t/empty", "t/p=4.csv", "u", "u/"} {
+		put(t, m, key, "")
+	}
+	for i := range objecttest.PageKeys { // these sort between a marker and its directory
+		put(t, m, fmt.Sprint("t/p=1-", i, "/_SUCCESS"), "x")
+	}
+	for _, key := range []string{"t/p=1/a.csv", "t/p=5", "t/plain/deep/b.csv"} {
+		put(t, m, key, "x")
+	}
+	all := "t/empty t/p=1/a.csv t/p=4.csv t/p=5 t/plain/deep/b.csv"
+	for _, c := range []object.Client{m, &unordered{Memory: m}} {
+		root := serve(c)
+		for pattern, want := range map[string]string{
+			"t": all, "t/": all, "t/**": all, "t/p=1": "t/p=1/a.csv", "t/plain": "t/plain/deep/b.csv", "t/empty": "t/empty", "t/p=[24]*": "t/p=4.csv", "u": "",
+		} {
+			splits, _, err := storage.Find(t.Context(), []string{root + pattern})
+			if got := strings.Join(namesOf(splits, root), " "); got != want || (err != nil) != (want == "") {
+				t.Errorf("%s: %q, %v; want %q", pattern, got, err, want)
+			}
+		}
+	}
+}

@@ -16,10 +16,16 @@ import (
 // firstPiece is the size of the first pieces of an object, in bytes.
 const firstPiece = 8 << 20
 
-// pieceBytes returns the size of the piece that follows the bytes which an object already has. Pieces grow, so that MaxPieces of them are
-// more than the 5 TiB that the largest object may have.
+// Pieces have one size for as long as possible, because some stores demand it, and larger ones need more memory or a temporary file. Then they
+// grow, so that MaxPieces of them are more than the 5 TiB that the largest object may have.
+const (
+	growth   = 300        // each further piece is larger than the one before by 1/growth
+	maxPiece = 4000 << 20 // the limit of Azure, the lowest
+)
+
+// pieceBytes returns the size of the piece that follows the bytes which an object already has.
 func pieceBytes(before int64) int {
-	return int(firstPiece * (1 + before/(1400*firstPiece)))
+	return int(min(firstPiece+max(before-EqualPieces*firstPiece, 0)/growth, maxPiece))
 }
 
 // pieceMemory holds the pieces of all files that this process writes.

@@ -14,6 +14,9 @@ func TestPieceBytes(t *testing.T) {
 		if n < MinPiece || n > 4000<<20 { // the limit of Azure, the lowest
 			t.Fatalf("after %d bytes, a piece has %d", total, n)
 		}
+		if number < EqualPieces && n != firstPiece {
+			t.Fatalf("piece %d has %d bytes", number, n)
+		}
 		total += int64(n)
 	}
 	if number > MaxPieces {

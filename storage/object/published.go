@@ -35,8 +35,13 @@ func (l *listing) noteOutput(o Object, covers func(key string) bool) {
 		l.suspect(dir).unseen = true
 	} else if o.Key[end:] == manifestName {
 		l.manifests[o.Key[:end]] = o.Version
+		if limitsOf(l.client).Unordered { // the listing may have missed both the old parts and the new ones
+			l.suspect(o.Key[:end]).unseen = true
+		}
 	} else if strings.HasPrefix(o.Key[end:], "part-") {
-		if dir := outputOf(o.Key); !covers(dir + reservedName) {
+		if dir := outputOf(o.Key); limitsOf(l.client).Unordered {
+			l.suspect(dir).unseen = true
+		} else if !covers(dir + reservedName) {
 			s := l.suspect(dir)
 			s.unseen = s.unseen || !strings.HasPrefix(dir, l.fixed()) || o.Key < dir+reservedName
 		}

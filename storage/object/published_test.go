@@ -78,9 +78,12 @@ func (p *publisher) step(n int) {
 // TestFindWhilePublishing lists an output while jobs replace and extend it. The result is always the whole output of one of them.
 func TestFindWhilePublishing(t *testing.T) {
 	r := seed.Rand(t)
-	for range 300 {
+	for round := range 450 {
 		m := new(objecttest.Memory)
 		root := serve(m)
+		if round >= 300 {
+			root = serve(&unordered{Memory: m})
+		}
 		p := &publisher{t: t, m: m, dir: "data/out/"}
 		directory := []string{"", "Country=DE/", "country=DE/year=1/"}[r.IntN(3)]
 		p.add("first", plan.Create, 1+r.IntN(30), directory)

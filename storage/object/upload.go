@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -58,8 +59,8 @@ func (f *file) Name() string { return f.name }
 func (f *file) Write(p []byte) (n int, err error) {
 	for n < len(p) {
 		if f.filled == nil {
-			if f.filled, err = pieceMemory.take(pieceBytes(f.sent)); err != nil {
-				return n, fmt.Errorf("hold a piece of %s: %w", f.output.name.with(f.key), err)
+			if err := f.nextPiece(); err != nil {
+				return n, err
 			}
 		}
 		taken := f.filled.write(p[n:])
@@ -73,6 +74,18 @@ func (f *file) Write(p []byte) (n int, err error) {
 		}
 	}
 	return n, nil
+}
+
+func (f *file) nextPiece() (err error) {
+	size := cmp.Or(limitsOf(f.output.client).PieceBytes, pieceBytes(f.sent))
+	if len(f.tags) == MaxPieces {
+		return permanentf("%s would have more than the %d pieces of %d MiB that the store allows: write smaller files with the option FileSize, or "+
+			"larger pieces, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxPieces, size>>20)
+	}
+	if f.filled, err = pieceMemory.take(size); err != nil {
+		return fmt.Errorf("hold a piece of %s: %w", f.output.name.with(f.key), err)
+	}
+	return nil
 }
 
 func (f *file) failed() error {

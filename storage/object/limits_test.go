@@ -1,0 +1,76 @@
+package object_test
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/storage"
+	"fletch/storage/object"
+	"fletch/storage/object/objecttest"
+)
+
+// unordered returns all objects as one page, which it puts together from many requests.
+type unordered struct{ *objecttest.Memory }
+
+func (*unordered) Limits() object.Limits { return object.Limits{Unordered: true} }
+
+func (u *unordered) List(ctx context.Context, prefix string, _ object.Cursor) (all object.Page, err error) {
+	for from := (object.Cursor{}); ; {
+		page, err := u.Memory.List(ctx, prefix, from)
+		all.Objects = append(all.Objects, page.Objects...)
+		if from.Token = page.Next; err != nil || page.Next == "" {
+			return all, err
+		}
+	}
+}
+
+// TestUnorderedMissesAllParts lists an output while it is replaced, and sees neither the old parts nor the new ones.
+func TestUnorderedMissesAllParts(t *testing.T) {
+	m := new(objecttest.Memory)
+	p := &publisher{t: t, m: m, dir: "data/out/"}
+	p.add("first", plan.Create, 1, "")
+	p.step(len(p.steps))
+	put(t, m, "data/other.csv", "x")
+	root := serve(&missesParts{unordered: unordered{m}})
+	splits, _, err := storage.Find(t.Context(), []string{root + "data"})
+	must(t, err)
+	if names := namesOf(splits, root); len(names) != 2 {
+		t.Errorf("found %q", names)
+	}
+}
+
+// missesParts leaves the parts out of its first listing.
+type missesParts struct {
+	unordered
+	listed bool
+}
+
+func (m *missesParts) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
+	page, err := m.unordered.List(ctx, prefix, from)
+	if prefix == "data/" && !m.listed {
+		m.listed = true
+		page.Objects = slices.DeleteFunc(page.Objects, func(o object.Object) bool { return strings.Contains(o.Key, "part-") })
+	}
+	return page, err
+}
+
+// tinyPieces wants pieces of two bytes.
+type tinyPieces struct{ *objecttest.Memory }
+
+func (tinyPieces) Limits() object.Limits { return object.Limits{PieceBytes: 2} }
+
+// TestTooManyPieces fails as soon as a file has outgrown its upload, and not when the job is published.
+func TestTooManyPieces(t *testing.T) {
+	o, err := storage.NewOutput(job, plan.Location{Path: serve(tinyPieces{new(objecttest.Memory)}) + "out"})
+	must(t, err)
+	_, err = write(o, attempt(job, 0, 1), 0, strings.Repeat("ab", object.MaxPieces))
+	must(t, err)
+	_, err = write(o, attempt(job, 1, 1), 1, strings.Repeat("ab", object.MaxPieces)+"c")
+	faulttest.Want(t, err, fault.Permanent, "10000 pieces", "FileSize", "piece_mib")
+	must(t, o.Abort())
+}
