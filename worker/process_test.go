@@ -23,12 +23,13 @@ func TestEnvironment(t *testing.T) {
 	t.Setenv("SECRET", "of the agent")
 	t.Setenv("TZ", "UTC")
 	t.Setenv("AWS_PROFILE", "jobs")
+	t.Setenv("AWS_REQUEST_CHECKSUM_CALCULATION", "when_supported")
 	b := newBench(t, nil)
 	s := b.master.session()
 	s.job("words", b.plugin, "environment", "child")
 	s.start("words", "words_0", 0)
 	text := b.logged("words", "environment").Text
-	for _, word := range []string{"PATH=", "TZ=UTC", "AWS_PROFILE=jobs", "GOTRACEBACK=crash", "TMPDIR=" + b.worker.dir.work() + "/executor."} {
+	for _, word := range []string{"PATH=", "TZ=UTC", "AWS_PROFILE=jobs", "CALCULATION=when_supported", "GOTRACEBACK=crash", "TMPDIR=" + b.worker.dir.work() + "/executor."} {
 		if !strings.Contains(text, word) {
 			t.Errorf("%q lacks %q", text, word)
 		}

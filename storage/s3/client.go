@@ -30,44 +30,71 @@ type client struct {
 	credentials      *aws.CredentialsCache
 	region           atomic.Value // a string: where the bucket is, as far as is known
 	noBatches        atomic.Bool  // the store can't delete several objects at once
+	needsMD5         atomic.Bool  // the bucket has refused an upload without a checksum
+	directory        bool         // see isDirectoryBucket
+	pays             bool         // requests accept the charges of a bucket with Requester Pays
+	pieceBytes       int          // see object.Limits
+}
+
+// Limits implements object.Limited.
+func (c *client) Limits() object.Limits {
+	return object.Limits{Unordered: c.directory, PieceBytes: c.pieceBytes}
 }
 
 // List implements object.Client.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
-	request := &s3.ListObjectsV2Input{Bucket: &c.bucket, Prefix: &prefix, EncodingType: types.EncodingTypeUrl}
+	if c.directory {
+		return c.listSorted(ctx, prefix, from.After)
+	}
+	request := &s3.ListObjectsV2Input{Prefix: &prefix}
 	if from.After != "" {
 		request.StartAfter = &from.After
 	} else if from.Token != "" {
 		request.ContinuationToken = &from.Token
 	}
+	page, _, err := c.listPage(ctx, request)
+	return page, err
+}
+
+// listPage sends one request. directories are the common prefixes, if it has a delimiter.
+func (c *client) listPage(ctx context.Context, request *s3.ListObjectsV2Input) (page object.Page, directories []string, err error) {
+	request.Bucket, request.EncodingType = &c.bucket, types.EncodingTypeUrl
+	prefix := *request.Prefix
 	var found *s3.ListObjectsV2Output
-	err := c.call(ctx, "s3:ListBucket", prefix, func(ctx context.Context) (err error) {
+	err = c.call(ctx, "s3:ListBucket", prefix, func(ctx context.Context) (err error) {
 		found, err = c.s3.ListObjectsV2(ctx, request)
 		return err
 	})
 	if errors.Is(err, object.ErrNotFound) && code(err) != "NoSuchKey" { // a store says NoSuchBucket, and a prefix can't be missing
-		return object.Page{}, c.notAStore(prefix, "404 Not Found")
+		return page, nil, c.notAStore(prefix, "404 Not Found")
 	}
 	if err != nil {
-		return object.Page{}, err
+		return page, nil, err
 	}
 	if raw, ok := awsmiddleware.GetRawResponse(found.ResultMetadata).(*smithyhttp.Response); ok && found.Name == nil &&
 		strings.HasPrefix(raw.Header.Get("Content-Type"), "text/html") {
-		return object.Page{}, c.notAStore(prefix, "a web page")
+		return page, nil, c.notAStore(prefix, "a web page")
 	}
-	page := object.Page{Next: aws.ToString(found.NextContinuationToken)}
+	page.Next = aws.ToString(found.NextContinuationToken)
 	if aws.ToBool(found.IsTruncated) && page.Next == "" { // some old stores know only the first version of this request
-		return object.Page{}, c.fail(prefix, fault.WithClass(fault.Permanent, errors.New("the store lists only some of its objects, and does not say how to go on: "+
+		return page, nil, c.fail(prefix, fault.WithClass(fault.Permanent, errors.New("the store lists only some of its objects, and does not say how to go on: "+
 			"it has to know ListObjectsV2")))
 	}
 	for _, o := range found.Contents {
 		key, err := decoded(o.Key, found.EncodingType)
 		if err != nil {
-			return object.Page{}, c.fail(prefix, err)
+			return object.Page{}, nil, c.fail(prefix, err)
 		}
 		page.Objects = append(page.Objects, object.Object{Key: key, Size: aws.ToInt64(o.Size), Version: version(o.ETag)})
 	}
-	return page, nil
+	for _, common := range found.CommonPrefixes {
+		dir, err := decoded(common.Prefix, found.EncodingType)
+		if err != nil {
+			return object.Page{}, nil, c.fail(prefix, err)
+		}
+		directories = append(directories, dir)
+	}
+	return page, directories, nil
 }
 
 // decoded returns a key of a listing. Stores encode them, because XML can't hold all characters.
@@ -152,8 +179,8 @@ func (c *client) Stat(ctx context.Context, key string) (object.Object, error) {
 // Put implements object.Client.
 func (c *client) Put(ctx context.Context, key string, content []byte, when object.Condition) (string, error) {
 	var stored *s3.PutObjectOutput
-	err := c.call(ctx, "s3:PutObject", key, func(ctx context.Context) (err error) {
-		request := &s3.PutObjectInput{Bucket: &c.bucket, Key: &key, Body: bytes.NewReader(content), IfMatch: etag(when.Version)}
+	err := c.upload(ctx, key, content, func(ctx context.Context, sum *string) (err error) {
+		request := &s3.PutObjectInput{Bucket: &c.bucket, Key: &key, Body: bytes.NewReader(content), ContentMD5: sum, IfMatch: etag(when.Version)}
 		if when.Absent {
 			request.IfNoneMatch = aws.String("*")
 		}

@@ -68,12 +68,18 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 		return permanent("the bucket is not in the region %s: name its region, as in s3://%s/dir?region=eu-west-1", c.region.Load(), c.bucket)
 	case status == http.StatusForbidden && c.anonymous:
 		return permanent("not everybody has the right %s on the bucket %q: leave out anonymous=true, so that Fletch uses your credentials", action, c.bucket)
+	case status == http.StatusForbidden && c.directory:
+		return machine("the credentials lack the right s3express:CreateSession on the bucket %q, or may only read%s", c.bucket, c.storeMessage(ctx, err))
 	case status == http.StatusForbidden || code == "AccessDenied": // a batch has no status for each object
 		hint := ""
 		if action == "s3:GetObject" {
 			hint = ", or the object does not exist: only with the right s3:ListBucket the store says so"
 		}
-		return machine("the credentials lack the right %s on the bucket %q%s%s", action, c.bucket, hint, c.storeMessage(ctx, err))
+		hint += c.storeMessage(ctx, err)
+		if !c.pays { // the store refuses that in the same way
+			hint += "; if the bucket has Requester Pays, accept the charges with ?requester_pays=true"
+		}
+		return machine("the credentials lack the right %s on the bucket %q%s", action, c.bucket, hint)
 	case status == http.StatusNotFound:
 		return c.fail(key, &callError{object.ErrNotFound.Error(), errors.Join(object.ErrNotFound, err)})
 	case status == http.StatusPreconditionFailed:

@@ -10,6 +10,8 @@
 //   - path_style: true if the bucket's name belongs to the path of a URL, false if it belongs to the host; by default true with an endpoint
 //   - profile: a profile of the files that AWS's tools read
 //   - anonymous: true to use no credentials, for a bucket that is open to everybody
+//   - requester_pays: true to accept the charges of a bucket with Requester Pays
+//   - piece_mib: the size of all pieces of an upload, from 5 to 4096 MiB; an object has at most 10,000
 package s3
 
 import (
@@ -28,6 +30,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go/logging"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"fletch/fault"
 	"fletch/storage/object"
@@ -37,20 +40,21 @@ import (
 func init() {
 	object.Register("s3", func(ctx context.Context, bucket string, options url.Values) (object.Client, error) {
 		return open(ctx, bucket, options)
-	}, "endpoint", "region", "path_style", "profile", "anonymous")
+	}, "endpoint", "region", "path_style", "profile", "anonymous", "requester_pays", "piece_mib")
 }
 
 // defaultRegion answers requests for buckets of all regions: it says where they are.
 const defaultRegion = "us-east-1"
 
 func open(ctx context.Context, bucket string, options url.Values) (*client, error) {
-	byPath, err := strconv.ParseBool(cmp.Or(options.Get("path_style"), "true"))
-	if err != nil {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("the option path_style is %q: give true or false", options.Get("path_style")))
+	byPath, wrongStyle := flag(options, "path_style", true)
+	anonymous, wrongAnonymous := flag(options, "anonymous", false)
+	pays, wrongPays := flag(options, "requester_pays", false)
+	if err := cmp.Or(wrongStyle, wrongAnonymous, wrongPays); err != nil {
+		return nil, err
 	}
-	anonymous, err := strconv.ParseBool(cmp.Or(options.Get("anonymous"), "false"))
-	if err != nil {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("the option anonymous is %q: give true or false", options.Get("anonymous")))
+	if anonymous && pays {
+		return nil, fault.WithClass(fault.Permanent, errors.New("requester_pays=true needs credentials, whose account pays: leave out anonymous=true"))
 	}
 	load := func(ctx context.Context) (aws.Config, error) {
 		settings, err := config.LoadDefaultConfig(ctx, config.WithSharedConfigProfile(options.Get("profile")),
@@ -61,7 +65,10 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 	if err != nil {
 		return nil, err
 	}
-	c := &client{bucket: bucket, anonymous: anonymous, credentials: aws.NewCredentialsCache(&credentials{load: load}), http: transport.New("s3", trusted(settings))}
+	c := &client{
+		bucket: bucket, directory: isDirectoryBucket(bucket), anonymous: anonymous, pays: pays,
+		credentials: aws.NewCredentialsCache(&credentials{load: load}), http: transport.New("s3", trusted(settings)),
+	}
 	if anonymous {
 		c.credentials = aws.NewCredentialsCache(aws.AnonymousCredentials{})
 	}
@@ -72,14 +79,16 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		o.HTTPClient = c
 		o.Retryer, o.RetryMaxAttempts = aws.NopRetryer{}, 0 // package retry does that for all stores
 		o.ContinueHeaderThresholdBytes = -1                 // asking before each piece would cost a round trip
-		// Many compatible stores refuse the checksums that AWS's own can do without.
-		o.RequestChecksumCalculation = aws.RequestChecksumCalculationWhenRequired
+		o.RequestChecksumCalculation = checksumSetting(settings)
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 		if endpoint = cmp.Or(options.Get("endpoint"), aws.ToString(o.BaseEndpoint)); endpoint != "" {
 			o.BaseEndpoint = &endpoint
 		}
 		o.UsePathStyle = byPath && (endpoint != "" || options.Has("path_style"))
 		o.EndpointResolverV2 = &regional{o.EndpointResolverV2, c}
+		if pays {
+			o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue("X-Amz-Request-Payer", "requester"))
+		}
 	})
 	if endpoint != "" {
 		u, err := url.Parse(endpoint)
@@ -90,7 +99,37 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		}
 		c.endpoint = endpoint
 	}
+	if c.pieceBytes, err = pieceBytes(options.Get("piece_mib"), endpoint); err != nil {
+		return nil, err
+	}
 	return c, nil
+}
+
+// flag returns an option that is true or false.
+func flag(options url.Values, name string, unset bool) (bool, error) {
+	is, err := strconv.ParseBool(cmp.Or(options.Get(name), strconv.FormatBool(unset)))
+	if err != nil {
+		return false, fault.WithClass(fault.Permanent, fmt.Errorf("the option %s is %q: give true or false", name, options.Get(name)))
+	}
+	return is, nil
+}
+
+// r2PieceMiB is the default size of the pieces in Cloudflare's R2, which refuses pieces of different sizes.
+const r2PieceMiB = 8
+
+// pieceBytes returns the size that all pieces must have, or 0. option is the value of piece_mib.
+func pieceBytes(option, endpoint string) (int, error) {
+	if option == "" {
+		if u, err := url.Parse(endpoint); err == nil && strings.HasSuffix(strings.ToLower(u.Hostname()), ".r2.cloudflarestorage.com") {
+			return r2PieceMiB << 20, nil
+		}
+		return 0, nil
+	}
+	mib, err := strconv.Atoi(option)
+	if err != nil || mib < object.MinPiece>>20 || mib > 4096 {
+		return 0, fault.WithClass(fault.Permanent, fmt.Errorf("the option piece_mib is %q: give a number from 5 to 4096", option))
+	}
+	return mib << 20, nil
 }
 
 // trusted returns the certificates that AWS_CA_BUNDLE or the profile names. Without them, those of the system count.

@@ -4,12 +4,16 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
+	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
+	"fletch/fault"
 	"fletch/storage/object"
+	"fletch/storage/object/retry"
 )
 
 // Begin implements object.Client.
@@ -31,9 +35,9 @@ func numbered(piece int) *int32 { return aws.Int32(int32(piece) + 1) } //nolint:
 // Upload implements object.Client.
 func (c *client) Upload(ctx context.Context, key, upload string, number int, content []byte) (string, error) {
 	var stored *s3.UploadPartOutput
-	err := c.call(ctx, "s3:PutObject", key, func(ctx context.Context) (err error) {
+	err := c.upload(ctx, key, content, func(ctx context.Context, sum *string) (err error) {
 		stored, err = c.s3.UploadPart(ctx, &s3.UploadPartInput{
-			Bucket: &c.bucket, Key: &key, UploadId: &upload, PartNumber: numbered(number), Body: bytes.NewReader(content),
+			Bucket: &c.bucket, Key: &key, UploadId: &upload, PartNumber: numbered(number), Body: bytes.NewReader(content), ContentMD5: sum,
 		})
 		return err
 	})
@@ -49,10 +53,17 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 	for i, tag := range tags {
 		pieces.Parts = append(pieces.Parts, types.CompletedPart{PartNumber: numbered(i), ETag: etag(tag)})
 	}
-	return c.call(ctx, "s3:PutObject", key, func(ctx context.Context) error {
+	err := c.call(retry.Slow(ctx), "s3:PutObject", key, func(ctx context.Context) error {
 		_, err := c.s3.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload, MultipartUpload: pieces})
 		return err
 	})
+	if code(err) != "InvalidPart" {
+		return err
+	}
+	if c.pieceBytes == 0 && len(tags) > object.EqualPieces {
+		err = fmt.Errorf("%w: if the store wants pieces of one size, name one, as in s3://%s/dir?piece_mib=128", err, c.bucket)
+	}
+	return fault.WithClass(fault.Permanent, err)
 }
 
 // Abandon implements object.Client.
@@ -70,6 +81,9 @@ func (c *client) Abandon(ctx context.Context, key, upload string) error {
 // Unfinished implements object.Client.
 func (c *client) Unfinished(ctx context.Context, prefix string) (uploads []object.Upload, err error) {
 	request := &s3.ListMultipartUploadsInput{Bucket: &c.bucket, Prefix: &prefix, EncodingType: types.EncodingTypeUrl}
+	if c.directory { // its marker is not a key, and has to be sent back as it is
+		request.Prefix, request.EncodingType = aws.String(directoryOf(prefix)), ""
+	}
 	for {
 		var found *s3.ListMultipartUploadsOutput
 		err := c.call(ctx, "s3:ListBucketMultipartUploads", prefix, func(ctx context.Context) (err error) {
@@ -84,7 +98,9 @@ func (c *client) Unfinished(ctx context.Context, prefix string) (uploads []objec
 			if err != nil {
 				return nil, c.fail(prefix, err)
 			}
-			uploads = append(uploads, object.Upload{Key: key, ID: aws.ToString(u.UploadId)})
+			if strings.HasPrefix(key, prefix) {
+				uploads = append(uploads, object.Upload{Key: key, ID: aws.ToString(u.UploadId)})
+			}
 		}
 		if !aws.ToBool(found.IsTruncated) {
 			return uploads, nil
