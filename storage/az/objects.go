@@ -18,6 +18,9 @@ import (
 	"fletch/storage/object"
 )
 
+// Limits implements object.Client.
+func (*client) Limits() object.Limits { return object.Limits{} }
+
 // List implements object.Client. Azure can't begin after a key.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
 	return c.list(ctx, prefix, from.Token, container.ListBlobsInclude{Metadata: true})

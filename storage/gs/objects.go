@@ -45,6 +45,9 @@ func (c *client) get(ctx context.Context, r request, into any) error {
 	return nil
 }
 
+// Limits implements object.Client.
+func (*client) Limits() object.Limits { return object.Limits{} }
+
 // List implements object.Client.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
 	query := url.Values{"prefix": {prefix}, "maxResults": {"1000"}, "fields": {"items(" + fields + "),nextPageToken"}}

@@ -14,6 +14,8 @@ import (
 // long as a job should wait. Errors say which permission or setting is missing, and what to do. They wrap one of the errors below if it
 // applies, and never contain credentials.
 type Client interface {
+	// Limits says how the bucket differs from most others. It sends no request.
+	Limits() Limits
 	// List returns at most one page of the objects whose keys begin with prefix, in the order of their keys' bytes. The first call has the zero
 	// Cursor.
 	List(ctx context.Context, prefix string, from Cursor) (Page, error)
@@ -45,11 +47,6 @@ type Client interface {
 	Unfinished(ctx context.Context, prefix string) ([]Upload, error)
 }
 
-// Limited is a Client whose bucket may be unable to do what most can.
-type Limited interface {
-	Limits() Limits
-}
-
 // Limits are the differences of a bucket from most others.
 type Limits struct {
 	// Unordered means that the store lists objects in no order. List still sorts them, but needs many requests for that. So a page does not show
@@ -57,13 +54,6 @@ type Limits struct {
 	Unordered bool
 	// PieceBytes is the size that all pieces but the last one must have. 0: sizes may differ.
 	PieceBytes int
-}
-
-func limitsOf(c Client) Limits {
-	if l, ok := c.(Limited); ok {
-		return l.Limits()
-	}
-	return Limits{}
 }
 
 // Object is an object as a listing shows it.

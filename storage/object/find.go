@@ -119,7 +119,7 @@ func (l *listing) directory() string {
 // read lists the store, page by page.
 func (l *listing) read(ctx context.Context) error {
 	prefix, from, after := l.fixed(), Cursor{}, ""
-	if limitsOf(l.client).Unordered && prefix == l.name.key && prefix != l.directory() { // spare the listing of the directory above
+	if l.client.Limits().Unordered && prefix == l.name.key && prefix != l.directory() { // spare the listing of the directory above
 		if o, err := l.client.Stat(ctx, prefix); err == nil {
 			l.markers.note(o)
 			l.exact = &o

@@ -35,11 +35,11 @@ func (l *listing) noteOutput(o Object, covers func(key string) bool) {
 		l.suspect(dir).unseen = true
 	} else if o.Key[end:] == manifestName {
 		l.manifests[o.Key[:end]] = o.Version
-		if limitsOf(l.client).Unordered { // the listing may have missed both the old parts and the new ones
+		if l.client.Limits().Unordered { // the listing may have missed both the old parts and the new ones
 			l.suspect(o.Key[:end]).unseen = true
 		}
 	} else if strings.HasPrefix(o.Key[end:], "part-") {
-		if dir := outputOf(o.Key); limitsOf(l.client).Unordered {
+		if dir := outputOf(o.Key); l.client.Limits().Unordered {
 			l.suspect(dir).unseen = true
 		} else if !covers(dir + reservedName) {
 			s := l.suspect(dir)
@@ -169,7 +169,7 @@ func (c *visibleFiles) complete(l *listing, objects []Object) bool {
 
 // means reports whether the listing would contain an object of that name.
 func (l *listing) means(key string) bool {
-	one := &listing{name: l.name, skip: l.skip, base: l.base, glob: l.glob, suspects: map[string]*suspect{}}
+	one := &listing{client: l.client, name: l.name, skip: l.skip, base: l.base, glob: l.glob, suspects: map[string]*suspect{}}
 	one.add(Object{Key: key}, func(string) bool { return true })
 	dir := key[:strings.LastIndexByte(key, '/')+1]
 	return len(one.below)+len(one.matches) > 0 && !l.skip(l.name.with(dir).String())

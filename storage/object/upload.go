@@ -77,7 +77,7 @@ func (f *file) Write(p []byte) (n int, err error) {
 }
 
 func (f *file) nextPiece() (err error) {
-	size := cmp.Or(limitsOf(f.output.client).PieceBytes, pieceBytes(f.sent))
+	size := cmp.Or(f.output.client.Limits().PieceBytes, pieceBytes(f.sent))
 	if len(f.tags) == MaxPieces {
 		return permanentf("%s would have more than the %d pieces of %d MiB that the store allows: write smaller files with the option FileSize, or "+
 			"larger pieces, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxPieces, size>>20)

@@ -36,7 +36,7 @@ type client struct {
 	pieceBytes       int          // see object.Limits
 }
 
-// Limits implements object.Limited.
+// Limits implements object.Client.
 func (c *client) Limits() object.Limits {
 	return object.Limits{Unordered: c.directory, PieceBytes: c.pieceBytes}
 }

@@ -71,6 +71,9 @@ func (m *Memory) next() string {
 	return fmt.Sprintf("v%d", m.last)
 }
 
+// Limits implements object.Client.
+func (*Memory) Limits() object.Limits { return object.Limits{} }
+
 // List implements object.Client.
 func (m *Memory) List(_ context.Context, prefix string, from object.Cursor) (object.Page, error) {
 	if err := m.begin("List", prefix); err != nil {
