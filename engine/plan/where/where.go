@@ -219,7 +219,24 @@ func (v Value) Compare(o Value) int {
 	case v.Kind == Uint && o.Kind == Int:
 		return -o.Compare(v)
 	}
-	return cmp.Compare(v.float(), o.float())
+	if c := cmp.Compare(v.float(), o.float()); c != 0 || v.Kind == o.Kind {
+		return c
+	}
+	if v.Kind == Float {
+		return -o.compareRounded(v.Float)
+	}
+	return v.compareRounded(o.Float)
+}
+
+// compareRounded compares an Int or a Uint with the float that it is rounded to. Above 2^53 they can differ.
+func (v Value) compareRounded(f float64) int {
+	switch {
+	case v.Kind == Int && f < 1<<63:
+		return cmp.Compare(v.Int, int64(f))
+	case v.Kind == Uint && f < 1<<64:
+		return cmp.Compare(v.Uint, uint64(f))
+	}
+	return -1
 }
 
 func (v Value) float() float64 {
