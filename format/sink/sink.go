@@ -82,6 +82,16 @@ func Has(op, name string, set ...Option) bool {
 	return slices.Contains(newOptions(set).formatOption, formatOption{op, name})
 }
 
+// Given returns the names of a format's options that are among the given ones.
+func Given(op string, set ...Option) (names []string) {
+	for _, o := range newOptions(set).formatOption {
+		if o.op == op {
+			names = append(names, o.name)
+		}
+	}
+	return names
+}
+
 // Columns returns the schema of the written files: the records' columns, except those that By names.
 func Columns(records *arrow.Schema, set ...Option) *arrow.Schema {
 	return engine.FileColumns(records, newOptions(set).by)
