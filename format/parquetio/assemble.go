@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"math"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -26,7 +27,7 @@ type assembler struct {
 type badRow struct {
 	row  int
 	path string
-	why  string
+	why  string // names the column
 }
 
 // slots says which entries of a column have a place in the array of a field: those that begin an element of the innermost list around it.
@@ -66,6 +67,11 @@ func (a *assembler) build(f *field, s slots) arrow.ArrayData {
 		return a.structure(f, s)
 	case ofList, ofArray:
 		return a.list(f, s)
+	case ofNulls:
+		n := s.count(a.batches[f.of])
+		a.validity(f, s, n)
+		a.reportValues(f, s)
+		return noneOf(f.Type, n).Data()
 	}
 	return a.values(f, s)
 }
@@ -81,6 +87,32 @@ func (a *assembler) fieldOf(f *field, s slots, n int) arrow.ArrayData {
 // noneOf returns n nulls.
 func noneOf(t arrow.DataType, n int) arrow.Array {
 	return array.MakeArrayOfNull(memory.DefaultAllocator, t, n)
+}
+
+// report makes a row bad because of a field. why continues a sentence that begins with the column.
+func (a *assembler) report(row int, f *field, why string) {
+	a.wrong = append(a.wrong, badRow{row, f.path, fmt.Sprintf("column %q %s", f.path, why)})
+}
+
+// reportValues makes the rows bad in which a field of the kind ofNulls has a value.
+func (a *assembler) reportValues(f *field, s slots) {
+	p, row := a.batches[f.of], -1
+	for i := range p.entries {
+		if p.rep == nil || p.rep[i] == 0 {
+			row++
+		}
+		if s.has(p, i) && (p.def == nil || p.def[i] >= f.node.MaxDef) {
+			a.wrong = append(a.wrong, badRow{row, f.path, f.unfit})
+		}
+	}
+}
+
+// noValue says why a null is bad.
+func noValue(f *field) string {
+	if strings.HasSuffix(f.path, ".[]") {
+		return "has no value: make the elements of the list an engine.Optional"
+	}
+	return "has no value: make the field an engine.Optional"
 }
 
 func (a *assembler) structure(f *field, s slots) arrow.ArrayData {
@@ -118,7 +150,7 @@ func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nu
 		} else {
 			nulls++
 			if !f.Nullable && def >= s.above {
-				a.wrong = append(a.wrong, badRow{row, f.path, "has no value: make the field an engine.Optional"})
+				a.report(row, f, noValue(f))
 			}
 		}
 		slot++
@@ -161,34 +193,29 @@ func (a *assembler) list(f *field, s slots) arrow.ArrayData {
 // array builds lists of a fixed length. A list with another length makes its row bad.
 func (a *assembler) array(f *field, elements slots, offsets []int32, rows []int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	length := f.Type.(*arrow.FixedSizeListType).Len()
-	before := len(a.wrong)
 	child := a.build(f.inner[0], elements)
 	regular := true
 	for i, row := range rows {
 		n := offsets[i+1] - offsets[i]
 		regular = regular && n == length
 		if n != length && (valid == nil || bitutil.BitIsSet(valid.Bytes(), i)) {
-			a.wrong = append(a.wrong, badRow{row, f.path, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length)})
+			a.report(row, f, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length))
 		}
 	}
 	if regular {
 		return array.NewData(f.Type, len(rows), []*memory.Buffer{valid}, []arrow.ArrayData{child}, nulls, 0)
 	}
-	if len(a.wrong) == before { // nulls take room here, but have no elements in the file
-		child = padded(child, offsets, length)
-	} else {
-		child = noneOf(child.DataType(), len(rows)*int(length)).Data()
-	}
+	child = padded(child, offsets, length) // nulls and bad rows take room here, too
 	return array.NewData(f.Type, len(rows), []*memory.Buffer{valid}, []arrow.ArrayData{child}, nulls, 0)
 }
 
-// padded returns the elements of lists that are empty or have the given length, with arbitrary ones for the empty lists.
+// padded returns the elements of the lists that have the given length, and as many arbitrary ones for each other list.
 func padded(child arrow.ArrayData, offsets []int32, length int32) arrow.ArrayData {
 	var parts []arrow.Array
 	all := array.MakeFromData(child)
 	none := noneOf(child.DataType(), int(length))
 	for i := range len(offsets) - 1 {
-		if offsets[i] == offsets[i+1] {
+		if offsets[i+1]-offsets[i] != length {
 			parts = append(parts, none)
 		} else {
 			parts = append(parts, array.NewSlice(all, int64(offsets[i]), int64(offsets[i+1])))
@@ -233,7 +260,7 @@ func (a *assembler) reportBadValues(f *field, p *columnBatch) {
 			value++
 		}
 		for ; next < len(p.bad) && p.bad[next].value == value; next++ {
-			a.wrong = append(a.wrong, badRow{row, f.path, p.bad[next].why})
+			a.report(row, f, p.bad[next].why)
 		}
 	}
 }

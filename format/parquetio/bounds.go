@@ -20,7 +20,11 @@ func boundsOf(n *parquet.Node, v *parquet.Values, used []bool) (lo, hi []byte) {
 	case n.Logical.Kind == parquet.Decimal || v.Len() == 0:
 		return nil, nil
 	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
-		return textBounds(v, used)
+		lo, hi = textBounds(v, used)
+		if n.Logical.Kind == parquet.String && (!utf8.Valid(lo) || !utf8.Valid(hi)) { // readers would refuse the other columns, too
+			return nil, nil
+		}
+		return lo, hi
 	case n.Type == parquet.Boolean:
 		return numberBounds[uint8](v, used)
 	case n.Type == parquet.Int32 && unsigned:
@@ -37,13 +41,17 @@ func boundsOf(n *parquet.Node, v *parquet.Values, used []bool) (lo, hi []byte) {
 	return numberBounds[float64](v, used)
 }
 
-// numberBounds leaves out NaN. As the format asks, a zero has the sign that includes the other zero.
+// numberBounds returns no bounds if there is a NaN. DuckDB, Spark and Polars sort it above all numbers, and would skip its row by bounds
+// that leave it out. As the format asks, a zero has the sign that includes the other zero.
 func numberBounds[E number](v *parquet.Values, used []bool) (lo, hi []byte) {
 	var least, most E
 	found := false
 	for i, x := range parquet.Cast[E](v.Fixed) {
-		if used != nil && !used[i] || x != x {
+		if used != nil && !used[i] {
 			continue
+		}
+		if x != x {
+			return nil, nil
 		}
 		if !found {
 			least, most, found = x, x, true

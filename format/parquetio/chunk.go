@@ -192,12 +192,12 @@ func (c *chunkWriter) total() parquet.Statistics {
 	return all
 }
 
-// hasIndex reports whether the pages have an index: each page has bounds or nothing but nulls.
-func (c *chunkWriter) hasIndex() bool {
+// pageStatistics returns the statistics for the index of the pages. There can be none unless each page has bounds or nothing but nulls.
+func (c *chunkWriter) pageStatistics() []parquet.Statistics {
 	for _, s := range c.stats {
 		if !s.AllNull && (s.Min == nil || s.Max == nil) {
-			return false
+			return nil
 		}
 	}
-	return len(c.stats) > 0
+	return c.stats
 }

@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"math"
@@ -22,21 +23,22 @@ type column struct {
 	ahead    *columnBatch    // rows that were read, but had no place in the last batch
 	scratch  *parquet.Values // as stored, before they are converted
 	recycler recycler
+	rowBytes int // the average size of a row in the last batch; at first a guess
 }
 
 func newColumn(s *source, d *parquet.Decompressor) *column {
-	return &column{source: s, pages: pages{decompressor: d}, scratch: parquet.NewValues(s.node.Width())}
+	return &column{source: s, pages: pages{decompressor: d}, scratch: parquet.NewValues(s.node.Width()), rowBytes: cmp.Or(s.codec.width, 16)}
 }
 
 // open begins a row group.
 func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) error {
-	c.close()
 	c.ahead = nil
 	if err := chunk.Codec.Check(); err != nil {
 		return err
 	}
 	c.chunk, c.rows, c.row, c.left, c.index, c.jumped = chunk, rows, 0, chunk.Values, nil, false
-	return c.stream.open(f, chunk, int(min(int64(piece), chunk.Bytes+maxUnderstatedBytes)))
+	c.stream.open(f, chunk, piece)
+	return nil
 }
 
 // newColumnBatch returns an empty columnBatch with room for n rows.
@@ -52,8 +54,10 @@ func (c *column) newColumnBatch(n int) *columnBatch {
 	return p
 }
 
-// read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings.
+// read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings, or elements of lists that
+// may take as much.
 func (c *column) read(p *columnBatch, n, most int) error {
+	mostEntries := most / elementBytes
 	for {
 		if c.at == c.len {
 			if n == 0 && c.node.MaxRep == 0 || c.over() {
@@ -64,7 +68,7 @@ func (c *column) read(p *columnBatch, n, most int) error {
 			}
 			continue
 		}
-		want, rows := c.entriesOf(n)
+		want, rows := c.entriesOf(n, mostEntries)
 		got, err := c.take(p, want, most)
 		if err != nil {
 			return err
@@ -76,7 +80,7 @@ func (c *column) read(p *columnBatch, n, most int) error {
 		}
 		c.row += int64(rows)
 		p.rows += rows
-		if n -= rows; got < want || len(p.Bytes) > most || p.entries >= batchEntries {
+		if n -= rows; got < want || len(p.Bytes) > most || c.rep != nil && p.entries >= mostEntries {
 			n = 0 // what is left of the last row belongs to it
 			if most, err = c.more(p); err != nil {
 				return err
@@ -93,7 +97,7 @@ func (c *column) more(p *columnBatch) (most int, err error) {
 	if c.rep == nil {
 		return 0, nil
 	}
-	const size = 4 << 20
+	size := min(max(p.size(), minColumnBytes), 4<<20)
 	if len(p.Bytes) > math.MaxInt32/2 {
 		return 0, errors.New("the strings of a list are longer than 1 GiB: write the file with shorter lists")
 	}
@@ -111,14 +115,15 @@ func (c *column) over() bool {
 }
 
 // entriesOf returns how many entries of the page belong to a row that has begun and to the next n rows, and how many of these begin in it.
-func (c *column) entriesOf(n int) (entries, rows int) {
+// No row of a list begins after most entries.
+func (c *column) entriesOf(n, most int) (entries, rows int) {
 	if c.rep == nil {
 		rows = min(n, c.len-c.at)
 		return rows, rows
 	}
 	for i, level := range c.rep[c.at:] {
 		if level == 0 {
-			if rows == n || i >= batchEntries {
+			if rows == n || i >= most {
 				return i, rows
 			}
 			rows++
@@ -201,7 +206,7 @@ func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
 }
 
 // skipTo leaves out the rows before the given one.
-func (c *column) skipTo(row int64) error {
+func (c *column) skipTo(row int64, most int) error {
 	if err := c.jump(row); err != nil {
 		return err
 	}
@@ -215,9 +220,9 @@ func (c *column) skipTo(row int64) error {
 			c.left -= skipped.entries
 			continue
 		}
-		n := int(min(row-c.row, batchRows))
+		n := int(min(row-c.row, batchRows, int64(most/c.rowBytes+1)))
 		p := c.newColumnBatch(n)
-		if err := c.read(p, n, batchBytes); err != nil {
+		if err := c.read(p, n, most); err != nil {
 			return err
 		}
 		c.stream.file.memory.drop(p.held)
@@ -232,12 +237,12 @@ func (c *column) jump(row int64) error {
 	}
 	if c.index == nil {
 		index, err := c.stream.file.pagePlaces(c.chunk, c.rows)
-		if err != nil {
+		if index == nil {
 			return err
 		}
 		c.index = index
 	}
-	if c.dict == nil && c.row == 0 && c.len == 0 && c.index[0].Start > c.chunk.Start {
+	if c.dictAt == 0 && c.row == 0 && c.len == 0 && c.index[0].Start > c.chunk.Start {
 		if err := c.leading(c.source, c.index[0].Start); err != nil {
 			return err
 		}

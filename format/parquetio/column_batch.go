@@ -24,6 +24,9 @@ type badValue struct {
 	why   string
 }
 
+// size returns the bytes of the values and their levels.
+func (p *columnBatch) size() int { return p.Size() + len(p.def) + len(p.rep) }
+
 // addLevels adds the levels of n entries. They are nil if each has a value.
 func (p *columnBatch) addLevels(def []uint8, n int, most uint8) {
 	if def == nil && p.def == nil {

@@ -13,8 +13,10 @@ import (
 // filter is a condition on a column of a file.
 type filter struct {
 	where.Condition
+	statistics
 	column int // in table.columns
-	value  func(v *parquet.Values, i int) where.Value
+	// rowValue returns a value of that column. It is nil if the values can't be compared: table.checks then makes their rows bad.
+	rowValue func(v *parquet.Values, i int) where.Value
 }
 
 // filters adds the columns of the conditions. A column that the file lacks may be in the names of its directories.
@@ -34,64 +36,72 @@ func (t *table) filters(root *parquet.Node, path string, conditions []where.Cond
 			return nil, fmt.Errorf("the condition on column %q: there is no such column (the columns are %s): correct its name; if only some files have it, "+
 				"give Read the option parquetio.Partial()", c.Column, columnNames(root))
 		}
-		if node.Logical.Kind == parquet.Decimal && node.MaxRep == 0 && validDecimal(node) {
-			f, err := t.decimalFilter(node, c)
-			if err != nil {
-				return nil, err
-			}
-			out = append(out, f)
-			continue
+		if node.IsGroup() || node.MaxRep > 0 {
+			return nil, uncheckable(node, c)
 		}
-		column := t.columnOf(node)
-		if column < 0 {
-			return nil, fmt.Errorf("the condition on column %q can't be checked, because it is %v: filter its records in the job", c.Column, node)
+		f, err := t.filter(node, c)
+		if err != nil { // the column may have no values, and then any type
+			f = &filter{Condition: c, statistics: statistics{node: node}, column: t.levelsOf(node)}
+			t.checks = append(t.checks, &field{path: node.Name, node: node, kind: ofNulls, of: f.column, unfit: err.Error()})
 		}
-		kind, value := valuesOf(t.columns[column].as)
-		for _, v := range c.Values {
-			if v.Kind != where.Null && !v.Comparable(where.Value{Kind: kind}) {
-				return nil, incomparable(node, c, v)
-			}
-		}
-		out = append(out, &filter{c, column, value})
+		out = append(out, f)
 	}
 	return out, nil
+}
+
+func uncheckable(n *parquet.Node, c where.Condition) error {
+	return fmt.Errorf("the condition on column %q can't be checked, because it is %v: filter its records in the job", c.Column, n)
 }
 
 func incomparable(n *parquet.Node, c where.Condition, v where.Value) error {
 	return fmt.Errorf("the condition on column %q compares it with %v, but it is %v", c.Column, v.Kind, n)
 }
 
-// columnOf returns a column of the table whose values can be compared. It adds one if necessary. It returns -1 if there can be none.
-func (t *table) columnOf(n *parquet.Node) int {
-	var as arrow.DataType
-	s, isNumber := sourceOf(n)
-	switch _, isTime := timesOf(n); {
-	case n.IsGroup() || n.MaxRep > 0 || n.Logical.Kind == parquet.Decimal:
-		return -1
-	case isTime:
-		as = timeType
-	case isNumber && s.float:
-		as = arrow.PrimitiveTypes.Float64
-	case isNumber && s.signed:
-		as = arrow.PrimitiveTypes.Int64
-	case isNumber:
-		as = arrow.PrimitiveTypes.Uint64
-	case n.Type == parquet.Boolean:
-		as = arrow.FixedWidthTypes.Boolean
-	default:
-		as = arrow.BinaryTypes.String
+// filter returns the filter for a column whose values can be compared with those of a condition. It compares the values that the file has,
+// whether or not they fit the records.
+func (t *table) filter(n *parquet.Node, c where.Condition) (*filter, error) {
+	if n.Logical.Kind == parquet.Decimal && validDecimal(n) {
+		return t.decimalFilter(n, c)
 	}
-	for i, c := range t.columns {
-		if _, value := valuesOf(c.as); c.node.Column == n.Column && value != nil {
-			return i
-		}
-	}
+	as := comparedAs(n)
 	codec, ok := conversionOf(n, as, t.arrow)
 	if !ok {
-		return -1
+		return nil, uncheckable(n, c)
 	}
+	kind, value := valuesOf(as)
+	for _, v := range c.Values {
+		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: kind}) {
+			return nil, incomparable(n, c, v)
+		}
+	}
+	f := &filter{Condition: c, statistics: statistics{node: n, codec: codec, value: value}}
+	for i, s := range t.columns {
+		if _, value := valuesOf(s.as); s.node.Column == n.Column && value != nil && !s.codec.partial {
+			f.column, f.rowValue = i, value
+			return f, nil
+		}
+	}
+	f.column, f.rowValue = len(t.columns), value
 	t.columns = append(t.columns, &source{node: n, path: n.Name, as: as, codec: codec})
-	return len(t.columns) - 1
+	return f, nil
+}
+
+// comparedAs returns a type that holds all values of a column, if they can be compared.
+func comparedAs(n *parquet.Node) arrow.DataType {
+	s, isNumber := sourceOf(n)
+	switch _, isTime := timesOf(n); {
+	case isTime:
+		return timeType
+	case isNumber && s.float:
+		return arrow.PrimitiveTypes.Float64
+	case isNumber && s.signed:
+		return arrow.PrimitiveTypes.Int64
+	case isNumber:
+		return arrow.PrimitiveTypes.Uint64
+	case n.Type == parquet.Boolean:
+		return arrow.FixedWidthTypes.Boolean
+	}
+	return arrow.BinaryTypes.String
 }
 
 // valuesOf returns how values of a type are compared. The function is nil if they are not.
@@ -151,7 +161,10 @@ func (f *filter) matches(p *columnBatch, most uint8, keep []bool) {
 	for row := range keep {
 		v := where.Value{}
 		if p.def == nil || p.def[row] == most {
-			v = f.value(p.Values, at)
+			if f.rowValue == nil {
+				continue
+			}
+			v = f.rowValue(p.Values, at)
 			at++
 		}
 		keep[row] = keep[row] && f.Match(v)

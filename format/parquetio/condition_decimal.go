@@ -8,13 +8,14 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/exact"
 	"fletch/format/internal/parquet"
 )
 
 // decimalFilter returns the filter for a column of decimals. Its values and those of the condition become bytes that compare as the numbers do,
 // whatever their digits. A float counts as the number that it is written as: 9.99 equals the decimal 9.99.
 func (t *table) decimalFilter(n *parquet.Node, c where.Condition) (*filter, error) {
-	unit := new(big.Rat).SetInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n.Logical.Scale)), nil))
+	unit := exact.Power(n.Logical.Scale)
 	c.Values = slices.Clone(c.Values)
 	for i, v := range c.Values {
 		if v.Kind == where.Null {
@@ -32,16 +33,16 @@ func (t *table) decimalFilter(n *parquet.Node, c where.Condition) (*filter, erro
 		c.Values[i] = where.Value{Kind: where.Text, Text: key}
 	}
 	var key []byte
-	t.columns = append(t.columns, &source{node: n, path: n.Name, as: arrow.BinaryTypes.Binary, codec: conversion{
-		convert: func(dst, src *parquet.Values, _ func(int, string)) {
-			for i := range src.Len() {
-				key = appendOrdered(key[:0], unscaled(n, src, i))
-				dst.Append(key)
-			}
-		},
-	}})
+	digits := new(big.Int)
+	codec := conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
+		for i := range src.Len() {
+			key = appendOrdered(key[:0], unscaled(digits, n, src, i))
+			dst.Append(key)
+		}
+	}}
+	t.columns = append(t.columns, &source{node: n, path: n.Name, as: arrow.BinaryTypes.Binary, codec: codec})
 	_, value := valuesOf(arrow.BinaryTypes.Binary)
-	return &filter{c, len(t.columns) - 1, value}, nil
+	return &filter{c, statistics{node: n, codec: codec, value: value}, len(t.columns) - 1, value}, nil
 }
 
 // appendOrdered appends bytes that compare as whole numbers do: the number's length with its sign, and its digits. Those of a negative one

@@ -2,29 +2,33 @@ package parquetio
 
 import (
 	"encoding/binary"
-	"fmt"
 	"math/big"
 	"strings"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
+	"fletch/format/internal/exact"
 	"fletch/format/internal/parquet"
 )
 
-// decimalDigits is how many digits a decimal of the records has.
-const decimalDigits = 38
-
-// unscaled returns the number that a stored decimal is without its point.
-func unscaled(n *parquet.Node, src *parquet.Values, i int) *big.Int {
+// unscaled sets dst to the number that a stored decimal is without its point, and returns it.
+func unscaled(dst *big.Int, n *parquet.Node, src *parquet.Values, i int) *big.Int {
+	var stored []byte
 	switch n.Type {
 	case parquet.Int32:
-		return big.NewInt(int64(parquet.Cast[int32](src.Fixed)[i]))
+		return dst.SetInt64(int64(parquet.Cast[int32](src.Fixed)[i]))
 	case parquet.Int64:
-		return big.NewInt(parquet.Cast[int64](src.Fixed)[i])
+		return dst.SetInt64(parquet.Cast[int64](src.Fixed)[i])
 	case parquet.ByteArray:
-		return signed(src.String(i))
+		stored = src.String(i)
+	default:
+		stored = src.Fixed[i*src.Width : (i+1)*src.Width]
 	}
-	return signed(src.Fixed[i*src.Width : (i+1)*src.Width])
+	if len(stored) <= 16 {
+		return exact.Unscaled(dst, small(stored))
+	}
+	return dst.Set(signed(stored))
 }
 
 // signed reads a number of any length, with the highest byte first.
@@ -54,53 +58,59 @@ func validDecimal(n *parquet.Node) bool {
 	return l.Scale >= 0 && l.Scale <= 1000 && (n.Type == parquet.Int32 || n.Type == parquet.Int64 || n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray)
 }
 
-// decimalsOf reads decimals, and whole numbers, as decimals with scale digits after the point.
-func decimalsOf(n *parquet.Node, scale int32) (conversion, bool) {
+// decimalsOf converts decimals to numbers of any type.
+func decimalsOf(n *parquet.Node, t arrow.DataType) (conversion, bool) {
+	var c conversion
+	switch t := t.(type) {
+	case *arrow.Decimal128Type:
+		c = rescaled(n, t)
+	case *arrow.Int8Type:
+		c = fromDecimals[int8](n, t)
+	case *arrow.Int16Type:
+		c = fromDecimals[int16](n, t)
+	case *arrow.Int32Type:
+		c = fromDecimals[int32](n, t)
+	case *arrow.Int64Type:
+		c = fromDecimals[int64](n, t)
+	case *arrow.Uint8Type:
+		c = fromDecimals[uint8](n, t)
+	case *arrow.Uint16Type:
+		c = fromDecimals[uint16](n, t)
+	case *arrow.Uint32Type:
+		c = fromDecimals[uint32](n, t)
+	case *arrow.Uint64Type:
+		c = fromDecimals[uint64](n, t)
+	case *arrow.Float32Type:
+		c = fromDecimals[float32](n, t)
+	case *arrow.Float64Type:
+		c = fromDecimals[float64](n, t)
+	}
+	return c, c.convert != nil && validDecimal(n)
+}
+
+// rescaled converts decimals to those of the records.
+func rescaled(n *parquet.Node, t *arrow.Decimal128Type) conversion {
 	from := n.Logical.Scale
-	if n.Logical.Kind != parquet.Decimal {
-		s, ok := sourceOf(n)
-		if !ok || s.float || !s.signed {
-			return conversion{}, false
-		}
-		from = 0
-	} else if !validDecimal(n) {
-		return conversion{}, false
-	}
-	limit := new(big.Int).Exp(big.NewInt(10), big.NewInt(decimalDigits), nil)
-	factor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(max(scale-from, from-scale))), nil)
-	one := func(v *big.Int) (decimal128.Num, string) {
-		if scale >= from {
-			v.Mul(v, factor)
-		} else if _, rest := v.QuoRem(v, factor, new(big.Int)); rest.Sign() != 0 {
-			return decimal128.Num{}, fmt.Sprintf("has more than %d digits after the point", scale)
-		}
-		if v.CmpAbs(limit) >= 0 {
-			return decimal128.Num{}, fmt.Sprintf("has more than %d digits", decimalDigits)
-		}
-		return decimal128.FromBigInt(v), ""
-	}
-	asIs := scale == from && n.Type == parquet.FixedLenByteArray && n.Length <= 16 && n.Logical.Precision <= decimalDigits
-	return conversion{16, func(dst, src *parquet.Values, bad func(int, string)) {
-		out := parquet.Extend[decimal128.Num](dst, src.Len())
+	asIs := t.Scale == from && n.Type == parquet.FixedLenByteArray && n.Length <= 16 && n.Logical.Precision <= exact.Digits
+	return conversion{width: 16, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+		out, ok, v := parquet.Extend[decimal128.Num](dst, src.Len()), false, new(big.Int)
 		for i := range out {
 			if asIs {
 				out[i] = small(src.Fixed[i*src.Width : (i+1)*src.Width])
-				continue
-			}
-			var why string
-			if out[i], why = one(unscaled(n, src, i)); why != "" {
-				bad(i, why)
+			} else if out[i], ok = exact.Rescale(unscaled(v, n, src, i), from, t.Scale); !ok {
+				bad(i, unfitValue(n, string(decimalText(v, int(from))), t))
 			}
 		}
-	}}, true
+	}}
 }
 
 // decimalTexts reads decimals as text with all their digits.
 func decimalTexts(n *parquet.Node) (conversion, bool) {
 	scale := int(n.Logical.Scale)
 	return conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
+		v := new(big.Int)
 		for i := range src.Len() {
-			dst.Append(decimalText(unscaled(n, src, i), scale))
+			dst.Append(decimalText(unscaled(v, n, src, i), scale))
 		}
 	}}, validDecimal(n)
 }

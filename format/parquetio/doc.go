@@ -2,7 +2,7 @@
 //
 // # Types
 //
-// A field's type must represent every value of its column exactly. Otherwise the job fails with an error that names a suitable type:
+// A field must represent its value exactly. Otherwise the record fails with an error that names a suitable type. These types hold all values:
 //
 //	BOOLEAN                       bool
 //	INT(8) to INT(64)             int8 to int64, or a wider type; also a float that has as many digits: int32 fits into float64
@@ -20,13 +20,17 @@
 //	group                         a struct
 //	a column that can be null     engine.Optional[T]; a slice is then nil
 //
-// A null is an error unless the field can represent it.
+// A null is an error unless the field can represent it. The values decide, not the column's type, so the files of a directory may differ in
+// it: any integer, float or decimal is read into any field that holds it, and a null of any type into any Optional. The columns of a file
+// without rows do not matter.
 //
 // # Reading
 //
 // Only the columns that T names are read from the disk. Names are those of the fields or of their tags. If no name matches exactly, one that
 // differs only in case is used. A record of a scalar type has the column "value", and a KV has "key" and "value". A column that a file lacks
 // may come from its directory names, as in year=2026/month=01.
+//
+// Where skips rows by their statistics, unless these contradict themselves or come from a writer with known defects.
 //
 // All encodings are read, and all codecs but LZO. Metadata is validated, so a damaged file is an error.
 //
@@ -39,6 +43,9 @@
 // that are Optional or slices can be null, others can't.
 //
 // A time with sub-microsecond precision fails the job, because it would be rounded. Round it first, or use the option Nanoseconds.
+//
+// Other programs require that a STRING is valid UTF-8 and that a MAP has each key once. Other values are written with a warning. The options
+// AsBytes and AsList write them validly.
 //
 // Pages are compressed with zstd. They have checksums, statistics and an index, so that readers can skip them. A row group has about 128 MiB in
 // the file, or less if the job has little memory. There is a file for each task, and no _metadata file.

@@ -21,25 +21,9 @@ type taskEnv struct {
 	ctx    context.Context
 	start  input.Start[[]byte]
 	memory *memoryAccount
+	warn   func(text string)
 	reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
-
-// memoryAccount counts the memory of a task's buffers.
-type memoryAccount struct {
-	hold *input.Hold
-	used int
-}
-
-// take waits for n bytes. If the task can never get that much, the error begins with purpose.
-func (l *memoryAccount) take(n int, purpose string) error {
-	if err := l.hold.Await(l.hold.Grow(l.used+n), purpose); err != nil {
-		return err
-	}
-	l.used += n
-	return nil
-}
-
-func (l *memoryAccount) drop(n int) { l.used -= n }
 
 // file is an open Parquet file.
 type file struct {
@@ -52,7 +36,7 @@ type file struct {
 }
 
 // openFile opens a file and reads its footer. want is that of parquet.ReadFooter.
-func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) ([]int, error)) (*file, error) {
+func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) []int) (*file, error) {
 	stored, err := storage.OpenRange(a.ctx, in)
 	if err != nil {
 		return nil, err
@@ -67,7 +51,7 @@ func openFile(a *taskEnv, in plan.FileRange, want func(*parquet.Footer) ([]int, 
 // tailBytes is read at once from the end of a file. Most footers are smaller.
 const tailBytes = 64 << 10
 
-func (f *file) readFooter(want func(*parquet.Footer) ([]int, error)) error {
+func (f *file) readFooter(want func(*parquet.Footer) []int) error {
 	size := f.in.Size // a file that has grown since is not the one that was listed
 	tail, err := f.readNow(max(size-tailBytes, 0), int(min(size, tailBytes)))
 	if err != nil {
@@ -110,7 +94,7 @@ func (f *file) whatIs(err error) error {
 
 // hold takes memory for the footer.
 func (f *file) hold(n int64) error {
-	if err := f.memory.take(int(n), fmt.Sprintf("%s: to read the footer", f.in.Path)); err != nil {
+	if err := f.memory.take(int(n), "to read the footer"); err != nil {
 		return err
 	}
 	f.held += int(n)

@@ -20,6 +20,7 @@ type field struct {
 	// of is the column of the file that has the levels of the field, and its values if it is not nested. It is an index in table.columns.
 	of    int
 	inner []*field // the fields of a struct, or the elements of a list
+	unfit string   // of ofNulls: why a row with a value is bad
 }
 
 // kind is how a field is built.
@@ -32,11 +33,13 @@ const (
 	ofArray // a list of fixed length
 	ofBox   // an Optional of something that can itself be null; the file has one kind of null for both
 	ofNothing
+	ofNulls // the column has another type, so only its nulls fit
 )
 
 // table says which columns of a file the fields of the records need.
 type table struct {
 	fields  []*field
+	checks  []*field // columns of conditions that can be applied to nulls only
 	columns []*source
 	partial bool
 	arrow   bool // see parquet.Footer.ArrowSchema
@@ -100,9 +103,12 @@ func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 
 func missing(group *parquet.Node, f arrow.Field, path string, partial bool) error {
 	advice := fmt.Sprintf("name it with the tag `fletch:\"...\"`, or with `fletch:\"-\"` leave the field %s out", f.Name)
-	if partial {
+	switch {
+	case partial:
 		advice = "make the field an Optional, or " + advice
-	} else {
+	case f.Nullable:
+		advice += "; if only some files have it, give Read the option parquetio.Partial()"
+	default:
 		advice += "; if only some files have it, give Read the option parquetio.Partial() and make the field an Optional"
 	}
 	return fmt.Errorf("there is no column %q (the columns are %s): %s", path, columnNames(group), advice)
@@ -122,13 +128,29 @@ func columnNames(group *parquet.Node) string {
 	return strings.Join(names, ", ")
 }
 
-// match finds out how to build a field from a node.
+// match finds out how to build a field from a node. The values decide whether a node of another type fits: programs that infer types give a
+// column without values an arbitrary one.
 func (t *table) match(node *parquet.Node, f arrow.Field, path string) (*field, error) {
-	out := &field{Field: f, path: path, node: node}
 	if inner, ok := jsontext.Boxed(f); ok {
-		out.kind = ofBox
+		out := &field{Field: f, path: path, node: node, kind: ofBox}
 		return out, t.within(out, node, inner)
 	}
+	before := len(t.columns)
+	out, err := t.matchType(&field{Field: f, path: path, node: node})
+	if err == nil {
+		return out, nil
+	}
+	t.columns = t.columns[:before]
+	out = &field{Field: f, path: path, node: node, kind: ofNulls, of: t.levelsOf(node), unfit: err.Error()}
+	if out.of < 0 {
+		return nil, err
+	}
+	return out, nil
+}
+
+// matchType completes a field, unless the type of its node does not fit.
+func (t *table) matchType(out *field) (*field, error) {
+	node, f, path := out.node, out.Field, out.path
 	if node.Repetition == parquet.Repeated { // a list without a group around it
 		return t.list(out, node, node)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/strict"
 	"fletch/format/sink"
 )
 
@@ -30,7 +31,7 @@ func newOptions(pattern string, set []Option) *options {
 // the column. If a file lacks it, its value comes from the file's directory names.
 //
 // Parts of a file that can't match, by their statistics or Bloom filters, are not read. So this is faster than engine.Filter where the rows
-// are sorted or clustered by the column.
+// are sorted or clustered by the column. A value that can't be compared, such as a string with a number, is a record that fails.
 func Where(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)
@@ -62,6 +63,14 @@ const (
 // Nanoseconds writes times in nanoseconds since 1970 instead of microseconds. Such columns cover the years 1677 to 2262, and Spark does not
 // read them.
 func Nanoseconds() sink.Option { return sink.Own(writeOp, nanoseconds) }
+
+// AsBytes writes a column of strings as BYTE_ARRAY instead of STRING, which must be valid UTF-8. Read takes either into a string. A nested
+// column is named with dots, as in "user.name" or, for a slice of KV, "labels.key". The elements of a slice have its name.
+func AsBytes(column string) sink.Option { return strict.UTF8.Waive(writeOp, column) }
+
+// AsList writes a slice of KV as a LIST of groups instead of a MAP, which must not have a key twice. Read takes either into a slice of KV.
+// The column is named as for AsBytes.
+func AsList(column string) sink.Option { return strict.UniqueKeys.Waive(writeOp, column) }
 
 // timeNanos returns the unit in which times are written.
 func timeNanos(options []sink.Option) int64 {

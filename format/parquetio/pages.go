@@ -16,10 +16,12 @@ type pages struct {
 	chunk        *parquet.Chunk
 	decompressor *parquet.Decompressor
 
-	dict     *parquet.Values // as the page needs it
+	dict     *parquet.Values // as the page needs it; nil while it is not needed
+	dictAt   int64           // where its page is in the file; zero if none was found
 	dictHeld int
 
 	// The data page that is being read:
+	pageAt  int64 // where it is in the file
 	values  parquet.Decoder
 	stored  bool    // the values are not converted yet
 	def     []uint8 // by entry; nil: each has a value
@@ -40,6 +42,51 @@ func (p *pages) close() {
 	p.stream.file.memory.drop(p.held + p.dictHeld)
 	p.stream.close()
 	*p = pages{decompressor: p.decompressor, unpacked: p.unpacked}
+}
+
+// suspend gives up all memory. The position stays.
+func (p *pages) suspend() {
+	p.dropDictionary()
+	p.stream.file.memory.drop(p.held)
+	p.held, p.values, p.def, p.rep, p.unpacked = 0, nil, nil, nil, nil
+	p.stream.suspend()
+}
+
+// resume takes the memory for reading, and reads again what suspend has given up.
+func (p *pages) resume(c *source) error {
+	if err := p.stream.resume(); err != nil || p.at == p.len {
+		return err
+	}
+	at := p.at
+	if err := p.stream.seek(p.pageAt); err != nil {
+		return err
+	}
+	if _, err := p.next(c, 0); err != nil {
+		return err
+	}
+	if at >= p.len {
+		return errors.New("the file was changed while the job ran: run the job again once nothing writes to it")
+	}
+	p.at = at
+	if c.as == nil {
+		return nil
+	}
+	if p.def != nil {
+		at = count(p.def[:at], c.node.MaxDef)
+	}
+	used := parquet.NewValues(c.codec.width)
+	if p.stored {
+		used = parquet.NewValues(c.node.Width())
+	}
+	for at > 0 {
+		used.Reset()
+		n, err := p.values.Decode(used, min(at, convertAtOnce), minPiece)
+		if err != nil {
+			return err
+		}
+		at -= n
+	}
+	return nil
 }
 
 // maxPageBytes is more than writers put into a page, and keeps offsets within 31 bits.
@@ -73,6 +120,7 @@ type skipped struct{ rows, entries int64 }
 // next reads up to the next page with data. It leaves out pages that lie within the next skip rows, and stops after the last of these rows.
 func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 	for {
+		at := p.stream.pos
 		h, err := p.header()
 		if err != nil {
 			return out, err
@@ -83,8 +131,9 @@ func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 		}
 		switch isData := h.Kind == parquet.DataPage || h.Kind == parquet.DataPageV2; {
 		case h.Kind == parquet.DictionaryPage:
-			err = p.dictionary(c, &h)
+			err = p.dictionary(c, &h, at)
 		case isData && (rows < 0 || rows > skip-out.rows):
+			p.pageAt = at
 			return out, p.data(c, &h)
 		default:
 			err = p.stream.seek(p.stream.pos + int64(h.Compressed))
@@ -101,12 +150,13 @@ func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 // leading reads the dictionary, if there is one before the first data page.
 func (p *pages) leading(c *source, first int64) error {
 	for p.stream.pos < first {
+		at := p.stream.pos
 		h, err := p.header()
 		if err != nil {
 			return err
 		}
 		if h.Kind == parquet.DictionaryPage {
-			return p.dictionary(c, &h)
+			return p.dictionary(c, &h, at)
 		}
 		if err := p.stream.seek(p.stream.pos + int64(h.Compressed)); err != nil {
 			return err
@@ -117,10 +167,14 @@ func (p *pages) leading(c *source, first int64) error {
 
 // body reads a page, whose first bytes may not be compressed. The memory that it takes is added to held.
 func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error) {
-	if err := p.stream.file.memory.take(h.Size+h.Compressed, "to read a page"); err != nil {
+	isPacked, size := p.chunk.Codec != parquet.Uncompressed && h.IsCompressed, h.Compressed
+	if isPacked {
+		size += h.Size
+	}
+	if err := p.stream.file.memory.take(size, "to read a page"); err != nil {
 		return nil, err
 	}
-	*held += h.Size + h.Compressed
+	*held += size
 	packed, err := p.stream.take(h.Compressed)
 	if err != nil {
 		return nil, err
@@ -128,7 +182,7 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	if h.HasCRC && crc32.ChecksumIEEE(packed) != h.CRC {
 		return nil, errors.New("the checksum of a page is wrong: the file is damaged")
 	}
-	if p.chunk.Codec == parquet.Uncompressed || !h.IsCompressed {
+	if !isPacked {
 		return packed, nil
 	}
 	if plain > h.Size {
@@ -139,16 +193,19 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	}
 	data := p.unpacked[:h.Size]
 	copy(data, packed[:plain])
+	p.stream.file.memory.drop(h.Compressed)
+	*held -= h.Compressed
 	if err := p.decompressor.Decompress(p.chunk.Codec, data[plain:], packed[plain:]); err != nil {
 		return nil, fmt.Errorf("a page can't be decompressed (%v): %w", p.chunk.Codec, err)
 	}
 	return data, nil
 }
 
-// dictionary reads a dictionary page. Each entry is converted once, however often it occurs.
-func (p *pages) dictionary(c *source, h *parquet.PageHeader) error {
-	p.stream.file.memory.drop(p.dictHeld)
-	p.dictHeld = 0
+// dictionary reads the dictionary page that begins at a place of the file. Each entry is converted once, however often it occurs.
+func (p *pages) dictionary(c *source, h *parquet.PageHeader, at int64) error {
+	p.dropDictionary()
+	p.dictAt = at
+	defer func(unpacked []byte) { p.unpacked = unpacked }(p.unpacked) // data pages may be much smaller
 	data, err := p.body(h, 0, &p.dictHeld)
 	if err != nil || c.as == nil {
 		return err
@@ -172,12 +229,37 @@ func (p *pages) dictionary(c *source, h *parquet.PageHeader) error {
 	return nil
 }
 
+func (p *pages) dropDictionary() {
+	p.stream.file.memory.drop(p.dictHeld)
+	p.dict, p.dictHeld = nil, 0
+}
+
+// dictionaryAgain reads a dictionary that was dropped, and returns to the current place.
+func (p *pages) dictionaryAgain(c *source) error {
+	back := p.stream.pos
+	if err := p.stream.seek(p.dictAt); err != nil {
+		return err
+	}
+	if err := p.leading(c, p.dictAt+1); err != nil {
+		return err
+	}
+	return p.stream.seek(back)
+}
+
 // data begins a data page.
 func (p *pages) data(c *source, h *parquet.PageHeader) error {
 	p.stream.file.memory.drop(p.held)
 	p.held, p.def, p.rep, p.at, p.len = 0, nil, nil, 0, 0
 	if h.Values == 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
+	}
+	isDict := h.Encoding == parquet.PlainDictionary || h.Encoding == parquet.RLEDictionary
+	if !isDict && h.Size >= minPiece { // the dictionary was full; a small page may just have no values
+		p.dropDictionary()
+	} else if p.dict == nil && p.dictAt > 0 && c.as != nil {
+		if err := p.dictionaryAgain(c); err != nil {
+			return err
+		}
 	}
 	data, err := p.body(h, h.DefBytes+h.RepBytes, &p.held)
 	if err != nil {
@@ -200,7 +282,6 @@ func (p *pages) data(c *source, h *parquet.PageHeader) error {
 	if c.as == nil {
 		return nil
 	}
-	isDict := h.Encoding == parquet.PlainDictionary || h.Encoding == parquet.RLEDictionary
 	p.stored = c.codec.convert != nil && (!isDict || p.storedDict)
 	p.values, err = parquet.NewDecoder(c.node, h.Encoding, data, present, p.dict)
 	return err

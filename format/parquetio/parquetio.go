@@ -4,11 +4,14 @@ import (
 	"cmp"
 	"io"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
+	"fletch/format/internal/strict"
 	"fletch/format/sink"
 )
 
@@ -31,7 +34,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		}
 		split.Files = files
 		return newReader(&taskEnv{
-			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: &memoryAccount{hold: input.NewHold(t)}, reject: t.Reject,
+			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share), warn: t.Warn, reject: t.Reject,
 		}, codec.Schema(), o, split), nil
 	}
 	return engine.From(job, source)
@@ -40,19 +43,38 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 // Write makes dir a directory of Parquet files, part-00000.parquet and so on.
 func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
-// WriteWith is Write with options: Nanoseconds, and those of package sink except Zstd and Gzip.
+// WriteWith is Write with options: Nanoseconds, AsBytes, AsList, and those of package sink except Zstd and Gzip.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
+	codec, err := batch.CodecOf[T]()
+	if err == nil { // otherwise To says why T is not supported
+		out.Open, out.Err = opener(codec.Schema(), dir, options)
+	} else {
+		out.Open = func(*engine.Task, io.Writer) (engine.Writer, error) { return nil, err }
+	}
+	engine.To(in, sink.ApplyPacked(out, options...))
+}
+
+// opener returns the function that begins a file, and an error if the records can't be written with these options.
+func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*engine.Task, io.Writer) (engine.Writer, error), error) {
 	unit := timeNanos(options)
-	out.Open = func(t *engine.Task, w io.Writer) (engine.Writer, error) {
-		codec, err := batch.CodecOf[T]()
+	newOutput := func() (*strict.Output, error) {
+		return strict.NewOutput(writeOp, dir, records, options, strict.UTF8, strict.UniqueKeys)
+	}
+	columns, err := newOutput()
+	if err == nil {
+		_, err = schemaOf(columns.Schema, unit)
+	}
+	return func(t *engine.Task, out io.Writer) (engine.Writer, error) {
+		columns, err := newOutput()
 		if err != nil {
 			return nil, err
 		}
-		return newWriter(sink.Columns(codec.Schema(), options...), unit, w, t)
-	}
-	if codec, err := batch.CodecOf[T](); err == nil {
-		_, out.Err = schemaOf(sink.Columns(codec.Schema(), options...), unit)
-	}
-	engine.To(in, sink.ApplyPacked(out, options...))
+		w, err := newWriter(columns.Schema, unit, out, t)
+		if err != nil {
+			return nil, err
+		}
+		w.check = func(rec arrow.Record) { columns.Check(rec, t.Warn) }
+		return w, nil
+	}, err
 }

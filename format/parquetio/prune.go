@@ -2,59 +2,16 @@ package parquetio
 
 import (
 	"encoding/binary"
-	"errors"
 	"math"
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/parquet"
 )
 
-// mayMatch compares the condition with the statistics of a set of rows, whose count may be unknown.
-func (f *filter) mayMatch(s *source, stats parquet.Statistics, rows int64) bool {
-	r := where.Range{Nulls: stats.Nulls != 0, AllNull: stats.AllNull || stats.Nulls == rows && rows > 0}
-	if !r.AllNull && (!stats.Old || oldOrder(s.node)) {
-		r.Min, r.Max = f.bound(s, stats.Min), f.bound(s, stats.Max)
-	}
-	return f.MayMatch(r)
-}
-
-// oldOrder reports whether the statistics of older files are right for a column. They compare unsigned numbers and strings as if these were
-// signed.
-func oldOrder(n *parquet.Node) bool {
-	s, ok := sourceOf(n)
-	return ok && s.signed || n.Type == parquet.Boolean || n.Logical.Kind == parquet.Date || n.Logical.Kind == parquet.Timestamp
-}
-
-// bound decodes a bound. It returns Null if there is none, or one of no use.
-func (f *filter) bound(s *source, stored []byte) where.Value {
-	if stored == nil || s.node.Type == parquet.Int96 || s.node.Logical.Kind == parquet.Float16 {
-		return where.Value{}
-	}
-	v := parquet.NewValues(s.node.Width())
-	switch {
-	case v.Width == 0:
-		v.Append(stored)
-	case v.Width != len(stored):
-		return where.Value{}
-	default:
-		v.Fixed = append(make([]byte, 0, 8), stored...)
-	}
-	if s.codec.convert != nil {
-		converted := parquet.NewValues(s.codec.width)
-		s.codec.convert(converted, v, func(int, string) {})
-		v = converted
-	}
-	out := f.value(v, 0)
-	if out.Kind == where.Float && math.IsNaN(out.Float) {
-		return where.Value{}
-	}
-	return out
-}
-
 // inBloom reports whether a Bloom filter may have one of the values that the condition wants.
-func (f *filter) inBloom(s *source, bloom []byte) bool {
+func (f *filter) inBloom(bloom []byte) bool {
 	for _, v := range f.Values {
-		stored, ok := storedAs(s.node, v)
+		stored, ok := storedAs(f.node, v)
 		if !ok || parquet.InBloom(bloom, stored) {
 			return true
 		}
@@ -84,11 +41,14 @@ func storedAs(n *parquet.Node, v where.Value) ([]byte, bool) {
 type rows struct{ from, to int64 }
 
 // prune returns the rows of a group that may match all conditions, within the given ones.
-func (f *file) prune(t *table, filters []*filter, g *parquet.Group, within rows) ([]rows, error) {
+func (f *file) prune(filters []*filter, g *parquet.Group, within rows) ([]rows, error) {
 	out := []rows{within}
 	for _, c := range filters {
-		s, chunk := t.columns[c.column], &g.Columns[c.column]
-		if !c.mayMatch(s, chunk.Stats, g.Rows) {
+		if c.value == nil {
+			continue
+		}
+		chunk := &g.Columns[c.column]
+		if r, _ := c.rangeOf(chunk.Stats, g.Rows); !c.MayMatch(r) {
 			return nil, nil
 		}
 		if c.Is == where.Equal && chunk.Bloom.Start > 0 {
@@ -96,34 +56,52 @@ func (f *file) prune(t *table, filters []*filter, g *parquet.Group, within rows)
 			if err != nil {
 				return nil, err
 			}
-			if bloom != nil && !c.inBloom(s, bloom) {
+			if bloom != nil && !c.inBloom(bloom) {
 				return nil, nil
 			}
 		}
-		if chunk.ColumnIndex.Bytes == 0 || chunk.OffsetIndex.Bytes == 0 {
-			continue
-		}
-		pages, err := f.pagePlaces(chunk, g.Rows)
+		match, err := f.prunePages(c, chunk, g.Rows)
 		if err != nil {
 			return nil, err
-		}
-		stats, err := f.pageStatistics(chunk, len(pages))
-		if err != nil {
-			return nil, err
-		}
-		var match []rows
-		for i, p := range pages {
-			end := g.Rows
-			if i+1 < len(pages) {
-				end = pages[i+1].Row
-			}
-			if c.mayMatch(s, stats[i], end-p.Row) {
-				match = append(match, rows{p.Row, end})
-			}
 		}
 		out = intersect(out, match)
 	}
 	return out, nil
+}
+
+// prunePages returns the rows of the pages that may match a condition. These are all n rows if the index is missing or contradicts itself.
+func (f *file) prunePages(c *filter, chunk *parquet.Chunk, n int64) (match []rows, err error) {
+	all := []rows{{0, n}}
+	if chunk.ColumnIndex.Bytes == 0 || !c.trust.Nulls {
+		return all, nil
+	}
+	pages, err := f.pagePlaces(chunk, n)
+	if pages == nil {
+		return all, err
+	}
+	stats, err := readIndex(f, chunk.ColumnIndex, func(data []byte) ([]parquet.Statistics, error) { return parquet.ReadColumnIndex(data, len(pages)) })
+	if stats == nil {
+		return all, err
+	}
+	nulls, counted := int64(0), chunk.Stats.Nulls >= 0
+	for i, p := range pages {
+		end := n
+		if i+1 < len(pages) {
+			end = pages[i+1].Row
+		}
+		r, ok := c.rangeOf(stats[i], end-p.Row)
+		if !ok {
+			return all, nil
+		}
+		if c.MayMatch(r) {
+			match = append(match, rows{p.Row, end})
+		}
+		nulls, counted = nulls+stats[i].Nulls, counted && stats[i].Nulls >= 0
+	}
+	if counted && nulls != chunk.Stats.Nulls {
+		return all, nil
+	}
+	return match, nil
 }
 
 // intersect returns the rows that are in both lists, which are in order. Adjacent ranges are merged.
@@ -144,62 +122,50 @@ func intersect(a, b []rows) (out []rows) {
 	return out
 }
 
-// maxIndexBytes is more than the indexes and Bloom filters of a chunk take. Larger ones are not used.
-const maxIndexBytes = 64 << 20
-
-// part reads a page index or a Bloom filter. The caller releases as much memory as the result is long.
-func (f *file) part(s parquet.Span) ([]byte, error) {
-	if s.Bytes > maxIndexBytes {
-		return nil, errors.New("an index is larger than any that makes sense: the file is damaged")
-	}
-	if err := f.hold(s.Bytes * indexRatio); err != nil {
-		return nil, err
-	}
-	return f.readNow(s.Start, int(s.Bytes))
-}
-
 // indexRatio is how much larger an index may be in memory.
 const indexRatio = 8
 
-func (f *file) release(s parquet.Span) {
-	f.memory.drop(int(s.Bytes * indexRatio))
-	f.held -= int(s.Bytes * indexRatio)
+// readIndex reads a page index or a Bloom filter. The data can be read without them, so it returns nil for one that is damaged, or too large
+// for the task's memory.
+func readIndex[E any](f *file, s parquet.Span, decode func(data []byte) ([]E, error)) ([]E, error) {
+	size := int(s.Bytes * indexRatio)
+	if size == 0 || size > f.memory.share() {
+		return nil, nil
+	}
+	if err := f.memory.take(size, "to read an index"); isTooLarge(err) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer f.memory.drop(size)
+	data, err := f.readNow(s.Start, int(s.Bytes))
+	if err != nil {
+		return nil, err
+	}
+	index, _ := decode(data) //nolint:errcheck // the index is nil then
+	return index, nil
 }
 
+// pagePlaces returns the places of a chunk's pages; nil if it has no usable index.
 func (f *file) pagePlaces(c *parquet.Chunk, rows int64) ([]parquet.PagePlace, error) {
-	data, err := f.part(c.OffsetIndex)
-	if err != nil {
-		return nil, err
+	places, err := readIndex(f, c.OffsetIndex, func(data []byte) ([]parquet.PagePlace, error) { return parquet.ReadOffsetIndex(data, c, rows) })
+	if places == nil {
+		c.OffsetIndex = parquet.Span{} // it is not read again
 	}
-	defer f.release(c.OffsetIndex)
-	return parquet.ReadOffsetIndex(data, c, rows)
+	return places, err
 }
 
-func (f *file) pageStatistics(c *parquet.Chunk, pages int) ([]parquet.Statistics, error) {
-	data, err := f.part(c.ColumnIndex)
-	if err != nil {
-		return nil, err
-	}
-	defer f.release(c.ColumnIndex)
-	return parquet.ReadColumnIndex(data, pages)
-}
-
-// bloom returns the Bloom filter of a chunk; nil if it is too large to be worth it.
+// bloom returns the Bloom filter of a chunk; nil if it is of an unknown kind, or too large to be worth it.
 func (f *file) bloom(c *parquet.Chunk) ([]byte, error) {
 	ask := int(min(parquet.BloomHeadBytes, f.in.Size-c.Bloom.Start))
 	data, err := f.readNow(c.Bloom.Start, ask)
 	if err != nil {
 		return nil, err
 	}
-	head, n, err := parquet.ReadBloomHeader(data)
-	if err != nil {
-		return nil, err
-	}
-	start := c.Bloom.Start + int64(head)
-	if int64(n) > min(f.in.Size-start, maxIndexBytes) || int64(n) > c.Bytes {
+	head, n, _ := parquet.ReadBloomHeader(data) //nolint:errcheck // the filter is empty then
+	span := parquet.Span{Start: c.Bloom.Start + int64(head), Bytes: int64(n)}
+	if span.Bytes > min(f.in.Size-span.Start, c.Bytes) {
 		return nil, nil
 	}
-	span := parquet.Span{Start: start, Bytes: int64(n)}
-	defer f.release(span)
-	return f.part(span)
+	return readIndex(f, span, func(data []byte) ([]byte, error) { return data, nil })
 }

@@ -112,11 +112,11 @@ func TestErrors(t *testing.T) {
 	_, err = collect[struct {
 		Large int32 `fletch:"large"`
 	}](t, file)
-	try(err, file, `column "large" is INT64, which does not fit into int32 without loss: make the field an int64`)
+	try(err, file, `row 2: column "large" has the value 999999999999997, which does not fit into int32 without loss: make the field an int64`)
 	_, err = collect[struct {
-		Price float64 `fletch:"price"`
+		Price bool `fletch:"price"`
 	}](t, file)
-	try(err, `column "price" is FIXED_LEN_BYTE_ARRAY(6) DECIMAL(12,2), which does not fit into float64`, "make the field an engine.Decimal with 2 places or more")
+	try(err, `column "price" is FIXED_LEN_BYTE_ARRAY(6) DECIMAL(12,2), which does not fit into bool`, "make the field an engine.Decimal with 2 places or more")
 	_, err = collect[struct {
 		Pairs pair `fletch:"pairs"`
 	}](t, file)

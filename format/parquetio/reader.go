@@ -21,10 +21,14 @@ const (
 	// batchRows is how many rows a batch has at most, and batchBytes how long the strings of one of its columns are before it ends.
 	batchRows  = 16 << 10
 	batchBytes = 1 << 20
-	// batchEntries is how many elements the lists of one column have before the batch ends.
-	batchEntries = 128 << 10
-	// aheadBytes is how much is read ahead of all columns together.
+	// minColumnBytes replaces batchBytes if the memory is very small.
+	minColumnBytes = 1 << 10
+	// elementBytes is what an element of a list counts towards these limits.
+	elementBytes = 8
+	// aheadBytes is how much is read ahead of all columns together, in pieces of minPiece to maxPiece. In little memory they may be as small
+	// as tinyPiece.
 	aheadBytes = 16 << 20
+	tinyPiece  = 2 << 10
 	minPiece   = 64 << 10
 	maxPiece   = 1 << 20
 )
@@ -49,6 +53,12 @@ type reader struct {
 	runs         []rows // what is left of it
 	read         int64  // bytes of earlier files
 
+	active   *column // that is being read; it can't be suspended
+	recent   int     // its index in columns
+	crowded  bool    // a column had to be suspended
+	rowBytes int     // the sum of the columns' rowBytes when the batch began
+	limit    int     // of the batch's size
+
 	last batchPlace
 	held int // for the last batch
 }
@@ -61,7 +71,9 @@ type batchPlace struct {
 }
 
 func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
-	return &reader{taskEnv: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
+	r := &reader{taskEnv: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
+	a.memory.reclaim = r.suspendColumn
+	return r
 }
 
 // Next returns the next batch.
@@ -115,36 +127,49 @@ func (r *reader) advance() (bool, error) {
 	return true, nil
 }
 
+// openNext opens the next file. The columns of a file without rows do not matter.
 func (r *reader) openNext() error {
 	in := r.files[0]
 	r.files = r.files[1:]
-	file, err := openFile(r.taskEnv, in, func(f *parquet.Footer) ([]int, error) {
-		if err := r.setSchema(f, in.Path); err != nil {
-			return nil, err
+	var mismatch error
+	file, err := openFile(r.taskEnv, in, func(f *parquet.Footer) (want []int) {
+		if mismatch = r.match(f, in.Path); mismatch != nil {
+			return nil
 		}
-		table, err := match(r.schema, f, r.options.partial)
-		if err != nil {
-			return nil, err
-		}
-		if r.filters, err = table.filters(f.Root, in.Path, r.options.conditions); err != nil {
-			return nil, err
-		}
-		r.table = table
-		var want []int
-		for _, c := range table.columns {
+		for _, c := range r.table.columns {
 			want = append(want, c.node.Column)
 		}
-		return want, nil
+		return want
 	})
 	if err != nil {
 		return err
 	}
 	r.file, r.group, r.first = file, 0, 0
-	r.columns = nil
+	if !slices.ContainsFunc(file.footer.Groups, func(g parquet.Group) bool { return g.Rows > 0 }) {
+		return r.closeFile()
+	}
+	if mismatch != nil {
+		return file.wrong(mismatch)
+	}
+	for _, f := range r.filters {
+		f.review(file.footer, f.column)
+	}
 	for _, c := range r.table.columns {
 		r.columns = append(r.columns, newColumn(c, &r.decompressor))
 	}
 	return nil
+}
+
+// match finds the columns of the records and of the conditions in a file.
+func (r *reader) match(f *parquet.Footer, path string) (err error) {
+	if err := r.setSchema(f, path); err != nil {
+		return err
+	}
+	if r.table, err = match(r.schema, f, r.options.partial); err != nil {
+		return err
+	}
+	r.filters, err = r.table.filters(f.Root, path, r.options.conditions)
+	return err
 }
 
 // setSchema divides the columns of the records into those that a file has and those that the names of its directories have.
@@ -159,6 +184,9 @@ func (r *reader) setSchema(f *parquet.Footer, path string) (err error) {
 
 // openGroup finds the rows of a row group that are to be read, and begins its columns if there are any.
 func (r *reader) openGroup() error {
+	for _, c := range r.columns {
+		c.close()
+	}
 	g := &r.file.footer.Groups[r.group]
 	within := rowsIn(g, r.file.in)
 	if within.from == within.to || r.table.noMatch {
@@ -166,7 +194,7 @@ func (r *reader) openGroup() error {
 	}
 	runs := r.sample.choose(g, within)
 	if len(r.filters) > 0 && len(runs) > 0 {
-		match, err := r.file.prune(r.table, r.filters, g, within)
+		match, err := r.file.prune(r.filters, g, within)
 		if err != nil {
 			return err
 		}
@@ -175,23 +203,51 @@ func (r *reader) openGroup() error {
 	if len(runs) == 0 {
 		return nil
 	}
-	piece := min(max(aheadBytes/max(len(r.columns), 1)/2, minPiece), maxPiece)
+	piece := min(max(aheadBytes/len(r.columns)/2, minPiece), maxPiece, max(r.memory.share()/8/len(r.columns)/2, tinyPiece))
 	for i, c := range r.columns {
 		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, piece)); err != nil {
 			return err
 		}
-		if len(r.filters) == 0 && runs[0].from == 0 { // otherwise not all columns may be needed, or not from here on
-			c.stream.readAhead()
+		if len(r.filters) == 0 && runs[0].from == 0 && !r.crowded { // otherwise not all columns may be needed, or not from here on
+			if err := c.in(c.resume(c.source)); err != nil {
+				return err
+			}
+			c.stream.readAhead(piece)
 		}
 	}
 	r.runs = runs
 	return nil
 }
 
+// suspendColumn makes a column give up its pages. It takes the one that was read last, because its next turn is the furthest away.
+func (r *reader) suspendColumn() bool {
+	for i := range r.columns {
+		c := r.columns[(r.recent%len(r.columns)+len(r.columns)-i)%len(r.columns)]
+		if c != r.active && c.stream.held > 0 {
+			c.suspend()
+			r.crowded = true
+			return true
+		}
+	}
+	return false
+}
+
+// batchRows returns how many rows fit into the next batch, if they are like the last ones.
+func (r *reader) batchRows() int {
+	r.limit, r.rowBytes = r.memory.share()/8, 0
+	if r.crowded { // each batch has to read pages again, so there should be few
+		r.limit *= 2
+	}
+	for _, c := range r.columns {
+		r.rowBytes += c.rowBytes
+	}
+	return min(r.limit/r.rowBytes+1, batchRows)
+}
+
 // batch reads the next rows.
 func (r *reader) batch() (arrow.Record, error) {
 	run := &r.runs[0]
-	n := int(min(run.to-run.from, batchRows))
+	n := int(min(run.to-run.from, int64(r.batchRows())))
 	batches := make([]*columnBatch, len(r.columns))
 	for _, f := range r.filters { // first, as the other columns may not have to be read
 		if err := r.fill(batches, f.column, run.from, &n); err != nil {
@@ -232,7 +288,9 @@ func (r *reader) fill(batches []*columnBatch, column int, row int64, n *int) err
 	if batches[column] != nil {
 		return nil
 	}
-	p, err := r.readColumn(r.columns[column], row, *n)
+	r.active, r.recent = r.columns[column], column
+	p, err := r.readColumn(r.active, row, *n)
+	r.active = nil
 	if err != nil {
 		return err
 	}
@@ -264,28 +322,42 @@ func (r *reader) nothing() []arrow.Array {
 func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	p := c.ahead
 	c.ahead = nil
+	if p != nil && p.rows >= n {
+		return p, nil
+	}
+	if c.stream.held == 0 {
+		if c.at < c.len {
+			r.warn(slowWarning)
+		}
+		if err := c.in(c.resume(c.source)); err != nil {
+			return nil, err
+		}
+	}
+	most := min(max(r.limit/r.rowBytes*c.rowBytes*3/2, minColumnBytes), batchBytes) // its part of the batch, and half as much again
 	if p == nil {
-		if err := c.in(c.skipTo(row)); err != nil {
+		if err := c.in(c.skipTo(row, most)); err != nil {
 			return nil, err
 		}
 		p = c.newColumnBatch(n)
 	}
-	if p.rows < n {
-		if err := c.in(c.read(p, n-p.rows, batchBytes)); err != nil {
-			return nil, err
-		}
+	if err := c.in(c.read(p, n-p.rows, most)); err != nil {
+		return nil, err
 	}
 	if p.rows == 0 {
 		return nil, c.in(errCut)
 	}
+	c.rowBytes = max(p.size(), p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows + 1
 	return p, nil
 }
+
+const slowWarning = "parquetio.Read is slow, because a task's memory does not hold a page of each column, so pages are read several times: " +
+	"give more with --memory, or read fewer columns"
 
 // assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are quarantined.
 func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Record, error) {
 	size := 0
 	for _, p := range batches {
-		size += p.Size() + len(p.def) + len(p.rep)
+		size += p.size()
 	}
 	if more := size - r.held; more > 0 {
 		if err := r.memory.take(more, "to decode records"); err != nil {
@@ -299,6 +371,9 @@ func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Rec
 		data := a.fieldOf(f, slots{}, n)
 		arrays[i] = array.MakeFromData(data)
 		data.Release()
+	}
+	for _, f := range r.table.checks {
+		a.reportValues(f, slots{})
 	}
 	if a.uneven {
 		return nil, errUneven
@@ -330,7 +405,7 @@ var errUneven = errors.New("the columns of a list differ in its length: the file
 // quarantine returns an error if a row can't be quarantined.
 func (r *reader) quarantine(w badRow) error {
 	row := r.last.row + int64(w.row)
-	why := fmt.Errorf("column %q %s", w.path, w.why)
+	why := errors.New(w.why)
 	quarantined, err := r.reject(r.last.path, row, nil, why)
 	if quarantined || err != nil {
 		return err

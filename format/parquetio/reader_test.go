@@ -29,7 +29,6 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
-	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/storage/storagetest"
@@ -44,11 +43,15 @@ func atOnce(read func() ([]byte, error)) (await, join func() ([]byte, error)) {
 	return done, done
 }
 
+func accountOf(m *inputtest.Memory) *memoryAccount {
+	return newMemoryAccount(m, func() int64 { return min(m.Limit, 1<<40) })
+}
+
 // readSplit reads a split and checks that all memory is returned. Rows that are quarantined count.
 func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split plan.Split, options ...Option) (records []arrow.Record, quarantined int, err error) {
 	const mostBatches = 1000 // a damaged file may claim to have any number of equal rows
 	r := newReader(&taskEnv{
-		ctx: context.Background(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(m)},
+		ctx: context.Background(), start: atOnce, memory: accountOf(m), warn: func(string) {},
 		reject: func(string, int64, []byte, error) (bool, error) { quarantined++; return true, nil },
 	}, schema, newOptions("", options), split)
 	for len(records) < mostBatches {
@@ -255,7 +258,7 @@ func TestSampleOfDirectories(t *testing.T) {
 	for day := range 12 {
 		split.Files = append(split.Files, storagetest.Put(fmt.Sprintf("days/Day=%d/part", day), content))
 	}
-	r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(inputtest.Ample())}}, schemaFor[dated](t), newOptions("", nil), split)
+	r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[dated](t), newOptions("", nil), split)
 	var days []int64
 	for {
 		rec, err := r.Next()
@@ -429,11 +432,11 @@ func TestDecimals(t *testing.T) {
 		scale int32
 		why   string
 	}{
-		"exact": {decimal128.FromI64(-1501), 1, "has more than 1 digits after the point"},
-		"huge":  {decimal128.FromBigInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(37), nil)), 4, "has more than 38 digits"},
+		"exact": {decimal128.FromI64(-1501), 1, "has the value -1.501, which does not fit into a decimal with 38 digits, 1 of them after the point"},
+		"huge":  {decimal128.FromBigInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(37), nil)), 4, "has the value 1000"},
 	} {
 		r := newReader(&taskEnv{
-			ctx: t.Context(), start: atOnce, memory: &memoryAccount{hold: input.NewHold(inputtest.Ample())},
+			ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()),
 			reject: func(string, int64, []byte, error) (bool, error) { return false, nil },
 		}, schema(bad.scale), newOptions("", nil), file(name, bad.value))
 		_, err := r.Next()

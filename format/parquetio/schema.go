@@ -8,6 +8,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/strict"
 )
 
 // schemaOf returns the schema of the files that hold records of an Arrow schema.
@@ -76,24 +77,15 @@ func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 	repeated := s.child(n, "list", parquet.Repeated)
 	repeated.MaxDef++
 	repeated.MaxRep++
-	if pair, ok := isPair(element); ok {
+	if strict.IsMap(t) {
 		n.Logical.Kind, repeated.Name = parquet.Map, "key_value"
-		for _, f := range pair.Fields() {
+		for _, f := range element.Type.(*arrow.StructType).Fields() {
 			s.add(repeated, f)
 		}
 		return
 	}
 	element.Name = "element"
 	s.add(repeated, element)
-}
-
-// isPair reports whether the elements of a list are an engine.KV, or a struct of the same form.
-func isPair(element arrow.Field) (*arrow.StructType, bool) {
-	t, ok := element.Type.(*arrow.StructType)
-	if !ok || element.Nullable || t.NumFields() != 2 || t.Field(0).Name != "key" || t.Field(1).Name != "value" || t.Field(0).Nullable {
-		return nil, false
-	}
-	return t, true
 }
 
 // column makes a node a column.

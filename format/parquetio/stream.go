@@ -3,6 +3,7 @@ package parquetio
 import (
 	"errors"
 
+	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -13,7 +14,7 @@ type stream struct {
 	data  []byte // read, but not used yet
 	pos   int64  // of data in the file
 	end   int64  // of the chunk
-	held  int
+	held  int    // zero while the stream is suspended
 
 	ahead       int // the length of the piece that is being read; zero if none is
 	await, join func() ([]byte, error)
@@ -21,23 +22,35 @@ type stream struct {
 
 var errCut = errors.New("the pages of a column end too early: the file is damaged")
 
-// open begins a chunk.
-func (s *stream) open(f *file, c *parquet.Chunk, piece int) error {
+// open begins a chunk. The stream is suspended at first.
+func (s *stream) open(f *file, c *parquet.Chunk, piece int) {
 	s.file, s.pos, s.end, s.piece = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), piece
-	if err := f.memory.take(2*piece, f.in.Path+": to read pages"); err != nil {
-		return err
-	}
-	s.held = 2 * piece
-	return nil
 }
 
 // maxUnderstatedBytes is by how much old versions of Spark and Hive understate the length of a chunk, at most.
 const maxUnderstatedBytes = 100
 
-// readAhead begins to read the next piece, unless the chunk ends here.
-func (s *stream) readAhead() {
+// resume takes the memory for two pieces, or for the rest of the chunk.
+func (s *stream) resume() error {
+	size := int(max(min(2*int64(s.piece), s.end-s.pos), 1))
+	if err := s.file.memory.take(size, "to read pages"); err != nil {
+		return err
+	}
+	s.held = size
+	return nil
+}
+
+// suspend gives up what was read ahead.
+func (s *stream) suspend() {
+	s.drop() //nolint:errcheck // nobody needs the piece
+	s.file.memory.drop(s.held)
+	s.data, s.held = nil, 0
+}
+
+// readAhead begins to read the next n bytes, unless the chunk ends here.
+func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
-	if s.ahead = int(min(int64(s.piece), s.end-at)); s.ahead > 0 {
+	if s.ahead = int(max(min(int64(n), s.end-at), 0)); s.ahead > 0 {
 		f, n := s.file, s.ahead
 		s.await, s.join = f.start(func() ([]byte, error) { return f.fetch(at, n) })
 	}
@@ -47,7 +60,7 @@ func (s *stream) readAhead() {
 func (s *stream) peek(n int) ([]byte, error) {
 	for len(s.data) < n {
 		if s.ahead == 0 {
-			s.readAhead()
+			s.readAhead(max(s.piece, n-len(s.data)))
 		}
 		if s.ahead == 0 {
 			break
@@ -56,13 +69,17 @@ func (s *stream) peek(n int) ([]byte, error) {
 		if err != nil {
 			return nil, err
 		}
+		s.ahead = 0
 		s.file.read += int64(len(next))
 		if len(s.data) > 0 {
-			all := make([]byte, 0, max(n, len(s.data)+len(next)))
-			next = append(append(all, s.data...), next...)
+			if size := len(s.data) + len(next); cap(s.data) < size {
+				s.data = append(input.Unzeroed(max(n, size))[:0], s.data...)
+			}
+			next = append(s.data, next...)
 		}
-		s.data = next
-		s.readAhead()
+		if s.data = next; len(next) >= n {
+			s.readAhead(s.piece)
+		}
 	}
 	return s.data, nil
 }
@@ -76,13 +93,15 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	s.data, s.pos = data[n:], s.pos+int64(n)
+	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 {
+		s.data = nil // an empty slice would keep a large page in memory
+	}
 	return data[:n:n], nil
 }
 
-// seek continues at a place after the current one.
+// seek continues at another place.
 func (s *stream) seek(pos int64) error {
-	if skip := pos - s.pos; skip <= int64(len(s.data)) {
+	if skip := pos - s.pos; skip >= 0 && skip <= int64(len(s.data)) {
 		s.data, s.pos = s.data[skip:], pos
 		return nil
 	}
@@ -115,7 +134,6 @@ func (s *stream) close() {
 	if s.file == nil {
 		return
 	}
-	s.drop() //nolint:errcheck // nobody needs the piece
-	s.file.memory.drop(s.held)
+	s.suspend()
 	*s = stream{}
 }

@@ -38,7 +38,7 @@ func typeName(t arrow.DataType) string {
 	case *arrow.FixedSizeListType:
 		return fmt.Sprintf("[%d]%s", t.Len(), typeName(t.Elem()))
 	case *arrow.Decimal128Type:
-		return fmt.Sprintf("a decimal with %d digits after the point", t.Scale)
+		return fmt.Sprintf("a decimal with %d digits, %d of them after the point,", t.Precision, t.Scale)
 	}
 	return t.Name()
 }
@@ -58,8 +58,6 @@ func fits(n *parquet.Node) string {
 		return "a string or a [16]byte"
 	case parquet.Float16:
 		return "a float32"
-	case parquet.Null:
-		return "an Optional"
 	}
 	switch n.Type {
 	case parquet.Boolean:

@@ -36,6 +36,7 @@ type writer struct {
 	memory  tryHolder
 	held    int64
 	root    *parquet.Node
+	check   func(arrow.Record) // warns of values that other programs refuse
 	shred   shredder
 	rows    int64 // of the row group
 	written int64 // in earlier ones
@@ -48,7 +49,7 @@ type writer struct {
 type pageIndex struct {
 	group, column int
 	places        []parquet.PagePlace
-	stats         []parquet.Statistics
+	stats         []parquet.Statistics // nil if a page has values but no bounds
 }
 
 func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder) (*writer, error) {
@@ -56,7 +57,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w := &writer{out: out, memory: m, root: root}
+	w := &writer{out: out, memory: m, root: root, check: func(arrow.Record) {}}
 	w.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 	if err != nil {
 		return nil, err
@@ -106,6 +107,7 @@ func (w *writer) write(p []byte) error {
 
 // Write adds the records of a batch.
 func (w *writer) Write(rec arrow.Record) error {
+	w.check(rec)
 	if err := w.shred.record(rec); err != nil {
 		err = fmt.Errorf("records %d to %d of this part: %w", w.written+w.rows+1, w.written+w.rows+rec.NumRows(), err)
 		return fault.WithClass(fault.User, err)
@@ -158,9 +160,7 @@ func (w *writer) endGroup() error {
 			return err
 		}
 		g.Columns = append(g.Columns, pages)
-		if c.hasIndex() {
-			w.indexes = append(w.indexes, pageIndex{len(w.groups), i, c.places, c.stats})
-		}
+		w.indexes = append(w.indexes, pageIndex{len(w.groups), i, c.places, c.pageStatistics()})
 		c.reset()
 	}
 	w.groups = append(w.groups, g)
@@ -190,12 +190,14 @@ func (w *writer) Close() error {
 	}
 	for _, x := range w.indexes {
 		pages := &w.groups[x.group].Columns[x.column]
-		index := parquet.AppendColumnIndex(nil, x.stats)
-		pages.ColumnIndex = parquet.Span{Start: w.at, Bytes: int64(len(index))}
-		if err := w.write(index); err != nil {
-			return err
+		if x.stats != nil {
+			index := parquet.AppendColumnIndex(nil, x.stats)
+			pages.ColumnIndex = parquet.Span{Start: w.at, Bytes: int64(len(index))}
+			if err := w.write(index); err != nil {
+				return err
+			}
 		}
-		index = parquet.AppendOffsetIndex(nil, x.places)
+		index := parquet.AppendOffsetIndex(nil, x.places)
 		pages.OffsetIndex = parquet.Span{Start: w.at, Bytes: int64(len(index))}
 		if err := w.write(index); err != nil {
 			return err

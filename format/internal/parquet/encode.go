@@ -171,6 +171,8 @@ func (e *encoder) chunk(c *ChunkPages, n *Node, path []string) {
 		if c.OffsetIndex.Bytes > 0 {
 			e.i64(4, c.OffsetIndex.Start)
 			e.i32(5, int32(c.OffsetIndex.Bytes))
+		}
+		if c.ColumnIndex.Bytes > 0 {
 			e.i64(6, c.ColumnIndex.Start)
 			e.i32(7, int32(c.ColumnIndex.Bytes))
 		}

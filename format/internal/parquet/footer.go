@@ -40,6 +40,7 @@ type Footer struct {
 	Columns   int // how many there are
 	Groups    []Group
 	CreatedBy string
+	Orders    []Order // by column; older files have none
 	// ArrowSchema says that the file carries an Arrow schema, which may know more of a column than its Parquet type does.
 	ArrowSchema bool
 }
@@ -78,13 +79,19 @@ type Statistics struct {
 
 // ReadFooter decodes a footer. want is called with the schema and returns the numbers of the columns that Group.Columns has. hold takes the
 // memory for what is decoded; the footer keeps parts of data.
-func ReadFooter(data []byte, size int64, want func(*Footer) ([]int, error), hold func(bytes int64) error) (*Footer, error) {
+func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(bytes int64) error) (*Footer, error) {
 	f, d := &Footer{}, &decoder{data: data, typ: thriftStruct}
 	var groups *decoder // the schema may come after them
+	take := func(bytes int64) error {
+		if err := hold(bytes); err != nil {
+			return &refusal{err}
+		}
+		return nil
+	}
 	d.structure(func(id int) bool {
 		switch id {
 		case 2:
-			f.Root, f.Columns = d.schema(hold)
+			f.Root, f.Columns = d.schema(take)
 		case 4:
 			copied := *d
 			groups = &copied
@@ -93,6 +100,8 @@ func ReadFooter(data []byte, size int64, want func(*Footer) ([]int, error), hold
 			d.list(func() { d.keyValue(f) })
 		case 6:
 			f.CreatedBy = string(d.binary())
+		case 7:
+			d.list(func() { f.Orders = append(f.Orders, d.order()) })
 		default:
 			return false
 		}
@@ -102,27 +111,45 @@ func ReadFooter(data []byte, size int64, want func(*Footer) ([]int, error), hold
 		d.fail(errors.New("it has no schema or no row groups"))
 	}
 	if d.err != nil {
-		return nil, fmt.Errorf("the footer is damaged: %w", d.err)
+		return nil, footerError("", d.err)
 	}
-	wanted, err := want(f)
-	if err != nil {
-		return nil, err
-	}
+	wanted := want(f)
 	r := &groupReader{decoder: groups, size: size, places: make(map[int][]int, len(wanted)), wanted: len(wanted), columns: f.Columns}
 	for place, column := range wanted {
 		r.places[column] = append(r.places[column], place)
 	}
 	groups.list(func() {
-		if err := hold(int64(unsafe.Sizeof(Group{})) + int64(len(wanted))*int64(unsafe.Sizeof(Chunk{}))); err != nil {
+		if err := take(int64(unsafe.Sizeof(Group{})) + int64(len(wanted))*int64(unsafe.Sizeof(Chunk{}))); err != nil {
 			groups.fail(err)
 			return
 		}
 		f.Groups = append(f.Groups, r.group())
 	})
 	if groups.err != nil {
-		return nil, fmt.Errorf("the footer is damaged: row group %d: %w", len(f.Groups), groups.err)
+		return nil, footerError(fmt.Sprintf("row group %d: ", len(f.Groups)), groups.err)
 	}
 	return f, nil
+}
+
+// refusal is why a footer can't be read although it may be sound.
+type refusal struct{ error }
+
+func footerError(place string, err error) error {
+	if r, ok := errors.AsType[*refusal](err); ok {
+		return r.error
+	}
+	return fmt.Errorf("the footer is damaged: %s%w", place, err)
+}
+
+// order reads the ColumnOrder union.
+func (d *decoder) order() (o Order) {
+	d.structure(func(id int) bool {
+		if id == int(TypeOrder) || id == int(TotalOrder) {
+			o = Order(id)
+		}
+		return false
+	})
+	return o
 }
 
 func (d *decoder) keyValue(f *Footer) {
@@ -201,9 +228,9 @@ func (r *groupReader) chunk() (c Chunk) {
 	switch {
 	case r.err != nil:
 	case elsewhere:
-		r.fail(errors.New("its data is in another file: read the files that have the data, not one that lists them"))
+		r.fail(&refusal{errors.New("the data is in another file: read the files that have the data, not one that lists them")})
 	case encrypted:
-		r.fail(errors.New("it has encrypted columns, which Fletch can't read: write the file without encryption"))
+		r.fail(&refusal{errors.New("the file has encrypted columns, which Fletch can't read: write it without encryption")})
 	case !known || c.Start > r.size || c.Bytes > r.size-c.Start:
 		r.fail(errors.New("a column lies outside of the file"))
 	}

@@ -14,12 +14,12 @@ func holdAll(int64) error { return nil }
 
 // readFooter reads whatever it can.
 func readFooter(data []byte) (*parquet.Footer, error) {
-	return parquet.ReadFooter(data, 1<<40, func(f *parquet.Footer) ([]int, error) {
+	return parquet.ReadFooter(data, 1<<40, func(f *parquet.Footer) []int {
 		var all []int
 		for i := range f.Columns {
 			all = append(all, i)
 		}
-		return all, nil
+		return all
 	}, holdAll)
 }
 
