@@ -3,11 +3,14 @@ package arrowio
 import (
 	"io"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
+	"fletch/format/internal/strict"
 	"fletch/format/sink"
 )
 
@@ -51,17 +54,27 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 // Write makes dir a directory of Arrow files, part-00000.arrow and so on.
 func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
-// WriteWith is Write with options: see package sink. The files can't be compressed.
+// WriteWith is Write with options: AsBytes, and those of package sink. The files can't be compressed.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	engine.To(in, sink.ApplyPacked(engine.Sink[T]{
-		Op:       "arrowio.Write",
-		Location: plan.Location{Path: dir, Suffix: ".arrow"},
-		Open: func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-			codec, err := batch.CodecOf[T]()
-			if err != nil {
-				return nil, err
-			}
-			return newWriter(sink.Columns(codec.Schema(), options...), w)
-		},
-	}, options...))
+	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
+	codec, err := batch.CodecOf[T]()
+	newOutput := func() (*strict.Output, error) {
+		if err != nil {
+			return nil, err
+		}
+		return strict.NewOutput(writeOp, dir, codec.Schema(), options, strict.UTF8)
+	}
+	if err == nil { // otherwise To says why T is not supported
+		_, out.Err = newOutput()
+	}
+	out.Open = func(t *engine.Task, to io.Writer) (engine.Writer, error) {
+		columns, err := newOutput()
+		if err != nil {
+			return nil, err
+		}
+		w, err := newWriter(columns.Schema, to)
+		w.check = func(rec arrow.Record) { columns.Check(rec, t.Warn) }
+		return w, err
+	}
+	engine.To(in, sink.ApplyPacked(out, options...))
 }

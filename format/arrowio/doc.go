@@ -7,19 +7,21 @@
 // used. Columns that T does not name are ignored. A record of a scalar type has the column "value", a KV has "key" and "value".
 //
 //	field of T           written as        also read from
-//	bool, string         bool, utf8        large and dictionary-encoded strings; decimals into a string
-//	integers             the same          smaller integers
-//	floats               the same          smaller floats, integers that are represented exactly
+//	bool, string         bool, utf8        large and dictionary-encoded strings, binary; decimals into a string
+//	numbers              the same          integers, floats and decimals of any type, if the value fits
 //	[]byte               binary            large and fixed-size binary, strings
 //	time.Time            timestamp[ns]     timestamps of every unit, dates; without a zone they are in UTC
 //	time.Duration        duration[ns]      durations of every unit, times of day
 //	slices               lists             large lists; maps, as slices of KV
 //	structs, arrays      structs, lists of a fixed size
-//	Optional             with nulls        columns without any value
+//	Optional             with nulls        the nulls of a column of any type
 //
-// A type whose values may not fit is an error that names the column. A null fails the job, unless its field is an Optional, a slice or a []byte, or
-// --max-failed-records quarantines the record. So does a decimal or a duration that is too large. A column that a file lacks may come from its
-// directory names, as in year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is an error.
+// The values decide whether a column fits, so the files of a directory may differ in its type. A value that its field can't hold exactly fails the
+// job, unless --max-failed-records quarantines the record. So does a null, unless its field is an Optional, a slice or a []byte. A column that a
+// file lacks may come from its directory names, as in year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is
+// an error. The columns of a file without rows do not matter.
+//
+// Other programs require that utf8 is valid UTF-8. Other strings are written with a warning. The option AsBytes writes them validly.
 //
 // # Files
 //

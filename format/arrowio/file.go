@@ -32,6 +32,7 @@ type file struct {
 	dirColumns *dirs.Columns     // nil if there are none
 	places     []int             // of the columns in the file, by field of stored: see foreign.Match
 	needed     map[int64]*column // the values of their dictionaries
+	mismatch   error             // why the columns do not fit the records, which matters only if the file has rows
 
 	index int   // of the next batch
 	at    int64 // where a stream's next message is
@@ -112,9 +113,7 @@ func (f *file) begin() error {
 		return notArrow(whatIs(head))
 	}
 	f.swapped = f.columns.swapped
-	if err := f.match(); err != nil {
-		return err
-	}
+	f.mismatch = f.match()
 	f.mem.keep()
 	if f.footer == nil {
 		return nil
@@ -234,15 +233,18 @@ func (f *file) findInStream() (*message, chosen, error) {
 
 // records returns the records of a batch with n rows.
 func (f *file) records(m *message, n int) (arrow.Record, []foreign.BadRow, error) {
+	if f.mismatch != nil {
+		return nil, nil, f.mismatch
+	}
 	columns, err := f.arrays(m, m.header, f.columns.columns, f.places)
 	if err != nil {
 		return nil, nil, err
 	}
-	rec, badRows, err := foreign.Record(columns, n, f.stored, &f.mem)
-	if err == nil && f.dirColumns != nil {
+	rec, badRows := foreign.Record(columns, n, f.stored, &f.mem)
+	if f.dirColumns != nil {
 		rec = f.dirColumns.Complete(rec)
 	}
-	return rec, badRows, err
+	return rec, badRows, nil
 }
 
 // explain says what is wrong with the file.

@@ -405,8 +405,8 @@ func TestErrors(t *testing.T) {
 		faulttest.Want(t, err, fault.User, words...)
 	}
 	read := func(content []byte) plan.FileRange { return storagetest.Put("in", content) }
-	_, _, err := readFiles[one[int32]](t, inputtest.Ample(), read(file))
-	check(err, "test://in: column V: it has the type int64, which can't be read as int32 without loss")
+	_, _, err := readFiles[one[bool]](t, inputtest.Ample(), read(file))
+	check(err, "test://in row 1: column V: it has the type int64, which can't be read as bool without loss")
 	_, _, err = readFiles[struct{ V int }](t, inputtest.Ample(), read(file))
 	check(err, "test://in row 3: column V: it has no value: make its field an Optional (--max-failed-records")
 	_, _, err = readFiles[struct{ X int }](t, inputtest.Ample(), read(file))

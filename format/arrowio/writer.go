@@ -9,16 +9,25 @@ import (
 
 	"fletch/fault"
 	"fletch/format/internal/foreign"
+	"fletch/format/internal/strict"
+	"fletch/format/sink"
 )
+
+const writeOp = "arrowio.Write"
+
+// AsBytes writes a column of strings as binary instead of utf8, which must be valid UTF-8. Read takes either into a string. A nested column is
+// named with dots, as in "user.name" or, for a slice of KV, "labels.key". The elements of a slice have its name.
+func AsBytes(column string) sink.Option { return strict.UTF8.Waive(writeOp, column) }
 
 // writer writes batches of one schema as a file.
 type writer struct {
 	schema *arrow.Schema // of the file
 	file   *ipc.FileWriter
+	check  func(arrow.Record) // warns of values that other programs refuse
 }
 
 func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
-	w := &writer{schema: foreign.ExportSchema(schema)}
+	w := &writer{schema: foreign.ExportSchema(schema), check: func(arrow.Record) {}}
 	var err error
 	w.file, err = ipc.NewFileWriter(&position{Writer: out}, ipc.WithSchema(w.schema))
 	return w, err
@@ -28,6 +37,7 @@ func (w *writer) Write(rec arrow.Record) error {
 	if rec.NumRows() == 0 { // the library fails on empty columns of strings
 		return nil
 	}
+	w.check(rec)
 	rec, err := foreign.Export(rec, w.schema)
 	if err != nil {
 		return fault.WithClass(fault.User, err)

@@ -44,7 +44,7 @@ func exportField(f arrow.Field) arrow.Field {
 	return f
 }
 
-// Export returns a record converted to the schema that ExportSchema returned for it.
+// Export returns a record converted to the schema that ExportSchema returned for it. The schema may have bytes for strings.
 func Export(rec arrow.Record, schema *arrow.Schema) (arrow.Record, error) {
 	columns := make([]arrow.Array, rec.NumCols())
 	for i, f := range rec.Schema().Fields() {
@@ -52,9 +52,21 @@ func Export(rec arrow.Record, schema *arrow.Schema) (arrow.Record, error) {
 		if err != nil {
 			return nil, err
 		}
-		columns[i] = array.MakeFromData(data)
+		columns[i] = array.MakeFromData(retyped(data, schema.Field(i).Type))
 	}
 	return array.NewRecord(schema, columns, rec.NumRows()), nil
+}
+
+// retyped returns data as a type with the same layout.
+func retyped(data arrow.ArrayData, t arrow.DataType) arrow.ArrayData {
+	if arrow.TypeEqual(data.DataType(), t) {
+		return data
+	}
+	var children []arrow.ArrayData
+	for i, child := range data.Children() {
+		children = append(children, retyped(child, t.(arrow.NestedType).Fields()[i].Type))
+	}
+	return array.NewData(t, data.Len(), data.Buffers(), children, data.NullN(), data.Offset())
 }
 
 func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
@@ -84,7 +96,7 @@ func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
 	case *array.Struct:
 		valid, nulls := bitmap(a.Len(), a.IsNull)
 		if jsontext.IsTime(f.Type.(*arrow.StructType)) {
-			times, err := timestamps(a, name)
+			times, err := timestamps(a, name, f.Nullable)
 			return array.NewData(t, a.Len(), []*memory.Buffer{valid, times}, nil, nulls, 0), err
 		}
 		var children []arrow.ArrayData
@@ -117,7 +129,7 @@ func bitmap(n int, isNull func(int) bool) (valid *memory.Buffer, nulls int) {
 }
 
 // timestamps returns times as nanoseconds.
-func timestamps(a *array.Struct, name string) (*memory.Buffer, error) {
+func timestamps(a *array.Struct, name string, optional bool) (*memory.Buffer, error) {
 	seconds, nanos := arrow.GetValues[int64](a.Field(0).Data(), 1), arrow.GetValues[int32](a.Field(1).Data(), 1)
 	values := make([]int64, a.Len())
 	for i := range values {
@@ -126,7 +138,11 @@ func timestamps(a *array.Struct, name string) (*memory.Buffer, error) {
 		}
 		t := time.Unix(seconds[i], int64(nanos[i])).UTC()
 		if values[i] = t.UnixNano(); !time.Unix(0, values[i]).Equal(t) {
-			return nil, &Error{name, fmt.Sprintf("%v is not between the years 1678 and 2262, which timestamps in nanoseconds can hold: if it means no value, make its field an Optional", t)}
+			advice := "make its field an Optional"
+			if optional {
+				advice = "leave the Optional without one"
+			}
+			return nil, &Error{name, fmt.Sprintf("%v is not between the years 1678 and 2262, which timestamps in nanoseconds can hold: if it means no value, %s", t, advice)}
 		}
 	}
 	return memory.NewBufferBytes(arrow.Int64Traits.CastToBytes(values)), nil

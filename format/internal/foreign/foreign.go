@@ -1,17 +1,16 @@
 // Package foreign converts between the Arrow columns of other programs and those of Fletch's records, which package
-// engine/batch defines. Conversions are lossless: a type that could lose data is an error. A damaged column causes an
-// error or a panic, never an invalid result.
+// engine/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
+// causes a panic, never an invalid result.
 //
 //	record            also read from
-//	integers          integers of any type whose values all fit
-//	floats            smaller floats, and integers that they represent exactly
-//	string            large and dictionary-encoded strings; decimals, as their digits
+//	numbers           integers, floats and decimals of any type
+//	string            large and dictionary-encoded strings, binary; decimals, as their digits
 //	[]byte            binary columns of any form, strings
 //	time.Time         timestamps of every unit, dates; written as timestamps in nanoseconds UTC
 //	time.Duration     durations of every unit, times of day
 //	slices            lists, large lists, and maps as slices of KV
 //	structs, arrays   structs; lists of the same fixed size
-//	Optional          null columns, and any of the above
+//	Optional          any of the above, and the nulls of a column of any type
 package foreign
 
 import (
@@ -48,21 +47,29 @@ const maxBadRows = 20_000
 // Match returns for each field of records the index of its column among those of a file. It is -1 if the file lacks the column and the field
 // may be null. But the file must have one of them, as otherwise the names are probably wrong.
 func Match(columns []string, records *arrow.Schema) ([]int, error) {
-	return match(columns, records.Fields(), "")
+	places, err := match(columns, records.Fields(), "")
+	if err != nil {
+		return nil, err
+	}
+	return places, nil
 }
 
-func match(columns []string, wanted []arrow.Field, prefix string) ([]int, error) {
+func match(columns []string, wanted []arrow.Field, prefix string) ([]int, *Error) {
 	out := make([]int, len(wanted))
-	var first error
+	var first *Error
 	found := false
 	for i, f := range wanted {
 		at, err := find(columns, f.Name, prefix)
-		if err != nil && (at != absentColumn || !f.Nullable) {
+		if err != nil && at != absentColumn {
+			return nil, err
+		}
+		if err != nil && !f.Nullable {
+			err.Why += ", or make the field an Optional if only some files have it"
 			return nil, err
 		}
 		out[i], first, found = at, cmp.Or(first, err), found || err == nil
 	}
-	if !found {
+	if !found && first != nil {
 		return nil, first
 	}
 	return out, nil
@@ -77,7 +84,7 @@ func Has(columns []string, name string) bool {
 const absentColumn = -1
 
 // find returns the index of a column. If no name matches exactly, one that differs only in case is used.
-func find(columns []string, name, prefix string) (int, error) {
+func find(columns []string, name, prefix string) (int, *Error) {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		found := absentColumn
 		for i, column := range columns {
@@ -93,26 +100,22 @@ func find(columns []string, name, prefix string) (int, error) {
 			return found, nil
 		}
 	}
-	return absentColumn, &Error{prefix + name, fmt.Sprintf("there is none; there are %.200s: name one of them in a tag such as `fletch:\"total\"`, or make the field an Optional if only some files have it",
+	return absentColumn, &Error{prefix + name, fmt.Sprintf("there is none; there are %.200s: name one of them in a tag such as `fletch:\"total\"`",
 		strings.Join(columns, ", "))}
 }
 
 // Record makes n records of columns, one for each field of a schema; nil stands for a column that the file lacks. It may share the memory of the
 // columns, which must never be changed or used again. What it needs itself comes from mem. Bad rows stay in the result with arbitrary values.
 // They are reported in order, once each.
-func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow, error) {
+func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow) {
 	c := &converter{mem: mem, row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))
 	for i, f := range schema.Fields() {
-		data, err := c.field(columns[i], n, f, f.Name, func(int) bool { return false })
-		if err != nil {
-			return nil, nil, err
-		}
-		arrays[i] = array.MakeFromData(data)
+		arrays[i] = array.MakeFromData(c.field(columns[i], n, f, f.Name, func(int) bool { return false }))
 	}
 	slices.SortStableFunc(c.badRows, func(a, b BadRow) int { return cmp.Compare(a.Row, b.Row) })
 	badRows := slices.CompactFunc(c.badRows, func(a, b BadRow) bool { return a.Row == b.Row })
-	return array.NewRecord(schema, arrays, int64(n)), badRows, nil
+	return array.NewRecord(schema, arrays, int64(n)), badRows
 }
 
 // converter converts the columns of one record.
@@ -132,31 +135,46 @@ func (c *converter) reportBad(column string, i int, why string) {
 }
 
 // field converts n elements of a column, which is nil if the file lacks it.
-func (c *converter) field(a arrow.Array, n int, f arrow.Field, name string, below func(int) bool) (arrow.ArrayData, error) {
+func (c *converter) field(a arrow.Array, n int, f arrow.Field, name string, below func(int) bool) arrow.ArrayData {
 	if a == nil {
 		a = array.NewNull(n)
 	}
 	return c.column(a, f, name, below)
 }
 
-// column converts a column to the type of a field.
-func (c *converter) column(a arrow.Array, f arrow.Field, name string, below func(int) bool) (arrow.ArrayData, error) {
+// column converts a column to the type of a field. The values decide whether a column of another type fits: programs that infer types give a
+// column without values an arbitrary one.
+func (c *converter) column(a arrow.Array, f arrow.Field, name string, below func(int) bool) arrow.ArrayData {
 	if e, ok := a.(array.ExtensionArray); ok {
 		a = e.Storage()
 	}
 	if inner, ok := jsontext.Boxed(f); ok {
-		data, err := c.column(a, inner, name, below)
-		if err != nil {
-			return nil, err
-		}
-		return array.NewData(f.Type, a.Len(), []*memory.Buffer{data.Buffers()[0]}, []arrow.ArrayData{data}, data.NullN(), 0), nil
+		data := c.column(a, inner, name, below)
+		return array.NewData(f.Type, a.Len(), []*memory.Buffer{data.Buffers()[0]}, []arrow.ArrayData{data}, data.NullN(), 0)
 	}
 	valid, absent, nulls := c.validity(a, f, name, below)
-	buffers, children, err := c.values(a, f.Type, name, absent)
-	if err != nil {
-		return nil, err
+	buffers, children, unfit := c.values(a, f.Type, name, absent)
+	if unfit != nil {
+		for i := range a.Len() {
+			if !absent(i) {
+				c.reportBad(unfit.Column, i, unfit.Why)
+			}
+		}
+		b := array.NewBuilder(c.mem, f.Type)
+		defer b.Release()
+		b.AppendEmptyValues(a.Len())
+		empty := b.NewArray().Data()
+		buffers, children = empty.Buffers()[1:], empty.Children()
 	}
-	return array.NewData(f.Type, a.Len(), append([]*memory.Buffer{valid}, buffers...), children, nulls, 0), nil
+	return array.NewData(f.Type, a.Len(), append([]*memory.Buffer{valid}, buffers...), children, nulls, 0)
+}
+
+// noValue says why a null in a column is bad.
+func noValue(name string) string {
+	if strings.HasSuffix(name, "[]") {
+		return "it has no value: make the elements of the list an Optional"
+	}
+	return "it has no value: make its field an Optional"
 }
 
 // validity returns the bitmap of a column, or nil if all rows have a value, and which rows have none.
@@ -177,7 +195,7 @@ func (c *converter) validity(a arrow.Array, f arrow.Field, name string, below fu
 			bitutil.SetBit(bits, i)
 			continue
 		case !f.Nullable && !below(i):
-			c.reportBad(name, i, "it has no value: make its field an Optional")
+			c.reportBad(name, i, noValue(name))
 		}
 		nulls++
 	}

@@ -29,10 +29,7 @@ func column(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 func converted(t *testing.T, a arrow.Array, to arrow.DataType, optional bool) string {
 	t.Helper()
 	schema := arrow.NewSchema([]arrow.Field{{Name: "v", Type: to, Nullable: optional}}, nil)
-	rec, badRows, err := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
-	if err != nil {
-		return err.Error()
-	}
+	rec, badRows := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
 	var out strings.Builder
 	for _, f := range badRows {
 		fmt.Fprintf(&out, "%d %v; ", f.Row, &f.Error)
@@ -60,10 +57,10 @@ func TestRecord(t *testing.T) {
 	}{
 		{arrow.PrimitiveTypes.Uint32, `[1,null,4294967295]`, arrow.PrimitiveTypes.Int64, true, `[1,null,4294967295]`},
 		{arrow.PrimitiveTypes.Uint32, `[1,null,2,null]`, arrow.PrimitiveTypes.Int64, false, `1 column v: it has no value: make its field an Optional; 3 column v: it has no value: make its field an Optional; `},
-		{arrow.PrimitiveTypes.Int64, `[1]`, arrow.PrimitiveTypes.Int32, false, "column v: it has the type int64, which can't be read as int32 without loss: make its field an int64"},
-		{arrow.PrimitiveTypes.Int64, `[1]`, arrow.PrimitiveTypes.Uint64, false, "column v: it has the type int64, which can't be read as uint64 without loss: make its field an int64"},
+		{arrow.PrimitiveTypes.Int64, `[1,2147483648]`, arrow.PrimitiveTypes.Int32, false, "1 column v: it has the value 2147483648, which can't be read as int32 without loss: make its field an int64; "},
+		{arrow.PrimitiveTypes.Int64, `[1]`, arrow.PrimitiveTypes.Uint64, false, "[1]"},
 		{tenths, `["1.5",null]`, cents, true, `["1.5",null]`},
-		{cents, `["1.50"]`, tenths, false, "column v: it has the type decimal(38, 2), which can't be read as decimal(38, 1) without loss: make its field an engine.Decimal with 2 places or more, or a string"},
+		{cents, `["1.50","1.25"]`, tenths, false, "1 column v: it has the value 1.25, which can't be read as decimal(38, 1) without loss: make its field an engine.Decimal with 2 places or more, or a string; "},
 		{arrow.FixedWidthTypes.Duration_s, `["1s"]`, arrow.FixedWidthTypes.Duration_ns, false, `["1000000000ns"]`},
 		// In a list, the row of the record counts. Only its first error is reported.
 		{arrow.ListOf(pairs), `[[],[{"a":1}],[{"a":2},{"a":null},{"a":null}],null]`, arrow.ListOf(wanted), true, `2 column v[].A: it has no value: make its field an Optional; `},
@@ -82,8 +79,9 @@ func TestRecord(t *testing.T) {
 	}
 }
 
-// TestFits reads a column of each type as a type that can't hold it, and sees that the error names one that does.
+// TestFits sees that a null of each type fits another one, and that errors about values name a type that holds them.
 func TestFits(t *testing.T) {
+	cents := &arrow.Decimal128Type{Precision: 38, Scale: 2}
 	for typ, want := range map[arrow.DataType]string{
 		arrow.FixedWidthTypes.Boolean:                                           "a bool",
 		arrow.PrimitiveTypes.Uint8:                                              "a uint8",
@@ -99,13 +97,15 @@ func TestFits(t *testing.T) {
 		arrow.StructOf(arrow.Field{Name: "a", Type: arrow.PrimitiveTypes.Int8}): "a struct",
 		&arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String}: "a string",
 	} {
-		a := array.MakeArrayOfNull(memory.DefaultAllocator, typ, 1)
-		if got := converted(t, a, arrow.PrimitiveTypes.Int8, true); !strings.HasSuffix(got, "without loss: make its field "+want) {
+		if got := converted(t, array.MakeArrayOfNull(memory.DefaultAllocator, typ, 1), cents, true); got != "[null]" {
+			t.Errorf("a null of the type %s is %s", typ, got)
+		}
+		if got := typeHint(typ); got != "make its field "+want {
 			t.Errorf("%s: %s", typ, got)
 		}
 	}
-	months := array.MakeArrayOfNull(memory.DefaultAllocator, arrow.FixedWidthTypes.MonthInterval, 1)
-	if got := converted(t, months, arrow.BinaryTypes.String, true); !strings.HasSuffix(got, "write the file with another one") {
+	months := column(t, arrow.FixedWidthTypes.MonthInterval, `[{"months":1}]`)
+	if got := converted(t, months, arrow.BinaryTypes.String, true); !strings.HasSuffix(got, "write the file with another one; ") {
 		t.Error(got)
 	}
 }
@@ -159,9 +159,9 @@ func TestExport(t *testing.T) {
 	if got := out.Schema().Field(1).Type; !arrow.TypeEqual(got, arrow.FixedWidthTypes.Timestamp_ns) {
 		t.Errorf("an Optional of an Optional is written as %s", got)
 	}
-	in, badRows, err := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
-	if err != nil || len(badRows) > 0 {
-		t.Fatal(badRows, err)
+	in, badRows := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
+	if len(badRows) > 0 {
+		t.Fatal(badRows)
 	}
 	d := codec.NewDecoder()
 	if err := d.Reset(in); err != nil {

@@ -3,13 +3,11 @@ package foreign
 import (
 	"fmt"
 	"math"
-	"math/big"
 	"sort"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
@@ -17,7 +15,7 @@ import (
 var perSecond = map[arrow.TimeUnit]int64{arrow.Second: 1, arrow.Millisecond: 1e3, arrow.Microsecond: 1e6, arrow.Nanosecond: 1e9}
 
 // times converts times to seconds and nanoseconds. A time without a zone is in UTC.
-func (c *converter) times(a arrow.Array, t *arrow.StructType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, error) {
+func (c *converter) times(a arrow.Array, t *arrow.StructType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
 	unit := int64(1) // how many are in a second
 	get := decoded(a, func(a arrow.Array) func(int) int64 {
 		switch a := a.(type) {
@@ -58,7 +56,7 @@ func (c *converter) times(a arrow.Array, t *arrow.StructType, name string, absen
 }
 
 // durations converts durations and times of day to nanoseconds.
-func (c *converter) durations(a arrow.Array, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, error) {
+func (c *converter) durations(a arrow.Array, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
 	unit := arrow.Nanosecond
 	get := decoded(a, func(a arrow.Array) func(int) int64 {
 		switch a := a.(type) {
@@ -91,51 +89,8 @@ func (c *converter) durations(a arrow.Array, name string, absent func(int) bool)
 	return []*memory.Buffer{buffer}, nil, nil
 }
 
-// decimals converts decimals with the same number of decimal places, or fewer.
-func (c *converter) decimals(a arrow.Array, t *arrow.Decimal128Type, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, error) {
-	scale := int32(0)
-	get := decoded(a, func(a arrow.Array) func(int) decimal128.Num {
-		switch a := a.(type) {
-		case *array.Decimal128:
-			scale = a.DataType().(*arrow.Decimal128Type).Scale
-			return a.Value
-		case *array.Decimal256:
-			scale = a.DataType().(*arrow.Decimal256Type).Scale
-			return func(i int) decimal128.Num {
-				if v := a.Value(i).BigInt(); v.BitLen() <= 127 {
-					return decimal128.FromBigInt(v)
-				}
-				return decimal128.New(math.MaxInt64, math.MaxUint64) // which has too many digits as well
-			}
-		}
-		return nil
-	})
-	if get == nil || scale > t.Scale || scale < 0 {
-		return nil, nil, typeError(a, t, name)
-	}
-	factor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(t.Scale-scale)), nil)
-	values, buffer := makeBuffer[decimal128.Num](c, a.Len())
-	for i := range values {
-		if absent(i) {
-			continue
-		}
-		if values[i] = get(i); scale < t.Scale {
-			v := values[i].BigInt()
-			if v.Mul(v, factor); v.BitLen() > 127 {
-				c.reportBad(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
-				continue
-			}
-			values[i] = decimal128.FromBigInt(v)
-		}
-		if !values[i].FitsInPrecision(t.Precision) {
-			c.reportBad(name, i, fmt.Sprintf("%s has too many digits for %s", a.ValueStr(i), t))
-		}
-	}
-	return []*memory.Buffer{buffer}, nil, nil
-}
-
 // lists converts lists of any length, or of a fixed one. Maps are lists of structs with a key and a value.
-func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, error) {
+func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
 	from, ok := a.(array.ListLike)
 	fixed, isFixed := t.(*arrow.FixedSizeListType)
 	if b, ok := a.(*array.FixedSizeBinary); ok && isFixed && fixed.Elem().ID() == arrow.UINT8 && b.DataType().(*arrow.FixedSizeBinaryType).ByteWidth == int(fixed.Len()) {
@@ -152,23 +107,28 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 		_, last = from.ValueOffsets(a.Len() - 1)
 	}
 	elements := array.NewSlice(from.ListValues(), first, last)
+	listOf := func(i int) int {
+		return sort.Search(a.Len()-1, func(list int) bool {
+			_, end := from.ValueOffsets(list)
+			return end-first > int64(i)
+		})
+	}
+	if wasFixed {
+		listOf = func(i int) int { return i / int(size.Len()) }
+	}
 	below := func(int) bool { return false }
-	row := c.row
-	defer func() { c.row = row }()
-	if isFixed { // an absent list has elements, too
-		below = func(i int) bool { return absent(i / int(fixed.Len())) }
-		c.row = func(i int) int { return row(i / int(fixed.Len())) }
-	} else {
-		c.row = func(i int) int {
-			return row(sort.Search(a.Len()-1, func(list int) bool {
-				_, end := from.ValueOffsets(list)
-				return end-first > int64(i)
-			}))
+	for list := range a.Len() { // an absent list may have elements, too
+		if start, end := from.ValueOffsets(list); end > start && absent(list) {
+			below = func(i int) bool { return absent(listOf(i)) }
+			break
 		}
 	}
-	child, err := c.column(elements, t.ElemField(), name+"[]", below)
-	if err != nil || isFixed {
-		return nil, []arrow.ArrayData{child}, err
+	row := c.row
+	defer func() { c.row = row }()
+	c.row = func(i int) int { return row(listOf(i)) }
+	child := c.column(elements, t.ElemField(), name+"[]", below)
+	if isFixed {
+		return nil, []arrow.ArrayData{child}, nil
 	}
 	if last-first > math.MaxInt32 {
 		panic("foreign: the lists of a batch have more than 2^31 elements")
@@ -185,7 +145,7 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 }
 
 // members converts the members of a struct that fields name.
-func (c *converter) members(s *array.Struct, fields []arrow.Field, prefix string, absent func(int) bool) ([]arrow.ArrayData, error) {
+func (c *converter) members(s *array.Struct, fields []arrow.Field, prefix string, absent func(int) bool) ([]arrow.ArrayData, *Error) {
 	have := s.DataType().(*arrow.StructType).Fields()
 	names := make([]string, len(have))
 	for i, f := range have {
@@ -201,9 +161,7 @@ func (c *converter) members(s *array.Struct, fields []arrow.Field, prefix string
 		if places[i] != absentColumn {
 			member = s.Field(places[i]) // only the struct's rows
 		}
-		if out[i], err = c.field(member, s.Len(), f, prefix+f.Name, absent); err != nil {
-			return nil, err
-		}
+		out[i] = c.field(member, s.Len(), f, prefix+f.Name, absent)
 	}
 	return out, nil
 }
