@@ -2,6 +2,7 @@ package object_test
 
 import (
 	"context"
+	"hash/crc32"
 	"slices"
 	"strings"
 	"testing"
@@ -20,13 +21,20 @@ type unordered struct{ *objecttest.Memory }
 func (*unordered) Limits() object.Limits { return object.Limits{Unordered: true} }
 
 func (u *unordered) List(ctx context.Context, prefix string, _ object.Cursor) (all object.Page, err error) {
-	for from := (object.Cursor{}); ; {
-		page, err := u.Memory.List(ctx, prefix, from)
-		all.Objects = append(all.Objects, page.Objects...)
-		if from.Token = page.Next; err != nil || page.Next == "" {
-			return all, err
+	for half := range uint32(2) { // each half of the keys is seen at another time
+		for from := (object.Cursor{}); ; {
+			page, err := u.Memory.List(ctx, prefix, from)
+			if err != nil {
+				return all, err
+			}
+			all.Objects = append(all.Objects, slices.DeleteFunc(page.Objects, func(o object.Object) bool { return crc32.ChecksumIEEE([]byte(o.Key))%2 != half })...)
+			if from.Token = page.Next; page.Next == "" {
+				break
+			}
 		}
 	}
+	slices.SortFunc(all.Objects, func(a, b object.Object) int { return strings.Compare(a.Key, b.Key) })
+	return all, nil
 }
 
 // TestUnorderedMissesAllParts lists an output while it is replaced, and sees neither the old parts nor the new ones.

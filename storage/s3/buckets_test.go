@@ -75,12 +75,15 @@ func directoryRule(r *http.Request, _ []byte) *storeError {
 	return nil
 }
 
+var runs atomic.Int32
+
 func TestDirectoryBucketOutputs(t *testing.T) {
-	t.Setenv("AWS_ENDPOINT_URL", serveMock(t, directoryBucket, directoryRule))
+	bucket := fmt.Sprint("outputs", runs.Add(1), directoryBucket) // the process keeps its client for a bucket, and so its endpoint
+	t.Setenv("AWS_ENDPOINT_URL", serveMock(t, bucket, directoryRule))
 	places := 0
 	storagetest.Test(t, func(*testing.T) string {
 		places++
-		return fmt.Sprintf("s3://%s/place %d/out", directoryBucket, places)
+		return fmt.Sprintf("s3://%s/place %d/out", bucket, places)
 	})
 }
 
@@ -113,6 +116,11 @@ func TestDirectoryBucketListings(t *testing.T) {
 					found[bucket] = append(found[bucket], pattern+": "+strings.TrimPrefix(f.Path, "s3://"+bucket))
 				}
 			}
+		}
+		page, err := c.List(t.Context(), "logs", object.Cursor{After: "logs-old/2.csv"})
+		byKey := func(a, b object.Object) int { return strings.Compare(a.Key, b.Key) }
+		if err != nil || page.Objects[0].Key != "logs-old/3.csv" || !slices.IsSortedFunc(page.Objects, byKey) {
+			t.Errorf("%s lists %v, %v", bucket, page, err)
 		}
 		for _, key := range []string{"up/a1", "up/a2", "up/a3", "up/a4", "up/b1", "up/b2", "up/b3"} {
 			_, err := c.Begin(t.Context(), key)
