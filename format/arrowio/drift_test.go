@@ -174,7 +174,7 @@ func TestAdviceForOptional(t *testing.T) {
 func TestWhereOfOtherTypes(t *testing.T) {
 	d := &directory{T: t, path: t.TempDir(), parquet: true}
 	add[int8](d, 1, 20)
-	add(d, 0.5, 30, 1e30)
+	add(d, -1.5, 0.5, 30, 1e30)
 	add(d, decimals(d, "0.25 40")...)
 	add(d, engine.Optional[string]{})
 	type number = row[engine.Optional[int64]]
