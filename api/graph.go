@@ -37,7 +37,7 @@ func nodeOf(n *plan.Node) *Node {
 		Type: n.Type, Given: n.Given,
 	}
 	if s := n.Source; s != nil {
-		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline}
+		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles}
 		for _, pattern := range s.Patterns {
 			m.Source.Patterns = append(m.Source.Patterns, []byte(pattern))
 		}
@@ -84,7 +84,7 @@ func (c *checker) node(m *Node) plan.Node {
 		if s.GetCut() > uint32(plan.CutNever) {
 			c.fail("the files of operator %d are to be cut in the unknown way %d", m.GetId(), s.GetCut())
 		}
-		n.Source.Cut, n.Source.Multiline = plan.Cut(s.GetCut()), s.GetMultiline()
+		n.Source.Cut, n.Source.Multiline, n.Source.TablesAsFiles = plan.Cut(s.GetCut()), s.GetMultiline(), s.GetTablesAsFiles()
 		for _, text := range s.GetWhere() {
 			condition, err := where.Decode(text)
 			c.keep(err)

@@ -256,6 +256,7 @@ type Input struct {
 	Cut           uint32                 `protobuf:"varint,5,opt,name=cut,proto3" json:"cut,omitempty"`    // plan.Cut
 	Where         [][]byte               `protobuf:"bytes,6,rep,name=where,proto3" json:"where,omitempty"` // each a where.Condition as JSON
 	Multiline     bool                   `protobuf:"varint,7,opt,name=multiline,proto3" json:"multiline,omitempty"`
+	TablesAsFiles bool                   `protobuf:"varint,8,opt,name=tables_as_files,json=tablesAsFiles,proto3" json:"tables_as_files,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -335,6 +336,13 @@ func (x *Input) GetWhere() [][]byte {
 func (x *Input) GetMultiline() bool {
 	if x != nil {
 		return x.Multiline
+	}
+	return false
+}
+
+func (x *Input) GetTablesAsFiles() bool {
+	if x != nil {
+		return x.TablesAsFiles
 	}
 	return false
 }
@@ -1639,7 +1647,7 @@ const file_graph_proto_rawDesc = "" +
 	" \x03(\x05R\x05sides\x12\x16\n" +
 	"\x06lookup\x18\v \x03(\x05R\x06lookup\x12\x14\n" +
 	"\x05order\x18\f \x01(\rR\x05order\x12\x14\n" +
-	"\x05given\x18\r \x03(\x06R\x05given\"\xc6\x01\n" +
+	"\x05given\x18\r \x03(\x06R\x05given\"\xee\x01\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -1648,7 +1656,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x05found\x18\x04 \x01(\v2\x10.fletch.v1.FoundR\x05found\x12\x10\n" +
 	"\x03cut\x18\x05 \x01(\rR\x03cut\x12\x14\n" +
 	"\x05where\x18\x06 \x03(\fR\x05where\x12\x1c\n" +
-	"\tmultiline\x18\a \x01(\bR\tmultiline\"h\n" +
+	"\tmultiline\x18\a \x01(\bR\tmultiline\x12&\n" +
+	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\"h\n" +
 	"\x05Found\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +

@@ -101,7 +101,7 @@ func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, 
 // checker returns the one for a file system or store.
 func (t *tables) checker(key string, tree table.Tree) *table.Checker {
 	if t.checkers[key] == nil {
-		t.checkers[key] = &table.Checker{Tree: tree}
+		t.checkers[key] = &table.Checker{Tree: tree, Trusting: t.in.TablesAsFiles}
 	}
 	return t.checkers[key]
 }

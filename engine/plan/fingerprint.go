@@ -23,14 +23,15 @@ func (g *Graph) Fingerprint() string {
 	return hex.EncodeToString(sum[:])
 }
 
-// bare returns the node without its paths and the Input fields Found, Cut, Multiline and Where. The number of paths stays. Older masters
-// don't know the last ones.
+// bare returns the node without its paths and the Input fields Found, Cut, Multiline, Where and TablesAsFiles. The number of paths stays.
+// Older masters don't know the last ones.
 func (n *Node) bare() Node {
 	b := *n
 	b.Site, b.Given = "", nil
 	if b.Source != nil {
 		in := *b.Source
 		in.Patterns, in.Found, in.Cut, in.Multiline, in.Where = make([]string, len(in.Patterns)), nil, CutText, false, nil
+		in.TablesAsFiles = false
 		b.Source = &in
 	}
 	if b.Sink != nil {

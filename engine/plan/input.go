@@ -15,6 +15,8 @@ type Input struct {
 	Multiline bool `json:"multiline,omitempty"`
 	// Where are conditions on columns. Directories whose names exclude all records are not listed. The reader checks the others.
 	Where []where.Condition `json:"where,omitempty"`
+	// TablesAsFiles reads the files of a table, such as one of Delta Lake, without a proof that they hold its current rows.
+	TablesAsFiles bool `json:"tables_as_files,omitempty"`
 	// Found is what the patterns matched when the job was submitted. It is nil before.
 	Found *Found `json:"found,omitempty"`
 }

@@ -31,7 +31,7 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from := input.Of(o.Patterns, plan.CutBlocks)
-	from.Where = o.Directories
+	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
 	return engine.From(job, engine.Source[T]{
 		Op:    "arrowio.Read",
 		Input: from,
@@ -41,7 +41,7 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 			if err != nil {
 				return nil, err
 			}
-			if split.Files, err = dirs.Choose(split.Files, o.Directories); err != nil {
+			if split.Files, err = dirs.Choose(split.Files, o.Directories, codec.Schema()); err != nil {
 				return nil, err
 			}
 			return newReader(codec.Schema(), split, &settings{

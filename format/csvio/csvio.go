@@ -19,6 +19,7 @@ import (
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
 	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
+	source.Input.TablesAsFiles = o.TablesAsFiles
 	var l *layout
 	codec, err := batch.CodecOf[T]()
 	if err == nil { // else From says why T is not supported
@@ -29,7 +30,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.Directories)
+		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
 		if err != nil {
 			return nil, err
 		}

@@ -34,7 +34,7 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from := input.Of(o.Patterns, plan.CutText)
-	from.Where = o.Directories
+	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
 	codec, err := batch.CodecOf[T]() // From says what is wrong with T
 	from.Multiline = err == nil && mayBeMultiline(codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()))
 	if len(o.path) > 0 {
@@ -48,7 +48,7 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 			if err != nil {
 				return nil, err
 			}
-			files, err := dirs.Choose(split.Files, o.Directories)
+			files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
 			if err != nil {
 				return nil, err
 			}

@@ -20,12 +20,11 @@ type filter struct {
 }
 
 // filters adds the columns of the conditions. A column that the file lacks may be in the names of its directories.
-func (t *table) filters(root *parquet.Node, path string, conditions []where.Condition) (out []*filter, err error) {
+func (t *table) filters(root *parquet.Node, path string, records *arrow.Schema, conditions []where.Condition) (out []*filter, err error) {
 	for _, c := range conditions {
 		node := childOf(root, c.Column)
 		if node == nil && dirs.Has(path, c.Column) {
-			_, match := where.Below([]where.Condition{c}, path)
-			t.noMatch = t.noMatch || !match
+			t.noMatch = t.noMatch || !dirs.Matches(path, c, records)
 			continue
 		}
 		if node == nil && t.partial {

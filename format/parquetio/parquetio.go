@@ -20,6 +20,7 @@ import (
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
 	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
+	source.Input.TablesAsFiles = o.TablesAsFiles
 	codec, err := batch.CodecOf[T]()
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
@@ -28,7 +29,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.Directories)
+		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
 		if err != nil {
 			return nil, err
 		}

@@ -168,7 +168,7 @@ func (r *reader) match(f *parquet.Footer, path string) (err error) {
 	if r.table, err = match(r.schema, f, r.options.partial); err != nil {
 		return err
 	}
-	r.filters, err = r.table.filters(f.Root, path, r.options.conditions)
+	r.filters, err = r.table.filters(f.Root, path, r.records, r.options.conditions)
 	return err
 }
 

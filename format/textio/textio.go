@@ -14,19 +14,41 @@ import (
 // or a glob, in which ** matches any directories. Lines come in the order of the files' names. A line longer than
 // --max-line fails the job.
 func Read(job *engine.Job, patterns ...string) engine.Dataset[string] {
-	return source[string](job, "textio.Read", patterns, func(r *reader) engine.Reader { return r })
+	return read(job, patterns, nil)
+}
+
+// ReadWith is Read with options.
+func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[string] {
+	return read(job, []string{pattern}, set)
+}
+
+func read(job *engine.Job, patterns []string, set []Option) engine.Dataset[string] {
+	return source[string](job, "textio.Read", patterns, set, func(r *reader) engine.Reader { return r })
 }
 
 // ReadLines is like Read, but also returns the file and offset of each line.
 func ReadLines(job *engine.Job, patterns ...string) engine.Dataset[Line] {
-	return source[Line](job, "textio.ReadLines", patterns, func(r *reader) engine.Reader { return &lineReader{reader: r} })
+	return readLines(job, patterns, nil)
+}
+
+// ReadLinesWith is ReadLines with options.
+func ReadLinesWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[Line] {
+	return readLines(job, []string{pattern}, set)
+}
+
+func readLines(job *engine.Job, patterns []string, set []Option) engine.Dataset[Line] {
+	return source[Line](job, "textio.ReadLines", patterns, set, func(r *reader) engine.Reader { return &lineReader{reader: r} })
 }
 
 // source adds a source of lines. as turns the reader into one of records of type T.
-func source[T any](job *engine.Job, op string, patterns []string, as func(*reader) engine.Reader) engine.Dataset[T] {
+func source[T any](job *engine.Job, op string, patterns []string, set []Option, as func(*reader) engine.Reader) engine.Dataset[T] {
+	o := options{input.Of(patterns, plan.CutText)}
+	for _, option := range set {
+		option(&o)
+	}
 	return engine.From(job, engine.Source[T]{
 		Op:    op,
-		Input: input.Of(patterns, plan.CutText),
+		Input: o.Input,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			return as(newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))), nil
 		},

@@ -3,6 +3,10 @@ package dirs
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
@@ -11,8 +15,8 @@ import (
 
 // Choose returns the files whose directories match the conditions of a format's option InDirectories. The listing has already excluded the
 // others, unless it came from a master that does not support conditions. It is an error if the directories of a file do not decide a
-// condition.
-func Choose(files []plan.FileRange, conditions []where.Condition) ([]plan.FileRange, error) {
+// condition. schema is that of the records.
+func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.Schema) ([]plan.FileRange, error) {
 	if len(conditions) == 0 {
 		return files, nil
 	}
@@ -22,18 +26,40 @@ func Choose(files []plan.FileRange, conditions []where.Condition) ([]plan.FileRa
 		case !match:
 		case len(open) > 0:
 			return nil, fault.WithClass(fault.User, fmt.Errorf("%s is below no directory that names the column %s, on which InDirectories has a condition", f.Path, open[0].Column))
-		default:
+		case !slices.ContainsFunc(conditions, func(c where.Condition) bool { return !Matches(f.Path, c, schema) }):
 			chosen = append(chosen, f)
 		}
 	}
 	return chosen, nil
 }
 
+// Matches reports whether the value that the directories of a file give a column satisfies a condition. Unlike a listing, it knows whether
+// NULL is a word or a null: that depends on the column's field, or on the condition's values if the records have no such field.
+func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
+	if _, ok := where.Below([]where.Condition{c}, path); !ok {
+		return false
+	}
+	value, ok := valueOf(path, c.Column)
+	if !ok || !where.MayBeNull(value) {
+		return true
+	}
+	text := slices.ContainsFunc(c.Values, func(v where.Value) bool { return v.Kind == where.Text })
+	if i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) }); i >= 0 {
+		text = isText(schema.Field(i))
+	}
+	if text {
+		return c.MatchText(value)
+	}
+	return c.Match(where.Value{})
+}
+
 // Selection is the part of a format's options that says which files to read.
 type Selection struct {
 	Patterns    []string
 	Directories []where.Condition
-	Err         error // from invalid options
+	// TablesAsFiles is that of plan.Input.
+	TablesAsFiles bool
+	Err           error // from invalid options
 }
 
 // InDirectories adds a condition on directories.

@@ -120,6 +120,16 @@ func TestRefusedRequests(t *testing.T) {
 	faulttest.Want(t, err, fault.Retryable, "no connection")
 }
 
+// TestTablesAsFiles reads outdated files, but still no metadata.
+func TestTablesAsFiles(t *testing.T) {
+	tables := updated.below("delta/").with(icebergTable(metadata(1)).below("iceberg/"))
+	store, _ := tables.inStore(t)
+	for _, pattern := range []string{tables.onDisk(t), store + account} {
+		n, err := find(t, "", plan.Input{Patterns: []string{pattern}, TablesAsFiles: true})
+		reads(3+2).check(t, "", n, err)
+	}
+}
+
 // TestLargeLog refuses a log by its size, before it reads it.
 func TestLargeLog(t *testing.T) {
 	root := appended.onDisk(t)
