@@ -27,7 +27,7 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	job := engine.NewJob("faulty")
 	lines := textio.Read(job, *input)
-	copies := engine.Process(lines, func(_ *engine.Task, line string, emit func(string)) error {
+	copies := engine.Process(lines, func(task *engine.Task, line string, emit func(string)) error {
 		emit(line)
 		if !strings.Contains(line, "here") {
 			return nil
@@ -36,6 +36,10 @@ func Job(args []string) (*engine.Job, error) {
 			if err := os.WriteFile(*started, fmt.Appendln(nil, os.Getpid()), 0o666); err != nil {
 				return err
 			}
+		}
+		if *do == "warn" {
+			task.Warn("I do not like \x1b[2Jthis line")
+			return nil
 		}
 		return act(*do, line, emit)
 	})
