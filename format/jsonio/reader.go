@@ -23,6 +23,8 @@ const (
 	batchBytes = 4 << 20
 	// sequelBytes is how far a reader looks beyond the longest record to find its end.
 	sequelBytes = 4 << 10
+	// usualLineBytes is the length up to which a line is expected to be one record.
+	usualLineBytes = 4 << 20
 )
 
 // settings are what a reader needs from its task and its options.
@@ -147,8 +149,8 @@ func (r *reader) fill() (err error) {
 
 // read adds the record at the current offset to the batch, or quarantines it.
 func (r *reader) read() error {
-	if r.partial() && r.end-r.at < r.previous { // it is probably incomplete
-		if err := r.extend(r.previous + r.previous/8); err != nil {
+	if r.partial() {
+		if err := r.complete(); err != nil {
 			return err
 		}
 	}
@@ -185,6 +187,18 @@ func (r *reader) read() error {
 			return r.withAdvice(err)
 		}
 	}
+}
+
+// complete extends the window if the record at the current offset is probably not all in it, which saves parsing it in vain.
+// One that begins its line usually ends with it. Others are usually as long as the last one.
+func (r *reader) complete() error {
+	if r.fresh && len(r.around) == 0 {
+		return r.extendLine(min(max(usualLineBytes, 4*r.previous), r.blocks.MaxLine))
+	}
+	if len(r.rest()) < r.previous {
+		return r.extend(r.previous + r.previous/8)
+	}
+	return nil
 }
 
 // checkSequel fails unless a value that was read up to an offset is a whole record.

@@ -159,8 +159,8 @@ func (w *window) skipValue() error {
 // must not end at the window's end.
 func (w *window) extend(want int) error {
 	rest := w.rest()
-	room := 2 * w.blocks.Chunk // for the piece that exceeds want
-	w.shrink(want + room)
+	room := w.room()
+	w.shrink(max(want, len(rest)) + room)
 	if w.joinedHold.Grow(want+room) > 0 {
 		want = len(rest) + len(rest)/8
 	}
@@ -182,6 +182,26 @@ func (w *window) extend(want int) error {
 	}
 	return nil
 }
+
+// extendLine extends the window to the end of the current line, but not beyond most bytes, and only with memory that is free.
+func (w *window) extendLine(most int) error {
+	for searched := 0; w.partial() && len(w.rest()) < most && bytes.IndexByte(w.rest()[searched:], '\n') < 0; {
+		searched = len(w.rest())
+		if size := searched + w.room(); size > cap(w.joined) {
+			if w.joinedHold.Grow(2*size) > 0 {
+				return nil
+			}
+			w.joined = input.Unzeroed(2 * size)[:0]
+		}
+		if err := w.extend(0); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// room is enough for a piece.
+func (w *window) room() int { return 2 * w.blocks.Chunk }
 
 // reserve makes room for size bytes in joined.
 func (w *window) reserve(size int) error {
