@@ -137,7 +137,9 @@ func (r *reader) nextFile() (err error) {
 // fill reads records until one has needed another piece, the batch is large, or the range ends.
 func (r *reader) fill() (err error) {
 	for piece := r.pieces; r.reading && r.pieces == piece && (r.held < batchBytes || r.records.Len() < max(r.rows, 1)); {
-		if r.reading, err = r.seek(); r.reading {
+		if r.nextLine() {
+			err = r.read()
+		} else if r.reading, err = r.seek(); r.reading {
 			err = r.read()
 		}
 		if err != nil {
@@ -157,10 +159,15 @@ func (r *reader) read() error {
 	for {
 		end, err := r.records.Read(&r.Text, r.at)
 		if err == nil {
-			if err = r.checkSequel(end); err == nil {
+			if end < r.end && (r.Bytes[end] == '\n' || len(r.around) > 0) {
+				return r.accept(end)
+			}
+			next, at := r.sequel(end)
+			if next == lineEnd || next == another {
 				return r.accept(end)
 			}
 			r.records.Drop()
+			err = r.Invalid(at, "something follows the record in its line")
 		}
 		wrong, ok := errors.AsType[*jsontext.Error](err)
 		if !ok {
@@ -197,17 +204,6 @@ func (r *reader) complete() error {
 	}
 	if len(r.rest()) < r.previous {
 		return r.extend(r.previous + r.previous/8)
-	}
-	return nil
-}
-
-// checkSequel fails unless a value that was read up to an offset is a whole record.
-func (r *reader) checkSequel(end int) error {
-	if end < r.end && (r.Bytes[end] == '\n' || len(r.around) > 0) {
-		return nil
-	}
-	if next, at := r.sequel(end); next == unknown || next == garbage {
-		return r.Invalid(at, "something follows the record in its line")
 	}
 	return nil
 }

@@ -64,6 +64,16 @@ func (r *reader) begin() (bool, error) {
 	}
 }
 
+// nextLine is seek for the usual case of JSON Lines, and small enough to be inlined. It returns false in all other cases.
+func (r *reader) nextLine() bool {
+	at := r.at + 1
+	if at >= r.end || r.Bytes[at-1] != '\n' || r.Bytes[at] != '{' || r.base+int64(at) >= r.span.To || len(r.path) > 0 {
+		return false
+	}
+	r.at, r.fresh, r.indent = at, true, 0
+	return true
+}
+
 // seek moves to the next record. It returns false at the end of the range.
 func (r *reader) seek() (found bool, err error) {
 	for !found && err == nil {

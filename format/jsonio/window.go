@@ -217,7 +217,7 @@ func (w *window) reserve(size int) error {
 
 // shrink lets go of a buffer that an earlier record has made much larger than size.
 func (w *window) shrink(size int) {
-	if cap(w.joined) > 4*max(size, lines.ChunkBytes) {
+	if cap(w.joined) > 4*max(size, 4*lines.ChunkBytes) {
 		w.joined = nil
 		w.joinedHold.Release()
 	}

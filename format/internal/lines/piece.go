@@ -48,7 +48,8 @@ func (in *rangeReader) piece(rest []byte, hold *input.Hold) (Block, error) {
 		return Block{}, err
 	}
 	b := Block{Range: in.span, Start: start, Text: buf, Last: last, hold: hold}
-	if n := bytes.LastIndexByte(buf, '\n') + 1; n > 0 && !last {
+	if !last && bytes.IndexByte(buf, '\n') >= 0 { // which is much faster than LastIndexByte if there is none
+		n := bytes.LastIndexByte(buf, '\n') + 1
 		b.Text, b.rest = buf[:n:n], buf[n:]
 	}
 	return b, nil
