@@ -85,7 +85,8 @@ func TestMixedForms(t *testing.T) {
 		"{\"in\":[\n{\"N\":0},\n{\"N\":0}\n],\"N\":1}\n{ \"o\":\n{\"N\":0}\n, \"N\":2\n}\n",
 	}
 	for i, first := range forms {
-		everyCut(t, "\xef\xbb\xbf"+first+forms[(i+3)%len(forms)], nil, outcome{numbers: []int{1, 2, 1, 2}})
+		everyCut(t, "\xef\xbb\xbf"+line(3)+"\n"+first+forms[(i+3)%len(forms)], nil, outcome{numbers: []int{3, 1, 2, 1, 2}})
+		everyCut(t, first, nil, outcome{numbers: []int{1, 2}})
 	}
 }
 
@@ -148,11 +149,7 @@ func FuzzRanges(f *testing.F) {
 			path = []string{"in", "o"}
 		}
 		want := readCut(t, text, lines.ChunkBytes, path)
-		cuts := []int{int(cut) % (len(text) + 1)}
-		if form := formOf([]byte(strings.TrimPrefix(text, "\xef\xbb\xbf")), false); form.arrays && !form.whole && strings.Contains(text, "[") {
-			cuts = nil // the planner does not cut it, and a broken array may contain a border
-		}
-		got := readCut(t, text, int(chunk)+1, path, cuts...)
+		got := readCut(t, text, int(chunk)+1, path, int(cut)%(len(text)+1))
 		if (got.err == "") != (want.err == "") || got.err == "" && !reflect.DeepEqual(got, want) {
 			t.Fatalf("got %#v\nwant %#v", got, want)
 		}

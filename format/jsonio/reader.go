@@ -45,7 +45,7 @@ type settings struct {
 // parser knows where a record ends, so the reader parses what the window has, and again with more text if that was too little.
 type reader struct {
 	*settings
-	window  // Lines is set while a sample guesses: see form.whole
+	window  // Lines is set while a sample guesses: see form.commas
 	schema  *arrow.Schema
 	scalar  bool
 	records *jsontext.Records

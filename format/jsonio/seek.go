@@ -31,10 +31,11 @@ type container struct {
 
 // form is what the beginning of a file says about its records.
 type form struct {
-	arrays bool // an array that is in no other value holds records, and is not one
-	// whole means that no line is a border, so the file's first range has all records. A sample reads those lines of the other
-	// ranges that happen to be records.
+	// whole means that the file's first range has all records, and that an array which is in no other value holds records.
+	// The planner does not cut such a file, but a sample or an older planner does.
 	whole bool
+	// commas means that they separate the records, so no line is a border. A sample reads the lines that happen to be records.
+	commas bool
 }
 
 func formOf(head []byte, lists bool) form {
@@ -42,7 +43,7 @@ func formOf(head []byte, lists bool) form {
 		return form{}
 	}
 	line, _, _ := bytes.Cut(bytes.TrimLeft(head, spaces), newline)
-	return form{arrays: true, whole: line[0] == '[' || bytes.HasSuffix(bytes.TrimRight(line, spaces), []byte("},"))}
+	return form{whole: true, commas: line[0] == '[' || bytes.HasSuffix(bytes.TrimRight(line, spaces), []byte("},"))}
 }
 
 // begin moves to the first record of a range that does not begin with its file. It returns false if there is none.
@@ -50,7 +51,7 @@ func (r *reader) begin() (bool, error) {
 	if len(r.path) > 0 || r.form.whole && !r.sample {
 		return false, nil
 	}
-	r.Lines = r.form.whole
+	r.Lines = r.form.commas
 	for {
 		if err := r.skipLine(r.span.To); err != nil || r.offset() >= r.span.To {
 			return false, err
@@ -122,7 +123,7 @@ func (r *reader) stepOutside() (found bool, err error) {
 	case c == ',' && (!r.fresh || isSpace(r.Bytes[r.at+1]) || r.Bytes[r.at+1] == '{'):
 		r.consume(r.at + 1)
 		return false, nil
-	case len(r.path) > 0, c == '[' && r.form.arrays && !r.Lines:
+	case len(r.path) > 0, c == '[' && r.form.whole && !r.Lines:
 		return false, r.enter(0)
 	}
 	return true, nil

@@ -26,14 +26,6 @@ func Plain(head []byte, more bool) bool {
 	return CompressionOf(head) == Uncompressed && EncodingOf(head) == Bytes && !ReturnsOnly(head, more) && NotText(head) == ""
 }
 
-// Multiline reports whether the records of a JSON text span several lines: it is one array, or its first line leaves a value open.
-func Multiline(head []byte) bool {
-	head = bytes.TrimLeft(bytes.TrimPrefix(head, []byte(Mark)), " \t\r\n")
-	line, _, more := bytes.Cut(head, []byte{'\n'})
-	line = bytes.TrimRight(line, " \t\r")
-	return len(line) > 0 && (line[0] == '[' || more && line[0] == '{' && bytes.IndexByte([]byte("{[,"), line[len(line)-1]) >= 0)
-}
-
 // Compression is the format of a compressed file.
 type Compression uint8
 
