@@ -22,13 +22,13 @@ func rowsOf(keys [][]byte) ([]Row, *Sorter) {
 
 // drawKeys draws keys that have long beginnings in common.
 func drawKeys(t *rapid.T) [][]byte {
-	words := rapid.IntRange(0, 3).Draw(t, "words that all share")
+	shared := rapid.SampledFrom([]int{0, 5, 8, 3, 13, 16, 24}).Draw(t, "bytes that all share")
 	letters := rapid.SampledFrom([]int{1, 2, 255}).Draw(t, "letters")
 	longest := rapid.IntRange(0, 20).Draw(t, "longest")
 	keys := make([][]byte, rapid.IntRange(0, 3000).Draw(t, "n"))
 	r := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0))
 	for i := range keys {
-		key := bytes.Repeat([]byte("engineer"), words)
+		key := bytes.Repeat([]byte("engineer"), 3)[:shared]
 		for range r.IntN(longest + 1) {
 			key = append(key, byte(1+r.IntN(letters))) // no key is another one followed by zeroes
 		}
