@@ -24,11 +24,11 @@ func isEmptyOutput(ctx context.Context, p Provider, manifestName string) bool {
 	return err == nil && m.Job != "" && len(m.Parts) == 0
 }
 
-// manifestIn returns the name of the manifest of a directory in a store. The directory's options stay at the end.
-func manifestIn(directory string) string {
+// fileIn returns the name of a file in a directory. The options of a store stay at the end.
+func fileIn(directory, name string) string {
 	options := ""
-	if i := strings.LastIndexByte(directory, '?'); i >= 0 {
+	if i := strings.LastIndexByte(directory, '?'); i >= 0 && strings.Contains(directory, "://") {
 		directory, options = directory[:i], directory[i:]
 	}
-	return strings.TrimSuffix(directory, "/") + "/" + manifest.Name + options
+	return strings.TrimSuffix(directory, "/") + "/" + name + options
 }

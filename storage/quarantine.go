@@ -6,16 +6,13 @@ import (
 	"hash/crc32"
 	"io"
 	"path/filepath"
-	"strings"
 
 	"fletch/engine/plan"
 	"fletch/internal/regular"
 )
 
 // QuarantineOf returns the path of an output's quarantine file.
-func QuarantineOf(output string) string {
-	return strings.TrimSuffix(output, "/") + "/" + quarantineName
-}
+func QuarantineOf(output string) string { return fileIn(output, quarantineName) }
 
 // writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
 // removed, so this may be repeated.

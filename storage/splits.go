@@ -14,6 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/storage/content"
+	"fletch/storage/internal/manifest"
 	"fletch/storage/internal/table"
 )
 
@@ -112,7 +113,7 @@ func list(ctx context.Context, pattern string, conditions []where.Condition, tab
 	case err != nil:
 	case len(out.files) > 0:
 		err = tables.checkProvided(ctx, p, pattern, &out)
-	case !isEmptyOutput(ctx, p, manifestIn(pattern)):
+	case !isEmptyOutput(ctx, p, fileIn(pattern, manifest.Name)):
 		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(conditions))
 	}
 	return out, err

@@ -1,12 +1,6 @@
 package object
 
-import (
-	"path"
-	"strings"
-	"unicode"
-
-	"fletch/engine/plan/where"
-)
+import "fletch/storage/internal/glob"
 
 // markers finds the empty objects that stand for directories. Some tools write p=1 beside p=1/a.parquet, without a slash at the end. It has the
 // key of each empty object, and whether there is an object below it.
@@ -28,10 +22,5 @@ func (m markers) note(o Object) {
 
 // has reports whether an object is a marker: it has objects below it, or a name such as day=3 or price=1.5. A name such as day=3.csv is that of a file.
 func (m markers) has(o Object) bool {
-	if o.Size > 0 {
-		return false
-	}
-	name := path.Base(o.Key)
-	_, _, isColumn := where.Directory(name)
-	return m[o.Key] || isColumn && !strings.ContainsFunc(path.Ext(name), unicode.IsLetter)
+	return o.Size == 0 && m[o.Key] || glob.IsMarker(o.Key, o.Size)
 }
