@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/engine/plan"
 )
 
 // Task gives a function access to the attempt that runs it. It is passed to functions that can fail, count or log. It is valid until the
@@ -63,13 +64,19 @@ func (t *Task) Allocator() memory.Allocator { return t.task.Memory }
 
 // Hold reserves n bytes of the task's memory for a source's buffers, and waits until they are available. It fails if the task can never get
 // that many. Bytes that are still held when the task ends are released.
-func (t *Task) Hold(n int64) error { return t.task.Hold(n) }
+func (t *Task) Hold(n int64) error { return t.buffers().Hold(n) }
 
 // TryHold reserves n bytes if they are available at once. Unlike Hold, it may be called from any goroutine, as may Drop and Alive.
-func (t *Task) TryHold(n int64) bool { return t.task.TryHold(n) }
+func (t *Task) TryHold(n int64) bool { return t.buffers().TryHold(n) }
 
 // Drop releases n bytes that Hold or TryHold reserved.
-func (t *Task) Drop(n int64) { t.task.Drop(n) }
+func (t *Task) Drop(n int64) { t.buffers().Drop(n) }
+
+func (t *Task) buffers() exec.Buffers { return t.task.Buffers(t.op.Kind == plan.Sink) }
+
+// Share returns how many bytes of memory the task is guaranteed, for its source, its operators and its sinks together. A source may size its
+// buffers by it. It changes when other jobs begin or end, so the records must not depend on it.
+func (t *Task) Share() int64 { return t.task.Share.Sure() }
 
 // Alive reports progress in long work that yields no record. A task without progress is considered stuck.
 func (t *Task) Alive() { t.task.Alive() }

@@ -80,8 +80,11 @@ func assert(n int64) {
 type TooLargeError struct{ Bytes, Share int64 }
 
 func (e *TooLargeError) Error() string {
-	return fmt.Sprintf("%s are needed at once, but a task's share of the memory is %s: give more with --memory, or run fewer tasks at a time",
-		units.Memory(e.Bytes), units.Memory(e.Share))
+	needed, share := units.Memory(e.Bytes), units.Memory(e.Share)
+	if needed == share { // after rounding
+		needed = "more than " + needed
+	}
+	return fmt.Sprintf("%s are needed at once, but a task's share of the memory is %s: give more with --memory, or run fewer tasks at a time", needed, share)
 }
 
 // errClosed means that an attempt asks for memory after its end.

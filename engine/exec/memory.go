@@ -2,6 +2,7 @@ package exec
 
 import (
 	"errors"
+	"sync/atomic"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
@@ -94,41 +95,54 @@ func (t *Task) emptyLargest(by anyCombiner) bool {
 	return true
 }
 
-// Sources are not part of this package, and may work on other goroutines than the task's coroutine. These methods give them
-// memory for their buffers.
+// Buffers is the memory that the sources of a task hold, or its sinks. They are not part of this package, and may work on other
+// goroutines than the task's coroutine. The two are counted apart, as a sink may take what is free, and does not give it back on demand.
+type Buffers struct {
+	task *Task
+	held *atomic.Int64
+}
 
-// Hold takes n bytes for a source's buffers, and waits for them. It fails with a *budget.TooLargeError if the buffers would take
-// more than the share's guaranteed minimum.
-func (t *Task) Hold(n int64) error {
-	if t.TryHold(n) {
+// Buffers returns the memory of the sinks if sinks is true, and otherwise that of the sources.
+func (t *Task) Buffers(sinks bool) Buffers {
+	if sinks {
+		return Buffers{t, &t.sinkBytes}
+	}
+	return Buffers{t, &t.sourceBytes}
+}
+
+// Hold takes n bytes, and waits for them. It fails with a *budget.TooLargeError if the buffers would take more than the share's
+// guaranteed minimum.
+func (b Buffers) Hold(n int64) error {
+	if b.TryHold(n) {
 		return nil
 	}
-	if all, sure := t.buffers.Load()+n, t.Share.Sure(); all > sure {
+	if all, sure := b.held.Load()+n, b.task.Share.Sure(); all > sure {
 		return &budget.TooLargeError{Bytes: all, Share: sure}
 	}
-	err := t.await(n)
+	err := b.task.await(n)
 	if err == nil {
-		t.buffers.Add(n)
+		b.held.Add(n)
 	}
 	return err
 }
 
-// TryHold takes n bytes for a source's buffers if they are free. Like Drop and Alive, it may be called from any goroutine.
-func (t *Task) TryHold(n int64) bool {
-	if !t.Share.Take(n) {
+// TryHold takes n bytes if they are free. Like Drop, it may be called from any goroutine.
+func (b Buffers) TryHold(n int64) bool {
+	if !b.task.Share.Take(n) {
 		return false
 	}
-	t.buffers.Add(n)
+	b.held.Add(n)
 	return true
 }
 
-// Drop gives back n bytes of a source's buffers.
-func (t *Task) Drop(n int64) {
-	t.buffers.Add(-n)
-	t.Share.Give(n)
+// Drop gives back n bytes.
+func (b Buffers) Drop(n int64) {
+	b.held.Add(-n)
+	b.task.Share.Give(n)
 }
 
-// Alive reports progress during long work that yields no records. A task without progress counts as stuck.
+// Alive reports progress during long work that yields no records. A task without progress counts as stuck. It may be called from
+// any goroutine.
 func (t *Task) Alive() { t.Progress.Steps.Add(1) }
 
 // Counted returns the allocator of a task, which takes what it allocates from the task's share. It never refuses, as its callers

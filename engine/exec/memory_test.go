@@ -30,18 +30,18 @@ func TestHold(t *testing.T) {
 		share.Must(limit - 2*step)
 		held := int64(0)
 		for err == nil && held < 10*limit {
-			if err = task.Hold(step); err == nil {
+			if err = task.Buffers(false).Hold(step); err == nil {
 				held += step
 			}
 		}
 		if tooLarge, ok := errors.AsType[*budget.TooLargeError](err); !ok || held != limit || tooLarge.Bytes != limit+step {
 			t.Errorf("%d bytes are held, then %v", held, err)
 		}
-		if task.TryHold(1) {
+		if task.Buffers(false).TryHold(1) {
 			t.Error("another byte is granted")
 		}
-		task.Drop(held)
-		if share.Used() != limit-2*step || !task.TryHold(step) {
+		task.Buffers(false).Drop(held)
+		if share.Used() != limit-2*step || !task.Buffers(false).TryHold(step) {
 			t.Errorf("%d bytes are used once they have been given back", share.Used())
 		}
 		return nil
@@ -51,4 +51,21 @@ func TestHold(t *testing.T) {
 	if err := errors.Join(c.Err(), <-ended); err != nil && !errors.Is(err, context.Canceled) {
 		t.Error(err)
 	}
+}
+
+// TestHoldBesideSink has a sink that has taken all that was free. The source must still get more buffers.
+func TestHoldBesideSink(t *testing.T) {
+	const limit = 16 << 20
+	OnCoroutineWithin(t, limit, func(task *Task) error {
+		source, sink := task.Buffers(false), task.Buffers(true)
+		if !sink.TryHold(limit) {
+			t.Fatal("the share is not free")
+		}
+		defer sink.Drop(limit)
+		err := source.Hold(limit / 4)
+		if err == nil {
+			source.Drop(limit / 4)
+		}
+		return err
+	})
 }

@@ -72,15 +72,15 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters   map[string]int64
-	metrics    plan.Metrics
-	frequent   []plan.Frequent
-	steps      int64          // may be ahead of Progress.Steps
-	decoded    int64          // bytes of the batches whose records have been decoded
-	unreadable []FailedRecord // quarantined by sources
-	sideCache  map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
-	sideBytes  int64          // taken from the share for sideCache
-	buffers    atomic.Int64   // bytes of the share that sources hold
+	counters               map[string]int64
+	metrics                plan.Metrics
+	frequent               []plan.Frequent
+	steps                  int64          // may be ahead of Progress.Steps
+	decoded                int64          // bytes of the batches whose records have been decoded
+	unreadable             []FailedRecord // quarantined by sources
+	sideCache              map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
+	sideBytes              int64          // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64   // see Buffers
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -8,16 +8,16 @@ import (
 
 // operators declare a job's work. Each ends in a checksum.
 var operators = map[string]func(job *engine.Job, s shape, output string){
-	"Distinct":  of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] { return engine.Distinct(in) }),
-	"Unordered": of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] { return engine.Distinct(in, engine.Unordered()) }),
-	"Sum":       of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] { return engine.Sum(in) }),
+	"Distinct":  of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Distinct(in) }),
+	"Unordered": of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Distinct(in, engine.Unordered()) }),
+	"Sum":       of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Sum(in) }),
 	"Reduce":    of(reduceStrings),
-	"Aggregate": of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] { return engine.Aggregate(in, firstValues{}) }),
-	"GroupByKey": of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] {
+	"Aggregate": of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.Aggregate(in, firstValues{}) }),
+	"GroupByKey": of(func(in engine.Dataset[row]) engine.Dataset[row] {
 		return engine.GroupByKey(in, func(key string, values iter.Seq[int64]) iter.Seq[row] { return one(key, sum(values)) })
 	}),
-	"SortBy":   of(func(in engine.Dataset[row], _ shape) engine.Dataset[row] { return engine.SortBy(in, byKey) }),
-	"TopN":     of(func(in engine.Dataset[row], s shape) engine.Dataset[row] { return engine.TopN(in, int(s.rows/50), byKey) }),
+	"SortBy":   of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.SortBy(in, byKey) }),
+	"TopN":     of(func(in engine.Dataset[row]) engine.Dataset[row] { return engine.TopN(in, 100_000, byKey) }),
 	"CoGroup":  with(allKeys, coGroup),
 	"Join":     with(allKeys, join),
 	"SemiJoin": with(allKeys, engine.SemiJoin[string, int64, int64]),
@@ -28,8 +28,8 @@ var operators = map[string]func(job *engine.Job, s shape, output string){
 var byKey = engine.Asc(func(r row) string { return r.Key })
 
 // of returns the work of an operator with one input.
-func of(operator func(in engine.Dataset[row], s shape) engine.Dataset[row]) func(*engine.Job, shape, string) {
-	return func(job *engine.Job, s shape, output string) { writeChecksums(operator(s.generate(job), s), output) }
+func of(operator func(in engine.Dataset[row]) engine.Dataset[row]) func(*engine.Job, shape, string) {
+	return func(job *engine.Job, s shape, output string) { writeChecksums(operator(s.generate(job)), output) }
 }
 
 // with returns the work of an operator whose second input has one row for each of some keys.
@@ -45,7 +45,7 @@ func allKeys(s shape) int64 { return s.keys }
 func fewKeys(s shape) int64 { return min(s.keys, 12e6/int64(s.width+12)) }
 
 // reduceStrings has accumulators that point into batches.
-func reduceStrings(in engine.Dataset[row], _ shape) engine.Dataset[row] {
+func reduceStrings(in engine.Dataset[row]) engine.Dataset[row] {
 	pairs := engine.Map(in, func(r row) engine.KV[int64, string] { return engine.Pair(r.Value, r.Key) })
 	greatest := engine.Reduce(pairs, func(a, b string) string { return max(a, b) })
 	return engine.Map(greatest, func(r engine.KV[int64, string]) row { return engine.Pair(r.Value, r.Key) })
