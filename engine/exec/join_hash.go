@@ -25,7 +25,8 @@ func joinByHash[K, B, P any](t *Task, keyer *batch.Keyer[K], build *joinInput, p
 	err = vectors(t, probe, probeCodec, func(rows []batch.KV[K, P], _ int) bool {
 		more = h.probe(rows)
 		// A chunk nearly always has one key. Without pairs, its first match settles it.
-		return more && !(chunk && out.pair == nil && len(h.matched) == 1 && h.matched[0])
+		settled := chunk && out.pair == nil && len(h.matched) == 1 && h.matched[0]
+		return more && !settled
 	})
 	return err == nil && more && h.finish(), err
 }

@@ -77,12 +77,3 @@ func TestTopKeepsNoBatchAlive(t *testing.T) {
 		t.Error(err)
 	}
 }
-
-// texts100 returns records of about 100 bytes in increasing order.
-func texts100(n int) []word {
-	out := make([]word, n)
-	for i := range out {
-		out[i] = word{fmt.Sprintf("%s%08d", strings.Repeat("x", 100), i), int64(i)}
-	}
-	return out
-}

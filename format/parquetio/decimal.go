@@ -93,7 +93,8 @@ func rescaled(n *parquet.Node, t *arrow.Decimal128Type) conversion {
 	from := n.Logical.Scale
 	asIs := t.Scale == from && n.Type == parquet.FixedLenByteArray && n.Length <= 16 && n.Logical.Precision <= exact.Digits
 	return conversion{width: 16, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
-		out, ok, v := parquet.Extend[decimal128.Num](dst, src.Len()), false, new(big.Int)
+		out, v := parquet.Extend[decimal128.Num](dst, src.Len()), new(big.Int)
+		var ok bool
 		for i := range out {
 			if asIs {
 				out[i] = small(src.Fixed[i*src.Width : (i+1)*src.Width])

@@ -107,7 +107,8 @@ func into[S number](n *parquet.Node, s numbers, t arrow.DataType) (conversion, b
 		return between[S, float64](n, s, t), true
 	case *arrow.Decimal128Type:
 		return conversion{width: 16, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
-			out, ok := parquet.Extend[decimal128.Num](dst, src.Len()), false
+			out := parquet.Extend[decimal128.Num](dst, src.Len())
+			var ok bool
 			for i, v := range parquet.Cast[S](src.Fixed) {
 				if out[i], ok = exact.ToDecimal(v, t.Scale); !ok {
 					bad(i, unfitValue(n, fmt.Sprint(v), t))
@@ -133,7 +134,8 @@ func between[S, D number](n *parquet.Node, s numbers, t arrow.FixedWidthDataType
 		}}
 	}
 	return conversion{width: t.Bytes(), partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
-		out, ok := parquet.Extend[D](dst, src.Len()), false
+		out := parquet.Extend[D](dst, src.Len())
+		var ok bool
 		for i, v := range parquet.Cast[S](src.Fixed) {
 			if out[i], ok = exact.Convert[D](v); !ok {
 				bad(i, unfitValue(n, fmt.Sprint(v), t))

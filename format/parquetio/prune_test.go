@@ -116,7 +116,7 @@ func checkPruning[V any](t *testing.T, values []V, plain func(V) any, distrusted
 		})
 		in := storagetest.Put("pruned", parquet.AppendFooter(content, w.root, w.groups, name)) // the last footer counts
 		for _, v := range values {
-			for _, comparison := range strings.Fields("= != < <= > >=") {
+			for comparison := range strings.FieldsSeq("= != < <= > >=") {
 				if c, err := where.New("V", comparison, []any{plain(v)}); err == nil {
 					if got, want := rowsWhere(t, in, Where("V", comparison, plain(v))), rowsThatMatch(&c, all, plain); !slices.Equal(got, want) {
 						rt.Fatalf("%v: the rows %v, want %v", &c, got, want)

@@ -93,7 +93,8 @@ func TestDirectoryBucketListings(t *testing.T) {
 	roots := map[string]string{
 		"general": serveMock(t, "general", func(*http.Request, []byte) *storeError { return nil }),
 		directoryBucket: serveMock(t, directoryBucket, func(r *http.Request, body []byte) *storeError {
-			if q := r.URL.Query(); q.Has("list-type") && !q.Has("delimiter") && strings.HasPrefix("other/", q.Get("prefix")) {
+			other := "other/"
+			if q := r.URL.Query(); q.Has("list-type") && !q.Has("delimiter") && strings.HasPrefix(other, q.Get("prefix")) {
 				listedOther.Store(true)
 			}
 			return directoryRule(r, body)
