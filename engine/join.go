@@ -17,7 +17,7 @@ type Joined[L, R any] struct {
 // Join returns each record of left with each record of right that has the same key. Keys are equal as in any keyed operator: NaN equals
 // itself, -0 equals 0, and two Optionals without a value are equal, while SQL's nulls match nothing.
 //
-// In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are sorted on disk. If
+// In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are spilled in buckets that do. If
 // one input turns out to be small as a whole, each process builds one hash table from it, and the other input is not shuffled for the join.
 // A key may have any number of records in both inputs. The result of any join has no defined order.
 func Join[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) Dataset[KV[K, Joined[V, W]]] {

@@ -41,10 +41,10 @@ func (g *graceJoin) run(l, r *joinInput) (more bool, err error) {
 	inputs := [2]*joinInput{l, r}
 	var sets [2]joinBucketSet
 	for side, in := range inputs { // first what is in memory, so that the task holds little when it waits
-		held := &joinInput{batches: in.batches, ended: true}
-		in.batches = nil
-		err := g.split(&sets, side, held, bucketing{}, in.taken)
-		releaseAll(held.batches)
+		ended := in.ended
+		in.ended = true
+		err := g.split(&sets, side, in, bucketing{}, in.taken)
+		in.ended = ended
 		in.release()
 		if err != nil {
 			return false, err

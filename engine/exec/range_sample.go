@@ -45,13 +45,17 @@ func WriteSample[T any](t *Task, node, sorted int, port Port, codec *batch.Codec
 	e := newEncoder(t, node, port, typeOf(codec))
 	var scratch []byte
 	var chosen T // a parameter would be allocated for each record, as its address is taken
-	size, sizes := batch.NewSizer(reflect.TypeFor[T]()), make([]int64, sampleKeys)
+	// A record's size is that of its encoding. The capacity of its slices would depend on whether it has been spilled.
+	whole, err := batch.RowKeyerOf(reflect.TypeFor[T]())
+	t.check(err) // cannot fail: jobs with types that have no columns do not run
+	sizes := make([]int, sampleKeys)
 	return Stream{Consume: func(rec T) bool {
 		if at, ok := r.choose(); ok {
 			chosen = rec
 			scratch = key(scratch[:0], &chosen)
-			sizes[at] = int64(unsafe.Sizeof(rec)) + size.Of(unsafe.Pointer(&chosen))
 			r.keys[at] = append(append(r.keys[at][:0], scratch[:min(len(scratch), sampledBytes)]...), place...)
+			scratch = whole.Append(scratch[:0], unsafe.Pointer(&chosen))
+			sizes[at] = len(scratch)
 		}
 		return true
 	}, Finish: func() error {

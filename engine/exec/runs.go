@@ -65,7 +65,10 @@ func (r *runs) openWith(held func() mergesort.Cursor, spill func() error) ([]mer
 		if err != nil {
 			return nil, err
 		}
-		return append(open, held()), nil
+		unwound := open // held sorts, which a cancelled attempt does not finish
+		defer func() { closeAll(unwound) }()
+		open, unwound = append(open, held()), nil
+		return open, nil
 	}
 	if err := spill(); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// Spill is where an attempt puts what does not fit into memory: sorted runs, and the records of large groups. It is deleted when
+// Spill is where an attempt puts what does not fit into memory: sorted runs, and the buckets of joins. It is deleted when
 // the attempt ends, and belongs to the attempt's coroutine.
 type Spill interface {
 	// Create begins a run of batches with the same schema. Several runs may be written at the same time.

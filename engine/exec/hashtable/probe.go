@@ -16,7 +16,7 @@ func (t *Table[A]) begin(hash uint64) uint64 { return hash * t.factor >> (t.shif
 func (t *Table[A]) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	words := keys.Words
 	at, fresh = at[:len(words)], fresh[:len(words)]
-	t.mustFit(words)
+	t.prepare(words)
 	slots, factor, shift := t.slots, t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
@@ -35,7 +35,7 @@ func (t *Table[A]) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 // CountKeys adds one to the count of each key. It does what Locate and a loop over the places would do, in one pass.
 func CountKeys(t *Table[int64], keys *batch.Vector) {
 	words := keys.Words
-	t.mustFit(words)
+	t.prepare(words)
 	slots, factor, shift := t.slots, t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
@@ -63,7 +63,11 @@ func (t *Table[A]) Find(keys *batch.Vector, at []uint32, found []bool) {
 	}
 }
 
-func (t *Table[A]) mustFit(words []batch.Words) {
+// prepare precedes the searches that may add words.
+func (t *Table[A]) prepare(words []batch.Words) {
+	if t.clustered {
+		t.scatter()
+	}
 	if !t.fits(len(words)) {
 		panic("hashtable: there is no room for the keys; call Reserve first")
 	}

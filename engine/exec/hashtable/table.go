@@ -163,9 +163,6 @@ func (t *Table[A]) Hold(bytes int64) { t.must(bytes) }
 // Reserve makes room for keys, all of which may be new. It returns false and changes nothing if the share does not grant the
 // memory, or is overdrawn and the table holds something that it could release.
 func (t *Table[A]) Reserve(keys *batch.Vector) bool {
-	if t.clustered {
-		t.scatter()
-	}
 	switch {
 	case t.ready:
 		t.ready = false
@@ -243,7 +240,7 @@ func (t *Table[A]) place(old []slot[A]) {
 // Has reports whether there is a key at a place.
 func (t *Table[A]) Has(place uint32) bool { return t.slots[place].hi != 0 }
 
-// Acc returns the accumulator at a place. It is valid until the next Locate, Reserve, Sort or Clear.
+// Acc returns the accumulator at a place. It is valid until the next Reserve, Locate, Sort or Clear.
 func (t *Table[A]) Acc(place uint32) *A { return &t.slots[place].acc }
 
 // Key returns the normalised key at a place. It is a view of the table, which must not change while the key is in use.
@@ -263,11 +260,15 @@ func (s *slot[A]) key(long *longKeys) string {
 // hash returns the hash of the slot's key. It is wrong for a long key after the slots have been sorted by key.
 func (s *slot[A]) hash() uint64 { return batch.HashOf(s.lo, s.hi) }
 
-// Clear removes all keys. The table keeps as many of its slots as the share grants.
+// Clear removes all keys. The table keeps as many of its slots as the share grants, or half of them if few were in use: then the memory
+// is needed for long keys or for what accumulators point to.
 func (t *Table[A]) Clear() {
-	slots := t.slots
+	slots, n := t.slots, len(t.slots)
+	if t.used < n/8 {
+		n /= 2
+	}
 	t.Release()
-	t.empty(slots, len(slots))
+	t.empty(slots, n)
 }
 
 // empty gives a table without slots n empty ones, or as many as the share grants. They are the old ones if their number is the same.

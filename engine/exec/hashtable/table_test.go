@@ -286,3 +286,14 @@ func TestKeysInTheirOwnOrder(t *testing.T) {
 		t.Errorf("%d keys, want %d; or their order or their counts differ", len(got), len(keys))
 	}
 }
+
+// TestClearShrinksASparseTable has slots that leave the share no room for keys. Spilling would not help if the table kept them all.
+func TestClearShrinksASparseTable(t *testing.T) {
+	share := newShare(t, 1<<30)
+	c := newCounter(t, New[int64](share, 64*MinSlots, Combining))
+	c.add([]string{"a key longer than fifteen bytes"})
+	c.table.Clear()
+	if c.table.Slots() != 32*MinSlots || share.Used() != c.table.slotBytes(32*MinSlots) {
+		t.Errorf("%d slots are left of %d, and %d bytes are taken", c.table.Slots(), 64*MinSlots, share.Used())
+	}
+}

@@ -55,7 +55,7 @@ type Sorter struct {
 const (
 	// maxCompared is the number of rows up to which comparing is faster than counting.
 	maxCompared = 96
-	// maxDepth is how many equal bytes after the prefix counting skips; after that, rows are compared. Each word is a level of
+	// maxDepth is how many bytes after the prefix counting looks at; after that, rows are compared. Each word is a level of
 	// recursion.
 	maxDepth = 64 * PrefixBytes
 	// pauseRows is how many rows are moved between two calls of Pause.
