@@ -240,7 +240,10 @@ func (f *file) records(m *message, n int) (arrow.Record, []foreign.BadRow, error
 	if err != nil {
 		return nil, nil, err
 	}
-	rec, badRows := foreign.Record(columns, n, f.stored, &f.mem)
+	rec, badRows, err := foreign.Record(columns, n, f.stored, &f.mem)
+	if err != nil {
+		return nil, nil, err
+	}
 	if f.dirColumns != nil {
 		rec = f.dirColumns.Complete(rec)
 	}

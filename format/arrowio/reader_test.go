@@ -242,6 +242,20 @@ func TestSample(t *testing.T) {
 	}
 }
 
+// TestSampleOfBadRows has more bad rows in a batch than are reported one by one, and begins after those.
+func TestSampleOfBadRows(t *testing.T) {
+	file := storagetest.Put("bad sample", written(t, make([]int64, 400_000)))
+	codec, err := batch.CodecOf[bool]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	r := newReader(codec.Schema(), plan.Split{Files: []plan.FileRange{file}, OneIn: 4}, &settings{
+		ctx: t.Context(), memory: inputtest.Ample(), start: now, reject: func(string, int64, []byte, error) (bool, error) { return true, nil },
+	})
+	_, err = r.Next()
+	faulttest.Want(t, errors.Join(err, r.Close()), fault.User, "it has the type int64")
+}
+
 // TestFewColumns reads only the columns that the records have.
 func TestFewColumns(t *testing.T) {
 	type wide struct {

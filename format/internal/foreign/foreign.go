@@ -41,7 +41,7 @@ type BadRow struct {
 	Error
 }
 
-// maxBadRows is how many rows Record reports for one field. It is more than a job may quarantine.
+// maxBadRows is how many rows Record reports for one field. It is more than a job may quarantine, so further ones are an error.
 const maxBadRows = 20_000
 
 // Match returns for each field of records the index of its column among those of a file. It is -1 if the file lacks the column and the field
@@ -106,16 +106,19 @@ func find(columns []string, name, prefix string) (int, *Error) {
 
 // Record makes n records of columns, one for each field of a schema; nil stands for a column that the file lacks. It may share the memory of the
 // columns, which must never be changed or used again. What it needs itself comes from mem. Bad rows stay in the result with arbitrary values.
-// They are reported in order, once each.
-func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow) {
+// All are reported, in order and once each. The error is an *Error: a struct lacks a column, or there are too many bad rows to report.
+func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Allocator) (arrow.Record, []BadRow, error) {
 	c := &converter{mem: mem, row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))
 	for i, f := range schema.Fields() {
 		arrays[i] = array.MakeFromData(c.field(columns[i], n, f, f.Name, func(int) bool { return false }))
 	}
+	if c.err != nil {
+		return nil, nil, c.err
+	}
 	slices.SortStableFunc(c.badRows, func(a, b BadRow) int { return cmp.Compare(a.Row, b.Row) })
 	badRows := slices.CompactFunc(c.badRows, func(a, b BadRow) bool { return a.Row == b.Row })
-	return array.NewRecord(schema, arrays, int64(n)), badRows
+	return array.NewRecord(schema, arrays, int64(n)), badRows, nil
 }
 
 // converter converts the columns of one record.
@@ -123,15 +126,19 @@ type converter struct {
 	mem     memory.Allocator
 	row     func(i int) int // the row of the record that has the element i of the current column
 	badRows []BadRow
+	err     *Error // the first one that no quarantine helps with
 }
 
 // reportBad reports an element of a column that does not fit. Only the first one of a row counts.
 func (c *converter) reportBad(column string, i int, why string) {
 	row := c.row(i)
-	if n := len(c.badRows); n > 0 && c.badRows[n-1].Row == row && c.badRows[n-1].Column == column || n > maxBadRows && c.badRows[n-maxBadRows].Column == column {
-		return
+	switch n := len(c.badRows); {
+	case c.err != nil, n > 0 && c.badRows[n-1].Row == row && c.badRows[n-1].Column == column:
+	case n > maxBadRows && c.badRows[n-maxBadRows].Column == column:
+		c.err = &Error{column, why + " (more rows fail than a job may quarantine)"}
+	default:
+		c.badRows = append(c.badRows, BadRow{row, Error{column, why}})
 	}
-	c.badRows = append(c.badRows, BadRow{row, Error{column, why}})
 }
 
 // field converts n elements of a column, which is nil if the file lacks it.

@@ -29,7 +29,10 @@ func column(t *testing.T, typ arrow.DataType, values string) arrow.Array {
 func converted(t *testing.T, a arrow.Array, to arrow.DataType, optional bool) string {
 	t.Helper()
 	schema := arrow.NewSchema([]arrow.Field{{Name: "v", Type: to, Nullable: optional}}, nil)
-	rec, badRows := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
+	rec, badRows, err := Record([]arrow.Array{a}, a.Len(), schema, memory.DefaultAllocator)
+	if err != nil {
+		return err.Error()
+	}
 	var out strings.Builder
 	for _, f := range badRows {
 		fmt.Fprintf(&out, "%d %v; ", f.Row, &f.Error)
@@ -159,9 +162,9 @@ func TestExport(t *testing.T) {
 	if got := out.Schema().Field(1).Type; !arrow.TypeEqual(got, arrow.FixedWidthTypes.Timestamp_ns) {
 		t.Errorf("an Optional of an Optional is written as %s", got)
 	}
-	in, badRows := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
-	if len(badRows) > 0 {
-		t.Fatal(badRows)
+	in, badRows, err := Record(out.Columns(), len(rows), codec.Schema(), memory.DefaultAllocator)
+	if len(badRows) > 0 || err != nil {
+		t.Fatal(badRows, err)
 	}
 	d := codec.NewDecoder()
 	if err := d.Reset(in); err != nil {

@@ -1,6 +1,7 @@
 package foreign
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"sort"
@@ -153,6 +154,7 @@ func (c *converter) members(s *array.Struct, fields []arrow.Field, prefix string
 	}
 	places, err := match(names, fields, prefix)
 	if err != nil {
+		c.err = cmp.Or(c.err, err)
 		return nil, err
 	}
 	out := make([]arrow.ArrayData, len(fields))
