@@ -126,7 +126,7 @@ func TestColumnsWithoutValues(t *testing.T) {
 	inBothFormats(t, func(d *directory) {
 		add(d, engine.Optional[float64]{})
 		add[[]bool](d, nil)
-		add(d, engine.Optional[struct{ Other []int }]{})
+		add(d, engine.Optional[struct{ Name, At, Sizes, Tags []int }]{})
 		if _, err := write(d, []struct{ Other bool }{}); err != nil {
 			d.Fatal(err)
 		}
@@ -139,6 +139,23 @@ func TestColumnsWithoutValues(t *testing.T) {
 		add(d, []float64{}, []float64{1})
 		add(d, []item{{Name: "a", At: time.Unix(1, 0).UTC()}})
 		want(d, 1, nil, nil, nil, []item{}, []item{{Name: "a", At: time.Unix(1, 0).UTC()}})
+	})
+}
+
+// TestMisspeltNestedColumn is a mistake in the job, which no quarantine may hide.
+func TestMisspeltNestedColumn(t *testing.T) {
+	type user struct{ Name string }
+	type misspelt struct{ Nome string }
+	inBothFormats(t, func(d *directory) {
+		add(d, row[[]user]{[]user{{"a"}}})
+		_, inStruct := read[row[misspelt]](d, 10)
+		_, inList := read[row[row[[]misspelt]]](d, 10)
+		for _, err := range []error{inStruct, inList} {
+			faulttest.Want(d.T, err, fault.User, ".Nome", "`fletch:")
+			if err != nil && strings.Contains(err.Error(), "quarantine") {
+				d.Error(err)
+			}
+		}
 	})
 }
 
@@ -155,6 +172,14 @@ func TestArraysBesideBadOnes(t *testing.T) {
 	d := &directory{T: t, path: t.TempDir(), parquet: true}
 	add(d, []int{1, 2}, []int{3}, []int{4, 5})
 	want(d, 1, [2]int{1, 2}, [2]int{4, 5})
+}
+
+func TestArrayBelowNull(t *testing.T) {
+	values := []engine.Optional[row[[2]int]]{{}, engine.Some(row[[2]int]{[2]int{1, 2}}), {}}
+	inBothFormats(t, func(d *directory) {
+		add(d, values...)
+		want(d, 0, values...)
+	})
 }
 
 // TestAdviceForOptional never asks for an Optional where there is one.

@@ -168,14 +168,16 @@ func (a *assembler) list(f *field, s slots) arrow.ArrayData {
 	elements := slots{f.node.MaxRep + 1, f.node.MaxDef + 1, f.node.MaxDef + 1}
 	offsets := make([]int32, 1, n+1)
 	row := -1
-	var rows []int // by slot
+	var rows []int // by slot; -1 if the list or a field around it is null
 	for i := range p.entries {
 		if p.rep == nil || p.rep[i] == 0 {
 			row++
 		}
 		if s.has(p, i) {
 			offsets = append(offsets, offsets[len(offsets)-1])
-			if f.kind == ofArray {
+			if f.kind == ofArray && p.def != nil && p.def[i] < f.node.MaxDef {
+				rows = append(rows, -1)
+			} else if f.kind == ofArray {
 				rows = append(rows, row)
 			}
 		}
@@ -198,7 +200,7 @@ func (a *assembler) array(f *field, elements slots, offsets []int32, rows []int,
 	for i, row := range rows {
 		n := offsets[i+1] - offsets[i]
 		regular = regular && n == length
-		if n != length && (valid == nil || bitutil.BitIsSet(valid.Bytes(), i)) {
+		if n != length && row >= 0 {
 			a.report(row, f, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length))
 		}
 	}

@@ -1,7 +1,11 @@
 package parquetio
 
 import (
+	"cmp"
 	"fmt"
+	"math"
+	"slices"
+	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -14,13 +18,13 @@ import (
 type filter struct {
 	where.Condition
 	statistics
-	column int // in table.columns
-	// rowValue returns a value of that column. It is nil if the values can't be compared: table.checks then makes their rows bad.
-	rowValue func(v *parquet.Values, i int) where.Value
+	column int   // in table.columns
+	unfit  error // why the column's values can't be compared, so that only its nulls can be; nil if they can
 }
 
 // filters adds the columns of the conditions. A column that the file lacks may be in the names of its directories.
 func (t *table) filters(root *parquet.Node, path string, records *arrow.Schema, conditions []where.Condition) (out []*filter, err error) {
+	var unfit []*filter // they come last, so that they fail only for rows that no other condition excludes
 	for _, c := range conditions {
 		node := childOf(root, c.Column)
 		if node == nil && dirs.Has(path, c.Column) {
@@ -38,14 +42,13 @@ func (t *table) filters(root *parquet.Node, path string, records *arrow.Schema, 
 		if node.IsGroup() || node.MaxRep > 0 {
 			return nil, uncheckable(node, c)
 		}
-		f, err := t.filter(node, c)
-		if err != nil { // the column may have no values, and then any type
-			f = &filter{Condition: c, statistics: statistics{node: node}, column: t.levelsOf(node)}
-			t.checks = append(t.checks, &field{path: node.Name, node: node, kind: ofNulls, of: f.column, unfit: err.Error()})
+		if f, err := t.filter(node, c); err == nil {
+			out = append(out, f)
+		} else { // the column may have no values, and then any type
+			unfit = append(unfit, &filter{Condition: c, statistics: statistics{node: node}, column: t.levelsOf(node), unfit: err})
 		}
-		out = append(out, f)
 	}
-	return out, nil
+	return append(out, unfit...), nil
 }
 
 func uncheckable(n *parquet.Node, c where.Condition) error {
@@ -53,7 +56,7 @@ func uncheckable(n *parquet.Node, c where.Condition) error {
 }
 
 func incomparable(n *parquet.Node, c where.Condition, v where.Value) error {
-	return fmt.Errorf("the condition on column %q compares it with %v, but it is %v", c.Column, v.Kind, n)
+	return fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type", c.Column, v.Kind, n)
 }
 
 // filter returns the filter for a column whose values can be compared with those of a condition. It compares the values that the file has,
@@ -62,31 +65,59 @@ func (t *table) filter(n *parquet.Node, c where.Condition) (*filter, error) {
 	if n.Logical.Kind == parquet.Decimal && validDecimal(n) {
 		return t.decimalFilter(n, c)
 	}
-	as := comparedAs(n)
-	codec, ok := conversionOf(n, as, t.arrow)
-	if !ok {
+	column := t.comparedColumn(n, c)
+	if column < 0 {
 		return nil, uncheckable(n, c)
 	}
-	kind, value := valuesOf(as)
+	kind, value := valuesOf(t.columns[column].as)
 	for _, v := range c.Values {
 		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: kind}) {
 			return nil, incomparable(n, c, v)
 		}
 	}
-	f := &filter{Condition: c, statistics: statistics{node: n, codec: codec, value: value}}
+	if s, _ := sourceOf(n); s.float && s.bits <= 32 && !t.widens(n) {
+		c.Values = singles(c.Values)
+	}
+	return &filter{Condition: c, statistics: statistics{node: n, codec: t.columns[column].codec, value: value}, column: column}, nil
+}
+
+// comparedColumn returns a column of the table that has all values of a node in a form that can be compared. It adds one if necessary, and
+// returns -1 if there can be none.
+func (t *table) comparedColumn(n *parquet.Node, c where.Condition) int {
 	for i, s := range t.columns {
 		if _, value := valuesOf(s.as); s.node.Column == n.Column && value != nil && !s.codec.partial {
-			f.column, f.rowValue = i, value
-			return f, nil
+			return i
 		}
 	}
-	f.column, f.rowValue = len(t.columns), value
+	as := comparedAs(n, c)
+	codec, ok := conversionOf(n, as, t.arrow)
+	if !ok {
+		return -1
+	}
 	t.columns = append(t.columns, &source{node: n, path: n.Name, as: as, codec: codec})
-	return f, nil
+	return len(t.columns) - 1
+}
+
+// widens reports whether the records have a column as a float64, in which the FLOAT 19.99 is 19.98999977.
+func (t *table) widens(n *parquet.Node) bool {
+	return slices.ContainsFunc(t.fields, func(f *field) bool { return f.node == n && f.Type.ID() == arrow.FLOAT64 })
+}
+
+// singles returns values that compare with each float32 as the given ones do with the decimal that it is printed as.
+func singles(values []where.Value) []where.Value {
+	values = slices.Clone(values)
+	for i, v := range values {
+		nearest := float64(float32(v.Float))
+		printed, err := strconv.ParseFloat(strconv.FormatFloat(nearest, 'e', -1, 32), 64)
+		if err == nil && nearest != v.Float && nearest != math.Trunc(nearest) { // as in package exact, a whole number stands for itself
+			values[i].Float = math.Nextafter(nearest, nearest+float64(cmp.Compare(v.Float, printed)))
+		}
+	}
+	return values
 }
 
 // comparedAs returns a type that holds all values of a column, if they can be compared.
-func comparedAs(n *parquet.Node) arrow.DataType {
+func comparedAs(n *parquet.Node, c where.Condition) arrow.DataType {
 	s, isNumber := sourceOf(n)
 	switch _, isTime := timesOf(n); {
 	case isTime:
@@ -99,8 +130,10 @@ func comparedAs(n *parquet.Node) arrow.DataType {
 		return arrow.PrimitiveTypes.Uint64
 	case n.Type == parquet.Boolean:
 		return arrow.FixedWidthTypes.Boolean
+	case n.Logical.Kind == parquet.UUID && !slices.ContainsFunc(c.Values, func(v where.Value) bool { return len(v.Text) == 16 }):
+		return arrow.BinaryTypes.String
 	}
-	return arrow.BinaryTypes.String
+	return arrow.BinaryTypes.Binary
 }
 
 // valuesOf returns how values of a type are compared. The function is nil if they are not.
@@ -155,17 +188,19 @@ func float[E number](v *parquet.Values, i int) where.Value {
 }
 
 // matches unmarks the rows of a columnBatch that do not match.
-func (f *filter) matches(p *columnBatch, most uint8, keep []bool) {
+func (f *filter) matches(p *columnBatch, most uint8, keep []bool) error {
 	at := 0
 	for row := range keep {
 		v := where.Value{}
-		if p.def == nil || p.def[row] == most {
-			if f.rowValue == nil {
-				continue
-			}
-			v = f.rowValue(p.Values, at)
+		switch {
+		case p.def != nil && p.def[row] != most:
+		case f.unfit == nil:
+			v = f.value(p.Values, at)
 			at++
+		case keep[row]:
+			return f.unfit
 		}
 		keep[row] = keep[row] && f.Match(v)
 	}
+	return nil
 }

@@ -42,7 +42,7 @@ func (t *table) decimalFilter(n *parquet.Node, c where.Condition) (*filter, erro
 	}}
 	t.columns = append(t.columns, &source{node: n, path: n.Name, as: arrow.BinaryTypes.Binary, codec: codec})
 	_, value := valuesOf(arrow.BinaryTypes.Binary)
-	return &filter{c, statistics{node: n, codec: codec, value: value}, len(t.columns) - 1, value}, nil
+	return &filter{Condition: c, statistics: statistics{node: n, codec: codec, value: value}, column: len(t.columns) - 1}, nil
 }
 
 // appendOrdered appends bytes that compare as whole numbers do: the number's length with its sign, and its digits. Those of a negative one

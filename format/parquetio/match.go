@@ -39,7 +39,6 @@ const (
 // table says which columns of a file the fields of the records need.
 type table struct {
 	fields  []*field
-	checks  []*field // columns of conditions that can be applied to nulls only
 	columns []*source
 	partial bool
 	arrow   bool // see parquet.Footer.ArrowSchema
@@ -111,8 +110,11 @@ func missing(group *parquet.Node, f arrow.Field, path string, partial bool) erro
 	default:
 		advice += "; if only some files have it, give Read the option parquetio.Partial() and make the field an Optional"
 	}
-	return fmt.Errorf("there is no column %q (the columns are %s): %s", path, columnNames(group), advice)
+	return missingError{fmt.Errorf("there is no column %q (the columns are %s): %s", path, columnNames(group), advice)}
 }
+
+// missingError says that a field has no column. Unlike a column of another type, that is a mistake whatever the values are.
+type missingError struct{ error }
 
 // columnNames lists the first columns of a group for an error.
 func columnNames(group *parquet.Node) string {
@@ -137,8 +139,8 @@ func (t *table) match(node *parquet.Node, f arrow.Field, path string) (*field, e
 	}
 	before := len(t.columns)
 	out, err := t.matchType(&field{Field: f, path: path, node: node})
-	if err == nil {
-		return out, nil
+	if _, isMissing := errors.AsType[missingError](err); err == nil || isMissing {
+		return out, err
 	}
 	t.columns = t.columns[:before]
 	out = &field{Field: f, path: path, node: node, kind: ofNulls, of: t.levelsOf(node), unfit: err.Error()}

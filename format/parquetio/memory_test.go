@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +9,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"fletch/engine"
 	"fletch/engine/batch"
@@ -83,6 +85,61 @@ func TestSmallShare(t *testing.T) {
 		if slow != test.slow || held > test.share*3/4 {
 			t.Errorf("%v: %d bytes were held, and pages were read again: %t", test, held, slow)
 		}
+	}
+}
+
+// TestResume suspends all columns after every few rows, in all encodings and versions of pages.
+func TestResume(t *testing.T) {
+	type row struct {
+		Flag  engine.Optional[bool]
+		Small engine.Optional[int32]
+		Large int64
+		Ratio engine.Optional[float64]
+		Name  string
+		Note  engine.Optional[string]
+		Raw   []byte
+		Day   time.Time
+		At    engine.Optional[time.Time]
+		Price engine.Optional[cents]
+		List  []int64
+		Lists [][]int64
+	}
+	for _, in := range testdata(t, "common") {
+		read := func(share int64) (rows []row, suspended int) {
+			memory := newMemoryAccount(inputtest.Ample(), func() int64 { return share })
+			env := &taskEnv{ctx: t.Context(), start: atOnce, memory: memory, warn: func(string) {}}
+			r := newReader(env, schemaFor[row](t), newOptions("", nil), plan.Split{Files: []plan.FileRange{in}})
+			rec, err := r.Next()
+			for ; err == nil; rec, err = r.Next() {
+				rows = append(rows, decode[row](t, rec)...)
+				for r.suspendColumn() {
+					suspended++
+				}
+			}
+			if closed := r.Close(); !errors.Is(err, io.EOF) || closed != nil {
+				t.Fatal(in.Path, err, closed)
+			}
+			return rows, suspended
+		}
+		want, few := read(1 << 30)
+		if got, many := read(1 << 10); !reflect.DeepEqual(got, want) || many <= few {
+			t.Errorf("%s: after %d suspensions:\n got %v\nwant %v", in.Path, many, got, want)
+		}
+	}
+}
+
+// TestDictionaryIsReadOnce has a large and a small page without the dictionary after one with it.
+func TestDictionaryIsReadOnce(t *testing.T) {
+	texts := make([]string, 50_000)
+	for i := range texts {
+		texts[i] = fmt.Sprintf("%x", sha256.Sum256(fmt.Append(nil, i)))
+	}
+	w, content := fileOf(t, [][][]string{{slices.Repeat(texts[:5000], 4), texts, texts[:10]}}, nil)
+	in := storagetest.Put("fallback", content)
+	_, _, err := readSplit(t, inputtest.Ample(), schemaFor[string](t), plan.Split{Files: []plan.FileRange{in}})
+	dictionary := w.groups[0].Columns[0].Dictionary.Bytes
+	if read := storagetest.BytesRead(in); err != nil || dictionary < 2*tailBytes || read > in.Size+tailBytes+maxUnderstatedBytes {
+		t.Errorf("%d of %d bytes were read, with a dictionary of %d: %v", read, in.Size, dictionary, err)
 	}
 }
 

@@ -31,7 +31,7 @@ func newOptions(pattern string, set []Option) *options {
 // the column. If a file lacks it, its value comes from the file's directory names.
 //
 // Parts of a file that can't match, by their statistics or Bloom filters, are not read. So this is faster than engine.Filter where the rows
-// are sorted or clustered by the column. A value that can't be compared, such as a string with a number, is a record that fails.
+// are sorted or clustered by the column. A value that can't be compared, such as a string with a number, fails the job.
 func Where(column, comparison string, values ...any) Option {
 	return func(o *options) {
 		c, err := where.New(column, comparison, values)

@@ -256,7 +256,7 @@ func (p *pages) data(c *source, h *parquet.PageHeader) error {
 	isDict := h.Encoding == parquet.PlainDictionary || h.Encoding == parquet.RLEDictionary
 	if !isDict && h.Size >= minPiece { // the dictionary was full; a small page may just have no values
 		p.dropDictionary()
-	} else if p.dict == nil && p.dictAt > 0 && c.as != nil {
+	} else if isDict && p.dict == nil && p.dictAt > 0 && c.as != nil {
 		if err := p.dictionaryAgain(c); err != nil {
 			return err
 		}

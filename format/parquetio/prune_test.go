@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -115,10 +116,14 @@ func checkPruning[V any](t *testing.T, values []V, plain func(V) any, distrusted
 			}
 		})
 		in := storagetest.Put("pruned", parquet.AppendFooter(content, w.root, w.groups, name)) // the last footer counts
+		schema := rowOnly
+		if rapid.Bool().Draw(rt, "the records have V") {
+			schema = schemaFor[keyed[V]](t)
+		}
 		for _, v := range values {
 			for comparison := range strings.FieldsSeq("= != < <= > >=") {
 				if c, err := where.New("V", comparison, []any{plain(v)}); err == nil {
-					if got, want := rowsWhere(t, in, Where("V", comparison, plain(v))), rowsThatMatch(&c, all, plain); !slices.Equal(got, want) {
+					if got, want := rowsOf(t, schema, in, Where("V", comparison, plain(v))), rowsThatMatch(&c, all, plain); !slices.Equal(got, want) {
 						rt.Fatalf("%v: the rows %v, want %v", &c, got, want)
 					}
 				}
@@ -127,8 +132,14 @@ func checkPruning[V any](t *testing.T, values []V, plain func(V) any, distrusted
 	})
 }
 
-func rowsWhere(t testing.TB, in plan.FileRange, option Option) (rows []int64) {
-	schema := arrow.NewSchema([]arrow.Field{{Name: "Row", Type: arrow.PrimitiveTypes.Int64}}, nil)
+var rowOnly = arrow.NewSchema([]arrow.Field{{Name: "Row", Type: arrow.PrimitiveTypes.Int64}}, nil)
+
+func rowsWhere(t testing.TB, in plan.FileRange, option Option) []int64 {
+	return rowsOf(t, rowOnly, in, option)
+}
+
+// rowsOf returns the first column of the records.
+func rowsOf(t testing.TB, schema *arrow.Schema, in plan.FileRange, option Option) (rows []int64) {
 	records, quarantined, err := readSplit(t, inputtest.Ample(), schema, plan.Split{Files: []plan.FileRange{in}}, option)
 	if err != nil || quarantined > 0 {
 		t.Fatal(quarantined, err)
@@ -179,6 +190,10 @@ func TestPruningKeepsTheResult(t *testing.T) {
 	checkPruning(t, optionals(math.NaN(), math.Inf(1), math.Copysign(0, -1), 0, -1.5), orNil, "Polars (python) version 1.35.2 (build 0)")
 	checkPruning(t, optionals("", "é", strings.Repeat("aé", 40), "\xff"), orNil, "", "parquet-mr", "parquet-mr version 1.6.0", "parquet-cpp-arrow version 10.0.1")
 	checkPruning(t, optionals(false, true), orNil)
+	checkPruning(t, optionals[float32](-0.1, 19.99, 1e15), orNil)
+	checkPruning(t, optionals(time.Unix(-1, 1000), time.Unix(0, 0), time.Unix(0, 1000)), orNil)
+	checkPruning(t, []cents{engine.DecimalOf[cents](-300), {}, engine.DecimalOf[cents](1).Div(engine.DecimalOf[cents](4))}, itself)
+	checkPruning(t, [][2]byte{{0, 255}, {1, 0}, {128, 0}}, func(v [2]byte) any { return v[:] })
 }
 
 // TestOneContradiction sees that it also discredits plausible statistics of the column.

@@ -254,7 +254,10 @@ func (r *reader) batch() (arrow.Record, error) {
 			return nil, err
 		}
 	}
-	keep := r.matching(batches, n)
+	keep, err := r.matching(batches, n)
+	if err != nil {
+		return nil, err
+	}
 	wanted := keep == nil || slices.Contains(keep, true)
 	for i := 0; i < len(r.columns) && wanted; i++ {
 		if err := r.fill(batches, i, run.from, &n); err != nil {
@@ -299,14 +302,16 @@ func (r *reader) fill(batches []*columnBatch, column int, row int64, n *int) err
 }
 
 // matching returns which of n rows match all conditions. It is nil if there are none.
-func (r *reader) matching(batches []*columnBatch, n int) (keep []bool) {
+func (r *reader) matching(batches []*columnBatch, n int) (keep []bool, err error) {
 	if len(r.filters) > 0 {
 		keep = slices.Repeat([]bool{true}, n)
 	}
 	for _, f := range r.filters {
-		f.matches(batches[f.column], r.columns[f.column].node.MaxDef, keep)
+		if err := f.matches(batches[f.column], r.columns[f.column].node.MaxDef, keep); err != nil {
+			return nil, err
+		}
 	}
-	return keep
+	return keep, nil
 }
 
 // nothing returns columns without rows.
@@ -371,9 +376,6 @@ func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Rec
 		data := a.fieldOf(f, slots{}, n)
 		arrays[i] = array.MakeFromData(data)
 		data.Release()
-	}
-	for _, f := range r.table.checks {
-		a.reportValues(f, slots{})
 	}
 	if a.uneven {
 		return nil, errUneven

@@ -11,7 +11,7 @@ import (
 type statistics struct {
 	node  *parquet.Node
 	trust parquet.Trust
-	codec conversion                                 // of a bound, for value
+	codec conversion                                 // of a bound, for value; the same as of the rows
 	value func(v *parquet.Values, i int) where.Value // nil: the values can't be compared
 }
 

@@ -62,7 +62,7 @@ type Value struct {
 	Uint  uint64  `json:"uint,omitempty"`
 	Nano  int32   `json:"nano,omitempty"` // of a Time
 	Float float64 `json:"float,omitempty"`
-	Text  []byte  `json:"text,omitempty"` // of a Text; the exact digits of a Float that was a decimal
+	Text  []byte  `json:"text,omitempty"` // of a Text; the digits of a Float that was a decimal, or a float32 with a fraction
 }
 
 // New returns a condition with values of Go types.
@@ -154,7 +154,11 @@ func valueOf(v any) (Value, bool) {
 	case r.CanUint():
 		return Value{Kind: Uint, Uint: r.Uint()}, true
 	case r.CanFloat():
-		return Value{Kind: Float, Float: r.Float()}, !math.IsNaN(r.Float()) && !math.IsInf(r.Float(), 0)
+		value := Value{Kind: Float, Float: r.Float()}
+		if r.Kind() == reflect.Float32 && value.Float != math.Trunc(value.Float) {
+			value.Text = strconv.AppendFloat(nil, value.Float, 'g', -1, 32)
+		}
+		return value, !math.IsNaN(r.Float()) && !math.IsInf(r.Float(), 0)
 	case r.Kind() == reflect.String:
 		return Value{Kind: Text, Text: []byte(r.String())}, true
 	case r.Kind() == reflect.Bool:

@@ -82,6 +82,13 @@ def special():
     }
 
 
+def write_with_bloom(table, name):
+    """Writes all that a reader can skip rows by: statistics, an index of the pages and Bloom filters."""
+    columns = {f.name: {"ndv": 30, "fpp": 0.05} for f in table.schema if f.type.num_fields == 0 and f.type not in (pa.bool_(), pa.null())}
+    pq.write_table(table, name, compression="zstd", row_group_size=30, data_page_size=1, write_batch_size=15, write_page_index=True,
+                   bloom_filter_options=columns)
+
+
 def start_spark():
     settings = {"ui.enabled": "false", "driver.host": "127.0.0.1", "driver.bindAddress": "127.0.0.1", "sql.session.timeZone": "UTC"}
     return SparkSession.builder.master("local[1]").config(map={"spark." + name: value for name, value in settings.items()}).getOrCreate()
@@ -134,6 +141,8 @@ def main():
     db.execute("copy (from 'common-arrow.parquet') to 'common-duckdb-v2.parquet' (format parquet, parquet_version v2, compression lz4_raw)")
     pq.write_table(pa.table(special()), "special-arrow.parquet", compression="zstd")
     pq.write_table(pa.table(special()), "special-arrow-plain.parquet", compression="none", use_dictionary=False, row_group_size=11)
+    write_with_bloom(table, "common-arrow-bloom.parquet")
+    write_with_bloom(pa.table(special()), "special-arrow-bloom.parquet")
     spark = start_spark()
     write_with_spark(spark, "common-spark.parquet", {}, {})
     write_with_spark(spark, "common-spark-legacy.parquet", {"writeLegacyFormat": "true"}, {"compression": "lz4"})
