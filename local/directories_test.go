@@ -119,3 +119,14 @@ func TestDirectoriesRefuse(t *testing.T) {
 		})
 	}
 }
+
+func TestDirectoryThatIsNotUTF8(t *testing.T) {
+	for country, want := range map[string]int{"Österreich": 0, "\xd6sterreich": 1} {
+		job := engine.NewJob("write")
+		csvio.WriteWith(engine.FromSlice(job, []visit{{Country: country, Page: "a"}}), filepath.Join(t.TempDir(), "out"), sink.By("country"))
+		done, err := local.Run(t.Context(), job, local.Config{})
+		if err != nil || len(done.Warnings) != want || want > 0 && !strings.Contains(done.Warnings[0], "country") {
+			t.Errorf("%q: the warnings are %q, error %v", country, done.Warnings, err)
+		}
+	}
+}

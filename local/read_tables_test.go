@@ -73,6 +73,19 @@ func TestNullDirectory(t *testing.T) {
 	}
 }
 
+// TestDefaultDirectory has conditions agree with the null that an Optional gets from Hive's name for it.
+func TestDefaultDirectory(t *testing.T) {
+	dir := t.TempDir()
+	writeNumbered(t, parquetio.Write, dir+"/p=m", 1)
+	writeNumbered(t, parquetio.Write, dir+"/p=__HIVE_DEFAULT_PARTITION__", 2)
+	for _, option := range []func(string, string, ...any) parquetio.Option{parquetio.Where, parquetio.InDirectories} {
+		wantIDs[string](t, dir, option("p", "!=", "a"), 1)
+		wantIDs[string](t, dir, option("p", "<", "z"), 1)
+		wantIDs[string](t, dir, option("p", "=", nil), 2)
+		wantIDs[string](t, dir, option("p", "=", ""), 2)
+	}
+}
+
 func wantIDs[P any](t *testing.T, dir string, option parquetio.Option, want ...int64) {
 	t.Helper()
 	type row struct {

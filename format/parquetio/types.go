@@ -24,6 +24,8 @@ func goType(f arrow.Field) string {
 
 func typeName(t arrow.DataType) string {
 	switch t := t.(type) {
+	case *arrow.StringType:
+		return "string"
 	case *arrow.BinaryType:
 		return "[]byte"
 	case *arrow.DurationType:

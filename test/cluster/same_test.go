@@ -54,6 +54,22 @@ func TestSameBytes(t *testing.T) {
 			}
 		}
 	})
+	t.Run("few sorted words", func(t *testing.T) {
+		t.Parallel()
+		dir := t.TempDir()
+		text := "elm oak ash\n" + strings.Repeat(strings.Repeat(" ", 999)+"\n", 12_000) + "fir yew\n" // enough for three partitions
+		if err := os.WriteFile(dir+"/words.txt", []byte(text), 0o666); err != nil {
+			t.Fatal(err)
+		}
+		for flag, want := range map[string]int{"--quiet": 1, "--partitions=3": 3} {
+			output := dir + "/out" + strconv.Itoa(want)
+			c.Run(t, 0, "submit", flag, plugin(t, "sides"), "--input", dir+"/words.txt", "--output", output)
+			parts := harness.Parts(t, output+"-sorted")
+			if len(parts) != want || strings.Contains(string(parts["part-00000.txt"]), "ash") != (want == 1) {
+				t.Errorf("%s: the parts are %q", flag, parts)
+			}
+		}
+	})
 	t.Run("sides", func(t *testing.T) {
 		t.Parallel()
 		dir := t.TempDir()

@@ -3,7 +3,9 @@ package attempt
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -12,6 +14,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/engine/plan/where"
 	"fletch/storage"
 )
 
@@ -112,7 +115,10 @@ func (f *files) next(directory string) error {
 		f.file, err = f.parts.Create(directory)
 	}
 	if err == nil {
-		f.directory = directory
+		if f.directory = directory; !utf8.ValidString(where.Unescape(directory)) {
+			f.run.task.Warnings.Add(f.sink, fmt.Sprintf("a value in the columns %s of sink.By is not UTF-8, so DuckDB refuses the names of the directories: "+
+				"pass it through strings.ToValidUTF8", strings.Join(f.location.By, ", ")))
+		}
 		f.writer, err = f.run.job.Program[f.sink].Encode(f.run.task, f.file)
 	}
 	return err

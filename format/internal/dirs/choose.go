@@ -40,11 +40,15 @@ func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
 		return false
 	}
 	value, ok := valueOf(path, c.Column)
+	i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) })
+	if value == where.NullDirectory && i >= 0 && schema.Field(i).Nullable && c.Is != where.Equal {
+		return c.Match(where.Value{}) // it is read as null; only = asks for the empty strings that share its name
+	}
 	if !ok || !where.MayBeNull(value) {
 		return true
 	}
 	text := slices.ContainsFunc(c.Values, func(v where.Value) bool { return v.Kind == where.Text })
-	if i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) }); i >= 0 {
+	if i >= 0 {
 		text = isText(schema.Field(i))
 	}
 	if text {

@@ -46,7 +46,7 @@ type Error struct {
 }
 
 func (e *Error) Error() string {
-	return fmt.Sprintf("%s is %s, whose files may not give its rows: %v", e.Root, e.Format, e.Why)
+	return fmt.Sprintf("%s is %s, and reading it as plain files could give wrong rows: %v", e.Root, e.Format, e.Why)
 }
 
 // table is a directory that has the metadata of a format.
@@ -148,6 +148,11 @@ func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) e
 			return err
 		}
 		c.last.root, c.last.live = t.root, live
+	}
+	if t.formats[0] == iceberg {
+		if dir := misreadDirectory(in.Where, c.last.live); dir != "" {
+			return unprovenf("InDirectories would misread its directory %.200q: give the condition to Where instead", dir)
+		}
 	}
 	listed := make(map[string]bool, len(data))
 	for _, f := range data {
