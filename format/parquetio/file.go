@@ -18,11 +18,12 @@ import (
 
 // taskEnv is what a reader needs from its task.
 type taskEnv struct {
-	ctx    context.Context
-	start  input.Start[[]byte]
-	memory *memoryAccount
-	warn   func(text string)
-	reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	ctx       context.Context
+	start     input.Start[[]byte]
+	memory    *memoryAccount
+	warn      func(text string)
+	warnIfAll func(topic, text string) // may be nil
+	reject    func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
 
 // file is an open Parquet file.

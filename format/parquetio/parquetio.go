@@ -35,7 +35,8 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 		}
 		split.Files = files
 		return newReader(&taskEnv{
-			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share), warn: t.Warn, reject: t.Reject,
+			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share),
+			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject,
 		}, codec.Schema(), o, split), nil
 	}
 	return engine.From(job, source)

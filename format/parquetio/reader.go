@@ -40,6 +40,7 @@ type reader struct {
 	options *options
 	files   []plan.FileRange // after the current one
 	sample  *sampler
+	names   *names // nil without the option Partial
 
 	file         *file         // nil: the next one has to be opened
 	schema       *arrow.Schema // of records, those that the file has
@@ -73,6 +74,9 @@ type batchPlace struct {
 func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
 	r := &reader{taskEnv: a, records: schema, options: o, files: split.Files, sample: newSampler(split)}
 	a.memory.reclaim = r.suspendColumn
+	if o.partial && a.warnIfAll != nil {
+		r.names = newNames(schema, o.conditions)
+	}
 	return r
 }
 
@@ -104,6 +108,9 @@ func (r *reader) advance() (bool, error) {
 	for len(r.runs) == 0 {
 		if r.file == nil {
 			if len(r.files) == 0 {
+				if r.names != nil {
+					r.names.fields.Report(r.warnIfAll, r.names.records, "")
+				}
 				return false, nil
 			}
 			if err := r.openNext(); err != nil {
@@ -150,6 +157,9 @@ func (r *reader) openNext() error {
 	}
 	if mismatch != nil {
 		return file.wrong(mismatch)
+	}
+	if r.names != nil {
+		r.names.add(in.Path, file.footer.Root, r.table)
 	}
 	for _, f := range r.filters {
 		f.review(file.footer, f.column)
@@ -355,8 +365,8 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	return p, nil
 }
 
-const slowWarning = "parquetio.Read is slow, because a task's memory does not hold a page of each column, so pages are read several times: " +
-	"give more with --memory, or read fewer columns"
+const slowWarning = "parquetio.Read has read some pages several times, because a task's memory does not hold a page of each column: " +
+	"if that is slow, give more with --memory, or read fewer columns"
 
 // assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are quarantined.
 func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Record, error) {

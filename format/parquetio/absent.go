@@ -1,0 +1,62 @@
+package parquetio
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/plan/where"
+	"fletch/format/internal/absent"
+	"fletch/format/internal/dirs"
+	"fletch/format/internal/parquet"
+)
+
+// names collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.
+type names struct {
+	wanted  []arrow.Field // of the records, and of conditions
+	fields  *absent.Fields
+	records bool // there was a file with rows
+}
+
+func newNames(records *arrow.Schema, conditions []where.Condition) *names {
+	wanted := records.Fields()
+	for _, c := range conditions {
+		if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) }) {
+			wanted = append(wanted, arrow.Field{Name: c.Column, Type: arrow.Null, Nullable: true})
+		}
+	}
+	return &names{wanted: wanted, fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}
+}
+
+// add notes the columns of a file with rows.
+func (n *names) add(path string, root *parquet.Node, t *table) {
+	n.records = true
+	n.fields.Add(namesIn(root, t.fields))
+	for i, f := range n.wanted {
+		if dirs.Has(path, f.Name) {
+			n.fields.Supply(i)
+		}
+	}
+}
+
+// namesIn returns a struct with the names of a group's children. It has those within a child if one of the fields is read from it.
+func namesIn(group *parquet.Node, fields []*field) arrow.DataType {
+	inner := map[*parquet.Node]arrow.DataType{}
+	for _, f := range fields {
+		child := childOf(group, f.Name)
+		for f.kind != ofStruct && len(f.inner) > 0 {
+			f = f.inner[0]
+		}
+		if f.kind == ofStruct {
+			inner[child] = namesIn(f.node, f.inner)
+		}
+	}
+	children := make([]arrow.Field, len(group.Children))
+	for i, n := range group.Children {
+		if children[i] = (arrow.Field{Name: n.Name, Type: inner[n]}); inner[n] == nil {
+			children[i].Type = arrow.Null
+		}
+	}
+	return arrow.StructOf(children...)
+}
