@@ -215,12 +215,13 @@ func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part
 	text := m.Encode()
 	there, err := o.holds(text)
 	if err == nil && !there {
-		if err = o.makeVisible(names, m, parts, quarantine, text); err != nil && !errors.Is(err, ErrPublished) && o.isPublished(text) {
-			err = nil
+		if err = o.makeVisible(names, m, parts, quarantine, text); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(text) {
+			return err
 		}
-		return err
+	} else if err != nil {
+		return o.wrap(err)
 	}
-	return o.wrap(err)
+	return o.wrap(o.resumeAppend())
 }
 
 // isComplete reports whether the job has published the output.

@@ -24,8 +24,8 @@ import (
 // An output that replaces or extends a directory is swapped with it atomically (RENAME_EXCHANGE), so the path always names
 // a complete directory. The old one is removed with the staging directory:
 //
-//	.<base>.fletch-<job>/previous                 identifies the directory that had the name when the job began
-//	.<base>.fletch-<job>/swap-<16 hex digits>/    gets the output's name, and then holds what was there before
+//	.<base>.fletch-<job>/previous                       identifies the directory that had the name when the job began
+//	.<base>.fletch-<job>/swap-<16 hex digits>-<inode>/  gets the output's name, and then holds what was there before, which has this inode
 //
 // Each call assembles a directory of its own, of hard links. It swaps once, from a name that no other call knows. So a
 // stale master can't bring the old directory back: at worst, it swaps the output with an identical copy.
@@ -103,6 +103,11 @@ func probeLinks(path, scratch string, d disk) error {
 	return nil
 }
 
+var errFaster = errors.New("another process has published it")
+
+// inodeSuffix ends the name of a directory that is swapped with old. A directory whose name ends in its own inode has been swapped.
+func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", stampOf(old).inode) }
+
 // swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	previous, err := openPrevious(o.path, o.mode)
@@ -113,7 +118,11 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err := o.checkUnchanged(); err != nil {
 		return err
 	}
-	ready := filepath.Join(o.staging, swapName+randomHex())
+	old, err := previous.Stat()
+	if err != nil {
+		return err
+	}
+	ready := filepath.Join(o.staging, swapName+randomHex()+inodeSuffix(old))
 	if err := o.disk.mkdir(ready); err != nil {
 		return err
 	}
@@ -121,8 +130,8 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	all := added
 	if o.mode == plan.Append {
 		m, err := readManifest(regular.PathOf(previous))
-		if err != nil || o.isIn(m) { // another process was faster
-			return err
+		if err != nil || o.isIn(m) {
+			return cmp.Or(err, errFaster)
 		}
 		if added, all, quarantine, err = o.extend(previous, ready, names, parts, quarantine); err != nil {
 			return err
@@ -149,20 +158,6 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 		return err
 	}
 	return o.keepLateFiles(ready)
-}
-
-// keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
-// the staging directory, where it would be removed.
-func (o *dirOutput) keepLateFiles(old string) error {
-	err := errors.Join(linkDirectory(old, o.path, o.disk), o.disk.syncDir(o.path))
-	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another master may have cleaned up
-		return nil
-	}
-	kept := filepath.Join(filepath.Dir(o.path), "."+filepath.Base(o.path)+".before-"+o.jobID)
-	if failed := o.disk.renameNoReplace(old, kept); failed != nil {
-		return fmt.Errorf("output %s %w, but may lack files that others have just added: %w", o.path, ErrPublished, errors.Join(err, failed))
-	}
-	return fmt.Errorf("output %s %w, but may lack files that others have just added; these are in %s: %w", o.path, ErrPublished, kept, err)
 }
 
 // hasSwapped reports whether the staging directory holds the previous output.

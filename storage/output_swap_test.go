@@ -142,7 +142,9 @@ func TestAppendAfterAnotherMaster(t *testing.T) {
 	d, swapped := systemDisk, false
 	d.listed = func() { // the first master has swapped, and the staged parts are still there
 		swapped = true
-		must(t, late.swap(late.names(), parts, nil))
+		if err := late.swap(late.names(), parts, nil); !errors.Is(err, errFaster) {
+			t.Errorf("the late master: %v", err)
+		}
 	}
 	first, err := adoptOutput("job-1", mode.loc(path), d)
 	must(t, err)

@@ -80,9 +80,11 @@ var quick = []file{
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
 		{"parts that another process has added", `if err != nil || «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
-		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
+	}},
+	{"storage/output_late_files.go", []safeguard{
+		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
 		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != sum» {`, "false", "TestDirectoriesAreChecked"},
