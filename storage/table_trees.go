@@ -29,7 +29,7 @@ func (diskTree) List(ctx context.Context, prefix string, enough int) (files []ta
 		return nil, false, listError(err)
 	}
 	defer d.Close()
-	for len(files) < enough && ctx.Err() == nil {
+	for seen := 0; seen < enough && ctx.Err() == nil; { // subdirectories count, because each costs a stat
 		names, err := d.Readdirnames(entriesAtOnce)
 		if errors.Is(err, io.EOF) {
 			return files, false, nil
@@ -41,6 +41,7 @@ func (diskTree) List(ctx context.Context, prefix string, enough int) (files []ta
 			if !strings.HasPrefix(name, begin) {
 				continue
 			}
+			seen++
 			info, err := os.Stat(dir + name)
 			if err != nil && !isMissing(err) { // writers remove their temporary files
 				return nil, false, listError(err)

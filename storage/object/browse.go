@@ -2,6 +2,7 @@ package object
 
 import (
 	"context"
+	"strings"
 
 	"fletch/storage"
 )
@@ -15,7 +16,8 @@ func (s *store) Resolve(pattern string) (bare, options string, err error) {
 }
 
 // FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the input or not. So at
-// least one object of each directory is observed whose parent Find has entered.
+// least one object of each directory is observed whose parent Find has entered. After each page but the last, the directory in which
+// it ends is observed too, because Find may skip the rest of it.
 func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string)) (
 	found []storage.Object, left []string, err error,
 ) {
@@ -39,6 +41,10 @@ func (o observer) List(ctx context.Context, prefix string, from Cursor) (Page, e
 	for _, listed := range page.Objects {
 		o.observe(o.bucket + listed.Key)
 	}
+	if page.Next != "" && len(page.Objects) > 0 {
+		last := page.Objects[len(page.Objects)-1].Key
+		o.observe(o.bucket + last[:strings.LastIndexByte(last, '/')+1])
+	}
 	return page, err
 }
 
@@ -49,7 +55,7 @@ func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) 
 	if err != nil {
 		return nil, false, err
 	}
-	for from := (Cursor{}); ; {
+	for from := (Cursor{Enough: enough}); ; {
 		page, err := c.List(ctx, prefix[len(n.String()):], from)
 		if err != nil {
 			return nil, false, err
@@ -57,7 +63,7 @@ func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) 
 		for _, o := range page.Objects {
 			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamp(n, o.Version)})
 		}
-		if page.Next == "" || len(found) >= enough {
+		if page.Next == "" || len(found) >= enough || c.Limits().Unordered {
 			return found, page.Next != "", nil
 		}
 		from = Cursor{Token: page.Next}

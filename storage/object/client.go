@@ -69,6 +69,9 @@ type Cursor struct {
 	Token string
 	// After asks for a page that begins with the first key after this one, instead of Token. A store that can't do that uses Token.
 	After string
+	// Enough lets an Unordered store stop once it has this many objects, which need not be the first ones. If there may be more, Next is set, but
+	// the listing can't be continued. 0: no limit.
+	Enough int
 }
 
 // Page is a part of a listing.

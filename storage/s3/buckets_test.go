@@ -136,6 +136,38 @@ func TestDirectoryBucketListings(t *testing.T) {
 	}
 }
 
+// TestDirectoryBucketTables looks for a table above an input. One page of each large directory tells whether there is one.
+func TestDirectoryBucketTables(t *testing.T) {
+	var continued atomic.Int32
+	endpoint := serveMock(t, directoryBucket, func(r *http.Request, body []byte) *storeError {
+		if r.URL.Query().Has("continuation-token") {
+			continued.Add(1)
+		}
+		return directoryRule(r, body)
+	})
+	c := opened(t, directoryBucket, url.Values{"endpoint": {endpoint}})
+	put := func(key string) {
+		_, err := c.Put(t.Context(), key, []byte("x"), object.Condition{})
+		must(t, err)
+	}
+	put("t/data/a.parquet")
+	for i := range 3 * mockPage {
+		put(fmt.Sprintf("t/metadata/%d/notes", i))
+		put(fmt.Sprintf("t/_delta_log/0%d.txt", i))
+	}
+	patterns := []string{"s3://" + directoryBucket + "/t/data?endpoint=" + endpoint}
+	g := &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Source: &plan.Input{Patterns: patterns}}}}
+	if _, err := storage.Inputs(t.Context(), g, []plan.Stage{{}}); err != nil || continued.Load() > 0 {
+		t.Errorf("listed %d further pages: %v", continued.Load(), err)
+	}
+	for i := range 3 * mockPage { // the proof needs all pages
+		must(t, c.Delete(t.Context(), fmt.Sprintf("t/_delta_log/0%d.txt", i)))
+		put(fmt.Sprintf("t/_delta_log/%020d.json", i))
+	}
+	_, err := storage.Inputs(t.Context(), g, []plan.Stage{{}})
+	faulttest.Want(t, err, fault.Permanent, "Delta Lake", "00000000000000000000.json can't be read")
+}
+
 // TestObjectLock writes to a bucket with a default retention, which takes no upload without a checksum.
 func TestObjectLock(t *testing.T) {
 	for _, test := range []struct {

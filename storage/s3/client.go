@@ -44,7 +44,7 @@ func (c *client) Limits() object.Limits {
 // List implements object.Client.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
 	if c.directory {
-		return c.listSorted(ctx, prefix, from.After)
+		return c.listSorted(ctx, prefix, from)
 	}
 	request := &s3.ListObjectsV2Input{Prefix: &prefix}
 	if from.After != "" {

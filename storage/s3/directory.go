@@ -1,7 +1,9 @@
 package s3
 
 import (
+	"cmp"
 	"context"
+	"math"
 	"slices"
 	"strings"
 
@@ -20,41 +22,49 @@ func isDirectoryBucket(name string) bool {
 // directoryOf returns the longest part of a prefix that a directory bucket can list.
 func directoryOf(prefix string) string { return prefix[:strings.LastIndexByte(prefix, '/')+1] }
 
-// listSorted returns all objects of a directory bucket whose keys begin with prefix and follow after, as one page.
-func (c *client) listSorted(ctx context.Context, prefix, after string) (object.Page, error) {
-	var all []object.Object
-	directories := []string{prefix}
-	if parent := directoryOf(prefix); parent != prefix { // list one level, so that the other directories in it cost nothing
-		var err error
-		if all, directories, err = c.listPages(ctx, parent, prefix, aws.String("/")); err != nil {
-			return object.Page{}, err
-		}
+// listSorted returns the objects of a directory bucket whose keys begin with prefix, as one page.
+func (c *client) listSorted(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
+	l := unorderedListing{client: c, prefix: prefix, enough: cmp.Or(from.Enough, math.MaxInt)}
+	var delimiter *string
+	if directoryOf(prefix) != prefix { // list one level, so that the other directories in it cost nothing
+		delimiter = aws.String("/")
 	}
-	for _, dir := range directories {
-		below, _, err := c.listPages(ctx, dir, prefix, nil)
-		if err != nil {
-			return object.Page{}, err
-		}
-		all = append(all, below...)
+	if err := l.read(ctx, directoryOf(prefix), delimiter); err != nil {
+		return object.Page{}, err
 	}
+	all := l.Objects
 	slices.SortFunc(all, func(a, b object.Object) int { return strings.Compare(a.Key, b.Key) })
 	all = slices.CompactFunc(all, func(a, b object.Object) bool { return a.Key == b.Key }) // one that was replaced meanwhile may have moved
-	return object.Page{Objects: slices.DeleteFunc(all, func(o object.Object) bool { return o.Key <= after })}, nil
+	return object.Page{Objects: slices.DeleteFunc(all, func(o object.Object) bool { return o.Key <= from.After }), Next: l.Next}, nil
 }
 
-// listPages returns what begins with prefix in a directory. Without a delimiter these are the objects at any depth.
-func (c *client) listPages(ctx context.Context, dir, prefix string, delimiter *string) (objects []object.Object, directories []string, err error) {
+// unorderedListing collects the objects whose keys begin with prefix. Next is set if it has stopped because it has enough.
+type unorderedListing struct {
+	object.Page
+	client *client
+	prefix string
+	enough int
+}
+
+// read adds the objects below a directory. With a delimiter, it enters only the subdirectories that begin with the prefix.
+func (l *unorderedListing) read(ctx context.Context, dir string, delimiter *string) error {
 	request := &s3.ListObjectsV2Input{Prefix: &dir, Delimiter: delimiter}
-	for {
-		page, below, err := c.listPage(ctx, request)
+	for len(l.Objects) < l.enough {
+		page, directories, err := l.client.listPage(ctx, request)
 		if err != nil {
-			return nil, nil, err
+			return err
 		}
-		objects = append(objects, slices.DeleteFunc(page.Objects, func(o object.Object) bool { return !strings.HasPrefix(o.Key, prefix) })...)
-		directories = append(directories, slices.DeleteFunc(below, func(name string) bool { return !strings.HasPrefix(name, prefix) })...)
+		l.Objects = append(l.Objects, slices.DeleteFunc(page.Objects, func(o object.Object) bool { return !strings.HasPrefix(o.Key, l.prefix) })...)
+		for _, below := range slices.DeleteFunc(directories, func(name string) bool { return !strings.HasPrefix(name, l.prefix) }) {
+			if err := l.read(ctx, below, nil); err != nil {
+				return err
+			}
+		}
 		if page.Next == "" {
-			return objects, directories, nil
+			return nil
 		}
 		request.ContinuationToken = &page.Next
 	}
+	l.Next = "more"
+	return nil
 }

@@ -14,6 +14,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/storage"
+	"fletch/storage/object/objecttest"
 )
 
 var outdated = refused(`"p=2/a.parquet" is not part of its current version`)
@@ -97,6 +98,26 @@ func TestRequests(t *testing.T) {
 		if got := m.Requests()["List"] - before; got != want {
 			t.Errorf("%s: %d listings, want %d", patterns, got, want)
 		}
+	}
+}
+
+// TestLogIsReadOnce names two tables by turns, as each pattern does that reaches a table through a symbolic link.
+func TestLogIsReadOnce(t *testing.T) {
+	root, m := appended.below("s/").with(appended.below("t/")).inStore(t)
+	_, err := findParquet(t, root+"s/a.parquet"+account, root+"t/a.parquet"+account, root+"s/b.parquet"+account, root+"t/b.parquet"+account)
+	if got := m.Requests()["Get"]; err != nil || got != 2*3 {
+		t.Errorf("read %d files of two logs with 3 each: %v", got, err)
+	}
+}
+
+// TestEndOfPage lets a page of the listing end at each of the first objects in metadata/, which the pattern does not enter.
+func TestEndOfPage(t *testing.T) {
+	table := icebergTable(metadata(1)).with(files{"metadata/": "", "metadata/.keep": "", "metadata/0/notes": "x"}).below("w/t/")
+	for i := range objecttest.PageKeys {
+		table[fmt.Sprint("w/a", i)] = "x"
+		root, _ := table.inStore(t)
+		n, err := findParquet(t, root+"w/*/data/*/*.parquet"+account)
+		refused("current snapshot has 1").check(t, "Iceberg", n, err)
 	}
 }
 

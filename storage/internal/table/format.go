@@ -20,6 +20,9 @@ type format struct {
 	holds func(kind) bool
 	// likely reports whether such files at this place make a table likely enough for a request to a store.
 	likely func(kind, place) bool
+	// shares says that the format writes only to its root and to partitions there, and leaves other directories alone. The other formats may
+	// write anywhere below their root, and their maintenance removes files that they do not know.
+	shares bool
 	// read returns the live files of a table.
 	read func(ctx context.Context, tree Tree, root string) (snapshot, error)
 }
@@ -61,11 +64,11 @@ func (f *format) isMarked(name string) bool {
 }
 
 // MetadataDir returns the directory that may hold a table's metadata, if the name of a file or directory is in one. It lets the listing of a
-// store answer Input.Has.
+// store answer Input.Has. A directory stands for files that the listing may not have seen.
 func MetadataDir(name string) (dir string, ok bool) {
 	for _, f := range formats {
 		i := strings.LastIndex(name, f.dir)
-		if i > 0 && name[i-1] == '/' && (f.confirms == nil || f.isMarked(name)) {
+		if i > 0 && name[i-1] == '/' && (f.confirms == nil || f.isMarked(name) || strings.HasSuffix(name, "/")) {
 			return name[:i+len(f.dir)], true
 		}
 	}

@@ -23,6 +23,7 @@ var spark = &format{
 	},
 	holds:  func(k kind) bool { return k.part || k.columnar },
 	likely: func(_ kind, p place) bool { return p.partitions },
+	shares: true,
 	read:   readSpark,
 }
 

@@ -23,6 +23,9 @@ func TestSparkProof(t *testing.T) {
 			"t/*/*.txt": refused("part-2.txt"), "t/p=2/*.txt": refused("part-2.txt"), "t/p=2/part-2.txt": refused("part-2.txt"),
 			"t/p=a b/*.txt": reads(1), "t/notes.txt": reads(1),
 		}},
+		"other directories": {live.with(files{"r/2026/a.parquet": "a", "r/p=1/part-0.txt": "a", "p=2/r/a.parquet": "a"}).below("t/"), map[string]outcome{
+			"t/r/2026": reads(1), "t/r/*/*.txt": reads(1), "t/p=2/r": reads(1), "t/**/*.txt": reads(3), "t": refused("is not part"),
+		}},
 		"compacted": whole(data.with(files{
 			"_spark_metadata/8": batch("gone.txt"), "_spark_metadata/9.compact": batch("p=a%20b/part-0.txt"), "_spark_metadata/10": batch("p=2/part-1.txt"),
 		}), reads(2)),

@@ -11,6 +11,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 
@@ -70,11 +71,9 @@ type Checker struct {
 	// Trusting accepts all inputs without a proof.
 	Trusting bool
 
-	probed map[probe]bool // whether there is a table
-	last   struct {       // only one, because a snapshot is large
-		root string
-		live snapshot
-	}
+	probed map[probe]bool      // whether there is a table
+	live   map[string]snapshot // by root
+	held   int                 // files in live
 }
 
 // Check returns an *Error if an input is in a table and may not give its rows. Otherwise it returns the names of the input's files that are
@@ -88,7 +87,7 @@ func (c *Checker) Check(ctx context.Context, in *Input) (notData map[string]bool
 	notData = map[string]bool{}
 	for _, root := range slices.Sorted(maps.Keys(members)) {
 		t := tables[root]
-		data, own := t.divide(members[root])
+		data, own := t.divide(members[root], in.covers(root))
 		if !in.covers(root) && !slices.ContainsFunc(data, func(f File) bool { return t.formats[0].holds(kindOf(in, f.Name)) }) {
 			continue
 		}
@@ -124,15 +123,17 @@ func membersOf(tables map[string]*table, files []File) map[string][]File {
 var everything = glob.New("")
 
 // divide returns the files that may hold the table's rows, and those that the table keeps for itself. Files that are listed only if a pattern
-// names them, like those in _delta_log/, are neither.
-func (t *table) divide(files []File) (data, own []File) {
+// names them, like those in _delta_log/, are neither. Nor are those where the format does not write, unless the input is the whole table.
+func (t *table) divide(files []File, whole bool) (data, own []File) {
 	for _, f := range files {
 		first, _, inDir := strings.Cut(f.Name[len(t.root):], "/")
+		dir, _ := path.Split(f.Name)
 		_, _, isValue := where.Directory(first)
 		switch {
 		case everything.IgnoresDir(first):
 		case inDir && (strings.HasPrefix(first, "_") && !isValue || first+"/" == iceberg.dir && slices.Contains(t.formats, iceberg)):
 			own = append(own, f)
+		case t.formats[0].shares && !whole && len(partitionsOf(dir)) < len(dir)-len(t.root):
 		default:
 			data = append(data, f)
 		}
@@ -142,15 +143,12 @@ func (t *table) divide(files []File) (data, own []File) {
 
 // prove compares the files that an input has in a table with the live ones.
 func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) error {
-	if c.last.root != t.root {
-		live, err := t.formats[0].read(ctx, c.Tree, t.root)
-		if err != nil {
-			return err
-		}
-		c.last.root, c.last.live = t.root, live
+	current, err := c.snapshotOf(ctx, t)
+	if err != nil {
+		return err
 	}
 	if t.formats[0] == iceberg {
-		if dir := misreadDirectory(in.Where, c.last.live); dir != "" {
+		if dir := misreadDirectory(in.Where, current); dir != "" {
 			return unprovenf("InDirectories would misread its directory %.200q: give the condition to Where instead", dir)
 		}
 	}
@@ -158,7 +156,7 @@ func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) e
 	for _, f := range data {
 		name := f.Name[len(t.root):]
 		listed[name] = true
-		switch live, ok := c.last.live[name]; {
+		switch live, ok := current[name]; {
 		case !ok:
 			return unprovenf("the file %.200q is not part of its current version", name)
 		case live.size != f.Size:
@@ -167,10 +165,26 @@ func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) e
 			return unprovenf("the file %.200q %s", name, live.flaw)
 		}
 	}
-	if name := firstMissing(in, t.root, c.last.live, listed); name != "" {
+	if name := firstMissing(in, t.root, current, listed); name != "" {
 		return unprovenf("the file %.200q of its current version was not found", name)
 	}
 	return nil
+}
+
+// snapshotOf returns the live files of a table. Snapshots are large, so it keeps few. But any two fit, because a table that is reached through a
+// symbolic link is checked under two roots by turns.
+func (c *Checker) snapshotOf(ctx context.Context, t *table) (snapshot, error) {
+	if live, ok := c.live[t.root]; ok {
+		return live, nil
+	}
+	if c.live == nil || c.held > maxListed {
+		c.live, c.held = map[string]snapshot{}, 0
+	}
+	live, err := t.formats[0].read(ctx, c.Tree, t.root)
+	if err == nil {
+		c.live[t.root], c.held = live, c.held+len(live)
+	}
+	return live, err
 }
 
 // firstMissing returns a live file that the pattern names but has not listed, or an empty string.

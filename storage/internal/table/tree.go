@@ -23,7 +23,7 @@ type File struct {
 // the class User or Permanent.
 type Tree interface {
 	// List returns the files of a directory whose names begin with a prefix, such as t/_delta_log/0. It may add files of subdirectories. It
-	// may stop once it has enough files, and then sets more. A directory that does not exist has no files.
+	// may stop once it has seen enough files or subdirectories, and then sets more. A directory that does not exist has no files.
 	List(ctx context.Context, prefix string, enough int) (files []File, more bool, err error)
 	// Walk is like List, for all files below a directory. It may leave out those that an input would leave out.
 	Walk(ctx context.Context, dir string, enough int) (files []File, more bool, err error)
