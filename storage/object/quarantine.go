@@ -54,7 +54,8 @@ func (o *output) assembleQuarantine(ctx context.Context, m manifest.Manifest, pa
 	for _, p := range parts {
 		before -= p.Bytes
 	}
-	return o.writeObject(key, func(w io.Writer) error {
+	complete := func(c committed) error { return o.complete(afterReserve(), key, c, Condition{}) }
+	return o.writeObject(key, complete, func(w io.Writer) error {
 		if before > 0 {
 			if _, err := o.copy(ctx, w, o.key(manifest.QuarantineName), before); err != nil {
 				return err
@@ -79,7 +80,8 @@ func (o *output) publishQuarantine(ctx context.Context, m manifest.Manifest) err
 		return nil
 	}
 	staged := o.stagedQuarantine(m)
-	err := o.writeObject(o.key(manifest.QuarantineName), func(w io.Writer) error {
+	replace := func(c committed) error { return o.replaceQuarantine(afterReserve(), c) }
+	err := o.writeObject(o.key(manifest.QuarantineName), replace, func(w io.Writer) error {
 		_, err := o.copy(ctx, w, staged, m.Quarantine.Bytes)
 		return err
 	})
@@ -92,12 +94,40 @@ func (o *output) publishQuarantine(ctx context.Context, m manifest.Manifest) err
 	return err
 }
 
-// writeObject creates or replaces an object of any size. If that fails, the object stays as it is.
-func (o *output) writeObject(key string, write func(io.Writer) error) error {
+// replaceQuarantine completes the quarantine, unless a later job has published the output: this master may be stale. That job changes the file
+// only after the manifest, so a write that is conditional on a version from before the check can't undo its work. An upload has no condition.
+func (o *output) replaceQuarantine(ctx context.Context, c committed) error {
+	key := o.key(manifest.QuarantineName)
+	for tries := 0; ; tries++ {
+		was, err := o.client.Stat(ctx, key)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		switch m, _, err := o.readManifest(ctx); {
+		case err != nil:
+			return err
+		case m.Job != o.jobID:
+			return permanentf("%w, and its output has changed since", errEnded)
+		case c.Upload != "":
+			return o.complete(ctx, key, c, Condition{})
+		}
+		_, err = o.client.Put(ctx, key, c.Content, Condition{Absent: was.Version == "", Version: was.Version})
+		if !errors.Is(err, ErrChanged) || tries == maxReads { // another master of the job may have written it, or an answer was lost
+			return err
+		}
+	}
+}
+
+// writeObject uploads an object of any size, and lets complete make it visible. If that fails, the object stays as it is.
+func (o *output) writeObject(key string, complete func(committed) error, write func(io.Writer) error) error {
 	f := &file{output: o, key: key}
+	var c committed
 	err := write(f)
 	if err == nil {
-		err = f.store()
+		c, err = f.flush()
+	}
+	if err == nil {
+		err = complete(c)
 	}
 	err = errors.Join(err, f.Close())
 	if err != nil && key == o.key(manifest.QuarantineName) { // clean can't tell whose upload this is once the reservation is gone

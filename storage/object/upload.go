@@ -143,27 +143,9 @@ func (f *file) Sync() error {
 
 func (f *file) store() error {
 	ctx := afterReserve()
-	c := committed{Part: f.part, Bytes: f.bytes}
-	if f.filled != nil {
-		pieceMemory.shrink(f.filled)
-	}
-	if f.stop == nil && f.bytes <= inlineBytes {
-		if f.filled != nil {
-			c.Content = f.filled.content
-		}
-	} else {
-		if f.filled != nil {
-			f.send()
-		}
-		f.uploads.Wait()
-		if f.err != nil {
-			return f.err
-		}
-		var err error
-		if c.Upload, err = f.begin(); err != nil {
-			return err
-		}
-		c.Tags = f.tags
+	c, err := f.flush()
+	if err != nil {
+		return err
 	}
 	if f.part == "" {
 		return f.output.complete(ctx, f.key, c, Condition{})
@@ -173,6 +155,30 @@ func (f *file) store() error {
 		_, err = f.output.client.Put(ctx, f.output.staged(f.name), record, Condition{})
 	}
 	return err
+}
+
+// flush uploads the remaining pieces, unless the file is small. The result is valid until Close.
+func (f *file) flush() (c committed, err error) {
+	c = committed{Part: f.part, Bytes: f.bytes}
+	if f.filled != nil {
+		pieceMemory.shrink(f.filled)
+	}
+	if f.stop == nil && f.bytes <= inlineBytes {
+		if f.filled != nil {
+			c.Content = f.filled.content
+		}
+		return c, nil
+	}
+	if f.filled != nil {
+		f.send()
+	}
+	f.uploads.Wait()
+	if f.err != nil {
+		return c, f.err
+	}
+	c.Upload, err = f.begin()
+	c.Tags = f.tags
+	return c, err
 }
 
 // Close ends the uploads of a file that was not committed.
