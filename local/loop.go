@@ -143,8 +143,8 @@ func (l *loop) publish(job *state.Job) state.Command {
 		open := func() (storage.Output, error) { return l.outputs[sink], nil }
 		all = append(all, storage.Publication{Sink: &job.Graph.Nodes[sink], Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
 	}
-	l.config.status.publishing()
-	if err := storage.PublishAll(all); err != nil && !errors.Is(err, storage.ErrLeftovers) { // run removes leftovers, or logs them
+	l.config.status.publishing(l.id)
+	if err := storage.PublishAll(l.id, all); err != nil && !errors.Is(err, storage.ErrLeftovers) { // run removes leftovers, or logs them
 		return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
 	}
 	return state.Published{Job: l.id, At: time.Now()}

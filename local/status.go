@@ -13,13 +13,14 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output. Before it publishes the first one, it writes a line "publishing". Just before it exits, it writes a line "ended" with the exit code.
+// each output. Before it publishes the first one, it writes a line "publishing" with the job's ID. Just before it exits, it writes a line
+// "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
 	Outputs    []string // the outputs that the job writes: absolute paths or URLs
-	Publishing bool     // outputs may be published
+	Publishing string   // the job's ID, once outputs may be published
 	Ended      bool     // Main ended the process itself, with Code
 	Code       int      // one of the Exit constants
 }
@@ -39,7 +40,7 @@ func ParseStatus(text string) Status {
 				s.Outputs = append(s.Outputs, path)
 			}
 		case "publishing":
-			s.Publishing = true
+			s.Publishing = rest
 		case "ended":
 			code, err := strconv.Atoi(rest)
 			s.Ended, s.Code = err == nil, code
@@ -85,9 +86,9 @@ func (s status) outputs(job *engine.Job) {
 	}
 }
 
-func (s status) publishing() {
+func (s status) publishing(job string) {
 	if s.file != nil {
-		fmt.Fprintln(s.file, "publishing")
+		fmt.Fprintln(s.file, "publishing", job)
 	}
 }
 

@@ -13,7 +13,7 @@ func TestParseStatus(t *testing.T) {
 		{"nothing", "", Status{}},
 		{"running", "output \"/a b\"\noutput \"/c\\n\"\n", Status{Outputs: []string{"/a b", "/c\n"}}},
 		{"done", "output \"/a\"\nended 0\n", Status{Outputs: []string{"/a"}, Ended: true}},
-		{"publishing", "output \"/a\"\npublishing\n", Status{Outputs: []string{"/a"}, Publishing: true}},
+		{"publishing", "output \"/a\"\npublishing words-1f\n", Status{Outputs: []string{"/a"}, Publishing: "words-1f"}},
 		{"failed", "ended 1\n", Status{Ended: true, Code: ExitFailed}},
 		{"cut in a path", "output \"/a\"\noutput \"/b", Status{Outputs: []string{"/a"}}},
 		{"cut in a code", "ended 13", Status{}},

@@ -55,17 +55,35 @@ func (l *leader) planStages(j *state.Job) state.Command {
 // publishJob publishes the outputs of a job whose commit is decided.
 func (l *leader) publishJob(j *state.Job) state.Command {
 	failpoint.Pass(failpoint.MasterPublishing)
-	publish := l.outputs(publishOutputs, j)
+	err := l.retryPublishing(j.ID, l.outputs(publishOutputs, j), func(text string) { l.note(j, text) })
+	if errors.Is(err, storage.ErrLeftovers) {
+		l.config.Log.Warn("could not remove all staged parts of an output", "job", j.ID, "error", err)
+		l.note(j, err.Error())
+	} else if err != nil {
+		return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
+	}
+	failpoint.Pass(failpoint.MasterPublished)
+	return state.Published{Job: j.ID, At: time.Now()}
+}
+
+// retryPublishing tries until the outputs are published, or more tries are of no use. The error says all that the tries have found out.
+func (l *leader) retryPublishing(job string, publish *fallback[struct{}], note func(text string)) error {
 	noted := false
 	var gone time.Time // since when no master finds the staged files, or only they are left to remove; zero otherwise
+	var known error    // the last error which says that outputs are published
 	err := l.retry(publishTimeout, func() (final bool, err error) {
 		_, err = publish.do(l.ctx)
 		if err != nil && !retryable(err) && !errors.Is(err, storage.ErrPublished) {
 			_, err = publish.do(l.ctx) // the other masters have tried after this one, and may have published some of the outputs
 		}
+		if err != nil && errors.Is(known, storage.ErrLeftovers) { // complete outputs stay complete, whatever fails now
+			err = known
+		} else if errors.Is(err, storage.ErrPublished) {
+			known = err
+		}
 		if err != nil && !noted && retryable(err) && l.ctx.Err() == nil {
 			noted = true
-			l.note(j, fmt.Sprintf("publishing is not finished, trying again: %v", err))
+			note(fmt.Sprintf("publishing is not finished, trying again: %v", err))
 		}
 		missing := !publish.unreachable && (errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist))
 		switch {
@@ -76,17 +94,14 @@ func (l *leader) publishJob(j *state.Job) state.Command {
 		}
 		return !gone.IsZero() && time.Since(gone) > missingFilesTimeout, err
 	})
-	if errors.Is(err, errHangs) {
-		err = fmt.Errorf("the job's outputs %w: before you run it again, check whether _SUCCESS there names it: %w", storage.ErrMaybePublished, err)
+	switch {
+	case err == nil || errors.Is(err, storage.ErrPublished):
+	case known != nil:
+		err = fmt.Errorf("later tries may have published more, but at least %w; the last try: %w", known, err)
+	case errors.Is(err, errHangs):
+		err = fmt.Errorf("the job's outputs %w: before you run it again, check whether _SUCCESS there contains %s: %w", storage.ErrMaybePublished, job, err)
 	}
-	if errors.Is(err, storage.ErrLeftovers) {
-		l.config.Log.Warn("could not remove all staged parts of an output", "job", j.ID, "error", err)
-		l.note(j, err.Error())
-	} else if err != nil {
-		return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
-	}
-	failpoint.Pass(failpoint.MasterPublished)
-	return state.Published{Job: j.ID, At: time.Now()}
+	return err
 }
 
 // note adds an event to a job.

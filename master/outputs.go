@@ -62,7 +62,7 @@ func (m *Master) publish(j *state.Job) error {
 		}
 		all = append(all, storage.Publication{Sink: node, Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
 	}
-	return storage.PublishAll(all)
+	return storage.PublishAll(j.ID, all)
 }
 
 func abortOutput(id string, location plan.Location) error {

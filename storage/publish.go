@@ -26,9 +26,10 @@ type Publication struct {
 	Parts, Quarantine []plan.Part
 }
 
-// PublishAll publishes the outputs of a job in order, up to the first one that can't be made visible. If any output is or may be published, the
-// error begins with the state of each, and wraps ErrPublished or ErrMaybePublished. It wraps ErrLeftovers only if all outputs are complete.
-func PublishAll(all []Publication) error {
+// PublishAll publishes the outputs of the job with this ID in order, up to the first one that can't be made visible. If any output is or may be
+// published, the error begins with the state of each, and wraps ErrPublished or ErrMaybePublished. It wraps ErrLeftovers only if all outputs are
+// complete.
+func PublishAll(job string, all []Publication) error {
 	var failures, leftovers []error
 	for i, p := range all {
 		switch err := p.publish(); {
@@ -39,11 +40,11 @@ func PublishAll(all []Publication) error {
 			failures = append(failures, err)
 		default:
 			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
-			return publishError(all[:i], all[i:], errors.Is(err, ErrMaybePublished), errors.Join(append([]error{err}, failures...)...))
+			return publishError(job, all[:i], all[i:], errors.Is(err, ErrMaybePublished), errors.Join(append([]error{err}, failures...)...))
 		}
 	}
 	if len(failures) > 0 {
-		return publishError(all, nil, false, errors.Join(failures...))
+		return publishError(job, all, nil, false, errors.Join(failures...))
 	}
 	return errors.Join(leftovers...)
 }
@@ -62,7 +63,9 @@ func (p Publication) publish() error {
 }
 
 // publishError puts the states before the cause, because the end of a long message is cut off.
-func publishError(published, rest []Publication, inDoubt bool, cause error) error {
+func publishError(job string, published, rest []Publication, inDoubt bool, cause error) error {
+	const rerunAdvice = "running the job again would write the published records a second time"
+	checkAdvice := "before you run the job again, check whether " + manifestName + " there contains " + job
 	switch {
 	case len(published) == 0 && !inDoubt:
 		return cause
@@ -75,11 +78,6 @@ func publishError(published, rest []Publication, inDoubt bool, cause error) erro
 	}
 	return fmt.Errorf("the job's result %w in %s, but not in %s: %s: %w", ErrPublished, pathsOf(published), pathsOf(rest), rerunAdvice, cause)
 }
-
-const (
-	rerunAdvice = "running the job again would write the published records a second time"
-	checkAdvice = "before you run the job again, check whether " + manifestName + " there names it"
-)
 
 func pathsOf(all []Publication) string {
 	paths := make([]string, len(all))

@@ -96,6 +96,45 @@ func TestLateFilesAreKept(t *testing.T) {
 	}
 }
 
+// TestLateFilesAfterRetry lets the disk fail just after the swap, and recover before a master tries again.
+func TestLateFilesAfterRetry(t *testing.T) {
+	for _, renames := range []bool{true, false} {
+		path := filepath.Join(t.TempDir(), "out")
+		publish(t, "job-0", at(path), "old")
+		broken := systemDisk
+		broken.exchange = func(a, b string) error {
+			must(t, os.WriteFile(filepath.Join(path, "late.txt"), nil, 0o666))
+			return exchange(a, b)
+		}
+		broken.link = func(from, to string) error {
+			if filepath.Base(to) == "late.txt" {
+				return errDied
+			}
+			return os.Link(from, to)
+		}
+		if !renames {
+			broken.renameNoReplace = func(string, string) error { return errDied }
+		}
+		must(t, Stage("job-1", appending(path)))
+		executor, err := JoinOutput("job-1", appending(path))
+		must(t, err)
+		parts := []plan.Part{writePart(t, executor, "a", 0, "new")}
+		unused := filepath.Join(StagingDirectory("job-1", path), swapName+randomHex()) // a master has died while it assembled this
+		must(t, errors.Join(os.Mkdir(unused, 0o777), os.WriteFile(unused+"/twice.txt", nil, 0o666)))
+		for try, d := range []disk{broken, broken, systemDisk} {
+			o, err := adoptOutput("job-1", appending(path), d)
+			must(t, err)
+			if err := o.Publish(parts); errors.Is(err, ErrPublished) != (try < 2) || try == 2 && err != nil {
+				t.Errorf("renames %t, try %d: %v", renames, try, err)
+			}
+		}
+		beside, err := os.ReadDir(filepath.Dir(path))
+		if late, twice := exists(path+"/late.txt"), exists(path+"/twice.txt"); !late || twice || len(beside) != 1 || err != nil {
+			t.Errorf("renames %t: has the late file: %t, an unpublished one: %t; there is %v, %v", renames, late, twice, beside, err)
+		}
+	}
+}
+
 // endsWith is an output whose Publish returns an error.
 type endsWith struct {
 	Output
@@ -127,7 +166,7 @@ func TestPublishAll(t *testing.T) {
 				return endsWith{err: test.errs[i]}, nil
 			}})
 		}
-		err := PublishAll(all)
+		err := PublishAll("job-1", all)
 		if err == nil || !strings.HasPrefix(err.Error(), test.begins) || tried != len(test.errs) {
 			t.Errorf("%v: tried %d outputs: %v", test.errs, tried, err)
 		}

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"fletch/engine"
@@ -145,6 +146,27 @@ func TestQuarantineOfOldMaster(t *testing.T) {
 	b.wantQuarantine(t, "", "old\nnew\n")
 }
 
+// TestStaleMasterAndQuarantine stops a master before it writes the quarantine. Meanwhile another one finishes the job, and the next job appends.
+func TestStaleMasterAndQuarantine(t *testing.T) {
+	for stopsAt, lines := range map[string]string{"Put": "new\n", "Begin": large[:object.InlineBytes+1]} {
+		b := newBucket()
+		_, publish := withQuarantine(t, b, "words-old-0", plan.Create, true, "old\n")
+		must(t, publish())
+		_, publish = withQuarantine(t, b, job, plan.Append, true, lines)
+		var stopped atomic.Bool
+		b.Fail = func(method, key string) error {
+			if method != stopsAt || key != quarantineKey || stopped.Swap(true) {
+				return nil
+			}
+			err := publish()
+			_, next := withQuarantine(t, b, "words-next-0", plan.Append, true, "next\n")
+			return errors.Join(err, next())
+		}
+		must(t, publish())
+		b.wantQuarantine(t, stopsAt, "old\n"+lines+"next\n")
+	}
+}
+
 // TestJobSaysWhatIsPublished runs a job with two outputs in one process. The store goes down for good at each of its requests.
 func TestJobSaysWhatIsPublished(t *testing.T) {
 	warned := false
@@ -163,13 +185,16 @@ func TestJobSaysWhatIsPublished(t *testing.T) {
 			return nil
 		}
 		var log strings.Builder
-		_, err := local.Run(t.Context(), job, local.Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
+		out, err := local.Run(t.Context(), job, local.Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
 		b.Fail, hit = nil, b.wasHit()
 		for _, name := range []string{"a", "b"} {
 			_, published := b.text(t, name+"/_SUCCESS")
 			if err == nil && !published || err != nil && published && !namesAsPublished(err, root+name) {
 				t.Errorf("request %d: %s is published: %t, but the error is %v", before, name, published, err)
 			}
+		}
+		if err != nil && strings.Contains(err.Error(), "check whether") && !strings.Contains(err.Error(), "_SUCCESS there contains "+out.ID) {
+			t.Errorf("request %d: the advice lacks the job's ID: %v", before, err)
 		}
 		if err == nil && hit && strings.Contains(log.String(), "temporary files") {
 			warned = true

@@ -108,12 +108,13 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 	if !status.Ended || status.Code != local.ExitDone {
 		local.Sweep(c.config, status.Outputs) // a second signal stops the child immediately, without cleaning up
 	}
-	if status.Ended && (!status.Publishing || status.Code != local.ExitInterrupted) { // a second signal ends the child without a message
+	if status.Ended && (status.Publishing == "" || status.Code != local.ExitInterrupted) { // a second signal ends the child without a message
 		return status.Code, nil // not the exit code of the process, which a second signal may have killed after that
 	}
 	published := nothingPublished
-	if status.Publishing {
-		published = "the job had begun to publish its outputs: before you run it again, check _SUCCESS in " + strings.Join(status.Outputs, ", ")
+	if status.Publishing != "" {
+		published = fmt.Sprintf("the job had begun to publish its outputs: before you run it again, check whether _SUCCESS contains %s in %s",
+			status.Publishing, strings.Join(status.Outputs, ", "))
 	}
 	// A signal to the process group may reach the child first.
 	if interrupted || status.Ended || endedBy(state, os.Interrupt) || endedBy(state, syscall.SIGTERM) {

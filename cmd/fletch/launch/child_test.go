@@ -26,11 +26,11 @@ func TestEndWhilePublishing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		status.WriteString("output " + strconv.Quote(output) + "\npublishing\n" + test.last)
+		status.WriteString("output " + strconv.Quote(output) + "\npublishing words-1f\n" + test.last)
 		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: local.Config{TempDir: t.TempDir()}}
 		_, err = c.outcome(c.cmd.Run(), false)
 		status.Close()
-		if err == nil || !strings.HasSuffix(err.Error(), "check _SUCCESS in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {
+		if err == nil || !strings.HasSuffix(err.Error(), "_SUCCESS contains words-1f in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
