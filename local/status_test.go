@@ -1,8 +1,13 @@
 package local
 
 import (
+	"os"
 	"reflect"
+	"strings"
 	"testing"
+
+	"fletch/engine"
+	"fletch/format/textio"
 )
 
 func TestParseStatus(t *testing.T) {
@@ -22,5 +27,24 @@ func TestParseStatus(t *testing.T) {
 		if got := ParseStatus(c.text); !reflect.DeepEqual(got, c.want) {
 			t.Errorf("%s: %+v, want %+v", c.name, got, c.want)
 		}
+	}
+}
+
+// TestStatusNamesJob follows the advice of fletch run: the ID that the process reports is in the manifest.
+func TestStatusNamesJob(t *testing.T) {
+	dir, job := t.TempDir(), engine.NewJob("words")
+	file, err := os.Create(dir + "/status")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer file.Close()
+	textio.Write(engine.FromSlice(job, []string{"line"}), dir+"/out")
+	if _, err := Run(t.Context(), job, Config{status: status{file}}); err != nil {
+		t.Fatal(err)
+	}
+	reported, _ := os.ReadFile(file.Name())
+	manifest, _ := os.ReadFile(dir + "/out/_SUCCESS")
+	if id := ParseStatus(string(reported)).Publishing; id == "" || !strings.Contains(string(manifest), id) {
+		t.Errorf("reported %q, but the manifest is %s", reported, manifest)
 	}
 }
