@@ -32,8 +32,8 @@ type chunkWriter struct {
 	places []parquet.PagePlace
 	stats  []parquet.Statistics
 	done   parquet.ChunkPages
-	packed int // bytes of pages
-	buffer []byte
+	packed int     // bytes of pages
+	buffer *[]byte // for the body of a page; all columns share it
 }
 
 func (c *chunkWriter) reset() {
@@ -94,7 +94,7 @@ func (c *chunkWriter) endPage(rows int64) {
 	}
 	h := parquet.PageHeader{Kind: parquet.DataPage, Values: c.entries, Encoding: parquet.PlainEncoding}
 	stats := parquet.Statistics{Nulls: int64(c.entries - c.values.Len()), AllNull: c.values.Len() == 0}
-	body := c.buffer[:0]
+	body := (*c.buffer)[:0]
 	if c.node.MaxRep > 0 {
 		body = parquet.AppendLevels(body, c.rep, c.node.MaxRep)
 	}
@@ -111,7 +111,7 @@ func (c *chunkWriter) endPage(rows int64) {
 		stats.Min, stats.Max = boundsOf(c.node, c.values, nil)
 		body = c.values.AppendPlain(body, c.node.Type)
 	}
-	c.buffer = body
+	*c.buffer = body
 	page := c.pack(&h, body)
 	c.places = append(c.places, parquet.PagePlace{Start: int64(c.packed), Bytes: int64(len(page)), Row: c.rows})
 	c.pages, c.stats, c.packed = append(c.pages, page), append(c.stats, stats), c.packed+len(page)

@@ -18,6 +18,9 @@ const (
 	// minGroupBytes is the size of a row group if there is no memory for a larger one.
 	minGroupBytes = 8 << 20
 	holdAtOnce    = 4 << 20
+	// openPagesBytes is the size of the open pages of all columns together in that case. Each may have minPageBytes.
+	openPagesBytes = 2 << 20
+	minPageBytes   = 32 << 10
 )
 
 // createdBy identifies the writer in the footer's created_by field.
@@ -31,18 +34,20 @@ type tryHolder interface {
 
 // writer writes the records of one part.
 type writer struct {
-	out     io.Writer
-	at      int64
-	memory  tryHolder
-	held    int64
-	root    *parquet.Node
-	check   func(arrow.Record) // warns of values that other programs refuse
-	shred   shredder
-	rows    int64 // of the row group
-	written int64 // in earlier ones
-	groups  []parquet.GroupPages
-	indexes []pageIndex
-	zstd    *zstd.Encoder
+	out       io.Writer
+	at        int64
+	memory    tryHolder
+	held      int64
+	root      *parquet.Node
+	check     func(arrow.Record) // warns of values that other programs refuse
+	shred     shredder
+	rows      int64 // of the row group
+	written   int64 // in earlier ones
+	groups    []parquet.GroupPages
+	indexes   []pageIndex
+	zstd      *zstd.Encoder
+	buffer    []byte // see chunkWriter
+	pageBytes int    // at which a page ends
 }
 
 // pageIndex is the index of a column's pages, which is written after all row groups.
@@ -57,7 +62,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w := &writer{out: out, memory: m, root: root, check: func(arrow.Record) {}}
+	w := &writer{out: out, memory: m, root: root, pageBytes: pageBytes, check: func(arrow.Record) {}}
 	w.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 	if err != nil {
 		return nil, err
@@ -72,7 +77,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder
 
 func (w *writer) addColumns(n *parquet.Node) {
 	if !n.IsGroup() {
-		c := &chunkWriter{node: n, zstd: w.zstd, values: parquet.NewValues(n.Width())}
+		c := &chunkWriter{node: n, zstd: w.zstd, buffer: &w.buffer, values: parquet.NewValues(n.Width())}
 		c.reset()
 		w.shred.columns = append(w.shred.columns, c)
 	}
@@ -115,15 +120,31 @@ func (w *writer) Write(rec arrow.Record) error {
 	w.rows += rec.NumRows()
 	size := 0
 	for _, c := range w.shred.columns {
-		if c.values.Size() >= pageBytes || c.entries >= pageBytes {
+		if c.values.Size() >= w.pageBytes || c.entries >= w.pageBytes {
 			c.endPage(w.rows)
 		}
 		size += c.size()
 	}
-	if size >= groupBytes || !w.hold(int64(size)) && size >= minGroupBytes {
+	switch {
+	case size >= groupBytes:
+		return w.endGroup()
+	case !w.hold(int64(size)) && size >= minGroupBytes:
+		defer w.shrinkPages()
 		return w.endGroup()
 	}
 	return nil
+}
+
+// shrinkPages makes the following pages smaller, as each column keeps the memory of its largest page. The columns are empty.
+func (w *writer) shrinkPages() {
+	small := max(openPagesBytes/len(w.shred.columns), minPageBytes)
+	if small >= w.pageBytes {
+		return
+	}
+	w.pageBytes = small
+	for _, c := range w.shred.columns {
+		c.values = parquet.NewValues(c.node.Width())
+	}
 }
 
 // Buffered makes the writer an exec.Buffered.
