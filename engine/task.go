@@ -38,7 +38,8 @@ func (t *Task) Warn(text string) {
 
 // WarnIfAll is Warn for what is worth a warning only if it holds for the whole input, of which a task sees a part. The warning is shown if
 // every task of the operator calls WarnIfAll with the same topic. It consists of the operator's name and the most common text. A task that
-// can't tell, for example because it has no records, passes an empty text. An attempt keeps 256 topics.
+// can't tell, for example because it has no records, passes an empty text. In the text, {topic} stands for the topic, so that many topics
+// can share one text. An attempt keeps 16 KB of topics and 3 KB of different texts. Of further texts it keeps the part before the first semicolon.
 func (t *Task) WarnIfAll(topic, text string) {
 	if text != "" {
 		text = t.op.String() + ": " + text

@@ -21,7 +21,7 @@ func TestAbsentFields(t *testing.T) {
 	const (
 		all   = `{"id":1,"day":null,"pages":[{"url":"a"}]}` + "\n"
 		noDay = `{"id":1,"date":2,"pages":[]}` + "\n"
-		day   = `no record has the field Day, so it is always empty; the input has "date", "ID", "Pages":`
+		day   = `no record has the field Day, so it is always empty; the input has "date", "id", "pages":`
 	)
 	split := strings.Repeat(" ", 4<<20) + "\n" // what follows is for another task
 	for name, c := range map[string]struct {
@@ -36,7 +36,9 @@ func TestAbsentFields(t *testing.T) {
 		"empty splits":     {map[string]string{"a": noDay + split, "b": noDay}, []string{day}},
 		"directory":        {map[string]string{"day=1/a": noDay}, nil},
 		"nested":           {map[string]string{"a": `{"id":1,"day":1}` + split, "b": `{"pages":[{"uri\n":"a"}]}`}, []string{`Pages.URL, so it is always empty; the input has "uri\n" in Pages:`}},
-		"wrapper":          {map[string]string{"a": `{"n":1,"visits":[` + all + `]}`}, []string{`the input has "n", "visits"`, "field ID,", `jsonio.RecordsAt("visits")`}},
+		"names that vary": {map[string]string{"a": `{"id":1,"date":
+2,"pages":[]}{"id":1,"z":2}`}, []string{`the input has "date", "z", "id", "pages":`}},
+		"wrapper": {map[string]string{"a": `{"n":1,"visits":[` + all + `]}`}, []string{`the input has "n", "visits"`, "field ID,", `jsonio.RecordsAt("visits")`}},
 	} {
 		dir := t.TempDir()
 		for name, text := range c.files {

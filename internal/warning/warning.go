@@ -6,11 +6,8 @@ package warning
 
 import (
 	"cmp"
-	"fmt"
-	"hash/fnv"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 	"sync"
 )
@@ -20,7 +17,6 @@ const (
 	maxBytes    = 1000 // of a text
 	maxOfNode   = 10   // texts of one operator in an attempt
 	maxOfTask   = 100  // texts of all its operators
-	maxTopics   = 256  // of an attempt
 	maxOfJob    = 20   // texts that are shown
 	leftOut     = "further warnings were left out"
 	prefix      = "fletch.warning"
@@ -31,9 +27,9 @@ const (
 type Set struct {
 	mu     sync.Mutex
 	texts  map[string]bool
-	ofNode map[int]int       // how many of the texts each operator has added
-	topics map[uint64]string // texts by the hash of their operator and topic
-	full   bool              // a text was left out
+	ofNode map[int]int // how many of the texts each operator has added
+	votes  votes
+	full   bool // a text was left out
 }
 
 // Add adds a warning of an operator.
@@ -54,20 +50,6 @@ func (s *Set) Add(node int, text string) {
 	}
 }
 
-// Vote adds a warning that is shown only if every task of the stage votes on its topic. An empty text agrees with the others.
-func (s *Set) Vote(node int, topic, text string) {
-	h := fnv.New64a()
-	fmt.Fprintf(h, "%d %s", node, topic)
-	s.mu.Lock()
-	defer s.mu.Unlock()
-	if s.topics == nil {
-		s.topics = map[uint64]string{}
-	}
-	if old, known := s.topics[h.Sum64()]; old == "" && (known || len(s.topics) < maxTopics) {
-		s.topics[h.Sum64()] = strings.Clone(shorten(text))
-	}
-}
-
 // shorten limits the length of a text, and makes it valid UTF-8, as the names of counters must be.
 func shorten(text string) string {
 	text = strings.ToValidUTF8(text[:min(len(text), 2*maxBytes)], "\uFFFD")
@@ -81,7 +63,7 @@ func shorten(text string) string {
 func (s *Set) Counters(stage int) map[string]int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if len(s.texts)+len(s.topics) == 0 {
+	if len(s.texts)+len(s.votes.texts) == 0 {
 		return nil
 	}
 	counters := map[string]int64{}
@@ -91,25 +73,8 @@ func (s *Set) Counters(stage int) map[string]int64 {
 	if s.full {
 		counters[plainPrefix+leftOut] = 1
 	}
-	for topic, text := range s.topics {
-		counters[fmt.Sprintf("%s/%d/%x: %s", prefix, stage, topic, text)] = 1
-	}
+	s.votes.addTo(counters, stage)
 	return counters
-}
-
-// poll is the votes of a stage's tasks on one topic.
-type poll struct {
-	votes int64
-	text  string // the most common one
-	count int64  // of the votes with that text
-}
-
-func (p poll) with(text string, n int64) poll {
-	p.votes += n
-	if text != "" && (n > p.count || n == p.count && text < p.text) {
-		p.text, p.count = text, n
-	}
-	return p
 }
 
 // Split separates the sums of a job's counters into the real counters and the warnings. The warnings of the most tasks come
@@ -119,23 +84,18 @@ func Split(sums map[string]int64, tasks func(stage int) int) (counters map[strin
 		return nil, nil
 	}
 	counters = map[string]int64{}
-	texts, polls := map[string]int64{}, map[string]poll{}
+	texts, ballots := map[string]int64{}, polls{}
 	for name, n := range sums {
 		head, text, ok := strings.Cut(name, ": ")
 		if ok && head == prefix {
 			texts[shorten(text)] += n
 		} else if id, isVote := strings.CutPrefix(head, prefix+"/"); ok && isVote {
-			polls[id] = polls[id].with(shorten(text), n)
+			ballots.add(id, text, n)
 		} else {
 			counters[name] = n
 		}
 	}
-	for id, p := range polls {
-		number, _, _ := strings.Cut(id, "/")
-		if stage, err := strconv.Atoi(number); err == nil && p.text != "" && p.votes == int64(tasks(stage)) {
-			texts[p.text] += p.votes
-		}
-	}
+	ballots.addUnanimous(texts, tasks)
 	_, more := texts[leftOut]
 	delete(texts, leftOut)
 	warnings = slices.SortedFunc(maps.Keys(texts), func(a, b string) int { return cmp.Or(cmp.Compare(texts[b], texts[a]), cmp.Compare(a, b)) })

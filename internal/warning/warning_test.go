@@ -77,7 +77,7 @@ func TestLimits(t *testing.T) {
 				s.Vote(0, fmt.Sprint(from+i), "")
 			}
 			s.Add(nodes, "of another operator")
-			if n := len(s.Counters(0)); n > maxOfTask+1+maxTopics {
+			if n := len(s.Counters(0)); n > maxOfTask+2 {
 				t.Errorf("an attempt reports %d counters", n)
 			}
 		}
@@ -91,5 +91,29 @@ func TestLimits(t *testing.T) {
 	}
 	if many := summed(t, flood(0, 500), flood(10_000, 500)); len(many) != maxOfJob+1 || many[maxOfJob] != leftOut {
 		t.Errorf("two tasks: %.20q", many)
+	}
+}
+
+// Each task lacks other sparse fields, and all lack the last one.
+func TestManyTopics(t *testing.T) {
+	for structs, want := range map[int]string{1: "no a/b, c: d; see 0", 300: "no a/b, c: d"} {
+		task := func(n int) func(*Set) {
+			return func(s *Set) {
+				for i := range 300 {
+					s.Vote(0, fmt.Sprint("field", n, i), fmt.Sprint("no {topic}; see ", i%structs, strings.Repeat(" ", 500)))
+				}
+				s.Vote(0, "a/b, c: d", fmt.Sprint("no {topic}; see ", 300%(structs+1)*(structs-1), strings.Repeat(" ", 500)))
+				size := 0
+				for name := range s.Counters(3) {
+					size += len(name)
+				}
+				if size > 8000 {
+					t.Errorf("an attempt reports %d bytes", size)
+				}
+			}
+		}
+		if got := summed(t, task(1), task(2)); len(got) != 1 || strings.TrimSpace(got[0]) != want {
+			t.Errorf("%d structs: got %q, want %q", structs, got, want)
+		}
 	}
 }

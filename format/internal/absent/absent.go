@@ -30,6 +30,7 @@ type field struct {
 	name     string
 	nullable bool // otherwise a record that lacks it fails
 	found    bool
+	spelling string  // of its name in the input; empty if only directories have it
 	inner    *Fields // of the structs in its values
 }
 
@@ -75,7 +76,7 @@ func (s *Fields) Add(t arrow.DataType) {
 			i = slices.IndexFunc(s.fields, func(mine field) bool { return strings.EqualFold(mine.name, f.Name) })
 		}
 		if i >= 0 {
-			s.fields[i].found = true
+			s.fields[i].found, s.fields[i].spelling = true, f.Name
 			s.fields[i].inner.Add(f.Type)
 		} else if len(s.others) <= maxNames && !slices.Contains(s.others, f.Name) {
 			s.others = append(s.others, f.Name)
@@ -103,8 +104,8 @@ func (s *Fields) report(warnIfAll func(topic, text string), prefix string, recor
 		switch {
 		case f.found || !f.nullable:
 		case records && s.met:
-			warnIfAll(path, fmt.Sprintf("no record has the field %s, so it is always empty; the input has %s: if one of these is meant, "+
-				"name it in a tag such as `fletch:\"user_id\"`%s", path, s.names(prefix), advice))
+			warnIfAll(path, fmt.Sprintf("no record has the field {topic}, so it is always empty; the input has %s: if one of these is meant, "+
+				"name it in a tag such as `fletch:\"user_id\"`%s", s.names(prefix), advice))
 		default:
 			warnIfAll(path, "")
 		}
@@ -116,8 +117,8 @@ func (s *Fields) report(warnIfAll func(topic, text string), prefix string, recor
 func (s *Fields) names(prefix string) string {
 	names := slices.Sorted(slices.Values(s.others))
 	for _, f := range s.fields {
-		if f.found {
-			names = append(names, f.name)
+		if f.spelling != "" {
+			names = append(names, f.spelling)
 		}
 	}
 	list := List(names)

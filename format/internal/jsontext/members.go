@@ -19,14 +19,16 @@ type members struct {
 	// byName and byFold find a field by its name, and by its name in lower case.
 	byName, byFold map[string]int
 
-	names  []name // of the last objects, in their order
-	serial uint64 // of the current object; even
+	names  []name   // of the last objects, in their order
+	serial uint64   // of the current object; even
+	others []string // the first names that no field has
 }
 
 // member is a field and its column.
 type member struct {
 	column
 	name     string
+	spelling string // the first one in the input that differs from name in case
 	nullable bool
 	missing  []byte // the JSON that takes the place of a missing value, with a newline; nil: there is none
 	// seen is the serial number of the last object with the field, plus one if the name's case matched too.
@@ -124,7 +126,11 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 	if i, ok := c.byName[string(text)]; ok {
 		found.field, found.exact = i, true
 	} else if i, ok := c.byFold[string(bytes.ToLower(text))]; ok {
-		found.field = i
+		if found.field = i; c.fields[i].spelling == "" {
+			c.fields[i].spelling = string(text)
+		}
+	} else if len(c.others) < maxOthers {
+		c.addOther(text)
 	}
 	// A name with a newline could match the end of another text, after which there is no value.
 	if *expected >= maxNames || value-at > maxNameBytes || bytes.IndexByte(t.Bytes[at:value], '\n') >= 0 {

@@ -1,9 +1,29 @@
 package jsontext
 
-import "github.com/apache/arrow/go/v15/arrow"
+import (
+	"cmp"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
+
+// An object's column keeps up to maxOthers names that no field has, and up to maxOtherBytes of each.
+const (
+	maxOthers     = 16
+	maxOtherBytes = 200
+)
+
+func (c *members) addOther(name []byte) {
+	name = name[:min(len(name), maxOtherBytes)]
+	for _, other := range c.others {
+		if other == string(name) {
+			return
+		}
+	}
+	c.others = append(c.others, string(name))
+}
 
 // Seen returns the names that the records so far had, as the fields of a struct. It has all that T has too, with the structs
-// in their values, and some of the others. Reading keeps them anyway, so this costs nothing for each record.
+// in their values, and some of the others. They are noted only where a name is not the expected one, which is rare.
 func (r *Records) Seen() arrow.DataType { return seen(r.record) }
 
 func seen(c column) arrow.DataType {
@@ -26,16 +46,11 @@ func (c *members) seen() arrow.DataType {
 	var fields []arrow.Field
 	for i := range c.fields {
 		if f := &c.fields[i]; f.seen > 0 {
-			fields = append(fields, arrow.Field{Name: f.name, Type: seen(f.column)})
+			fields = append(fields, arrow.Field{Name: cmp.Or(f.spelling, f.name), Type: seen(f.column)})
 		}
 	}
-	for i := range c.names {
-		if n := &c.names[i]; n.field == unknown {
-			t := Text{Bytes: append(n.text[:len(n.text):len(n.text)], '\n')}
-			if name, _, err := t.text(0); err == nil {
-				fields = append(fields, arrow.Field{Name: string(name), Type: arrow.Null})
-			}
-		}
+	for _, name := range c.others {
+		fields = append(fields, arrow.Field{Name: name, Type: arrow.Null})
 	}
 	return arrow.StructOf(fields...)
 }
