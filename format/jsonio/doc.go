@@ -34,6 +34,7 @@
 // that many tasks read. A file that begins with a [ holds arrays of records, unless the records are themselves arrays. One task
 // streams all of it, as it does a file whose first line is not one whole object. RecordsAt reads an array within an object.
 //
-// A line that is not valid JSON is one record that can't be read. So is such an object with the lines that are indented below it.
+// A line that is not valid JSON is one record that can't be read. So is a broken object among others that span or share lines.
+// If the text does not show where it ends, the job fails.
 // A record that can't be read fails the job with the file, the line and the field, unless --max-failed-records quarantines it.
 package jsonio

@@ -21,8 +21,6 @@ import (
 const (
 	// batchBytes is the total size of columns at which a batch is full.
 	batchBytes = 4 << 20
-	// sequelBytes is how far a reader looks beyond the longest record to find its end.
-	sequelBytes = 4 << 10
 	// usualLineBytes is the length up to which a line is expected to be one record.
 	usualLineBytes = 4 << 20
 )
@@ -48,6 +46,7 @@ type reader struct {
 	window  // Lines is set while a sample guesses: see form.commas
 	schema  *arrow.Schema
 	scalar  bool
+	opener  byte // the bracket that a record begins with
 	records *jsontext.Records
 	names   names
 
@@ -68,6 +67,9 @@ type reader struct {
 // newReader returns a reader of objects, or of the bare values of the one column if scalar is set.
 func newReader(files []plan.FileRange, schema *arrow.Schema, scalar bool, s *settings) *reader {
 	r := &reader{settings: s, schema: schema, scalar: scalar, names: newNames(schema, scalar), hold: input.NewHold(s.memory)}
+	if r.opener = '{'; !mayBeMultiline(schema, scalar) {
+		r.opener = '['
+	}
 	r.records = jsontext.NewRecords(schema, scalar, r.reserveColumn)
 	r.window = window{onRead: s.alive, joinedHold: input.NewHold(s.memory), blocks: lines.NewReader(files, lines.Config{
 		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Pieces: true,
@@ -123,7 +125,7 @@ func (r *reader) nextFile() (err error) {
 			}
 		}
 	}
-	r.form, r.around, r.Lines = formOf(r.span.Head, !mayBeMultiline(r.schema, r.scalar)), r.around[:0], false
+	r.form, r.around, r.Lines = formOf(r.span.Head, r.opener == '['), r.around[:0], false
 	r.reading, r.counted = r.span.From < r.span.To, r.offset()
 	if r.reading && r.span.From > 0 {
 		r.reading, err = r.begin()
@@ -163,7 +165,7 @@ func (r *reader) read() error {
 				return r.accept(end)
 			}
 			next, at := r.sequel(end)
-			if next == lineEnd || next == another {
+			if next == lineEnd || next == another && !r.mayBeElement(end, at) || r.recordEnd() == end {
 				return r.accept(end)
 			}
 			r.records.Drop()
@@ -177,16 +179,20 @@ func (r *reader) read() error {
 		case r.Lines && (!r.partial() || len(r.rest()) > r.blocks.MaxLine || bytes.Contains(r.rest(), newline)):
 			return r.skipLine(r.span.To)
 		case r.Lines:
-			end = -1
+			end = tooEarly
 		case len(r.around) > 0:
 			end = r.elementEnd()
 		default:
 			end = r.recordEnd()
 		}
-		most := r.blocks.MaxLine + sequelBytes
+		most := r.blocks.MaxLine + runBytes
 		switch {
 		case end >= 0:
 			return r.quarantine(end, wrong)
+		case end == ambiguous && r.sample: // the task that reads this range reports it
+			return r.skipLine(r.span.To)
+		case end == ambiguous:
+			return r.errorAt(r.offset(), fmt.Errorf("%w; the text does not show where the broken record ends, so it can't be quarantined: repair the file", wrong))
 		case len(r.rest()) > most:
 			return r.tooLong()
 		}

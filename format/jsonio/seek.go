@@ -36,6 +36,7 @@ type form struct {
 	whole bool
 	// commas means that they separate the records, so no line is a border. A sample reads the lines that happen to be records.
 	commas bool
+	array  bool // the file begins with one
 }
 
 func formOf(head []byte, lists bool) form {
@@ -43,7 +44,7 @@ func formOf(head []byte, lists bool) form {
 		return form{}
 	}
 	line, _, _ := bytes.Cut(bytes.TrimLeft(head, spaces), newline)
-	return form{whole: true, commas: line[0] == '[' || bytes.HasSuffix(bytes.TrimRight(line, spaces), []byte("},"))}
+	return form{whole: true, array: line[0] == '[', commas: line[0] == '[' || bytes.HasSuffix(bytes.TrimRight(line, spaces), []byte("},"))}
 }
 
 // begin moves to the first record of a range that does not begin with its file. It returns false if there is none.
@@ -123,8 +124,16 @@ func (r *reader) stepOutside() (found bool, err error) {
 	case c == ',' && (!r.fresh || isSpace(r.Bytes[r.at+1]) || r.Bytes[r.at+1] == '{'):
 		r.consume(r.at + 1)
 		return false, nil
-	case len(r.path) > 0, c == '[' && r.form.whole && !r.Lines:
+	case len(r.path) > 0:
 		return false, r.enter(0)
+	case c == '[' && r.form.whole && !r.Lines:
+		// Among objects, a bracket may also begin a line of a log.
+		switch next := r.Bytes[r.Space(r.at+1)]; {
+		case r.form.array || r.scalar || next == '{' || next == ']':
+			return false, r.enter(0)
+		case next == '\n' && !r.last && len(r.rest()) <= r.blocks.MaxLine:
+			return false, r.extend(0)
+		}
 	}
 	return true, nil
 }
