@@ -149,7 +149,7 @@ func (l *lookupJoin[K, B, P]) finish() error {
 	if err := l.splitter.spill(); err != nil {
 		return err
 	}
-	for bucket := range joinBuckets {
+	for bucket := range lookupBuckets {
 		if more, err := l.joinSpilled(bucket); err != nil || !more {
 			return err
 		}

@@ -10,9 +10,12 @@ import (
 )
 
 const (
-	// joinBuckets is how many buckets a split makes. Each spill writes a run for each, so more of them would make the runs small.
+	// joinBuckets is how many buckets a split makes. With that many, one split is enough for a partition of the usual size in the
+	// least memory. Each spill writes a run for each, so more of them would make the runs small.
 	joinBuckets = 1 << bucketBits
-	bucketBits  = 4
+	bucketBits  = 6
+	// lookupBuckets is how many of them a lookup uses, which spills less at a time.
+	lookupBuckets = 16
 	// hotBucket follows the others after all splits but the first.
 	hotBucket = joinBuckets
 )
@@ -29,7 +32,7 @@ type bucketing struct {
 func (by *bucketing) of(hash uint64, use hashtable.Use) uint32 {
 	switch {
 	case by.partitions > 0:
-		return batch.Partition(hash, by.partitions) * joinBuckets / uint32(by.partitions)
+		return batch.Partition(hash, by.partitions) * lookupBuckets / uint32(by.partitions)
 	case hash == by.hot && by.level > 0:
 		return hotBucket
 	default:
@@ -39,7 +42,7 @@ func (by *bucketing) of(hash uint64, use hashtable.Use) uint32 {
 
 // first returns the first partition whose keys belong to a bucket or to a later one.
 func (by *bucketing) first(bucket int) int {
-	return (bucket*by.partitions + joinBuckets - 1) / joinBuckets
+	return (bucket*by.partitions + lookupBuckets - 1) / lookupBuckets
 }
 
 // joinBucket is the spilled records of one input of a join that belong to one bucket.

@@ -71,7 +71,7 @@ func TestTableDoesNotFit(t *testing.T) {
 	if err := errors.Join(lookupTogether(t, b, pool, "a", "a", "a", "a")...); err != nil {
 		t.Error(err)
 	}
-	if n := opened.Load(); n != 1+4*2*joinBuckets {
+	if n := opened.Load(); n != 1+4*2*lookupBuckets {
 		t.Errorf("the side input was opened %d times", n)
 	}
 }
