@@ -110,7 +110,7 @@ export class JobView {
     const left = ({ metrics: m }) => ({ shuffled: m.shuffle_bytes ?? 0, spilled: m.spilled_bytes ?? 0, peak: m.peak_bytes ?? 0 }); // without a journal
     const stages = this.journal.job ? this.journal.stages.map((s) => figures(this.journal, s)) : job.stages.map(left);
     const sum = stages.reduce((all, s) => ({ shuffled: all.shuffled + s.shuffled, spilled: all.spilled + s.spilled, peak: Math.max(all.peak, s.peak) }), { shuffled: 0, spilled: 0, peak: 0 });
-    const read = job.stages.reduce((n, s) => n + (s.expected_bytes > 0 ? s.metrics.bytes_in ?? 0 : 0), 0); // from files
+    const read = (job.stages ?? []).reduce((n, s) => n + (s.expected_bytes > 0 ? s.metrics?.bytes_in ?? 0 : 0), 0); // from files
     const all = [
       job.input_bytes > 0 && ['input', bytes(job.input_bytes), several(job.input_files, 'file')],
       read > 0 && bytes(read) !== bytes(job.input_bytes) && ['read', bytes(read)],
