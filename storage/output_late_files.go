@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/internal/regular"
 )
 
 // keepLateFiles links the files that others have added to the old directory since it was copied. If that fails, it moves the directory out of
@@ -39,6 +40,9 @@ func (o *dirOutput) resumeAppend() error {
 		return err
 	}
 	defer current.Close()
+	if m, err := readManifest(regular.PathOf(current)); err != nil || !o.isIn(m) { // another job may have replaced it before the lock was taken
+		return err
+	}
 	olds, err := o.swappedOut()
 	if err != nil {
 		return err
