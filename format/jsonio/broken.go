@@ -62,7 +62,8 @@ func (w *window) mayBeElement(end, next int) bool {
 func (r *reader) followedEnd(end int, next sequel, at int) int {
 	from := end
 	if next == another {
-		run := r.follow(r.at, runBytes)
+		line, _, _ := bytes.Cut(r.Bytes[r.at:min(r.at+runBytes, r.end)], newline) // what follows it does not matter
+		run := r.follow(r.at, len(line))
 		if run.kind == open {
 			return tooEarly
 		} else if run.kind != inner || r.spansLines(r.at, run.last) {
@@ -176,7 +177,7 @@ func (r *reader) nextRecord(from int, b broken) (at int, found bool) {
 		case run.kind == inner:
 			from = run.end
 		case run.kind == damaged: // two broken records in a row, if the second begins as an object does
-			if afterRecord && at >= b.bad && r.Bytes[r.at] == '{' && r.hasKey(at) && !r.isIndented(at) {
+			if afterRecord && at >= max(b.bad, b.closed) && r.Bytes[r.at] == '{' && r.hasKey(at) && !r.isIndented(at) {
 				return at, true
 			}
 		case run.joined && run.first <= b.bad && at < b.closed: // elements without commas

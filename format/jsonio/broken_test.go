@@ -31,7 +31,7 @@ func TestBrokenNeighbours(t *testing.T) {
 	for _, bad := range []string{
 		`[INFO] {"N":7}`, `12:00 ERROR [main] {"user":"x"}`, `[ts] [INFO] [main] msg`, `[123] {"N":7}`, `# {"N":7}`,
 		`got [{"N":7},{"N":8}]`, `{"N":7} and {"N":8}`, `{"N":0},{"N":0}],"N":5}`, `{"N":0},{"N":0}]}`,
-		`{"in":[{"N":0}{"N":0}{"N":0}]}`,
+		`{"in":[{"N":0}{"N":0}{"N":0}]}`, `{"N":1,"in":[{"N":7,"v":nan},{"N":8},{"N":9,"v":nan}]}`,
 	} {
 		check(line(1)+"\n"+bad+"\n"+line(2), bad, 1, 2)
 		check(indented(1, " ")+"\n"+bad+"\n"+line(2), bad, 1, 2)

@@ -147,7 +147,8 @@ func between[S, D number](n *parquet.Node, s numbers, t arrow.FixedWidthDataType
 // fromDecimals converts decimals to integers or floats.
 func fromDecimals[D number](n *parquet.Node, t arrow.FixedWidthDataType) conversion {
 	return conversion{width: t.Bytes(), partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
-		out, ok, v := parquet.Extend[D](dst, src.Len()), false, new(big.Int)
+		out, v := parquet.Extend[D](dst, src.Len()), new(big.Int)
+		var ok bool
 		for i := range out {
 			if out[i], ok = exact.FromDecimal[D](unscaled(v, n, src, i), n.Logical.Scale); !ok {
 				bad(i, unfitValue(n, string(decimalText(v, int(n.Logical.Scale))), t))

@@ -2,6 +2,7 @@ package jsontext
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 )
@@ -14,12 +15,9 @@ const (
 
 func (c *members) addOther(name []byte) {
 	name = name[:min(len(name), maxOtherBytes)]
-	for _, other := range c.others {
-		if other == string(name) {
-			return
-		}
+	if !slices.ContainsFunc(c.others, func(other string) bool { return other == string(name) }) {
+		c.others = append(c.others, string(name))
 	}
-	c.others = append(c.others, string(name))
 }
 
 // Seen returns the names that the records so far had, as the fields of a struct. It has all that T has too, with the structs
