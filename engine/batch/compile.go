@@ -118,6 +118,8 @@ func (c *compiler) column(t reflect.Type) (column, error) {
 		return timeColumn{}, nil
 	case t == durationType:
 		return fixedColumn[int64]{arrow.FixedWidthTypes.Duration_ns}, nil
+	case t == dateType:
+		return fixedColumn[int32]{arrow.FixedWidthTypes.Date32}, nil
 	case isOptional(t):
 		return c.optional(t)
 	case decimal.Is(t):

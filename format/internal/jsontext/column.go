@@ -57,6 +57,8 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 		return newScalars(t, "float64", reserve, float64At)
 	case *arrow.DurationType:
 		return newScalars(t, "duration: it must be a number of nanoseconds, or a string such as 1h15m30.5s", reserve, durationAt)
+	case *arrow.Date32Type:
+		return &dates{buffer[int32]{reserve: reserve}}
 	case *arrow.Decimal128Type:
 		return newScalars(t, decimal.Name(int(t.Scale)), reserve, decimalAt(int(t.Scale)))
 	case *arrow.StringType:

@@ -69,6 +69,8 @@ func compile(f arrow.Field) Encoder {
 		return &float[float32]{name: f.Name, bits: 32}
 	case *arrow.Float64Type:
 		return &float[float64]{name: f.Name, bits: 64}
+	case *arrow.Date32Type:
+		return &quotedDates{Dates{Name: f.Name}}
 	case *arrow.Decimal128Type:
 		return &decimals{places: int(t.Scale)}
 	case *arrow.StringType:
