@@ -7,8 +7,9 @@ import "fletch/engine/batch/decimal"
 //
 //	type Money = engine.Decimal[engine.Places2]
 //
-// The arithmetic methods are Add, Sub, Neg, Times (by an integer), Mul and Div (by a Decimal with any places). Compare with Cmp or ==. A
-// result with too many digits panics, which fails the job. For all methods, see go doc fletch/engine/batch/decimal.Decimal.
+// The methods Add, Sub, Neg and Times (by an integer) are exact, and so is the function MulExact. The methods Mul and Div round each result to
+// the places of their receiver. Compare with Cmp or ==. A result with too many digits panics, which fails the job. For all methods, see
+// go doc fletch/engine/batch/decimal.Decimal.
 type Decimal[P Places] = decimal.Decimal[P]
 
 // Places is the number of decimal places of a Decimal, from 0 to 38. For a number that this package lacks, declare a type:
@@ -42,6 +43,17 @@ func ParseDecimal[D Decimal[P], P Places](text string) (D, error) {
 
 // DecimalOf returns a whole number as a decimal: DecimalOf[Money](3) is 3.00.
 func DecimalOf[D Decimal[P], P Places](whole int64) D { return D(decimal.Of[P](whole)) }
+
+// MulExact returns the exact product of two decimals as a D. Choose a D with as many places as both factors have together:
+//
+//	type Amount = engine.Decimal[engine.Places4]
+//	revenue := engine.MulExact[Amount](price, discount) // 19.99 * 0.05 is 0.9995
+//
+// It never rounds. A product that needs more places than D has, or more than 38 digits, panics, which fails the job. Sum the products
+// first, and round the total with RoundDecimal.
+func MulExact[D Decimal[P], P, A, B Places](a Decimal[A], b Decimal[B]) D {
+	return D(decimal.MulExact[P](a, b))
+}
 
 // RoundDecimal returns a decimal with the places of D. If it has to be rounded, a half is rounded away from zero: 0.125 becomes 0.13.
 func RoundDecimal[D Decimal[P], P Places](d decimal.Number) D { return D(decimal.Round[P](d)) }

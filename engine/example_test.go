@@ -550,9 +550,33 @@ func ExampleDecimal() {
 	show(engine.Sum(amounts))
 
 	price, rate := engine.DecimalOf[Money](5), engine.DecimalOf[Rate](1).Div(engine.DecimalOf[Rate](8))
-	fmt.Println(rate, engine.RoundDecimal[Money](rate), price.Mul(rate), price.Times(3))
+	fmt.Println(rate, engine.RoundDecimal[Money](rate), price.Times(3))
 	// Output:
 	// {ann 0.30}
 	// {bob 12.50}
-	// 0.1250 0.13 0.63 15.00
+	// 0.1250 0.13 15.00
+}
+
+// Products keep all their places, and only the total is rounded. With each product rounded to cents, it would be 3.57.
+func ExampleMulExact() {
+	type Money = engine.Decimal[engine.Places2]
+	type Rate = engine.Decimal[engine.Places4]
+	type Amount = engine.Decimal[engine.Places6] // 2 + 4 places
+	net, _ := engine.ParseDecimal[Money]("0.99")
+	withTax, _ := engine.ParseDecimal[Rate]("1.1975")
+
+	gross := engine.Map(engine.FromSlice(engine.NewJob("example"), []Money{net, net, net}), func(net Money) engine.KV[string, Amount] {
+		return engine.Pair("total", engine.MulExact[Amount](net, withTax))
+	})
+	show(engine.Map(engine.Sum(gross), func(total engine.KV[string, Amount]) string {
+		return fmt.Sprint(total.Value, " ", engine.RoundDecimal[Money](total.Value))
+	}))
+	// Output: 3.556575 3.56
+}
+
+func ExampleDate() {
+	ordered := engine.NewDate(2026, time.February, 27)
+	shipped := engine.DateOf(time.Date(2026, time.March, 2, 17, 30, 0, 0, time.UTC))
+	fmt.Println(shipped, shipped.Weekday(), int(shipped-ordered), ordered+2, shipped < ordered.AddDate(0, 1, 0))
+	// Output: 2026-03-02 Monday 3 2026-03-01 true
 }

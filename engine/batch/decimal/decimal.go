@@ -1,6 +1,7 @@
 package decimal
 
 import (
+	"errors"
 	"fmt"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -49,6 +50,21 @@ func Round[P Places](from Number) Decimal[P] {
 	return Decimal[P]{units: rounded}
 }
 
+// MulExact returns a * b with the places of P. It never rounds: it panics if the product needs more places. As many as a and b have together
+// are always enough.
+func MulExact[P, A, B Places](a Decimal[A], b Decimal[B]) Decimal[P] {
+	from, to := placesOf[A]()+placesOf[B](), placesOf[P]()
+	units, err := product(a.units, b.units, from, to)
+	if err == nil {
+		return Decimal[P]{units: units}
+	}
+	if !errors.Is(err, ErrPlaces) {
+		overflow("%v * %v with %d places", a, b, to)
+	}
+	panic(fmt.Sprintf("%v * %v is not a %s, and would have to be rounded: give MulExact a type with %d places, and round the final result with RoundDecimal",
+		a, b, Name(to), min(from, MaxDigits)))
+}
+
 // Add returns d + e.
 func (d Decimal[P]) Add(e Decimal[P]) Decimal[P] {
 	sum, ok := Add(d.units, e.units)
@@ -73,7 +89,8 @@ func (d Decimal[P]) Times(n int64) Decimal[P] {
 	return Decimal[P]{units: units}
 }
 
-// Mul returns d multiplied by a number with any places, such as a rate. The result has the places of d. A half is rounded away from zero.
+// Mul returns d multiplied by a number with any places, such as a rate. The result is rounded to the places of d, a half away from
+// zero, so a sum of such products drifts from the exact one. MulExact does not round.
 func (d Decimal[P]) Mul(by Number) Decimal[P] {
 	factor, places := by.parts()
 	units, ok := mulDiv(d.units, factor, power(places))

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"math/big"
+	"math/rand/v2"
 	"reflect"
 	"strconv"
 	"strings"
@@ -92,6 +93,9 @@ func arithmetic[P, Q Places](t *rapid.T) {
 	check("Of", new(big.Int).Mul(p, big.NewInt(n)), func() Decimal[P] { return Of[P](n) })
 	check("Mul", rounded(new(big.Int).Mul(a, c), q), func() Decimal[P] { return d.Mul(f) })
 	check("Round", rounded(new(big.Int).Mul(c, p), q), func() Decimal[P] { return Round[P](f) })
+	if exact, rest := new(big.Int).QuoRem(new(big.Int).Mul(a, c), q, new(big.Int)); rest.Sign() == 0 {
+		check("MulExact", exact, func() Decimal[P] { return MulExact[P](d, f) })
+	}
 	if c.Sign() != 0 {
 		check("Div", rounded(new(big.Int).Mul(a, q), c), func() Decimal[P] { return d.Div(f) })
 	}
@@ -101,6 +105,44 @@ func arithmetic[P, Q Places](t *rapid.T) {
 	if want, _ := new(big.Rat).SetFrac(a, p).Float64(); d.Float64() != want {
 		t.Fatalf("Float64 is %v, want %v", d.Float64(), want)
 	}
+}
+
+// A product is exact or an error, with fewer places than its factors have together, as many, or more.
+func TestProduct(t *testing.T) {
+	ten := func(n int) *big.Int { return new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(n)), nil) }
+	r := rand.New(rand.NewPCG(1, 2))
+	factor := func() *big.Int { // with zeros at its end, so that many products fit into fewer places
+		v := big.NewInt(int64(r.Uint64()) >> r.IntN(64))
+		return v.Mul(v, ten(r.IntN(1+r.IntN(20))))
+	}
+	for range 30_000 {
+		a, b, from, to := factor(), factor(), r.IntN(1+r.IntN(2*MaxDigits+1)), r.IntN(1+r.IntN(MaxDigits+1))
+		want := new(big.Int).Mul(a, b)
+		want, rest := want.QuoRem(want.Mul(want, ten(to)), ten(from), new(big.Int))
+		got, err := product(decimal128.FromBigInt(a), decimal128.FromBigInt(b), from, to)
+		if fits := rest.Sign() == 0 && want.CmpAbs(most) <= 0; fits != (err == nil) || fits && got.BigInt().Cmp(want) != 0 {
+			t.Fatalf("%v * %v from %d to %d places: got %v, %v, want %v and a rest of %v", a, b, from, to, got.BigInt(), err, want, rest)
+		}
+	}
+}
+
+func TestMulExact(t *testing.T) {
+	price, discount := Decimal[Places2]{units: decimal128.FromI64(-1999)}, Decimal[Places2]{units: decimal128.FromI64(5)}
+	whole := Of[Places2](2)
+	if n := testing.AllocsPerRun(10, func() {
+		MulExact[Places4](price, discount)
+		MulExact[Places8](price, discount)
+		MulExact[Places2](price, whole)
+	}); n > 0 {
+		t.Errorf("%v allocations", n)
+	}
+	defer func() {
+		const want = "-19.99 * 0.05 is not a decimal with 2 places, and would have to be rounded: give MulExact a type with 4 places"
+		if got, _ := recover().(string); !strings.HasPrefix(got, want) {
+			t.Errorf("the panic is %q, want %q", got, want)
+		}
+	}()
+	MulExact[Places2](price, discount)
 }
 
 // What is written is read again, as text and as JSON.
@@ -232,6 +274,12 @@ func BenchmarkDecimal(b *testing.B) {
 		b.ReportAllocs()
 		for b.Loop() {
 			price.Mul(rate)
+		}
+	})
+	b.Run("MulExact", func(b *testing.B) {
+		b.ReportAllocs()
+		for b.Loop() {
+			MulExact[Places6](price, rate)
 		}
 	})
 	b.Run("Append", func(b *testing.B) {

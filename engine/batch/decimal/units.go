@@ -97,6 +97,45 @@ func mulDiv(a, b, c decimal128.Num) (_ decimal128.Num, ok bool) {
 	return signed(uint64(units.HighBits()), units.LowBits(), negative)
 }
 
+// product returns a * b, which has from places, with to places. Its errors are those of Rescale.
+func product(a, b decimal128.Num, from, to int) (decimal128.Num, error) {
+	aHi, aLo := magnitude(a)
+	bHi, bLo := magnitude(b)
+	if aHi|bHi != 0 || from-to > half {
+		return largeProduct(a, b, from, to)
+	}
+	hi, lo := bits.Mul64(aLo, bLo)
+	if from > to {
+		divisor := power(from - to).LowBits()
+		var rest uint64
+		if lo, rest = bits.Div64(hi%divisor, lo, divisor); rest != 0 {
+			return decimal128.Num{}, ErrPlaces
+		}
+		hi /= divisor
+	}
+	units, ok := signed(hi, lo, (a.HighBits()^b.HighBits()) < 0)
+	switch {
+	case !ok:
+		return units, strconv.ErrRange
+	case from < to:
+		return Rescale(units, from, to)
+	}
+	return units, nil
+}
+
+func largeProduct(a, b decimal128.Num, from, to int) (decimal128.Num, error) {
+	x := new(big.Int).Mul(a.BigInt(), b.BigInt())
+	divisor := new(big.Int).Exp(big.NewInt(10), big.NewInt(int64(from)), nil)
+	x, rest := x.QuoRem(x.Mul(x, power(to).BigInt()), divisor, new(big.Int))
+	switch {
+	case x.CmpAbs(limit.BigInt()) >= 0:
+		return decimal128.Num{}, strconv.ErrRange
+	case rest.Sign() != 0:
+		return decimal128.Num{}, ErrPlaces
+	}
+	return decimal128.FromBigInt(x), nil
+}
+
 // Float64 returns the float64 that is nearest to a number of units.
 func Float64(units decimal128.Num, places int) float64 {
 	const exact, exactPower = 1 << 53, 22 // up to these, a float64 holds integers and powers of ten exactly, and a division rounds once
