@@ -100,7 +100,7 @@ func TestDirectoriesRefuse(t *testing.T) {
 		}, "land", fault.Permanent, `no column "land" for By: records of type local_test.visit have the columns ["country" "Page" "Year"]`},
 		"a float": {func(j *engine.Job, dir string, by sink.Option) {
 			csvio.WriteWith(engine.FromSlice(j, []odd{{}}), dir, by)
-		}, "F", fault.Permanent, "use a string, a whole number or a bool"},
+		}, "F", fault.Permanent, "use a string, a whole number, a bool or a Date"},
 		"lines": {func(j *engine.Job, dir string, by sink.Option) {
 			textio.WriteWith(engine.FromSlice(j, []string{"a"}), dir, by)
 		}, "value", fault.Permanent, `no column "value" for By: records of type string have the columns []`},

@@ -20,30 +20,27 @@ const maxName = 255
 
 // CheckDirectories returns an error unless records of type t can be partitioned into directories by the columns in by.
 func CheckDirectories(t reflect.Type, by []string) error {
-	known := map[string]reflect.Type{}
-	var names []string
-	if t.Kind() == reflect.Struct {
-		for f := range t.Fields() {
-			if name, skip := columnName(f); !skip {
-				known[name] = f.Type
-				names = append(names, name)
-			}
+	var fields []field
+	if isStruct(t) {
+		var err error
+		if fields, err = compileRecord(t); err != nil {
+			return nil //nolint:nilerr // the dataset reports a type that is not supported
 		}
 	}
+	var names []string
+	for _, f := range fields {
+		names = append(names, f.name)
+	}
 	for i, name := range by {
-		value, ok := known[name]
-		if !ok {
+		at := slices.Index(names, name)
+		if at < 0 {
 			return fmt.Errorf("there is no column %q for By: records of type %v have the columns %q", name, t, names)
 		}
 		if slices.Contains(by[:i], name) {
 			return fmt.Errorf("the column %q is twice in By", name)
 		}
-		if isOptional(value) {
-			inner, _ := value.FieldByName("Value")
-			value = inner.Type
-		}
-		if k := value.Kind(); k != reflect.String && k != reflect.Bool && (k < reflect.Int || k > reflect.Uint64) || value == durationType {
-			return fmt.Errorf("the column %q of By has the type %v: use a string, a whole number or a bool, such as t.Format(time.DateOnly)", name, value)
+		if id := fields[at].column.dataType().ID(); id != arrow.STRING && id != arrow.BOOL && id != arrow.DATE32 && !arrow.IsInteger(id) {
+			return fmt.Errorf("the column %q of By has a type that can't name directories: use a string, a whole number, a bool or a Date, such as engine.DateOf(t)", name)
 		}
 	}
 	if len(by) == len(names) {
@@ -110,6 +107,8 @@ func appendValue(dst []byte, column arrow.Array, row int) []byte {
 		return append(binary.LittleEndian.AppendUint32(dst, uint32(len(s))), s...)
 	case *array.Int32:
 		return binary.LittleEndian.AppendUint32(dst, uint32(c.Value(row)))
+	case *array.Date32:
+		return binary.LittleEndian.AppendUint32(dst, uint32(c.Value(row)))
 	case *array.Int64:
 		return binary.LittleEndian.AppendUint64(dst, uint64(c.Value(row)))
 	default:
@@ -131,6 +130,11 @@ func (d *Directories) find(columns []arrow.Array, row int) (*Directory, error) {
 		name = append(appendEscaped(name, d.by[i]), '=')
 		if c.IsNull(row) || c.ValueStr(row) == "" {
 			name = append(name, nullDirectory...)
+		} else if dates, ok := c.(*array.Date32); ok {
+			var err error
+			if name, err = Date(dates.Value(row)).AppendText(name); err != nil {
+				return nil, fmt.Errorf("the column %s of By: %w", d.by[i], err)
+			}
 		} else {
 			name = appendEscaped(name, c.ValueStr(row))
 		}

@@ -11,6 +11,7 @@
 //	numbers              the same          integers, floats and decimals of any type, if the value fits
 //	[]byte               binary            large and fixed-size binary, strings
 //	time.Time            timestamp[ns]     timestamps of every unit, dates; without a zone they are in UTC
+//	engine.Date          date32            date64, timestamps at midnight in UTC, strings such as 2026-05-01
 //	time.Duration        duration[ns]      durations of every unit, times of day
 //	slices               lists             large lists; maps, as slices of KV
 //	structs, arrays      structs, lists of a fixed size

@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/engine/batch"
 	"fletch/engine/batch/decimal"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
@@ -66,6 +67,8 @@ func newDecoder(f arrow.Field, o *options) decoder {
 		return decodeNumbers(t, o, decimal.Name(places), nil, pointed(o, parseUnits(places)), unitsOf(places))
 	case *arrow.DurationType:
 		return decodeNumbers(t, o, "duration such as 1h15m30.5s", nil, parseDuration, durationOf)
+	case *arrow.Date32Type:
+		return decodeDates(t, o)
 	case *arrow.BooleanType:
 		return decodeBools
 	case *arrow.StringType:
@@ -242,6 +245,25 @@ func decodeTimes(t *arrow.StructType, o *options) decoder {
 		n := len(f.spans)
 		children := []arrow.ArrayData{newData(t.Field(0).Type, n, bufferOf(seconds)), newData(t.Field(1).Type, n, bufferOf(nanos))}
 		return array.NewData(t, n, []*memory.Buffer{nil}, children, 0, 0), nil
+	}
+}
+
+func decodeDates(t arrow.DataType, o *options) decoder {
+	parser := newTimeParser(o.timeLayouts)
+	return func(f fields) (*array.Data, *badField) {
+		days := make([]batch.Date, len(f.spans))
+		for row, s := range f.spans {
+			err := errEmpty
+			if !s.empty() {
+				days[row], err = parser.parseDate(s.of(f.text))
+			}
+			if err != nil {
+				if wrong := f.explain(row, "date such as 2006-01-02", err); wrong != nil {
+					return nil, wrong
+				}
+			}
+		}
+		return newData(t, len(days), bufferOf(days)), nil
 	}
 }
 

@@ -17,6 +17,7 @@
 //	time.Time         RFC 3339 in UTC, with as many digits of the second as necessary; also read: a date, also as 2024/5/1 or 1 May 2024,
 //	                  a space in place of the T, no seconds, zones such as +0200 and +02, and no zone, which means UTC;
 //	                  20240501T100000Z, and the output of Time.String
+//	engine.Date       2026-05-01; also read: the forms of a time.Time, if it is midnight in its own zone
 //	time.Duration     as its String method writes it, such as 1h15m30.5s; also read: 1:15:30
 //	slices, arrays    their JSON
 //

@@ -24,6 +24,8 @@ func newEncoder(f arrow.Field) jsontext.Encoder {
 		return &blob{}
 	case *arrow.DurationType:
 		return &duration{}
+	case *arrow.Date32Type:
+		return &jsontext.Dates{Name: f.Name}
 	case *arrow.Float32Type:
 		return &float{}
 	case *arrow.StructType:

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"time"
 
+	"fletch/engine/batch"
 	"fletch/format/internal/timetext"
 )
 
@@ -41,6 +42,15 @@ func (p *timeParser) parse(s []byte) (time.Time, error) {
 		}
 	}
 	return v, err
+}
+
+// parseDate parses a date, or a time at midnight.
+func (p *timeParser) parseDate(s []byte) (batch.Date, error) {
+	v, err := p.parse(s)
+	if err != nil {
+		return 0, err
+	}
+	return timetext.DateOf(v)
 }
 
 // parseForeign parses a time that no layout was given for.

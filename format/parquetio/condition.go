@@ -166,6 +166,10 @@ func valuesOf(t arrow.DataType) (where.Kind, func(v *parquet.Values, i int) wher
 		return where.Bool, func(v *parquet.Values, i int) where.Value { return where.BoolValue(v.Fixed[i] != 0) }
 	case arrow.STRING, arrow.BINARY:
 		return where.Text, func(v *parquet.Values, i int) where.Value { return where.Value{Kind: where.Text, Text: v.String(i)} }
+	case arrow.DATE32:
+		return where.Time, func(v *parquet.Values, i int) where.Value {
+			return where.Value{Kind: where.Time, Int: int64(parquet.Cast[int32](v.Fixed)[i]) * daySeconds}
+		}
 	case arrow.STRUCT:
 		return where.Time, func(v *parquet.Values, i int) where.Value {
 			t := parquet.Cast[instant](v.Fixed)[i]

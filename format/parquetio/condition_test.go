@@ -100,6 +100,8 @@ func TestWhereAgreesWithFields(t *testing.T) {
 	checkWhere(t, common, cents.Cmp, itself, "small", "price")
 	checkWhere(t, common, cmp.Compare[string], itself, "name", "note")
 	checkWhere(t, common, time.Time.Compare, itself, "day", "at")
+	checkWhere(t, common, cmp.Compare[engine.Date], itself, "day")
+	checkWhere(t, common, cmp.Compare[engine.Date], func(d engine.Date) any { return d.Time() }, "day")
 	checkWhere(t, special, cmp.Compare[int64], itself, "int8", "uint16", "int32", "uint32", "int64", "uint64")
 	checkWhere(t, special, cmp.Compare[float32], itself, "half", "single", "int16", "tiny_price")
 	checkWhere(t, special, cmp.Compare[string], itself, "uuid", "word")

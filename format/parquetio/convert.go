@@ -3,12 +3,14 @@ package parquetio
 import (
 	"encoding/binary"
 	"encoding/hex"
+	"fmt"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
 	"fletch/format/internal/parquet"
+	"fletch/format/internal/timetext"
 )
 
 // conversion turns the values of a column as they are stored into those of the records.
@@ -73,6 +75,8 @@ func conversionOf(n *parquet.Node, t arrow.DataType, hasArrowSchema bool) (conve
 		}
 		// A plain number may be nanoseconds, as Write stores a duration. With an Arrow schema it may also have another unit.
 		return conversion{width: 8}, n.Type == parquet.Int64 && n.Logical.Kind == parquet.Plain && !hasArrowSchema
+	case *arrow.Date32Type:
+		return datesOf(n)
 	case *arrow.StructType:
 		return timesOf(n)
 	}
@@ -154,6 +158,37 @@ func timesOf(n *parquet.Node) (conversion, bool) {
 		}), true
 	}
 	return conversion{}, false
+}
+
+// datesOf reads dates, and the timestamps at midnight and the strings that pandas and others write for them.
+func datesOf(n *parquet.Node) (conversion, bool) {
+	switch {
+	case n.Logical.Kind == parquet.Date:
+		return conversion{width: 4}, n.Type == parquet.Int32
+	case n.Logical.Kind == parquet.String:
+		return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+			out := parquet.Extend[batch.Date](dst, src.Len())
+			var err error
+			for i := range out {
+				if out[i], err = timetext.ParseDate(src.String(i)); err != nil {
+					bad(i, fmt.Sprintf("has the value %.60q, which is not a valid date: %v", src.String(i), err))
+				}
+			}
+		}}, n.Type == parquet.ByteArray
+	}
+	times, ok := timesOf(n)
+	return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+		instants := parquet.NewValues(instantBytes)
+		times.convert(instants, src, nil)
+		out := parquet.Extend[batch.Date](dst, src.Len())
+		var err error
+		for i, v := range parquet.Cast[instant](instants.Fixed) {
+			t := time.Unix(v.sec, int64(v.nano)).UTC()
+			if out[i], err = timetext.DateOf(t); err != nil {
+				bad(i, fmt.Sprintf("has the value %s, which is not a valid date: %v", t.Format(time.RFC3339Nano), err))
+			}
+		}
+	}}, ok
 }
 
 // isTime tells a time from a struct of the records.

@@ -13,7 +13,8 @@
 //	FIXED_LEN_BYTE_ARRAY(N)       [N]byte, []byte
 //	UUID                          string, [16]byte, []byte
 //	DECIMAL                       engine.Decimal with as many places or more; string, with all digits
-//	DATE, TIMESTAMP, INT96        time.Time in UTC; a timestamp without a zone counts as UTC
+//	DATE                          engine.Date, time.Time
+//	TIMESTAMP, INT96              time.Time in UTC; a timestamp without a zone counts as UTC
 //	TIME                          time.Duration since midnight
 //	LIST, repeated fields         []T; [N]T if each list has N elements
 //	MAP                           []engine.KV[K, V]
@@ -21,8 +22,8 @@
 //	a column that can be null     engine.Optional[T]; a slice is then nil
 //
 // A null is an error unless the field can represent it. The values decide, not the column's type, so the files of a directory may differ in
-// it: any integer, float or decimal is read into any field that holds it, and a null of any type into any Optional. The columns of a file
-// without rows do not matter.
+// it: any integer, float or decimal is read into any field that holds it, and a null of any type into any Optional. An engine.Date is also
+// read from a timestamp at midnight in UTC, and from a STRING such as 2026-05-01. The columns of a file without rows do not matter.
 //
 // # Reading
 //

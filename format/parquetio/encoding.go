@@ -55,7 +55,7 @@ func encodingOf(n *parquet.Node, t arrow.DataType) encode {
 		return encodeNumbers[uint8, int32]
 	case arrow.UINT16:
 		return encodeNumbers[uint16, int32]
-	case arrow.INT32, arrow.UINT32, arrow.FLOAT32:
+	case arrow.INT32, arrow.UINT32, arrow.FLOAT32, arrow.DATE32:
 		return encodeNumbers[uint32, uint32]
 	}
 	return encodeNumbers[uint64, uint64]

@@ -192,6 +192,7 @@ func TestPruningKeepsTheResult(t *testing.T) {
 	checkPruning(t, optionals(false, true), orNil)
 	checkPruning(t, optionals[float32](-0.1, 19.99, 1e15), orNil)
 	checkPruning(t, optionals(time.Unix(-1, 1000), time.Unix(0, 0), time.Unix(0, 1000)), orNil)
+	checkPruning(t, optionals[engine.Date](math.MinInt32, -1, 0, 20574), orNil)
 	checkPruning(t, []cents{engine.DecimalOf[cents](-300), {}, engine.DecimalOf[cents](1).Div(engine.DecimalOf[cents](4))}, itself)
 	checkPruning(t, [][2]byte{{0, 255}, {1, 0}, {128, 0}}, func(v [2]byte) any { return v[:] })
 }

@@ -111,6 +111,8 @@ func (s *schemaWriter) column(n *parquet.Node, t arrow.DataType) {
 		n.Type = parquet.Int64
 	case *arrow.Int32Type:
 		n.Type = parquet.Int32
+	case *arrow.Date32Type:
+		n.Type, n.Logical.Kind = parquet.Int32, parquet.Date
 	case *arrow.StructType:
 		n.Type, n.Logical = parquet.Int64, parquet.Logical{Kind: parquet.Timestamp, Nanos: s.timeNanos, UTC: true}
 	case *arrow.Decimal128Type:

@@ -28,6 +28,8 @@ func typeName(t arrow.DataType) string {
 		return "string"
 	case *arrow.BinaryType:
 		return "[]byte"
+	case *arrow.Date32Type:
+		return "engine.Date"
 	case *arrow.DurationType:
 		return "time.Duration"
 	case *arrow.StructType:
@@ -50,7 +52,9 @@ func fits(n *parquet.Node) string {
 	switch n.Logical.Kind {
 	case parquet.String, parquet.Enum, parquet.JSON:
 		return "a string"
-	case parquet.Date, parquet.Timestamp:
+	case parquet.Date:
+		return "an engine.Date or a time.Time"
+	case parquet.Timestamp:
 		return "a time.Time"
 	case parquet.Time:
 		return "a time.Duration"

@@ -88,7 +88,7 @@ func parse(text string, as Kind) (v Value, ok bool) {
 		b, err := strconv.ParseBool(text)
 		return BoolValue(b), err == nil
 	case Time:
-		for _, layout := range []string{time.DateOnly, time.RFC3339Nano, time.DateTime} {
+		for _, layout := range []string{"2006-1-2", time.RFC3339Nano, time.DateTime, "20060102"} {
 			if t, err := time.Parse(layout, text); err == nil {
 				return Value{Kind: Time, Int: t.Unix(), Nano: int32(t.Nanosecond())}, true
 			}

@@ -81,7 +81,7 @@ func New(column, comparison string, values []any) (Condition, error) {
 	for _, v := range values {
 		value, ok := valueOf(v)
 		if !ok || value.Kind == Null && !many {
-			return fail("compares with %v of type %T: use numbers, decimals, strings, []byte, bools and times, and nil for = and !=", v, v)
+			return fail("compares with %v of type %T: use numbers, decimals, strings, []byte, bools, dates and times, and nil for = and !=", v, v)
 		}
 		c.Values = append(c.Values, value)
 	}
@@ -133,6 +133,9 @@ type decimal interface {
 	MarshalJSON() ([]byte, error)
 }
 
+// isDate recognises engine.Date, whose package this one may not import.
+func isDate(t reflect.Type) bool { return t.PkgPath() == "fletch/engine/batch" && t.Name() == "Date" }
+
 func valueOf(v any) (Value, bool) {
 	switch v := v.(type) {
 	case nil:
@@ -149,6 +152,8 @@ func valueOf(v any) (Value, bool) {
 		return Value{Kind: Float, Float: v.Float64(), Text: []byte(v.String())}, true
 	}
 	switch r := reflect.ValueOf(v); {
+	case isDate(r.Type()): // as in SQL, a date is compared as the midnight at which it begins
+		return Value{Kind: Time, Int: r.Int() * 24 * 60 * 60}, true
 	case r.CanInt():
 		return Value{Kind: Int, Int: r.Int()}, true
 	case r.CanUint():

@@ -7,6 +7,7 @@
 //	string            large and dictionary-encoded strings, binary; decimals, as their digits
 //	[]byte            binary columns of any form, strings
 //	time.Time         timestamps of every unit, dates; written as timestamps in nanoseconds UTC
+//	Date              dates, timestamps at midnight, strings
 //	time.Duration     durations of every unit, times of day
 //	slices            lists, large lists, and maps as slices of KV
 //	structs, arrays   structs; lists of the same fixed size

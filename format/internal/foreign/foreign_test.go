@@ -93,7 +93,7 @@ func TestFits(t *testing.T) {
 		arrow.BinaryTypes.LargeString:                                           "a string",
 		arrow.BinaryTypes.Binary:                                                "a []byte",
 		&arrow.FixedSizeBinaryType{ByteWidth: 4}:                                "a []byte",
-		arrow.FixedWidthTypes.Date32:                                            "a time.Time",
+		arrow.FixedWidthTypes.Date32:                                            "an engine.Date or a time.Time",
 		arrow.FixedWidthTypes.Time64us:                                          "a time.Duration",
 		arrow.MapOf(arrow.BinaryTypes.String, arrow.PrimitiveTypes.Int8):        "a slice of engine.KV",
 		arrow.LargeListOf(arrow.PrimitiveTypes.Int8):                            "a slice",

@@ -2,93 +2,13 @@ package foreign
 
 import (
 	"cmp"
-	"fmt"
 	"math"
 	"sort"
-	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
-
-// perSecond has how many of a unit are in a second.
-var perSecond = map[arrow.TimeUnit]int64{arrow.Second: 1, arrow.Millisecond: 1e3, arrow.Microsecond: 1e6, arrow.Nanosecond: 1e9}
-
-// times converts times to seconds and nanoseconds. A time without a zone is in UTC.
-func (c *converter) times(a arrow.Array, t *arrow.StructType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
-	unit := int64(1) // how many are in a second
-	get := decoded(a, func(a arrow.Array) func(int) int64 {
-		switch a := a.(type) {
-		case *array.Timestamp:
-			unit = perSecond[a.DataType().(*arrow.TimestampType).Unit]
-			return func(i int) int64 { return int64(a.Value(i)) }
-		case *array.Date32:
-			const day = 24 * 60 * 60
-			return func(i int) int64 { return int64(a.Value(i)) * day }
-		case *array.Date64:
-			unit = perSecond[arrow.Millisecond]
-			return func(i int) int64 { return int64(a.Value(i)) }
-		}
-		return nil
-	})
-	if get == nil {
-		return nil, nil, typeError(a, t, name)
-	}
-	seconds, first := makeBuffer[int64](c, a.Len())
-	nanos, second := makeBuffer[int32](c, a.Len())
-	for i := range seconds {
-		if absent(i) {
-			continue
-		}
-		v := get(i)
-		seconds[i] = v / unit
-		rest := v % unit
-		if rest < 0 {
-			seconds[i]--
-			rest += unit
-		}
-		nanos[i] = int32(rest * (1e9 / unit))
-	}
-	return nil, []arrow.ArrayData{
-		array.NewData(t.Field(0).Type, a.Len(), []*memory.Buffer{nil, first}, nil, 0, 0),
-		array.NewData(t.Field(1).Type, a.Len(), []*memory.Buffer{nil, second}, nil, 0, 0),
-	}, nil
-}
-
-// durations converts durations and times of day to nanoseconds.
-func (c *converter) durations(a arrow.Array, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
-	unit := arrow.Nanosecond
-	get := decoded(a, func(a arrow.Array) func(int) int64 {
-		switch a := a.(type) {
-		case *array.Duration:
-			unit = a.DataType().(*arrow.DurationType).Unit
-			return func(i int) int64 { return int64(a.Value(i)) }
-		case *array.Time32:
-			unit = a.DataType().(*arrow.Time32Type).Unit
-			return func(i int) int64 { return int64(a.Value(i)) }
-		case *array.Time64:
-			unit = a.DataType().(*arrow.Time64Type).Unit
-			return func(i int) int64 { return int64(a.Value(i)) }
-		}
-		return nil
-	})
-	if get == nil {
-		return nil, nil, typeError(a, arrow.FixedWidthTypes.Duration_ns, name)
-	}
-	size := 1e9 / perSecond[unit]
-	values, buffer := makeBuffer[int64](c, a.Len())
-	for i := range values {
-		if absent(i) {
-			continue
-		}
-		v := get(i)
-		if values[i] = v * size; values[i]/size != v {
-			c.reportBad(name, i, fmt.Sprintf("%d%s is more than a time.Duration can hold (%s)", v, unit, time.Duration(math.MaxInt64)))
-		}
-	}
-	return []*memory.Buffer{buffer}, nil, nil
-}
 
 // lists converts lists of any length, or of a fixed one. Maps are lists of structs with a key and a value.
 func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {

@@ -23,7 +23,9 @@ func typeHint(t arrow.DataType) string {
 		return "make its field a string"
 	case arrow.BinaryDataType, *arrow.FixedSizeBinaryType:
 		return "make its field a []byte"
-	case *arrow.TimestampType, *arrow.Date32Type, *arrow.Date64Type:
+	case *arrow.Date32Type, *arrow.Date64Type:
+		return "make its field an engine.Date or a time.Time"
+	case *arrow.TimestampType:
 		return "make its field a time.Time"
 	case *arrow.DurationType, *arrow.Time32Type, *arrow.Time64Type:
 		return "make its field a time.Duration"

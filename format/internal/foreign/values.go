@@ -51,6 +51,8 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 		buffers = numbers[float64](c, a, t, name, absent)
 	case *arrow.Decimal128Type:
 		buffers = c.decimals(a, t, name, absent)
+	case *arrow.Date32Type:
+		buffers = c.dates(a, name, absent)
 	case *arrow.DurationType:
 		return c.durations(a, name, absent)
 	case *arrow.StringType:
@@ -131,16 +133,18 @@ func valueType(a arrow.Array) arrow.DataType {
 	return a.DataType()
 }
 
+// stringsOf returns the function that reads a column of strings, or nil if it has another type.
+func stringsOf(a arrow.Array) func(int) string {
+	if a, ok := a.(interface{ Value(i int) string }); ok {
+		return a.Value
+	}
+	return nil
+}
+
 // texts converts to strings, or to bytes if asBytes is set.
 func (c *converter) texts(a arrow.Array, asBytes bool, absent func(int) bool) []*memory.Buffer {
 	get := decoded(a, func(a arrow.Array) func(int) string {
 		switch a := a.(type) {
-		case *array.String:
-			return a.Value
-		case *array.LargeString:
-			return a.Value
-		case *array.StringView:
-			return a.Value
 		case *array.Decimal128:
 			if !asBytes {
 				scale := a.DataType().(*arrow.Decimal128Type).Scale
@@ -159,7 +163,7 @@ func (c *converter) texts(a arrow.Array, asBytes bool, absent func(int) bool) []
 				}
 			}
 		}
-		return nil
+		return stringsOf(a)
 	})
 	if get == nil {
 		return nil

@@ -90,7 +90,7 @@ func (e *encoder) schemaElement(n *Node, isRoot bool) {
 
 // logicalType writes a logical type, and the equivalent converted type if there is one.
 func (e *encoder) logicalType(l Logical) {
-	older := map[LogicalKind]int32{String: 0, Map: 1, List: 3, Decimal: 5}
+	older := map[LogicalKind]int32{String: 0, Map: 1, List: 3, Decimal: 5, Date: 6}
 	converted, ok := older[l.Kind]
 	switch l.Kind {
 	case Timestamp:
@@ -108,7 +108,7 @@ func (e *encoder) logicalType(l Logical) {
 		e.i32(7, l.Scale)
 		e.i32(8, l.Precision)
 	}
-	numbers := map[LogicalKind]int{String: 1, Map: 2, List: 3, Decimal: 5, Timestamp: 8, Integer: 10}
+	numbers := map[LogicalKind]int{String: 1, Map: 2, List: 3, Decimal: 5, Date: 6, Timestamp: 8, Integer: 10}
 	e.structure(10, func() {
 		e.structure(numbers[l.Kind], func() {
 			switch l.Kind {

@@ -1,19 +1,25 @@
 package timetext
 
 import (
+	"errors"
+	"math"
 	"time"
 
 	"fletch/engine/batch"
 )
 
-// NotMidnight is the error for a time that is more than a date.
-const NotMidnight Hint = "it has a time of day: read it as a time.Time, and convert it in the job with engine.DateOf"
+// The errors for what is no date.
+const (
+	notMidnight     Hint = "it has a time of day: read it as a time.Time, and convert it in the job with engine.DateOf"
+	tooFar          Hint = "it is millions of years away: read it as a time.Time"
+	otherDateLayout Hint = "write it in a layout such as 2006-01-02, or read it as a string and convert it in the job"
+)
 
 // ParseDate parses a date in any form that Parse accepts. The error is a Hint.
 func ParseDate(s []byte) (batch.Date, error) {
 	t, err := Parse(s)
-	if err == OtherLayout { //nolint:errorlint // Parse wraps nothing
-		return 0, Hint("write it in a layout such as 2006-01-02, or read it as a string and convert it in the job")
+	if errors.Is(err, OtherLayout) {
+		return 0, otherDateLayout
 	}
 	if err != nil {
 		return 0, err
@@ -24,7 +30,10 @@ func ParseDate(s []byte) (batch.Date, error) {
 // DateOf returns the date of a time that is midnight in its own zone. Any other time would lose its time of day.
 func DateOf(t time.Time) (batch.Date, error) {
 	if hour, minute, second := t.Clock(); hour|minute|second|t.Nanosecond() != 0 {
-		return 0, NotMidnight
+		return 0, notMidnight
+	}
+	if days := t.Unix() / (24 * 60 * 60); days < math.MinInt32 || days > math.MaxInt32 {
+		return 0, tooFar
 	}
 	return batch.DateOf(t), nil
 }
