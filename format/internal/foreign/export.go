@@ -12,7 +12,8 @@ import (
 	"fletch/format/internal/jsontext"
 )
 
-// ExportSchema returns the schema in which other programs read records: a time is one column, and so is an Optional.
+// ExportSchema returns the schema in which other programs read records: a time is one column, and so is an Optional. A Go map is a map.
+// The metadata of fields is for Fletch alone, and is left out.
 func ExportSchema(schema *arrow.Schema) *arrow.Schema {
 	return arrow.NewSchema(outwards(schema.Fields()), nil)
 }
@@ -29,9 +30,10 @@ func exportField(f arrow.Field) arrow.Field {
 	if inner, ok := jsontext.Boxed(f); ok {
 		return exportField(inner)
 	}
+	f.Metadata = arrow.Metadata{}
 	switch t := f.Type.(type) {
 	case *arrow.ListType:
-		f.Type = arrow.ListOfField(exportField(t.ElemField()))
+		f.Type = listOf(exportField(t.ElemField()))
 	case *arrow.FixedSizeListType:
 		f.Type = arrow.FixedSizeListOfField(t.Len(), exportField(t.ElemField()))
 	case *arrow.StructType:
@@ -42,6 +44,18 @@ func exportField(f arrow.Field) arrow.Field {
 		}
 	}
 	return f
+}
+
+// listOf returns the type of a list. That of a Go map's entries becomes a map, unless its keys can be null, which Arrow forbids.
+func listOf(element arrow.Field) arrow.DataType {
+	entry, ok := element.Type.(*arrow.StructType)
+	if !ok || element.Name != "entries" || entry.Field(0).Nullable {
+		return arrow.ListOfField(element)
+	}
+	t := arrow.MapOf(entry.Field(0).Type, entry.Field(1).Type)
+	t.KeysSorted = true
+	t.SetItemNullable(entry.Field(1).Nullable)
+	return t
 }
 
 // Export returns a record converted to the schema that ExportSchema returned for it. The schema may have bytes for strings.
@@ -75,9 +89,9 @@ func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
 		if err != nil || a.NullN() == 0 {
 			return data, err
 		}
-		value := array.MakeFromData(data) // both kinds of null are one
-		valid, nulls := bitmap(a.Len(), func(i int) bool { return a.IsNull(i) || value.IsNull(i) })
-		return array.NewData(data.DataType(), data.Len(), append([]*memory.Buffer{valid}, data.Buffers()[1:]...), data.Children(), nulls, 0), nil
+		value, skip := array.MakeFromData(data), data.Offset() // both kinds of null are one; the bitmap has the offset of the other buffers
+		valid, nulls := bitmap(skip+a.Len(), func(i int) bool { return i >= skip && (a.IsNull(i-skip) || value.IsNull(i-skip)) })
+		return array.NewData(data.DataType(), data.Len(), append([]*memory.Buffer{valid}, data.Buffers()[1:]...), data.Children(), nulls, skip), nil
 	}
 	t := exportField(f).Type
 	switch a := a.(type) {

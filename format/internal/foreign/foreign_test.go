@@ -95,7 +95,7 @@ func TestFits(t *testing.T) {
 		&arrow.FixedSizeBinaryType{ByteWidth: 4}:                                "a []byte",
 		arrow.FixedWidthTypes.Date32:                                            "an engine.Date or a time.Time",
 		arrow.FixedWidthTypes.Time64us:                                          "a time.Duration",
-		arrow.MapOf(arrow.BinaryTypes.String, arrow.PrimitiveTypes.Int8):        "a slice of engine.KV",
+		arrow.MapOf(arrow.BinaryTypes.String, arrow.PrimitiveTypes.Int8):        "a map, or a slice of engine.KV",
 		arrow.LargeListOf(arrow.PrimitiveTypes.Int8):                            "a slice",
 		arrow.StructOf(arrow.Field{Name: "a", Type: arrow.PrimitiveTypes.Int8}): "a struct",
 		&arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int8, ValueType: arrow.BinaryTypes.String}: "a string",

@@ -30,7 +30,7 @@ func typeHint(t arrow.DataType) string {
 	case *arrow.DurationType, *arrow.Time32Type, *arrow.Time64Type:
 		return "make its field a time.Duration"
 	case *arrow.MapType:
-		return "make its field a slice of engine.KV"
+		return "make its field a map, or a slice of engine.KV"
 	case *arrow.ListType, *arrow.LargeListType, *arrow.FixedSizeListType:
 		return "make its field a slice"
 	case *arrow.StructType:

@@ -11,7 +11,7 @@ import (
 // UniqueKeys requires that a map has each key once. Without it, the entries are written as a list.
 var UniqueKeys = &Rule{
 	option:  "AsList",
-	kind:    "[]engine.KV",
+	kind:    "maps or []engine.KV",
 	broken:  "a key twice in one map, so Polars and others lose entries or refuse the files",
 	applies: IsMap,
 	holds:   func(a arrow.Array) bool { return hasUniqueKeys(a.(array.ListLike)) },
@@ -26,7 +26,7 @@ var UniqueKeys = &Rule{
 // notEntry is the key of metadata that marks the elements of a list that is no map.
 const notEntry = "fletch:list"
 
-// IsMap reports whether a type of Output.Schema is written as a map: a list of engine.KV, or of structs of the same form.
+// IsMap reports whether a type of Output.Schema is written as a map: a Go map, or a list of engine.KV or of structs of the same form.
 func IsMap(t arrow.DataType) bool {
 	list, ok := t.(arrow.ListLikeType)
 	if !ok {
