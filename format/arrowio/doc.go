@@ -4,7 +4,8 @@
 // # Columns
 //
 // The columns have the names of T's fields, or of their tags `fletch:"name"`. If no name matches exactly, one that differs only in case is
-// used. Columns that T does not name are ignored. A record of a scalar type has the column "value", a KV has "key" and "value".
+// used, and a tag such as "v,omitempty" also takes the column "v". Columns that T does not name are ignored.
+// A record of a scalar type has the column "value", a KV has "key" and "value".
 //
 //	field of T           written as        also read from
 //	bool, string         bool, utf8        large and dictionary-encoded strings, binary; decimals into a string
@@ -14,6 +15,7 @@
 //	engine.Date          date32            date64, timestamps at midnight in UTC, strings such as 2026-05-01
 //	time.Duration        duration[ns]      durations of every unit, times of day
 //	slices               lists             large lists; maps, as slices of KV
+//	maps                 map, keys sorted  maps in any order, lists of structs with a key and a value
 //	structs, arrays      structs, lists of a fixed size
 //	Optional             with nulls        the nulls of a column of any type
 //

@@ -28,8 +28,9 @@
 // # Reading
 //
 // The names in a file's header say which column is which. Spaces around a name are ignored. If no name matches exactly, one
-// that differs only in case is used. Columns that T does not name are ignored, whatever they contain. The order of the columns
-// may differ between files. A column that a file lacks may come from its directory names, as in year=2026/month=01.
+// that differs only in case is used, and a tag such as "v,omitempty" also takes the column "v". Columns that T does not
+// name are ignored, whatever they contain. The order of the columns may differ between files. A column that a file lacks may
+// come from its directory names, as in year=2026/month=01.
 //
 // An empty field is an empty string, a nil slice, or an Optional without a value. An Optional struct has no value if all
 // of its fields are empty. For any other type, an empty field is an error. Spaces around a value belong to it only if it

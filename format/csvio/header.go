@@ -189,22 +189,24 @@ var errNoColumn = errors.New("has no column")
 
 // match returns the wanted columns of a file whose header has the given names and ends after the given number of lines.
 // A cell takes the column with exactly its name. If there is none, it takes one whose name differs only in the spaces
-// around it, or else also in case. The file may lack what the directories in its path name.
+// around it, or else also in case, or else its fallback. The file may lack what the directories in its path name.
 func (r *settings) match(path string, names []string, lines int) ([]int, error) {
 	wanted := slices.Repeat([]int{ignored}, len(names))
 	if len(names) == 0 {
 		return nil, errors.New("is missing: the file is empty and has no header: write it again, or leave it out")
 	}
-	for _, alike := range []func(a, b string) bool{
-		func(a, b string) bool { return a == b },
-		func(a, b string) bool { return trim(a) == trim(b) },
-		func(a, b string) bool { return strings.EqualFold(trim(a), trim(b)) },
+	for _, alike := range []func(name string, n *node) bool{
+		func(name string, n *node) bool { return name == n.name },
+		func(name string, n *node) bool { return trim(name) == trim(n.name) },
+		func(name string, n *node) bool { return strings.EqualFold(trim(name), trim(n.name)) },
+		func(name string, n *node) bool { return trim(name) == trim(n.fallback) },
+		func(name string, n *node) bool { return strings.EqualFold(trim(name), trim(n.fallback)) },
 	} {
 		for cell, n := range r.cells {
 			if slices.Contains(wanted, cell) {
 				continue
 			}
-			found := find(names, func(column int) bool { return wanted[column] < 0 && alike(names[column], n.name) })
+			found := find(names, func(column int) bool { return wanted[column] < 0 && alike(names[column], n) })
 			switch {
 			case len(found) == 1:
 				wanted[found[0]] = cell

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
 )
 
 // layout maps the columns of a batch to the columns of a file.
@@ -19,6 +20,8 @@ type layout struct {
 type node struct {
 	field arrow.Field
 	name  string // of a cell: its column's name in the file
+	// fallback is the name that a cell takes if the file lacks the first: see names.Fallback. It is the same if no tag has options.
+	fallback string
 	// group marks a struct. Its fields, inner, have columns themselves.
 	group  bool
 	inner  []*node
@@ -30,9 +33,9 @@ func layoutOf(schema *arrow.Schema) (*layout, error) {
 	isPair := schema.NumFields() == 2 && schema.Field(0).Name == "key" && schema.Field(1).Name == "value"
 	for _, f := range schema.Fields() {
 		if inner, isStruct := structOf(f); isPair && isStruct {
-			l.columns = append(l.columns, l.group(f, "", inner))
+			l.columns = append(l.columns, l.group(f, prefix{}, inner))
 		} else {
-			l.columns = append(l.columns, l.column(f, ""))
+			l.columns = append(l.columns, l.column(f, prefix{}))
 		}
 	}
 	for _, c := range l.columns {
@@ -63,23 +66,30 @@ func structOf(f arrow.Field) ([]arrow.Field, bool) {
 	return s.Fields(), true
 }
 
-// column adds a column. prefix is the name of the enclosing struct and a dot.
-func (l *layout) column(f arrow.Field, prefix string) *node {
+// prefix has the two names of the enclosing struct, each with a dot.
+type prefix struct{ name, fallback string }
+
+// column adds a column.
+func (l *layout) column(f arrow.Field, outer prefix) *node {
+	plain, ok := names.Fallback(f.Name)
+	if !ok {
+		plain = f.Name
+	}
 	if fields, ok := structOf(f); ok {
-		return l.group(f, prefix+f.Name+".", fields)
+		return l.group(f, prefix{outer.name + f.Name + ".", outer.fallback + plain + "."}, fields)
 	}
 	if inner, ok := jsontext.Boxed(f); ok {
-		return l.group(f, prefix, []arrow.Field{inner}) // inner has the name of f
+		return l.group(f, outer, []arrow.Field{inner}) // inner has the name of f
 	}
-	n := &node{field: f, name: prefix + f.Name}
+	n := &node{field: f, name: outer.name + f.Name, fallback: outer.fallback + plain}
 	l.cells = append(l.cells, n)
 	return n
 }
 
-func (l *layout) group(f arrow.Field, prefix string, fields []arrow.Field) *node {
+func (l *layout) group(f arrow.Field, outer prefix, fields []arrow.Field) *node {
 	n := &node{field: f, group: true}
 	for _, field := range fields {
-		n.inner = append(n.inner, l.column(field, prefix))
+		n.inner = append(n.inner, l.column(field, outer))
 	}
 	return n
 }

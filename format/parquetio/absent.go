@@ -2,35 +2,35 @@ package parquetio
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/absent"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
 )
 
-// names collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.
-type names struct {
+// seenNames collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.
+type seenNames struct {
 	wanted  []arrow.Field // of the records, and of conditions
 	fields  *absent.Fields
 	records bool // there was a file with rows
 }
 
-func newNames(records *arrow.Schema, conditions []where.Condition) *names {
+func newNames(records *arrow.Schema, conditions []where.Condition) *seenNames {
 	wanted := records.Fields()
 	for _, c := range conditions {
-		if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) }) {
+		if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) }) {
 			wanted = append(wanted, arrow.Field{Name: c.Column, Type: arrow.Null, Nullable: true})
 		}
 	}
-	return &names{wanted: wanted, fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}
+	return &seenNames{wanted: wanted, fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}
 }
 
 // add notes the columns of a file with rows.
-func (n *names) add(path string, root *parquet.Node, t *table) {
+func (n *seenNames) add(path string, root *parquet.Node, t *table) {
 	n.records = true
 	n.fields.Add(namesIn(root, t.fields))
 	for i, f := range n.wanted {

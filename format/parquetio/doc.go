@@ -17,7 +17,7 @@
 //	TIMESTAMP, INT96              time.Time in UTC; a timestamp without a zone counts as UTC
 //	TIME                          time.Duration since midnight
 //	LIST, repeated fields         []T; [N]T if each list has N elements
-//	MAP                           []engine.KV[K, V]
+//	MAP                           map[K]V, []engine.KV[K, V]
 //	group                         a struct
 //	a column that can be null     engine.Optional[T]; a slice is then nil
 //
@@ -28,8 +28,10 @@
 // # Reading
 //
 // Only the columns that T names are read from the disk. Names are those of the fields or of their tags. If no name matches exactly, one that
-// differs only in case is used. A record of a scalar type has the column "value", and a KV has "key" and "value". A column that a file lacks
-// may come from its directory names, as in year=2026/month=01.
+// differs only in case is used, and a tag such as "v,omitempty" also takes the column "v".
+//
+// A record of a scalar type has the column "value", and a KV has "key" and "value". A column that a file lacks may come from its directory
+// names, as in year=2026/month=01.
 //
 // Where skips rows by their statistics, unless these contradict themselves or come from a writer with known defects.
 //
@@ -40,7 +42,7 @@
 // # Writing
 //
 // Write uses the types above in the other direction: int is INT(64), a string is STRING, a []byte is BYTE_ARRAY, a time.Time is
-// TIMESTAMP(MICROS) in UTC, and a slice of KV is a MAP. A time.Duration is an INT64 of nanoseconds, because Parquet has no type for it. Fields
+// TIMESTAMP(MICROS) in UTC, and a map or a slice of KV is a MAP. A time.Duration is an INT64 of nanoseconds, because Parquet has no type for it. Fields
 // that are Optional or slices can be null, others can't.
 //
 // A time with sub-microsecond precision fails the job, because it would be rounded. Round it first, or use the option Nanoseconds.

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
 )
 
@@ -82,7 +83,7 @@ func (t *table) find(group *parquet.Node, f arrow.Field, outer string) (*field, 
 	return t.match(node, f, path)
 }
 
-// childOf returns the child with a name, or the only one whose name differs just in case.
+// childOf returns the child with a name, or the only one whose name differs just in case. If there is none, it tries names.Fallback.
 func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 	alike := 0
 	for _, n := range group.Children {
@@ -93,6 +94,9 @@ func childOf(group *parquet.Node, name string) (found *parquet.Node) {
 			found = n
 			alike++
 		}
+	}
+	if plain, ok := names.Fallback(name); ok && alike == 0 {
+		return childOf(group, plain)
 	}
 	if alike != 1 {
 		return nil
@@ -322,7 +326,7 @@ func (t *table) advice(n *parquet.Node) string {
 	if n.IsGroup() {
 		switch n.Logical.Kind {
 		case parquet.Map:
-			return "make the field a slice of engine.KV"
+			return "make the field a map, or a slice of engine.KV"
 		case parquet.List:
 			return "make the field a slice"
 		}

@@ -40,7 +40,7 @@ type reader struct {
 	options *options
 	files   []plan.FileRange // after the current one
 	sample  *sampler
-	names   *names // nil without the option Partial
+	names   *seenNames // nil without the option Partial
 
 	file         *file         // nil: the next one has to be opened
 	schema       *arrow.Schema // of records, those that the file has

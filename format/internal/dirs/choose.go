@@ -4,13 +4,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 	"fletch/fault"
+	"fletch/format/internal/names"
 )
 
 // Choose returns the files whose directories match the conditions of a format's option InDirectories. The listing has already excluded the
@@ -36,11 +36,16 @@ func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.
 // Matches reports whether the value that the directories of a file give a column satisfies a condition. Unlike a listing, it knows whether
 // NULL is a word or a null: that depends on the column's field, or on the condition's values if the records have no such field.
 func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
+	if plain, ok := names.Fallback(c.Column); ok {
+		if open, _ := where.Below([]where.Condition{c}, path); len(open) > 0 { // no directory has the whole name
+			c.Column = plain
+		}
+	}
 	if _, ok := where.Below([]where.Condition{c}, path); !ok {
 		return false
 	}
 	value, ok := valueOf(path, c.Column)
-	i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return strings.EqualFold(f.Name, c.Column) })
+	i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) })
 	if value == where.NullDirectory && i >= 0 && schema.Field(i).Nullable && c.Is != where.Equal {
 		return c.Match(where.Value{}) // it is read as null; only = asks for the empty strings that share its name
 	}

@@ -13,10 +13,11 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
 )
 
 // valueOf returns the value that the directories above a file give a column. If several name it, the innermost one counts. If no name
-// matches exactly, one that differs only in case is used, as for the columns of files.
+// matches exactly, one that differs only in case is used, or else names.Fallback, as for the columns of files.
 func valueOf(path, column string) (value string, ok bool) {
 	dir, _, nested := cutLast(path)
 	for nested {
@@ -29,6 +30,9 @@ func valueOf(path, column string) (value string, ok bool) {
 		if found && !ok && strings.EqualFold(key, column) {
 			value, ok = text, true
 		}
+	}
+	if plain, has := names.Fallback(column); has && !ok {
+		return valueOf(path, plain)
 	}
 	return value, ok
 }

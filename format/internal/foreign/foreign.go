@@ -10,6 +10,7 @@
 //	Date              dates, timestamps at midnight, strings
 //	time.Duration     durations of every unit, times of day
 //	slices            lists, large lists, and maps as slices of KV
+//	maps              maps, lists of structs with a key and a value
 //	structs, arrays   structs; lists of the same fixed size
 //	Optional          any of the above, and the nulls of a column of any type
 package foreign
@@ -26,6 +27,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
 )
 
 // Error says what is wrong with a column.
@@ -84,7 +86,7 @@ func Has(columns []string, name string) bool {
 
 const absentColumn = -1
 
-// find returns the index of a column. If no name matches exactly, one that differs only in case is used.
+// find returns the index of a column. If no name matches exactly, one that differs only in case is used, or else names.Fallback.
 func find(columns []string, name, prefix string) (int, *Error) {
 	for _, same := range []func(a, b string) bool{func(a, b string) bool { return a == b }, strings.EqualFold} {
 		found := absentColumn
@@ -100,6 +102,9 @@ func find(columns []string, name, prefix string) (int, *Error) {
 		if found >= 0 {
 			return found, nil
 		}
+	}
+	if plain, ok := names.Fallback(name); ok {
+		return find(columns, plain, prefix)
 	}
 	return absentColumn, &Error{prefix + name, fmt.Sprintf("there is none; there are %.200s: name one of them in a tag such as `fletch:\"total\"`",
 		strings.Join(columns, ", "))}

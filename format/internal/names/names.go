@@ -15,3 +15,9 @@ func Fallback(name string) (_ string, ok bool) {
 		name, ok = name[:i], true
 	}
 }
+
+// Matches reports whether a field may take a column: their names differ only in case, or in the options that Fallback removes.
+func Matches(field, column string) bool {
+	plain, ok := Fallback(field)
+	return strings.EqualFold(field, column) || ok && strings.EqualFold(plain, column)
+}
