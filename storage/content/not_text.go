@@ -2,6 +2,8 @@ package content
 
 import "bytes"
 
+const picture = "a picture: read it as a whole with fileio.Read"
+
 // binaryFormats lists formats that are not text, with the beginning of their files. If binary is set, a text may begin with
 // the same letters. A control character must then follow soon.
 var binaryFormats = []struct {
@@ -10,10 +12,10 @@ var binaryFormats = []struct {
 	binary bool
 	is     string // what the file is, and what to do about it
 }{
-	{magic: "PK\x03\x04", is: "a zip archive (as .xlsx and .ods files are): unpack it, or export a workbook as CSV"},
+	{magic: "PK\x03\x04", is: "a zip archive (as .xlsx and .ods files are): read its members with fileio.Read and the option fileio.Members(), unpack it, or export a workbook as CSV"},
 	{magic: "PK\x05\x06", is: "an empty zip archive"},
 	{magic: "PK\x07\x08", is: "a zip archive in several parts: unpack it"},
-	{magic: "ustar", offset: 257, binary: true, is: "a tar archive: unpack it (tar -xf)"},
+	{magic: "ustar", offset: 257, binary: true, is: "a tar archive: read its members with fileio.Read and the option fileio.Members(), or unpack it (tar -xf)"},
 	{magic: "PAR1", binary: true, is: "a Parquet file: read it with parquetio.Read"},
 	{magic: "PARE", binary: true, is: "an encrypted Parquet file, which Fletch can't read: write it without encryption"},
 	{magic: "ARROW1\x00", is: "an Arrow (Feather) file: read it with arrowio.Read"},
@@ -22,7 +24,7 @@ var binaryFormats = []struct {
 	{magic: "Obj\x01", is: "an Avro file, which text and CSV sources can't read: export it as CSV with Spark"},
 	{magic: "SEQ\x06", is: "a Hadoop sequence file: convert it to text with hadoop fs -text"},
 	{magic: "\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1", is: "an old Microsoft Office file (as .xls files are): export it as CSV"},
-	{magic: "%PDF-", is: "a PDF document: convert it to text with pdftotext"},
+	{magic: "%PDF-", is: "a PDF document: read it as a whole with fileio.Read, or convert it to text with pdftotext"},
 	{magic: "7z\xbc\xaf\x27\x1c", is: "a 7z archive: unpack it (7z x)"},
 	{magic: "Rar!\x1a\x07", is: "a RAR archive: unpack it"},
 	{magic: "\x04\x22\x4d\x18", is: "compressed with lz4, which Fletch can't read: decompress it (lz4 -d), or compress it with zstd"},
@@ -31,9 +33,14 @@ var binaryFormats = []struct {
 	{magic: "LZIP", binary: true, is: "compressed with lzip, which Fletch can't read: decompress it (lzip -d), or compress it with zstd"},
 	{magic: "\x1f\x9d", is: "compressed with compress, which Fletch can't read: decompress it (gunzip), or compress it with zstd"},
 	{magic: "\x89HDF\r\n\x1a\n", is: "an HDF5 file: export it with h5dump or pandas"},
-	{magic: "\x89PNG\r\n\x1a\n", is: "a picture"},
-	{magic: "\xff\xd8\xff", is: "a picture"},
-	{magic: "\x7fELF", is: "a program"},
+	{magic: "\x89PNG\r\n\x1a\n", is: picture},
+	{magic: "\xff\xd8\xff", is: picture},
+	{magic: "GIF87a", binary: true, is: picture},
+	{magic: "GIF89a", binary: true, is: picture},
+	{magic: "WEBPVP8", offset: 8, binary: true, is: picture},
+	{magic: "II*\x00", binary: true, is: picture}, // TIFF
+	{magic: "MM\x00*", binary: true, is: picture},
+	{magic: "\x7fELF", is: "a program: read it as a whole with fileio.Read"},
 }
 
 // binaryWithin is the number of bytes after the magic number of a binary format within which a control character must
