@@ -1,0 +1,226 @@
+package fileio_test
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"io/fs"
+	"slices"
+	"strings"
+	"testing"
+
+	"fletch/engine"
+	"fletch/format/fileio"
+	"fletch/format/textio"
+	"fletch/local"
+	"fletch/storage/storagetest"
+)
+
+// tarOf returns an archive of members, each given as a name and its content. The content "->" makes a symbolic link, "=>" a hard one.
+func tarOf(t testing.TB, members ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	w := tar.NewWriter(&out)
+	for m := range slices.Chunk(members, 2) {
+		h := &tar.Header{Name: m[0], Size: int64(len(m[1]))}
+		if link, ok := map[string]byte{"->": tar.TypeSymlink, "=>": tar.TypeLink}[m[1]]; ok {
+			h.Typeflag, h.Linkname, h.Size = link, "a", 0
+		}
+		if err := w.WriteHeader(h); err != nil {
+			t.Fatal(err)
+		}
+		io.WriteString(w, m[1][:h.Size])
+	}
+	if err := w.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+// zipOf is tarOf for a zip archive. Its members are not compressed.
+func zipOf(t testing.TB, members ...string) string {
+	return changedZip(t, func(*zip.FileHeader) {}, members...)
+}
+
+func changedZip(t testing.TB, change func(*zip.FileHeader), members ...string) string {
+	t.Helper()
+	var out bytes.Buffer
+	z := zip.NewWriter(&out)
+	for m := range slices.Chunk(members, 2) {
+		h := &zip.FileHeader{Name: m[0], CRC32: crc32.ChecksumIEEE([]byte(m[1])), CompressedSize64: uint64(len(m[1])), UncompressedSize64: uint64(len(m[1]))}
+		if m[1] == "->" {
+			h.SetMode(fs.ModeSymlink)
+		}
+		change(h)
+		w, err := z.CreateRaw(h)
+		if err != nil {
+			t.Fatal(err)
+		}
+		io.WriteString(w, m[1])
+	}
+	if err := z.Close(); err != nil {
+		t.Fatal(err)
+	}
+	return out.String()
+}
+
+func TestMembers(t *testing.T) {
+	t.Setenv("GODEBUG", "tarinsecurepath=0,zipinsecurepath=0")
+	large, long := noise(600_000), strings.Repeat("d/", 200)+"x.jpg"
+	members := []string{
+		"./a.jpg", "1", "dir/", "", "link", "->", "../up", "2", "/abs", "3", ".env", "4", "empty", "", "./a.jpg", "5",
+		"__MACOSX/x", "no", "d/._a.jpg", "no", long, large, "in.gz", gz(t, "6"),
+	}
+	for name, archive := range map[string]string{
+		"zip": zipOf(t, members...), "tar": tarOf(t, members...), "gzip": gz(t, tarOf(t, members...)),
+		"zstd": string(storagetest.Zip(t, ".zst", []byte(tarOf(t, members...)))),
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directory(t, map[string]string{"x": archive, "empty.zip": zipOf(t), "empty.tar": tarOf(t)})
+			expect(t, dir, with(fileio.Members(), fileio.Decompress()),
+				"x:./a.jpg=1", "x:../up=2", "x:/abs=3", "x:.env=4", "x:empty=", "x:./a.jpg=5", "x:"+long+"="+large, "x:in.gz=6")
+			expect(t, dir, with(fileio.Members("*.jpg", "*.gz")), "x:./a.jpg=1", "x:./a.jpg=5", "x:in.gz="+gz(t, "6"))
+		})
+	}
+}
+
+func TestZipMethods(t *testing.T) {
+	text := strings.Repeat("text", 1000)
+	wrapped := gz(t, text)
+	for method, packed := range map[uint16]string{zip.Deflate: wrapped[10 : len(wrapped)-8], 93: string(storagetest.Zip(t, ".zst", []byte(text)))} {
+		archive := changedZip(t, func(h *zip.FileHeader) {
+			h.Method, h.CRC32, h.UncompressedSize64 = method, crc32.ChecksumIEEE([]byte(text)), uint64(len(text))
+		}, "a", packed)
+		expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:a="+text)
+	}
+}
+
+func TestHardLinksWarn(t *testing.T) {
+	job := engine.NewJob("test")
+	textio.Write(described(fileio.Read(job, directory(t, map[string]string{"x": tarOf(t, "a", "1", "b", "=>")}), fileio.Members())), t.TempDir()+"/out")
+	done, err := local.Run(t.Context(), job, local.Config{})
+	if err != nil || !strings.Contains(fmt.Sprint(done.Warnings), "hard links") {
+		t.Errorf("%v, %v", done, err)
+	}
+}
+
+func TestBadZipMember(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(*zip.FileHeader)
+		words  string
+	}{
+		"checksum":  {func(h *zip.FileHeader) { h.CRC32++ }, "checksum"},
+		"too short": {func(h *zip.FileHeader) { h.UncompressedSize64 = 2 }, "damaged"},
+		"too long":  {func(h *zip.FileHeader) { h.UncompressedSize64 = 1<<64 - 1 }, "damaged"},
+		"password":  {func(h *zip.FileHeader) { h.Flags |= 1 }, "encrypted"},
+		"method":    {func(h *zip.FileHeader) { h.Method = 14 }, "method 14"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directory(t, map[string]string{"x.zip": changedZip(t, func(h *zip.FileHeader) {
+				if h.Name == "b\n" {
+					c.change(h)
+				}
+			}, "a", "1", "b\n", "two", "c", "3")})
+			_, err := local.Collect(t.Context(), fileio.Process(engine.NewJob("test"), dir, names, fileio.Members()))
+			expectError(t, err, `x.zip member "b\n"`, c.words)
+			got, failed := quarantining(t, described(fileio.Read(engine.NewJob("test"), dir, fileio.Members())), 1)
+			if !slices.Equal(got, []string{"x.zip:a=1", "x.zip:c=3"}) || len(failed) != 1 || !strings.Contains(failed[0], `"member":"b\n"`) {
+				t.Errorf("got %q, failed %q", got, failed)
+			}
+		})
+	}
+}
+
+func TestBadArchive(t *testing.T) {
+	plain := tarOf(t, "a", "1", "b", "2")
+	packed, nested := gz(t, plain), zipOf(t, "a", "1", "inner.zip", zipOf(t, "b", "2"))
+	for name, c := range map[string]struct{ archive, words string }{
+		"no archive":          {noise(2000), "not a zip or tar archive"},
+		"empty":               {"", "not a zip or tar archive"},
+		"cut between members": {plain[:1024], "truncated"},
+		"cut large member":    {tarOf(t, "a", "1", "b", string(make([]byte, 5<<20)))[:4<<20], "truncated"},
+		"header":              {plain[:1024] + "c" + plain[1025:], "header 2"},
+		"concatenated":        {plain + plain, "follows the end"},
+		"checksum":            {packed[:len(packed)-8] + "12345678", "damaged"},
+		"cut after inner zip": {nested[:strings.Index(nested, "PK\x05\x06")+22], "truncated"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir := directory(t, map[string]string{"1": tarOf(t, "x", "x"), "bad": c.archive, "last": zipOf(t, "y", "y")})
+			_, err := local.Collect(t.Context(), fileio.Read(engine.NewJob("test"), dir, fileio.Members()))
+			expectError(t, err, dir+"/bad", c.words)
+			got, failed := quarantining(t, fileio.Process(engine.NewJob("test"), dir, names, fileio.Members()), 1)
+			if !slices.Equal(got, []string{"1:x", "last:y"}) || len(failed) != 1 || !strings.Contains(failed[0], c.words) {
+				t.Errorf("got %q, failed %q", got, failed)
+			}
+		})
+	}
+}
+
+func TestCutAtEveryByte(t *testing.T) {
+	members := []string{"a", "1", "b", "2"}
+	files := map[string]string{"whole": tarOf(t, members...)}
+	for i, archive := range []string{zipOf(t, members...), gz(t, tarOf(t, members...)), tarOf(t, members...)} {
+		for n := range len(archive) {
+			if n < 600 || (n+1)%512 < 3 { // the rest of a tar is cut around the ends of its blocks
+				files[fmt.Sprint(i, "-", n)] = archive[:n]
+			}
+		}
+	}
+	got, failed := quarantining(t, described(fileio.Read(engine.NewJob("test"), directory(t, files), fileio.Members())), len(files))
+	if !slices.Equal(got, []string{"whole:a=1", "whole:b=2"}) || len(failed) != len(files)-1 {
+		t.Errorf("got %q, and %d of %d files failed", got, len(failed), len(files))
+	}
+}
+
+// The engine gives a failing member to the function twice, and each time it must have its whole content.
+func TestFunctionFailsOnMembers(t *testing.T) {
+	large := string(make([]byte, 5<<20)) // too large to be kept
+	members := []string{"a", "good", "link", "->", "a", "bad", "b", "bad" + large, "c", "good" + large, "d", "good"}
+	for _, archive := range []string{zipOf(t, members...), gz(t, tarOf(t, members...))} {
+		got, failed := quarantining(t, fileio.Process(engine.NewJob("test"), directory(t, map[string]string{"x": archive}),
+			func(_ *engine.Task, f fileio.File, r io.Reader, emit func(string)) error {
+				head := make([]byte, 3)
+				io.ReadFull(r, head)
+				emit(f.Member + "=" + string(head))
+				if string(head) == "bad" {
+					return errors.New("it is bad")
+				}
+				return nil
+			}, fileio.Members()), 2)
+		if !slices.Equal(got, []string{"a=goo", "c=goo", "d=goo"}) || len(failed) != 2 {
+			t.Errorf("got %q, failed %q", got, failed)
+		}
+	}
+}
+
+func TestZipDirectoryIsCounted(t *testing.T) {
+	var members []string
+	for i := range 120 {
+		members = append(members, fmt.Sprint(i, strings.Repeat("n", 60_000)), "")
+	}
+	dir := directory(t, map[string]string{"x.zip": zipOf(t, members...)})
+	_, err := local.CollectWith(t.Context(), fileio.Read(engine.NewJob("test"), dir, fileio.Members()), local.Config{MemoryBytes: 64 << 20, MaxFailedRecords: 1})
+	expectError(t, err, "x.zip", "list of its members", "--memory")
+}
+
+func FuzzMembers(f *testing.F) {
+	for _, archive := range []string{zipOf(f, "a", "1", "b", gz(f, "2")), tarOf(f, "a", "1", "b", "->"), gz(f, tarOf(f, "a", "1"))} {
+		f.Add([]byte(archive))
+	}
+	f.Fuzz(func(t *testing.T, archive []byte) {
+		name := storagetest.Put("fileio-fuzz", archive).Path
+		files, err := local.CollectWith(t.Context(), fileio.Read(engine.NewJob("test"), name, fileio.Members()), local.Config{MemoryBytes: 64 << 20})
+		if err != nil && (strings.Contains(err.Error(), "panic") || !strings.Contains(err.Error(), name)) {
+			t.Fatal(err)
+		}
+		for _, file := range files {
+			if int64(len(file.Content)) != file.Size {
+				t.Errorf("%q has %d bytes, but its size is %d", file.Member, len(file.Content), file.Size)
+			}
+		}
+	})
+}

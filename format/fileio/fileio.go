@@ -1,0 +1,73 @@
+package fileio
+
+import (
+	"errors"
+	"io"
+	"sync"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/engine/plan"
+	"fletch/format/internal/input"
+)
+
+// File is a file, or a member of an archive.
+type File struct {
+	// Path names the file, or the archive that has the member.
+	Path string
+	// Member is the name in the archive, and empty without the option Members. It is whatever the archive says: it may be absolute,
+	// contain "..", or occur twice. Do not use it as a path on a disk without a check, such as filepath.IsLocal.
+	Member string
+	// Size is the length of the file or member in bytes. Decompress does not change it.
+	Size int64
+	// Content holds the bytes. It is nil in Process.
+	Content []byte
+}
+
+// Read returns one record for each file that the pattern names, also for an empty one. The pattern is a path, a directory (all files below
+// it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A file that does not fit into a task's
+// share of the memory fails the job: use Process for such files.
+func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
+	return process(job, "fileio.Read", newOptions(pattern, set), func(_ *engine.Task, s *source, file File, r io.Reader, emit func(File)) (err error) {
+		if file.Content, err = s.load(s.visitHold, r, file.Size); err == nil {
+			emit(file)
+		}
+		return err
+	})
+}
+
+// Process calls f for each file that Read would return, with a reader of its content, and returns what f emits. The reader is valid until f
+// returns. Any goroutine may use it, but only f itself may call emit, as in engine.Process.
+//
+// A file fails if f returns an error or panics. It also fails if it is damaged, even if f ignores the reader's error. If a failed file is
+// quarantined, none of its records is in the result. To quarantine only a part of a file, call t.Reject and continue.
+func Process[T any](job *engine.Job, pattern string, f func(t *engine.Task, file File, r io.Reader, emit func(T)) error, set ...Option) engine.Dataset[T] {
+	o := newOptions(pattern, set)
+	if f == nil {
+		o.err = errors.New("the function is nil")
+	}
+	return process(job, "fileio.Process", o, func(t *engine.Task, _ *source, file File, r io.Reader, emit func(T)) error {
+		return f(t, file, r, emit)
+	})
+}
+
+func process[T any](job *engine.Job, op string, o *options, f func(*engine.Task, *source, File, io.Reader, func(T)) error) engine.Dataset[T] {
+	// The two operators are always in one stage, so the second finds the open source by the coroutine of their task.
+	var sources sync.Map
+	from := input.Of(o.patterns, plan.CutNever)
+	from.TablesAsFiles = true
+	entries := engine.From(job, engine.Source[entry]{Op: op, Input: from, Err: o.err, Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+		codec, err := batch.CodecOf[entry]()
+		if err != nil {
+			return nil, err
+		}
+		s := newSource(t, o, split.Files, codec.NewBuilder(t.Allocator()), func() { sources.Delete(t.Coroutine()) })
+		sources.Store(t.Coroutine(), s)
+		return s, nil
+	}})
+	return engine.Process(entries, func(t *engine.Task, _ entry, emit func(T)) error {
+		open, _ := sources.Load(t.Coroutine())
+		s := open.(*source)
+		return s.visit(func(file File, r io.Reader) error { return f(t, s, file, r, emit) })
+	})
+}

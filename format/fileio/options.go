@@ -1,0 +1,59 @@
+package fileio
+
+import (
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+)
+
+// Option configures how Read and Process read files.
+type Option func(*options)
+
+type options struct {
+	patterns   []string
+	decompress bool
+	archives   bool
+	globs      []string // of members; none: all
+	err        error
+}
+
+func newOptions(pattern string, set []Option) *options {
+	o := &options{patterns: []string{pattern}}
+	for _, option := range set {
+		option(o)
+	}
+	return o
+}
+
+// Also adds further input patterns. A file that several of them match is read once.
+func Also(patterns ...string) Option {
+	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
+}
+
+// Decompress decompresses the files, or members, that hold gzip, zstd, bzip2, xz or zlib. Others are read as they are.
+func Decompress() Option { return func(o *options) { o.decompress = true } }
+
+// Members reads each file as a zip or tar archive, and returns its members in their order. A tar archive may be compressed. With globs, such
+// as "**/*.jpg", only members that match one are read. Directories, links, devices and the metadata of macOS (__MACOSX/, ._x) are skipped.
+func Members(globs ...string) Option {
+	return func(o *options) {
+		o.archives, o.globs = true, append(o.globs, globs...)
+		for _, glob := range globs {
+			if !doublestar.ValidatePattern(glob) {
+				o.err = fmt.Errorf("%q is not a valid glob for Members: check its brackets and braces", glob)
+			}
+		}
+	}
+}
+
+// wants reports whether a regular member is read.
+func (o *options) wants(member string) bool {
+	member = path.Clean(member) // tar often writes ./a
+	if strings.HasPrefix(member, "__MACOSX/") || strings.HasPrefix(path.Base(member), "._") {
+		return false
+	}
+	return len(o.globs) == 0 || slices.ContainsFunc(o.globs, func(glob string) bool { return doublestar.MatchUnvalidated(path.Clean(glob), member) })
+}

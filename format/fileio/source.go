@@ -1,0 +1,222 @@
+package fileio
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/engine/plan"
+	"fletch/format/internal/input"
+)
+
+// entry is a record of the source: it names a file or a member. The quarantine shows it, and identifies the file by it.
+type entry struct {
+	Path   string `json:"path"`
+	Member string `json:"member,omitempty"`
+	Number int    `json:"number,omitempty"` // among the members that are read, from 1, because names may repeat
+}
+
+// source returns the entries of a split, one in each batch. The engine calls visit before it asks for the next one, unless the entry is
+// quarantined. It calls visit again if it searches for failing records.
+//
+// An archive has an entry before its members. If the archive turns out to be damaged, the same entry comes again and fails. The engine then
+// discards the run, and skips the first entry in the next one. So no member of a damaged archive is in the result. That matters because a
+// compressed tar has its only checksum at its end.
+type source struct {
+	*options
+	task    *engine.Task
+	files   []plan.FileRange // not yet begun
+	builder *batch.Builder[entry]
+	closed  func()
+	bytes   int64 // read from earlier files
+
+	file    *stored // nil before the first one
+	at      entry
+	size    int64   // of the entry
+	entered bool    // the file's entry was visited, and its members follow
+	archive archive // nil before the first member
+	damage  error   // of the archive as a whole
+
+	// The memory that is held until the end of the file, of the entry and of the visit.
+	fileHold, entryHold, visitHold *input.Hold
+}
+
+// archive returns the regular members of an archive.
+type archive interface {
+	// next advances to the next member, or returns io.EOF. Other errors are damage of the whole archive.
+	next() (name string, size int64, err error)
+	// open returns the content of the current member from its beginning.
+	open() (io.Reader, error)
+}
+
+func newSource(t *engine.Task, o *options, files []plan.FileRange, builder *batch.Builder[entry], closed func()) *source {
+	return &source{
+		options: o, task: t, files: files, builder: builder, closed: closed,
+		fileHold: input.NewHold(t), entryHold: input.NewHold(t), visitHold: input.NewHold(t),
+	}
+}
+
+// Next implements engine.Reader.
+func (s *source) Next() (arrow.Record, error) {
+	s.entryHold.Release()
+	if !s.entered || !s.nextMember() {
+		if err := s.nextFile(); err != nil {
+			return nil, err
+		}
+	}
+	if err := s.builder.Append([]entry{s.at}); err != nil {
+		return nil, err
+	}
+	return s.builder.Record(), nil
+}
+
+// nextMember advances to the next member that is wanted, or to the entry of a damaged archive. It reports whether there is one.
+func (s *source) nextMember() bool {
+	if s.archive == nil {
+		s.archive, s.damage = openArchive(s)
+	}
+	for s.damage == nil && s.file.err == nil {
+		name, size, err := s.archive.next()
+		switch {
+		case err == io.EOF: //nolint:errorlint // a wrapped io.EOF is damage
+			return false
+		case err != nil:
+			s.damage = err
+		case s.wants(name):
+			s.at.Member, s.at.Number, s.size = name, s.at.Number+1, size
+			return true
+		}
+	}
+	s.at, s.entered = entry{Path: s.at.Path}, false
+	return s.file.close() == nil // otherwise the file has changed or could not be read, which is no damage
+}
+
+func (s *source) nextFile() error {
+	if err := s.closeFile(); err != nil {
+		return err
+	}
+	if len(s.files) == 0 {
+		return io.EOF
+	}
+	in := s.files[0]
+	s.files, s.file, s.at, s.size = s.files[1:], &stored{task: s.task, in: in}, entry{Path: in.Path}, in.Size
+	return nil
+}
+
+func (s *source) closeFile() (err error) {
+	if s.file != nil {
+		err = s.file.close()
+		s.bytes += s.file.bytes
+	}
+	s.file, s.archive, s.entered, s.damage = nil, nil, false, nil
+	s.fileHold.Release()
+	return err
+}
+
+// visit calls f with the content of the current entry. Its error fails that entry. Errors that are not the entry's fault must not quarantine
+// it, so they are left for Next.
+func (s *source) visit(f func(File, io.Reader) error) error {
+	if s.archives && s.at.Number == 0 {
+		s.entered = s.damage == nil
+		return s.damage
+	}
+	defer s.visitHold.Release()
+	err := s.read(f)
+	if err != nil {
+		s.file.close() //nolint:errcheck // it finds out whether the file has changed, and keeps the error
+	}
+	if s.file.err != nil || s.damage != nil {
+		return nil
+	}
+	return err
+}
+
+func (s *source) read(f func(File, io.Reader) error) (err error) {
+	var content io.Reader = io.NewSectionReader(s.file, 0, s.size)
+	if s.archives {
+		content, err = s.archive.open()
+	}
+	if err == nil && s.decompress {
+		content, err = s.decompressed(s.visitHold, cmp.Or(s.at.Member, s.at.Path), content)
+	}
+	if err != nil {
+		return err
+	}
+	r := &reader{task: s.task, content: content}
+	defer r.close()
+	err = f(File{Path: s.at.Path, Member: s.at.Member, Size: s.size}, r)
+	begun, damage := r.close()
+	if err == nil && damage == nil && begun && (s.archives || s.decompress) {
+		_, damage = io.Copy(io.Discard, &reader{task: s.task, content: content}) // checksums are at the end
+	}
+	return cmp.Or(damage, err)
+}
+
+// decompressed returns the content of r, which may be compressed. h takes the memory for that.
+func (s *source) decompressed(h *input.Hold, name string, r io.Reader) (io.Reader, error) {
+	return input.Decompress(name, r, func(window int) error { return s.reserve(h, int64(window), ": to decompress it") })
+}
+
+// load reads all of r, which is expected to have size bytes. h takes the memory before it is allocated. The size of a member may be a lie,
+// so beyond the size of the archive, the buffer grows only as bytes arrive.
+func (s *source) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
+	var buf []byte
+	for more := min(size, s.file.in.Size, 1<<60) + 1; ; more = int64(len(buf))/2 + 32<<10 {
+		if rest := size - int64(len(buf)); 0 <= rest && rest < more {
+			more = rest + 1 // one more byte, to see the end
+		}
+		if err := s.reserve(h, more, " does not fit into memory: read it as a stream with fileio.Process. To hold it"); err != nil {
+			return nil, err
+		}
+		buf = append(make([]byte, 0, int64(len(buf))+more), buf...)
+		for len(buf) < cap(buf) {
+			n, err := r.Read(buf[len(buf):cap(buf)])
+			if buf = buf[:len(buf)+n]; err == io.EOF {
+				return buf[:len(buf):len(buf)], nil
+			} else if err != nil {
+				return nil, err
+			}
+		}
+	}
+}
+
+// reserve adds n bytes to h. A lack of memory fails the task, because the result must not depend on the amount of memory.
+func (s *source) reserve(h *input.Hold, n int64, purpose string) error {
+	return s.file.fail(h.Await(n, s.Position(0)+purpose))
+}
+
+// Position implements engine.Reader.
+func (s *source) Position(int) string {
+	if s.at.Number == 0 {
+		return s.at.Path
+	}
+	return fmt.Sprintf("%s member %.200q", s.at.Path, s.at.Member)
+}
+
+// Place implements exec.Placed.
+func (s *source) Place(int) (file string, offset int64) { return s.at.Path, 0 }
+
+// BytesRead implements exec.Measured.
+func (s *source) BytesRead() int64 {
+	if s.file == nil {
+		return s.bytes
+	}
+	return s.bytes + s.file.bytes
+}
+
+// Close implements engine.Reader. It returns what visit has left for a call of Next that did not come.
+func (s *source) Close() error {
+	s.closed()
+	s.builder.Release()
+	s.entryHold.Release()
+	var damage error
+	if s.entered && s.damage != nil {
+		damage = fmt.Errorf("%s: %w", s.at.Path, s.damage)
+	}
+	return errors.Join(damage, s.closeFile())
+}

@@ -1,0 +1,123 @@
+package fileio
+
+import (
+	"archive/tar"
+	"bytes"
+	"errors"
+	"fmt"
+	"io"
+)
+
+// tarArchive reads a tar archive from front to back. Members have no checksums, so every error is one of the whole archive.
+type tarArchive struct {
+	*source
+	stream  io.Reader // decompressed
+	tar     *tar.Reader
+	headers int    // read so far
+	opened  bool   // the current member was opened before
+	kept    []byte // its content, if it is small
+}
+
+// keptShare is the inverse of the part of a task's memory that a kept member may take. A member on which the job fails is opened twice, and
+// the archive must be read again from its beginning unless the member was kept.
+const keptShare = 8
+
+var errTarCut = errors.New("the tar archive is truncated: write it again")
+
+// rewind begins to read the archive.
+func (a *tarArchive) rewind() error {
+	a.fileHold.Release()
+	plain, err := a.decompressed(a.fileHold, a.at.Path, io.NewSectionReader(a.file, 0, a.file.in.Size))
+	a.stream = &reader{task: a.task, content: plain}
+	a.tar, a.headers = tar.NewReader(unended{a.stream}), 0
+	return err
+}
+
+// unended is a stream whose end is an error. archive/tar does not miss the end marker of an archive that is cut between two members.
+type unended struct{ io.Reader }
+
+func (u unended) Read(p []byte) (int, error) {
+	n, err := u.Reader.Read(p)
+	switch {
+	case err != io.EOF:
+		return n, err
+	case n > 0:
+		return n, nil
+	}
+	return 0, errTarCut
+}
+
+func (a *tarArchive) next() (name string, size int64, err error) {
+	a.opened, a.kept = false, nil
+	for {
+		h, err := a.header()
+		switch {
+		case err == io.EOF: //nolint:errorlint // see unended
+			return "", 0, a.end()
+		case err != nil:
+			return "", 0, err
+		case h.Typeflag == tar.TypeReg, h.Typeflag == tar.TypeCont, h.Typeflag == tar.TypeGNUSparse:
+			return h.Name, h.Size, nil
+		case h.Typeflag == tar.TypeLink && a.wants(h.Name):
+			a.task.Warn("fileio skips the hard links in a tar archive: to read a file under each of its names, write the archive with tar --hard-dereference")
+		}
+	}
+}
+
+func (a *tarArchive) header() (*tar.Header, error) {
+	h, err := a.tar.Next()
+	a.headers++
+	switch {
+	case errors.Is(err, tar.ErrInsecurePath): // names are only text here
+		return h, nil
+	case a.headers == 1 && (errors.Is(err, tar.ErrHeader) || errors.Is(err, errTarCut)):
+		return nil, errors.New("the file is not a zip or tar archive, or its beginning is damaged: fileio.Members needs a pattern that names only archives")
+	case errors.Is(err, tar.ErrHeader):
+		return nil, fmt.Errorf("the tar archive is damaged at its header %d: write it again", a.headers)
+	}
+	return h, err
+}
+
+// end reads what follows the end marker, so that the checksum of the compression is verified. It returns io.EOF if that is only padding.
+func (a *tarArchive) end() error {
+	buf := make([]byte, 16<<10)
+	for {
+		n, err := a.stream.Read(buf)
+		if bytes.Count(buf[:n], []byte{0}) < n {
+			return errors.New("data follows the end of the tar archive: it is damaged, or several archives were concatenated: write it again")
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+func (a *tarArchive) open() (_ io.Reader, err error) {
+	switch {
+	case a.kept != nil:
+	case a.opened:
+		current := a.headers
+		for err = a.rewind(); err == nil && a.headers < current; {
+			_, err = a.header()
+		}
+	case a.size <= a.task.Share()/keptShare:
+		a.kept, err = a.load(a.entryHold, a.tar, a.size)
+	}
+	if a.opened = true; err != nil {
+		a.damage = err
+		return nil, err
+	}
+	if a.kept != nil {
+		return bytes.NewReader(a.kept), nil
+	}
+	return a, nil
+}
+
+// Read reads a member that is not kept.
+func (a *tarArchive) Read(p []byte) (int, error) {
+	n, err := a.tar.Read(p)
+	if err != nil && err != io.EOF {
+		a.damage = err
+	}
+	return n, err
+}

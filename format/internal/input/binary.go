@@ -1,0 +1,55 @@
+package input
+
+import (
+	"bufio"
+	"errors"
+	"fmt"
+	"io"
+
+	"fletch/storage/content"
+)
+
+// Decompress returns the bytes of r, decompressed if they are compressed. Unlike a File, it accepts any content and does not decode it. The
+// file's name only serves to recognise a compressed file whose beginning is damaged. reserve takes the memory that decompressing needs.
+// The errors do not name the file.
+func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Reader, error) {
+	buf := bufio.NewReaderSize(r, bufferBytes)
+	head, err := buf.Peek(content.HeadBytes)
+	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped io.EOF means damage
+		return nil, err
+	}
+	packed := decompressions[content.CompressionOf(head)]
+	switch program := content.UnsupportedProgram(name); {
+	case packed.open != nil:
+	case !content.NamedCompressed(name) || !content.Broken(head):
+		return buf, nil
+	case program != "":
+		return nil, fmt.Errorf("the file is compressed by %s, which Fletch can't read: decompress it, or compress it with zstd", program)
+	default:
+		return nil, errors.New("the compressed file is truncated, or its beginning is damaged: write it again")
+	}
+	if packed.window != nil {
+		if err := reserve(packed.window(head[:min(len(head), windowHeadBytes)])); err != nil {
+			return nil, err
+		}
+	}
+	plain, _, err := packed.open(buf) // no decoder has goroutines, so the collector releases it
+	if err != nil {
+		return nil, packed.explain(err)
+	}
+	return explained{plain, packed}, nil
+}
+
+// explained is a decoder whose errors say what is wrong with the file.
+type explained struct {
+	plain  io.Reader
+	packed decompression
+}
+
+func (e explained) Read(p []byte) (int, error) {
+	n, err := e.plain.Read(p)
+	if err != nil && err != io.EOF {
+		err = e.packed.explain(err)
+	}
+	return n, err
+}
