@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/strict"
 )
 
 // ExportSchema returns the schema in which other programs read records: a time is one column, and so is an Optional. A Go map is a map.
@@ -48,10 +49,10 @@ func exportField(f arrow.Field) arrow.Field {
 
 // listOf returns the type of a list. That of a Go map's entries becomes a map, unless its keys can be null, which Arrow forbids.
 func listOf(element arrow.Field) arrow.DataType {
-	entry, ok := element.Type.(*arrow.StructType)
-	if !ok || element.Name != "entries" || entry.Field(0).Nullable {
-		return arrow.ListOfField(element)
+	if list := arrow.ListOfField(element); element.Name != "entries" || !strict.IsMap(list) {
+		return list
 	}
+	entry := element.Type.(*arrow.StructType)
 	t := arrow.MapOf(entry.Field(0).Type, entry.Field(1).Type)
 	t.KeysSorted = true
 	t.SetItemNullable(entry.Field(1).Nullable)
