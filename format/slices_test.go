@@ -20,6 +20,8 @@ func TestPartsOfBatches(t *testing.T) {
 		}
 	}
 	for _, format := range formats {
-		t.Run(format, func(t *testing.T) { expect(t, read[record](write(t, format, records, sink.FileSize(8<<10))), records...) })
+		t.Run(format, func(t *testing.T) {
+			expect(t, read[record](write(t, format, records, sink.FileSize(8<<10))), records...)
+		})
 	}
 }

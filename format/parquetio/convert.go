@@ -162,10 +162,10 @@ func timesOf(n *parquet.Node) (conversion, bool) {
 
 // datesOf reads dates, and the timestamps at midnight and the strings that pandas and others write for them.
 func datesOf(n *parquet.Node) (conversion, bool) {
-	switch {
-	case n.Logical.Kind == parquet.Date:
+	switch n.Logical.Kind {
+	case parquet.Date:
 		return conversion{width: 4}, n.Type == parquet.Int32
-	case n.Logical.Kind == parquet.String:
+	case parquet.String:
 		return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 			out := parquet.Extend[batch.Date](dst, src.Len())
 			var err error
