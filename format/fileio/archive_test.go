@@ -72,7 +72,7 @@ func TestMembers(t *testing.T) {
 	t.Setenv("GODEBUG", "tarinsecurepath=0,zipinsecurepath=0")
 	large, long := noise(600_000), strings.Repeat("d/", 200)+"x.jpg"
 	members := []string{
-		"./a.jpg", "1", "dir/", "", "link", "->", "../up", "2", "/abs", "3", ".env", "4", "empty", "", "./a.jpg", "5",
+		"./a.jpg", "1", "dir/", "", `win\`, "", "link", "->", "../up", "2", "/abs", "3", ".env", "4", "empty", "", "./a.jpg", "5",
 		"__MACOSX/x", "no", "d/._a.jpg", "no", long, large, "in.gz", gz(t, "6"),
 	}
 	for name, archive := range map[string]string{
@@ -97,6 +97,11 @@ func TestZipMethods(t *testing.T) {
 		}, "a", packed)
 		expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:a="+text)
 	}
+}
+
+func TestZipOfPipe(t *testing.T) {
+	archive := changedZip(t, func(h *zip.FileHeader) { h.SetMode(fs.ModeNamedPipe) }, "-", "piped", "fifo", "")
+	expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:-=piped")
 }
 
 func TestHardLinksWarn(t *testing.T) {

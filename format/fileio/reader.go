@@ -5,7 +5,7 @@ import (
 	"errors"
 	"io"
 	"runtime"
-	"strings"
+	"slices"
 	"sync"
 
 	"fletch/engine"
@@ -77,10 +77,9 @@ func offload(t *engine.Task, f func() error) error {
 // is safe.
 func onCoroutine() bool {
 	var callers [128]uintptr
-	frames := runtime.CallersFrames(callers[:runtime.Callers(2, callers[:])])
-	for more := true; more; {
-		var frame runtime.Frame
-		if frame, more = frames.Next(); strings.HasPrefix(frame.Function, "fletch/engine/exec.Program.") {
+	// From the outermost frame, because looking up the generic functions further in is slow.
+	for _, pc := range slices.Backward(callers[:runtime.Callers(2, callers[:])]) {
+		if runtime.FuncForPC(pc-1).Name() == "fletch/engine/exec.Program.Run" {
 			return true
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -87,6 +88,7 @@ func (s *source) nextMember() bool {
 			return false
 		case err != nil:
 			s.damage = err
+		case size == 0 && strings.TrimRight(name, `/\`) != name: // some programs mark a directory only by its name
 		case s.wants(name):
 			s.at.Member, s.at.Number, s.size = name, s.at.Number+1, size
 			return true

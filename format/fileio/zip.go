@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"math"
 	"slices"
-	"strings"
 )
 
 // The parts of the zip format that archive/zip does not export. See APPNOTE.TXT, sections 4.3.7, 4.4.4 and 4.4.5.
@@ -79,8 +79,8 @@ func (a *zipArchive) decompressor(r io.Reader) io.ReadCloser {
 func (a *zipArchive) next() (name string, size int64, err error) {
 	for len(a.members) > 0 {
 		a.member, a.members = a.members[0], a.members[1:]
-		// Some programs for Windows mark a directory only by a backslash.
-		if m := a.member; m.Mode().IsRegular() && (m.UncompressedSize64 > 0 || !strings.HasSuffix(m.Name, `\`)) {
+		// What zip has read from a pipe or a device is stored with that mode, and is content like any other.
+		if m := a.member; m.Mode()&fs.ModeSymlink == 0 && (m.Mode().IsRegular() || m.UncompressedSize64 > 0) {
 			return m.Name, int64(min(m.UncompressedSize64, math.MaxInt64)), nil
 		}
 	}

@@ -2,6 +2,7 @@ package input
 
 import (
 	"bufio"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -13,16 +14,16 @@ import (
 // file's name only serves to recognise a compressed file whose beginning is damaged. reserve takes the memory that decompressing needs.
 // The errors do not name the file.
 func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Reader, error) {
-	buf := bufio.NewReaderSize(r, bufferBytes)
-	head, err := buf.Peek(content.HeadBytes)
-	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped io.EOF means damage
+	head, err := io.ReadAll(io.LimitReader(r, content.HeadBytes)) // a small file needs no large buffer
+	if err != nil {
 		return nil, err
 	}
+	r = io.MultiReader(bytes.NewReader(head), r)
 	packed := decompressions[content.CompressionOf(head)]
 	switch program := content.UnsupportedProgram(name); {
 	case packed.open != nil:
 	case !content.NamedCompressed(name) || !content.Broken(head):
-		return buf, nil
+		return r, nil
 	case program != "":
 		return nil, fmt.Errorf("the file is compressed by %s, which Fletch can't read: decompress it, or compress it with zstd", program)
 	default:
@@ -33,7 +34,7 @@ func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Rea
 			return nil, err
 		}
 	}
-	plain, _, err := packed.open(buf) // no decoder has goroutines, so the collector releases it
+	plain, _, err := packed.open(bufio.NewReaderSize(r, bufferBytes)) // no decoder has goroutines, so the collector releases it
 	if err != nil {
 		return nil, packed.explain(err)
 	}
