@@ -11,6 +11,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/internal/backoff"
 	"fletch/report"
 )
@@ -40,8 +41,14 @@ type Job struct {
 	Submitted time.Time `json:"submitted"`
 }
 
-// Submit adds a job. It may return warnings for people.
+// Submit adds a job. It may return warnings for people. It refuses a job that reads standard input or writes to standard output.
 func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, err error) {
+	for i := range s.Graph.Nodes {
+		if n := &s.Graph.Nodes[i]; n.ReadsStdin() || n.WritesStdout() {
+			return nil, fault.WithClass(fault.Permanent, fmt.Errorf("%v: - is standard input or output, which a job on a cluster does not have: "+
+				"name files that all machines see, or use fletch run (if a file is named -, write ./-)", n))
+		}
+	}
 	request := &api.SubmitRequest{
 		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Protocol: cmp.Or(s.Protocol, api.Protocol), Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
 		Settings: &api.Settings{

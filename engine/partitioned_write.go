@@ -38,12 +38,19 @@ func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.GroupByDirectory(t, x.ID, src, x.Moved, in.codec.Rows(), to.Consume.(func(arrow.Record) error))
 	}
-	// The exchange emits batches, which no user function sees, so there is nothing to check or to quarantine.
+	toBatches(together, sink)
+}
+
+// toBatches writes the output of an exchange that emits batches instead of records, and returns the sink's node.
+func toBatches[T any](in Dataset[T], sink Sink[T]) int {
+	// No user function sees the batches, so there is nothing to check or to quarantine.
+	x := in.job.ops[in.node]
 	x.CheckSlices = func(_ *exec.Task, _, _ int, out any) any { return out }
 	x.FilterQuarantined = func(_ *exec.Task, out any) any { return out }
 
-	write := to(together, sink)
+	write := to(in, sink)
 	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, write.ID, port) }
+	return write.ID
 }
 
 // FileColumns returns the schema of the files of a partitioned write: all columns except those in by, whose values are in the directory

@@ -29,11 +29,14 @@ type Sink[T any] struct {
 
 // To writes a dataset to a sink. A job can have several sinks. They are published one after another when all of the job's work is done,
 // each atomically. If one can't be published, because another file has taken its name, the job fails, and the sinks that were published
-// before it stay.
+// before it stay. The path - is standard output, which gets all records as one file, after the other sinks are published.
 func To[T any](in Dataset[T], sink Sink[T]) {
-	if len(sink.Location.By) > 0 {
+	switch {
+	case sink.Location.Path == plan.Stdio:
+		toStdout(in, sink)
+	case len(sink.Location.By) > 0:
 		toDirectories(in, sink)
-	} else {
+	default:
 		to(in, sink)
 	}
 }

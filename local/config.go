@@ -5,12 +5,14 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"runtime"
 	"strconv"
 	"strings"
 
 	"fletch/engine/plan"
 	"fletch/internal/machine"
+	"fletch/report"
 	"fletch/storage"
 )
 
@@ -32,7 +34,7 @@ type Config struct {
 	MaxLineBytes int
 	// MaxFailedRecords is how many records may be quarantined because the job's functions fail on them, or their source
 	// can't read them. One more fails the job. The records are written to _quarantine.jsonl in the first output, but
-	// Collect does not return them. Default: 0.
+	// Collect does not return them. If that output is standard output, they go to standard error. Default: 0.
 	MaxFailedRecords int
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
@@ -54,7 +56,9 @@ type Config struct {
 	// Log receives what the engine and user code log. Default: nothing is logged. Main logs to standard error.
 	Log *slog.Logger
 
-	status status // where Main reports to the parent process
+	status   status           // where Main reports to the parent process
+	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
+	progress *report.Progress // of Main; it ends before that output is printed
 }
 
 // Settings are the settings that the environment can change, in the order of help texts.

@@ -44,6 +44,8 @@ type loop struct {
 	causes  map[state.AttemptID]error        // of the failed attempts
 	journal *journalFile                     // nil if there is none
 
+	publishErr error // why publishing failed
+
 	slots   int           // for attempts that compute or wait for memory
 	storing atomic.Int32  // attempts that only wait until their parts are stored
 	stores  chan struct{} // says that storing has risen; capacity 1, never closed
@@ -107,6 +109,8 @@ func (l *loop) loop(ctx context.Context) error {
 func (l *loop) outcome(ctx context.Context) error {
 	job := l.job()
 	switch {
+	case l.publishErr != nil:
+		return l.publishErr
 	case job.Failure != nil && l.causes[job.Failure.Attempt] != nil:
 		return l.causes[job.Failure.Attempt]
 	case job.Status == state.Cancelled:
@@ -143,8 +147,16 @@ func (l *loop) publish(job *state.Job) state.Command {
 		open := func() (storage.Output, error) { return l.outputs[sink], nil }
 		all = append(all, storage.Publication{Sink: &job.Graph.Nodes[sink], Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
 	}
-	l.config.status.publishing(l.id)
+	if i := slices.IndexFunc(all, func(p storage.Publication) bool { return p.Sink.WritesStdout() }); i >= 0 {
+		// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
+		all = slices.Concat(all[:i], all[i+1:], all[i:i+1])
+		l.show()
+	}
+	if len(all) > 0 && !all[0].Sink.WritesStdout() {
+		l.config.status.publishing(l.id)
+	}
 	if err := storage.PublishAll(l.id, all); err != nil && !errors.Is(err, storage.ErrLeftovers) { // run removes leftovers, or logs them
+		l.publishErr = err
 		return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
 	}
 	return state.Published{Job: l.id, At: time.Now()}

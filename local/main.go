@@ -30,6 +30,7 @@ const (
 	ExitFailed      = 1   // the job failed
 	ExitUsage       = 2   // the arguments or settings are wrong; nothing ran
 	ExitInterrupted = 130 // Ctrl-C or a request to terminate
+	ExitClosedPipe  = 141 // the reader of standard output has closed the pipe; shells report the same code for SIGPIPE
 )
 
 // Main runs a job as a program: it calls declare with the program's arguments, runs the job in this process, and exits.
@@ -74,6 +75,12 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 		}
 		return ExitUsage
 	}
+	if prints, _ := writesStdout(job); prints && !config.Explain {
+		if config.stdout, err = reserveForRecords(config, status); err != nil {
+			printError(os.Stderr, err)
+			return ExitUsage
+		}
+	}
 	machine.LimitHeap(config.MemoryBytes)
 	status.outputs(job)
 	config.status = status
@@ -84,9 +91,19 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	} else {
 		err = show(ctx, result, job, config)
 	}
+	return exitCode(ctx, err)
+}
+
+// exitCode returns the exit code for the result of a job, and prints its error.
+func exitCode(ctx context.Context, err error) int {
 	switch {
 	case err == nil:
 		return ExitDone
+	case errors.Is(err, errClosedPipe):
+		return ExitClosedPipe
+	case errors.Is(err, errIncomplete) && ctx.Err() != nil:
+		printError(os.Stderr, err)
+		return ExitInterrupted
 	case fault.ClassOf(err) == fault.Cancelled: // cancelling is too late once the outputs are being published
 		printError(os.Stderr, fmt.Errorf("%w: the job was cancelled and no output was published", context.Cause(ctx)))
 		return ExitInterrupted
@@ -94,6 +111,19 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 		printError(os.Stderr, err)
 		return ExitFailed
 	}
+}
+
+// reserveForRecords is reserveStdout for a job that writes to the output -.
+func reserveForRecords(config Config, status status) (*os.File, error) {
+	switch {
+	case config.JSON:
+		return nil, errors.New("the output - and --json (FLETCH_JSON) both need standard output: leave out --json, or name a directory as the output")
+	case status.file != nil && os.Getenv("FLETCH_REPORT") == plan.Stdio:
+		return nil, errors.New("the output - and --report - both need standard output: name a file for the report")
+	}
+	// After 2>&1, standard error may be the closed pipe. Writing to it must not end the process before it has cleaned up.
+	signal.Notify(make(chan os.Signal, 1), syscall.SIGPIPE)
+	return reserveStdout()
 }
 
 // reserveStdout returns standard output, reserved for the result. Everything else that this process prints there, such as
@@ -138,6 +168,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 	if err != nil {
 		return err
 	}
+	defer p.close()
 	if config.JSON {
 		e := json.NewEncoder(terminal.JSON(w))
 		e.SetIndent("", "  ")
@@ -154,7 +185,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) error {
 	display := report.DisplayOf(os.Stderr)
 	progress := report.NewProgress(os.Stderr, display)
-	config.Log = slog.New(slog.NewTextHandler(progress, nil))
+	config.Log, config.progress = slog.New(slog.NewTextHandler(progress, nil)), progress
 	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }
 	if config.Quiet {
 		onProgress = nil

@@ -33,6 +33,9 @@ const maxBlockBytes = 32 << 20
 // published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
 // names them. When ctx ends, the job is cancelled, and the error wraps the cause. The report has the warnings of the job's
 // tasks, which the caller should show.
+//
+// The input - is os.Stdin, which only one job of a process can read. The output - is os.Stdout. It is printed after the
+// other outputs are published. If its reader has closed the pipe, the error wraps syscall.EPIPE.
 func Run(ctx context.Context, job *engine.Job, config Config) (report.Job, error) {
 	return run(ctx, job, config, nil)
 }
@@ -43,14 +46,17 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
 	}
+	ctx, stop := untilPipeCloses(ctx, job, config)
+	defer stop()
 	p, err := prepare(ctx, job, config)
 	if err != nil {
 		return report.Job{}, err
 	}
+	defer p.close()
 	return p.run(ctx, onProgress)
 }
 
-// prepared is a job that is planned as far as its graph and inputs allow. Nothing is open yet.
+// prepared is a job that is planned as far as its graph and inputs allow. Nothing but standard input is open yet.
 type prepared struct {
 	config Config
 	job    *engine.Job
@@ -58,10 +64,11 @@ type prepared struct {
 	graph  *plan.Graph
 	splits map[int][]plan.Split // by source of files
 	stages []plan.Stage
+	close  func() // releases standard input
 }
 
-// prepare lists the inputs and plans the stages.
-func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, error) {
+// prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
+func prepare(ctx context.Context, job *engine.Job, config Config) (_ *prepared, err error) {
 	graph, err := job.Graph()
 	if err != nil {
 		return nil, err
@@ -73,17 +80,24 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, er
 		graph.ReplaceOutputs()
 	}
 	p := &prepared{config: config, job: job, id: report.NewID(job.Name()), graph: graph}
-	stages, err := plan.Stages(graph)
-	if err != nil {
+	if p.stages, err = plan.Stages(graph); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if p.splits, err = storage.Inputs(ctx, graph, stages); err != nil {
+	if p.close, err = p.openStdin(ctx); err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err != nil {
+			p.close()
+		}
+	}()
+	if p.splits, err = storage.Inputs(ctx, graph, p.stages); err != nil {
 		return nil, err
 	}
 	for _, warning := range storage.Warnings(graph) {
 		config.Log.Warn(warning)
 	}
-	p.stages, err = plan.Settle(graph, stages, plan.Facts{Splits: p.splits, Partitions: config.Partitions})
+	p.stages, err = plan.Settle(graph, p.stages, plan.Facts{Splits: p.splits, Partitions: config.Partitions})
 	return p, fault.WithClass(fault.Permanent, err)
 }
 
@@ -103,9 +117,9 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	defer func() { err = errors.Join(err, written.close()) }()
-	temp, release, err := storage.TempDir(p.config.TempDir)
+	temp, release, err := p.tempDir()
 	if err != nil {
-		return report.Job{}, fmt.Errorf("%w: choose another directory for intermediate data (--tmp)", err)
+		return report.Job{}, err
 	}
 	defer func() { p.logLeftovers(temp, release()) }()
 	store, err := shuffle.NewStore(shuffle.Config{Dir: temp, MemoryBytes: min(attempt.BlockBytes(p.config.MemoryBytes), maxBlockBytes)})
@@ -113,7 +127,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	defer func() { p.logLeftovers(temp, store.Close()) }()
-	outputs, err := p.openOutputs()
+	outputs, err := p.openOutputs(ctx, temp)
 	if err != nil {
 		return report.Job{}, err
 	}
@@ -162,6 +176,14 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	return l.run(ctx)
 }
 
+// tempDir makes a directory for intermediate data, which release removes.
+func (p *prepared) tempDir() (dir string, release func() error, err error) {
+	if dir, release, err = storage.TempDir(p.config.TempDir); err != nil {
+		err = fmt.Errorf("%w: choose another directory for intermediate data (--tmp)", err)
+	}
+	return dir, release, err
+}
+
 // logLeftovers logs intermediate data that could not be removed. That does not change the job's result.
 func (p *prepared) logLeftovers(dir string, err error) {
 	if err != nil {
@@ -169,8 +191,8 @@ func (p *prepared) logLeftovers(dir string, err error) {
 	}
 }
 
-// openOutputs opens the output of every sink that is written.
-func (p *prepared) openOutputs() (map[int]storage.Output, error) {
+// openOutputs opens the output of every sink that is written. The part for standard output is kept in temp.
+func (p *prepared) openOutputs(ctx context.Context, temp string) (map[int]storage.Output, error) {
 	outputs := map[int]storage.Output{}
 	for _, s := range p.stages {
 		for _, id := range s.Outputs {
@@ -178,7 +200,7 @@ func (p *prepared) openOutputs() (map[int]storage.Output, error) {
 			if n.Kind != plan.Sink || outputs[id] != nil {
 				continue
 			}
-			o, err := storage.NewOutput(storage.OutputID(p.id, id), *n.Sink)
+			o, err := p.openOutput(ctx, n, temp)
 			if err != nil {
 				return nil, errors.Join(fmt.Errorf("%v: %w", n, err), abort(outputs))
 			}
@@ -186,6 +208,13 @@ func (p *prepared) openOutputs() (map[int]storage.Output, error) {
 		}
 	}
 	return outputs, nil
+}
+
+func (p *prepared) openOutput(ctx context.Context, sink *plan.Node, temp string) (storage.Output, error) {
+	if sink.WritesStdout() {
+		return newStdoutOutput(ctx, p.config, sink.Sink.Suffix, temp)
+	}
+	return storage.NewOutput(storage.OutputID(p.id, sink.ID), *sink.Sink)
 }
 
 // abort removes outputs that were not published.

@@ -11,19 +11,19 @@ import (
 	"fletch/storage/internal/glob"
 )
 
-// Absolute makes a name independent of the working directory. It returns URLs unchanged.
+// Absolute makes a name independent of the working directory. It returns URLs and the name of standard input unchanged.
 func Absolute(name string) (string, error) {
-	if isAbsolute(name) {
+	if isAbsolute(name) || stdinOf(name) != nil {
 		return name, nil
 	}
 	return filepath.Abs(name)
 }
 
-// AbsoluteOutputs makes the paths of a graph's sinks independent of the working directory. It does not change URLs.
+// AbsoluteOutputs makes the paths of a graph's sinks independent of the working directory. It does not change URLs or -.
 func AbsoluteOutputs(g *plan.Graph) error {
 	for i := range g.Nodes {
 		sink := g.Nodes[i].Sink
-		if sink == nil || strings.HasPrefix(sink.Path, memScheme) {
+		if sink == nil || sink.Path == plan.Stdio || strings.HasPrefix(sink.Path, memScheme) {
 			continue
 		}
 		if err := checkName("output", sink.Path); err != nil {
@@ -41,7 +41,7 @@ func AbsoluteOutputs(g *plan.Graph) error {
 }
 
 // AbsoluteInputs makes the patterns of a graph's sources independent of the working directory. The new patterns match
-// the same files from any directory. URLs are not changed.
+// the same files from any directory. URLs and - are not changed.
 func AbsoluteInputs(g *plan.Graph) error {
 	for i := range g.Nodes {
 		source := g.Nodes[i].Source
@@ -75,6 +75,9 @@ func AbsoluteInputs(g *plan.Graph) error {
 
 // checkName rejects names that are certainly mistakes, or that must not be stored with a job.
 func checkName(what, name string) error {
+	if what == "output" && name == "/dev/stdout" {
+		return permanentf("output %s: an output is a directory; for standard output, write -", name)
+	}
 	if err := checkHome(what, name); err != nil {
 		return err
 	}
@@ -105,7 +108,7 @@ func checkHome(what, name string) error {
 		"or --%[1]s=$HOME/%[3]s (if a directory is named ~, write ./~)", what, name, rest)
 }
 
-func isRelative(name string) bool { return !isAbsolute(name) }
+func isRelative(name string) bool { return name != plan.Stdio && !isAbsolute(name) }
 
 // isAbsolute reports whether a name has the same meaning in every working directory. An empty name has none.
 func isAbsolute(name string) bool {

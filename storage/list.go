@@ -35,6 +35,9 @@ type file struct {
 }
 
 func localFile(path string, info fs.FileInfo, target string, linked bool) file {
+	if path == stdinName { // a file that happens to have this name
+		path = "./" + path
+	}
 	s := stampOf(info)
 	s.at = time.Now().Unix()
 	return file{Info: Info{path, info.Size()}, stamp: s, target: target, linked: linked}

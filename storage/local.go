@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 
-	"golang.org/x/sys/unix"
-
 	"fletch/fault"
 )
 
@@ -43,7 +41,7 @@ func (local) Open(_ context.Context, name string) (File, error) {
 	if err != nil {
 		return nil, err
 	}
-	f, err := os.OpenFile(path, os.O_RDONLY|unix.O_NONBLOCK, 0)
+	f, err := openLocal(name, path)
 	switch {
 	case isMissing(err):
 		return nil, fault.OfMachine(fault.WithClass(fault.User,
@@ -69,7 +67,7 @@ func notRegular(path string, mode fs.FileMode) error {
 	case mode.IsDir():
 		kind = "directory"
 	case mode&fs.ModeNamedPipe != 0:
-		kind = "named pipe"
+		return permanentf("input %s is a named pipe: only regular files can be read by name; send it to standard input, and name the input -", path)
 	case mode&fs.ModeSocket != 0:
 		kind = "socket"
 	case mode&fs.ModeDevice != 0:

@@ -51,6 +51,9 @@ func checkOutput(jobID string, loc plan.Location) error {
 		return permanentf("job id %q: it must have up to %d letters, digits, dots, dashes and underscores, and must not begin with a dot or end in %s",
 			jobID, maxJobID, deadSuffix)
 	}
+	if loc.Path == plan.Stdio {
+		return permanentf("the output - is standard output, which only a job that runs in one process can write: name a directory (if it is named -, write ./-)")
+	}
 	if !suffixForm.MatchString(loc.Suffix) {
 		return permanentf("output suffix %q: it must be a dot followed by letters, digits and dots", loc.Suffix)
 	}

@@ -15,7 +15,7 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 	replaced := map[string]*plan.Node{} // by real path, with a slash
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
-		if n.Sink == nil || n.Sink.Mode != plan.Replace || strings.HasPrefix(n.Sink.Path, memScheme) {
+		if n.Sink == nil || n.Sink.Mode != plan.Replace || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, memScheme) {
 			continue
 		}
 		if scheme := schemeOf(n.Sink.Path); scheme != "" && scheme != "file" {
@@ -51,7 +51,7 @@ func checkReplaced(g *plan.Graph, splits map[int][]plan.Split) error {
 
 // realFile returns the real path of a file. It remembers those of directories.
 func realFile(name string, targets map[string]string) (string, error) {
-	if scheme := schemeOf(name); scheme != "" && scheme != "file" {
+	if scheme := schemeOf(name); scheme != "" && scheme != "file" || name == stdinName {
 		return name, nil
 	}
 	path, err := localPath(name)

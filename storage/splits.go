@@ -94,6 +94,9 @@ func findAs(ctx context.Context, in *plan.Input, op string) ([]plan.Split, plan.
 }
 
 func list(ctx context.Context, pattern string, conditions []where.Condition, tables *tables) (listing, error) {
+	if pattern == plan.Stdio {
+		return listStdin()
+	}
 	if err := checkName("input", pattern); err != nil {
 		return listing{}, err
 	}

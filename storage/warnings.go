@@ -37,6 +37,9 @@ func Warnings(g *plan.Graph) (warnings []string) {
 
 // reads reports whether a pattern names a part of an output.
 func reads(pattern string, output *plan.Location) bool {
+	if pattern == plan.Stdio || output.Path == plan.Stdio {
+		return false
+	}
 	pattern, err := Absolute(pattern)
 	if err != nil {
 		return false

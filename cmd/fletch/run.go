@@ -28,7 +28,8 @@ below. Flags after JOB are those of the job; fletch run JOB --help lists them.
 
 Each flag of Fletch can also be set by a variable: FLETCH_MAX_LINE for --max-line. Progress
 and errors go to standard error. The exit code is 0 if the job succeeded, 1 if it failed, 2 if
-the command line is wrong, and 130 if the job was interrupted.
+the command line is wrong, 130 if the job was interrupted, and 141 if its output was a pipe
+that the reader closed. As an input or output of the job, - is standard input or output.
 
 Example:
   fletch run ./examples/wordcount --input 'books/*.txt' --output counts`,
@@ -90,6 +91,7 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	if err := checkReport(path); err != nil {
 		return 0, err
 	}
+	config.Env = append(config.Env, reportEnv+"="+path) // a job refuses to share standard output with the report
 	journal := config.Local.Journal
 	if journal == "" {
 		f, err := os.CreateTemp("", "fletch-journal-")

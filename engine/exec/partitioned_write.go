@@ -14,7 +14,7 @@ import (
 	"fletch/fault"
 )
 
-// WriteBatches returns the stream that writes the batches of GroupByDirectory to the port of a node.
+// WriteBatches returns the stream that writes the batches of GroupByDirectory or PullBatches to the port of a node.
 func WriteBatches(t *Task, node int, port Port) Stream {
 	return Stream{Consume: func(rec arrow.Record) error {
 		t.metrics.RowsOut += rec.NumRows()

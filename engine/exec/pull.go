@@ -35,6 +35,26 @@ func Pull[T any](t *Task, src Source, codec *batch.Codec[T], to Stream) error {
 	})
 }
 
+// PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
+func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {
+	for {
+		rec, err := t.next(src)
+		if err == io.EOF { //nolint:errorlint // see vectors
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		t.countRows(int(rec.NumRows()))
+		err = out(rec)
+		rec.Release()
+		if err != nil {
+			return err
+		}
+		t.maybeYield()
+	}
+}
+
 // vectors decodes the batches of src and calls f with a vector of rows at a time, until the end of src or until f returns false.
 // The argument from is the number of the first row in its batch. The rows are overwritten after the call.
 func vectors[T any](t *Task, src Source, codec *batch.Codec[T], f func(rows []T, from int) bool) error {

@@ -207,6 +207,8 @@ func (e *explainer) describe(s *Stage, n *Node) []string {
 		return []string{note}
 	case n.Kind == Source:
 		return []string{"make " + units.Plural(n.Source.Items, "item")}
+	case n.WritesStdout():
+		return []string{"write to standard output"}
 	case n.Kind == Sink:
 		var directories strings.Builder
 		for _, column := range n.Sink.By {

@@ -181,8 +181,13 @@ func (p *problems) overlaps(g *Graph) {
 		node *Node
 	}
 	var outputs []output
+	var printed *Node
 	for i := range g.Nodes {
-		if n := &g.Nodes[i]; n.Sink != nil && n.Sink.Path != "" {
+		switch n := &g.Nodes[i]; {
+		case n.WritesStdout():
+			p.check(printed == nil, "%s and %s both write to standard output (-): name a directory for one of them", printed, n)
+			printed = n
+		case n.Sink != nil && n.Sink.Path != "":
 			outputs = append(outputs, output{strings.TrimSuffix(path.Clean(n.Sink.Path), "/") + "/", n})
 		}
 	}

@@ -12,7 +12,7 @@ import (
 
 // Line is a line of text with its file and offset.
 type Line struct {
-	File   string `fletch:"file"`   // the absolute path or the URL
+	File   string `fletch:"file"`   // the absolute path, the URL, or "standard input"
 	Offset int64  `fletch:"offset"` // of its first byte; in a compressed file, the offset in the text
 	Text   string `fletch:"text"`
 }

@@ -49,6 +49,8 @@ func Job(args []string) (*engine.Job, error) {
 
 func act(what, line string, emit func(string)) error {
 	switch what {
+	case "print":
+		fmt.Println("printed by the job")
 	case "error":
 		return errors.New("I do not like this line")
 	case "panic":

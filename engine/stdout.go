@@ -1,0 +1,29 @@
+package engine
+
+import (
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// toStdout writes a dataset as a single part, which package local prints. Parts can't be printed one after another: each CSV part has a
+// header, and each Parquet part a footer. So one task gathers the batches of all others, in their order, and encodes them. That works for
+// every format, including those of users.
+func toStdout[T any](in Dataset[T], sink Sink[T]) {
+	gathered := exchange[T](in.job, in.node, sink.Op+".gather", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
+	x := in.job.ops[gathered.node]
+	x.Moved = schemaOf(gathered.codec)
+	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.RoundRobin(t, x.ID, port, in.codec, 1)
+	}
+	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.PullBatches(t, src, to.Consume.(func(arrow.Record) error))
+	}
+	id := toBatches(gathered, sink)
+
+	const advice = "standard output (-) is one stream, not a directory of files: leave out sink.%s, or name a directory"
+	in.job.require(id, len(sink.Location.By) == 0, advice, "By")
+	in.job.require(id, sink.Location.FileBytes == 0, advice, "FileSize")
+	in.job.require(id, sink.Location.Mode != plan.Append, advice, "Append")
+}
