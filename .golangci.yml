@@ -74,7 +74,7 @@ linters:
         batch:
           list-mode: lax
           files: ["${config-path}/engine/batch/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/batch]
+          allow: [fletch/internal/convert, fletch/fault, fletch/engine/batch]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
         coro:
@@ -98,7 +98,7 @@ linters:
         engine:
           list-mode: lax
           files: ["${config-path}/engine/*.go", "!$test"]
-          allow: [fletch/fault, fletch/engine]
+          allow: [fletch/internal/convert, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "the engine knows no format, storage, shuffle or cluster; they are built on it or plugged in" }
         shuffle:
@@ -126,7 +126,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/convert, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         attempt:

@@ -61,8 +61,8 @@ func TestMistakes(t *testing.T) {
 			engine.Map(one(job), func(int64) unsupported { return unsupported{} })
 		}, "field C has type chan int, which is not supported"},
 		{"key without an order", func(job *engine.Job) {
-			engine.KeyBy(one(job), func(int64) map[string]int { return nil })
-		}, "field Key has type map[string]int, which is not supported"},
+			engine.KeyBy(one(job), func(int64) func() { return nil })
+		}, "field Key has type func(), which is not supported"},
 		{"nil map function", func(job *engine.Job) { engine.Map[int64, int64](one(job), nil) }, "Map (engine/engine_test.go"},
 		{"nil key function", func(job *engine.Job) { engine.KeyBy[int64](one(job), nil) }, "KeyBy (engine/engine_test.go"},
 		{"nil fold", func(job *engine.Job) {

@@ -1,8 +1,8 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
-	"reflect"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -21,22 +21,23 @@ import (
 // gets its files from one task, not one from each. The price is a shuffle of all records. They stay in columns from there on.
 func toDirectories[T any](in Dataset[T], sink Sink[T]) {
 	by := sink.Location.By
-	sink.Err = errors.Join(sink.Err, batch.CheckDirectories(reflect.TypeFor[T](), by))
 	x := &exec.Operator{Node: plan.Node{
 		Kind: plan.Exchange, Op: sink.Op + ".directories", Order: plan.UsesOrder, Inputs: []int{in.node},
 		Exchange: &plan.Shuffle{Partitioning: plan.ByHash, Ordered: true},
 	}}
 	together := add[T](in.job, x)
-	if together.codec != nil {
-		files := FileColumns(together.codec.Schema(), by)
+	codec := cmp.Or(sink.Codec, together.codec)
+	if codec != nil {
+		sink.Err = errors.Join(sink.Err, codec.Rows().CheckDirectories(by))
+		files := FileColumns(codec.Schema(), by)
 		x.Moved = arrow.NewSchema(append([]arrow.Field{{Name: "directory", Type: arrow.BinaryTypes.String}}, files.Fields()...), nil)
 	}
 	x.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		out := &directoryPort{Port: port, partitions: uint32(partitions), schema: x.Moved, directories: batch.NewDirectories(by)}
-		return exec.Sink(t, x.ID, out, in.codec)
+		return exec.Sink(t, x.ID, out, codec)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.GroupByDirectory(t, x.ID, src, x.Moved, in.codec.Rows(), to.Consume.(func(arrow.Record) error))
+		return exec.GroupByDirectory(t, x.ID, src, x.Moved, codec.Rows(), to.Consume.(func(arrow.Record) error))
 	}
 	toBatches(together, sink)
 }

@@ -1,12 +1,14 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
 	"slices"
 
+	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 )
@@ -20,8 +22,10 @@ type Sink[T any] struct {
 	Op string
 	// Location has the directory that appears when the job has succeeded, and the suffix of the part files in it.
 	Location plan.Location
-	// Open begins a part, whose bytes go to w. The batches have the schema of T's codec, without the columns of Location.By: see FileColumns.
+	// Open begins a part, whose bytes go to w. The batches have the schema of Codec, without the columns of Location.By: see FileColumns.
 	Open func(t *Task, w io.Writer) (Writer, error)
+	// Codec makes the batches. If it is nil, that of batch.CodecOf does.
+	Codec *batch.Codec[T]
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. To reports a type
 	// without a codec.
 	Err error
@@ -57,7 +61,9 @@ func to[T any](in Dataset[T], sink Sink[T]) *exec.Operator {
 		}
 		return encoder, err
 	}
-	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Sink(t, op.ID, port, out.codec) }
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.Sink(t, op.ID, port, cmp.Or(sink.Codec, out.codec))
+	}
 	return op
 }
 

@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -12,6 +13,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/fault"
 )
 
 // Reader yields the batches of one split of a source. See exec.Source for their ownership.
@@ -23,8 +25,12 @@ type Source[T any] struct {
 	Op string
 	// Input describes what is read: files, which the engine lists and cuts into splits, or a number of items.
 	Input plan.Input
-	// Open opens one split. The batches have the schema of T's codec: see batch.CodecOf.
+	// Open opens one split. The batches have the schema of Codec.
 	Open func(t *Task, split plan.Split) (Reader, error)
+	// Codec decodes the batches. If it is nil, that of batch.CodecOf does.
+	Codec *batch.Codec[T]
+	// Advice, if not empty, is added to the reader's errors about the input's content.
+	Advice string
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. From reports a type
 	// without a codec.
 	Err error
@@ -47,9 +53,26 @@ func From[T any](job *Job, src Source[T]) Dataset[T] {
 		return r, err
 	}
 	op.Pull = func(t *exec.Task, s exec.Source, to exec.Stream) error {
-		return exec.Pull(t, s, out.codec, to)
+		if src.Advice != "" {
+			s = advised{s, src.Advice}
+		}
+		return exec.Pull(t, s, cmp.Or(src.Codec, out.codec), to)
 	}
 	return out
+}
+
+// advised is a reader with the Advice of its source.
+type advised struct {
+	Reader
+	advice string
+}
+
+func (r advised) Next() (arrow.Record, error) {
+	rec, err := r.Reader.Next()
+	if class := fault.ClassOf(err); err != nil && err != io.EOF && (class == fault.User || class == fault.Permanent) { //nolint:errorlint // see Reader
+		err = fmt.Errorf("%w; %s", err, r.advice)
+	}
+	return rec, err
 }
 
 // FromSlice returns the dataset of the given records, in their order. On a cluster, every executor calls the job's function and so makes
@@ -71,7 +94,9 @@ func hashRecords[T any](records []T) []uint64 {
 	var v batch.Vector
 	var all, ordered uint64
 	for some := range slices.Chunk(records, vectorItems) {
-		keyer.Normalise(&v, &some[0], unsafe.Sizeof(some[0]), len(some))
+		if batch.Catch(func() { keyer.Normalise(&v, &some[0], unsafe.Sizeof(some[0]), len(some)) }) != nil {
+			return nil // the task that reads the record reports it
+		}
 		for _, w := range v.Words {
 			all += w.Hash
 			ordered = ordered*0x9e3779b97f4a7c15 + w.Hash // odd, so the multiplication loses nothing

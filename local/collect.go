@@ -75,7 +75,7 @@ func appendPart[T any](out []T, codec *batch.Codec[T], part []byte) ([]T, error)
 		if err == nil {
 			start := len(out)
 			out = append(out, make([]T, d.Len())...)
-			d.Read(out[start:], 0)
+			err = batch.Catch(func() { d.Read(out[start:], 0) })
 		}
 		rec.Release()
 		if err != nil {

@@ -10,6 +10,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/internal/convert"
 )
 
 // ErrTooLarge means that a batch cannot hold the records appended to it: a column of strings, bytes or lists ends at
@@ -26,16 +28,14 @@ type Codec[T any] struct{ rows *RowCodec }
 // RowCodec is a Codec for records of any type. It takes the address of the first of several contiguous records. Code that needs no more
 // than this is compiled once, and not again for each type in each job.
 type RowCodec struct {
+	typ    reflect.Type
 	schema *arrow.Schema
 	fields []field
 	size   uintptr // of a record in memory
-}
-
-// field is one column of a record: a Go value at a fixed offset.
-type field struct {
-	name   string
-	offset uintptr
-	column column
+	// whole converts a record to the struct that has the fields. It is nil if the record has them itself.
+	whole    *conversion
+	scalar   bool
+	converts bool
 }
 
 // column compiles to the two sides of one Go type. Both see values at base, base+stride, ...
@@ -82,21 +82,29 @@ func codecOf(t reflect.Type) (*RowCodec, error) {
 	if c, ok := codecs.Load(t); ok {
 		return c.(*RowCodec), nil
 	}
-	fields, err := compileRecord(t)
+	c, err := compileRecord(t, shuffled{})
 	if err != nil {
 		return nil, err
 	}
-	c := newCodec(fields, t.Size())
 	codecs.Store(t, c)
 	return c, nil
 }
 
-func newCodec(fields []field, size uintptr) *RowCodec {
-	columns := make([]arrow.Field, len(fields))
-	for i, f := range fields {
-		columns[i] = arrow.Field{Name: f.name, Type: f.column.dataType(), Nullable: f.column.nullable()}
+// CodecIn returns the codec of T in the files of one of Fletch's formats.
+func CodecIn[T any](form convert.Form) (*Codec[T], error) {
+	c, err := RowCodecIn(reflect.TypeFor[T](), form)
+	if err != nil {
+		return nil, err
 	}
-	return &RowCodec{schema: arrow.NewSchema(columns, nil), fields: fields, size: size}
+	return &Codec[T]{c}, nil
+}
+
+// RowCodecIn is CodecIn without the type of the records.
+func RowCodecIn(t reflect.Type, form convert.Form) (*RowCodec, error) {
+	if _, err := codecOf(t); err != nil { // forms rely on this
+		return nil, err
+	}
+	return compileRecord(t, form)
 }
 
 // Schema returns the columns of a record.
@@ -108,6 +116,12 @@ func (c *Codec[T]) Rows() *RowCodec { return c.rows }
 // Schema is like Codec.Schema.
 func (c *RowCodec) Schema() *arrow.Schema { return c.schema }
 
+// Scalar reports whether the records are not structs, and so have the one column "value".
+func (c *RowCodec) Scalar() bool { return c.scalar }
+
+// Converts reports whether decoding may fail with a ValueError.
+func (c *RowCodec) Converts() bool { return c.converts }
+
 // Size returns the bytes of a record in memory, without what it points to.
 func (c *RowCodec) Size() int64 { return int64(c.size) }
 
@@ -118,6 +132,7 @@ type Builder[T any] struct{ rows *RowBuilder }
 type RowBuilder struct {
 	codec  *RowCodec
 	fields []appender
+	whole  converter // see RowCodec.whole
 	rows   int
 }
 
@@ -129,6 +144,9 @@ func (c *Codec[T]) NewBuilder(mem memory.Allocator) *Builder[T] {
 // NewBuilder is like Codec.NewBuilder.
 func (c *RowCodec) NewBuilder(mem memory.Allocator) *RowBuilder {
 	b := &RowBuilder{codec: c}
+	if c.whole != nil {
+		b.whole = newConverter(*c.whole)
+	}
 	for _, f := range c.fields {
 		b.fields = append(b.fields, f.column.appender(mem))
 	}
@@ -145,8 +163,15 @@ func (b *RowBuilder) Append(first unsafe.Pointer, n int) error {
 	if n == 0 {
 		return nil
 	}
+	if b.codec.whole != nil {
+		return b.whole.encode(first, b.codec.size, n, b.appendFields)
+	}
+	return b.appendFields(first, b.codec.size, n)
+}
+
+func (b *RowBuilder) appendFields(first unsafe.Pointer, stride uintptr, n int) error {
 	for i, f := range b.codec.fields {
-		if err := b.fields[i].append(unsafe.Add(first, f.offset), b.codec.size, n); err != nil {
+		if err := b.fields[i].append(unsafe.Add(first, f.offset), stride, n); err != nil {
 			return err
 		}
 	}
@@ -208,6 +233,7 @@ type Decoder[T any] struct{ rows *RowDecoder }
 type RowDecoder struct {
 	codec  *RowCodec
 	fields []reader
+	whole  converter // see RowCodec.whole
 	rows   int
 }
 
@@ -217,6 +243,9 @@ func (c *Codec[T]) NewDecoder() *Decoder[T] { return &Decoder[T]{c.rows.NewDecod
 // NewDecoder is like Codec.NewDecoder.
 func (c *RowCodec) NewDecoder() *RowDecoder {
 	d := &RowDecoder{codec: c}
+	if c.whole != nil {
+		d.whole = newConverter(*c.whole)
+	}
 	for _, f := range c.fields {
 		d.fields = append(d.fields, f.column.reader())
 	}
@@ -275,13 +304,16 @@ func checkNulls(column arrow.Array, f arrow.Field, path string) error {
 	return nil
 }
 
+// Converts is like RowCodec.Converts.
+func (d *Decoder[T]) Converts() bool { return d.rows.codec.converts }
+
 // Len returns the number of rows of the current record.
 func (d *Decoder[T]) Len() int { return d.rows.rows }
 
 // Len is like Decoder.Len.
 func (d *RowDecoder) Len() int { return d.rows }
 
-// Read decodes len(rows) rows, beginning at row from.
+// Read decodes len(rows) rows, beginning at row from. It panics with a *ValueError if a type's methods or its codec refuse a value.
 func (d *Decoder[T]) Read(rows []T, from int) {
 	d.rows.Read(unsafe.Pointer(unsafe.SliceData(rows)), from, len(rows))
 }
@@ -291,8 +323,16 @@ func (d *RowDecoder) Read(first unsafe.Pointer, from, n int) {
 	if n == 0 {
 		return
 	}
+	if d.codec.whole != nil {
+		d.whole.decode(first, d.codec.size, from, n, d.readFields)
+	} else {
+		d.readFields(first, d.codec.size, from, n)
+	}
+}
+
+func (d *RowDecoder) readFields(first unsafe.Pointer, stride uintptr, from, n int) {
 	for i, f := range d.codec.fields {
-		d.fields[i].read(unsafe.Add(first, f.offset), d.codec.size, from, n)
+		d.fields[i].read(unsafe.Add(first, f.offset), stride, from, n)
 	}
 }
 
@@ -303,5 +343,9 @@ func (d *Decoder[T]) ReadField(field int, row *T, from int) {
 }
 
 func (d *RowDecoder) readField(field int, row unsafe.Pointer, from int) {
+	if d.codec.whole != nil { // the columns are not the record's fields
+		d.Read(row, from, 1)
+		return
+	}
 	d.fields[field].read(unsafe.Add(row, d.codec.fields[field].offset), d.codec.size, from, 1)
 }

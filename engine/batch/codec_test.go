@@ -173,7 +173,10 @@ func TestNaNSurvives(t *testing.T) {
 	}
 }
 
-type list struct{ Next []list }
+type (
+	list struct{ Next []list }
+	tree map[string]tree
+)
 
 func TestUnsupported(t *testing.T) {
 	for _, c := range []struct {
@@ -181,14 +184,16 @@ func TestUnsupported(t *testing.T) {
 		err  func() error
 		want string
 	}{
-		{"map", errOf[map[string]int], "type map[string]int is not supported; use bool"},
+		{"null keys", errOf[map[*int]int], "type map[*int]int has keys that may be null"},
+		{"interface", errOf[struct{ E error }], "field E has type error, which is an interface with methods"},
+		{"not ours", errOf[struct{ B strings.Builder }], "if you can't change strings.Builder, say how it is stored with engine.RegisterCodec"},
+		{"recursive map", errOf[tree], "field [] contains itself"},
 		{"func field", errOf[struct{ Do func() }], "field Do has type func(), which is not supported"},
 		{"nested", errOf[struct{ In struct{ C chan int } }], "field In.C has type chan int"},
-		{"element", errOf[struct{ L []any }], "field L.[] has type interface {}"},
+		{"element", errOf[struct{ L []complex64 }], "field L.[] has type complex64"},
 		{"unexported", errOf[struct{ a int }], "field a is not exported; export it, or leave it out with the tag"},
 		{"no elements", errOf[struct{ A [0]int }], "field A is or holds an array of 0 elements"},
 		{"recursive", errOf[list], "field Next.[] contains itself"},
-		{"pointer", errOf[*int], "type *int is not supported"},
 		{"one name twice", errOf[struct {
 			A int `fletch:"x"`
 			B int `fletch:"x"`

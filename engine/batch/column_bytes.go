@@ -12,7 +12,9 @@ import (
 )
 
 // stringColumn holds strings: offsets and bytes in Arrow.
-type stringColumn struct{}
+type stringColumn struct {
+	raw bool // they are JSON
+}
 
 func (stringColumn) dataType() arrow.DataType { return arrow.BinaryTypes.String }
 func (stringColumn) nullable() bool           { return false }

@@ -31,7 +31,7 @@ func (c *RowCodec) normalised(t reflect.Type) *RowCodec {
 	if size := compileKey(t, true).size(); size > 0 && size <= 8 {
 		fields[0].column = shortKeyColumn{size}
 	}
-	return newCodec(fields, c.size)
+	return &RowCodec{typ: c.typ, schema: arrow.NewSchema(describe(fields), nil), fields: fields, size: c.size, converts: c.converts}
 }
 
 // longKeyColumn holds keys of varying length.

@@ -34,15 +34,8 @@ func nest(typ arrow.DataType, n, nulls int, buffers []*memory.Buffer, children .
 // structColumn holds a struct within a record.
 type structColumn struct{ fields []field }
 
-func (c structColumn) dataType() arrow.DataType {
-	fields := make([]arrow.Field, len(c.fields))
-	for i, f := range c.fields {
-		fields[i] = arrow.Field{Name: f.name, Type: f.column.dataType(), Nullable: f.column.nullable()}
-	}
-	return arrow.StructOf(fields...)
-}
-
-func (c structColumn) nullable() bool { return false }
+func (c structColumn) dataType() arrow.DataType { return arrow.StructOf(describe(c.fields)...) }
+func (c structColumn) nullable() bool           { return false }
 
 func (c structColumn) appender(mem memory.Allocator) appender {
 	a := &structAppender{column: c, typ: c.dataType()}
@@ -196,11 +189,7 @@ type arrayColumn struct {
 }
 
 func (c arrayColumn) dataType() arrow.DataType {
-	return arrow.FixedSizeListOfField(int32(c.n), elementField(c.element))
-}
-
-func elementField(c column) arrow.Field {
-	return arrow.Field{Name: "item", Type: c.dataType(), Nullable: c.nullable()}
+	return arrow.FixedSizeListOfField(int32(c.n), field{name: "item", column: c.element}.describe())
 }
 
 func (c arrayColumn) nullable() bool { return false }
@@ -253,20 +242,22 @@ func (r *arrayReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 // listColumn holds slices; nil is null.
 type listColumn struct {
 	slice   reflect.Type
-	element column
+	element field
 }
 
-func (c listColumn) dataType() arrow.DataType { return arrow.ListOfField(elementField(c.element)) }
+func (c listColumn) dataType() arrow.DataType { return arrow.ListOfField(c.element.describe()) }
 func (c listColumn) nullable() bool           { return true }
 
 func (c listColumn) appender(mem memory.Allocator) appender {
 	return &listAppender{
-		column: c, element: c.element.appender(mem), size: c.slice.Elem().Size(),
+		column: c, element: c.element.column.appender(mem), size: c.slice.Elem().Size(),
 		offsets: buffer[int32]{mem: mem}, valid: bitmap{buf: buffer[byte]{mem: mem}},
 	}
 }
 
-func (c listColumn) reader() reader { return &listReader{column: c, element: c.element.reader()} }
+func (c listColumn) reader() reader {
+	return &listReader{column: c, element: c.element.column.reader()}
+}
 
 // sliceHeader is any slice as the runtime lays it out.
 type sliceHeader struct {

@@ -1,6 +1,7 @@
 package batch
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"reflect"
@@ -11,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/convert"
 )
 
 // UnsupportedError means that records of a type can't become columns.
@@ -29,90 +31,81 @@ func (e *UnsupportedError) Error() string {
 	return fmt.Sprintf("type %v: field %s %s", e.Type, e.Field, e.Why)
 }
 
-const supported = "use bool, numbers, Decimal, string, []byte, time.Time, time.Duration, Optional, and arrays, slices and structs of these"
+const registerAdvice = "say how it is stored with engine.RegisterCodec"
 
 var (
 	timeType     = reflect.TypeFor[time.Time]()
 	durationType = reflect.TypeFor[time.Duration]()
 )
 
-// compiler walks one record type. It holds what an error needs, and the structs that enclose the current type.
+// shuffled is the form in which records move between tasks.
+type shuffled struct{}
+
+func (f shuffled) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
+	return convert.Of(t, convert.Shuffle), f
+}
+func (shuffled) Nullable(reflect.Type) bool                    { return false }
+func (shuffled) MapKey(reflect.Type) *convert.Conversion       { return nil }
+func (shuffled) Members(reflect.Type) ([]convert.Member, bool) { return nil, false }
+
+// compiler walks one record type. It holds what an error needs, and the types that enclose the current one.
 type compiler struct {
-	record reflect.Type
-	path   []string
-	inside map[reflect.Type]bool
+	record      reflect.Type
+	path        []string
+	inside      map[reflect.Type]bool
+	conversions int // so far
 }
 
 func (c *compiler) unsupported(format string, args ...any) error {
 	return &UnsupportedError{Type: c.record, Field: strings.Join(c.path, "."), Why: fmt.Sprintf(format, args...)}
 }
 
-// compileRecord returns the columns of a record of type t.
-func compileRecord(t reflect.Type) ([]field, error) {
-	c := &compiler{record: t, inside: map[reflect.Type]bool{}}
-	if isStruct(t) {
-		return c.fields(t)
+// refuse returns the error for a type that has no column.
+func (c *compiler) refuse(t reflect.Type, why string) error {
+	if len(c.path) == 0 {
+		return c.unsupported("%s", why)
 	}
-	column, err := c.column(t)
+	return c.unsupported("has type %v, which %s", t, why)
+}
+
+// compileRecord returns the codec of records of type t.
+func compileRecord(t reflect.Type, form convert.Form) (codec *RowCodec, err error) {
+	c := &compiler{record: t, inside: map[reflect.Type]bool{}}
+	codec = &RowCodec{typ: t, size: t.Size()}
+	columns, inner := t, form
+	if whole, as := form.Conversion(t); whole != nil && hasColumns(whole.As, as) {
+		codec.whole, columns, inner = &conversion{Conversion: whole, typ: t}, whole.As, as
+		c.conversions++
+	}
+	if codec.scalar = !hasColumns(columns, inner); codec.scalar {
+		var value column
+		value, err = c.column(t, form)
+		codec.fields = []field{{name: "value", column: value}}
+	} else {
+		_, c.inside[columns] = form.(shuffled) // in other forms, a record may be its own member
+		codec.fields, err = c.fields(columns, inner)
+	}
 	if err != nil {
 		return nil, err
 	}
-	return []field{{name: "value", column: column}}, nil
+	codec.converts, codec.schema = c.conversions > 0, arrow.NewSchema(describe(codec.fields), nil)
+	return codec, nil
 }
 
-// isStruct separates structs whose fields are columns from those that are one value.
-func isStruct(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && !isTime(t) && !isOptional(t) && !decimal.Is(t)
-}
-
-// fields compiles the fields of a struct. Those of embedded structs are among them.
-func (c *compiler) fields(t reflect.Type) ([]field, error) {
-	if c.inside[t] {
-		return nil, c.unsupported("contains itself; a record must have a fixed shape")
-	}
-	c.inside[t] = true
-	defer delete(c.inside, t)
-
-	var out []field
-	seen := map[string]string{}
-	for f := range t.Fields() {
-		name, skip := columnName(f)
-		if skip {
-			continue
-		}
-		c.path = append(c.path, f.Name)
-		if !f.IsExported() {
-			return nil, &UnsupportedError{Type: c.record, Field: strings.Join(c.path, "."), Unexported: true,
-				Why: "is not exported; export it, or leave it out with the tag `fletch:\"-\"`"}
-		}
-		if other, ok := seen[name]; ok {
-			return nil, c.unsupported("has the column name %q, as has field %s", name, other)
-		}
-		seen[name] = f.Name
-		column, err := c.column(f.Type)
-		if err != nil {
-			return nil, err
-		}
-		out = append(out, field{name: name, offset: f.Offset, column: column})
-		c.path = c.path[:len(c.path)-1]
-	}
-	return out, nil
-}
-
-// columnName returns the name in the field's tag, or the field's name.
-func columnName(f reflect.StructField) (name string, skip bool) {
-	switch tag := f.Tag.Get("fletch"); tag {
-	case "-":
-		return "", true
-	case "":
-		return f.Name, f.Name == "_"
-	default:
-		return tag, false
-	}
+// hasColumns separates structs whose fields are columns from the types that are one value.
+func hasColumns(t reflect.Type, form convert.Form) bool {
+	converted, _ := form.Conversion(t)
+	return converted == nil && t.Kind() == reflect.Struct && !isTime(t) && !isOptional(t) && !decimal.Is(t) && !form.Nullable(t) && !convert.IsMessage(t)
 }
 
 // column compiles one value.
-func (c *compiler) column(t reflect.Type) (column, error) {
+func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
+	if converted, as := form.Conversion(t); converted != nil {
+		return c.within(t, func() (column, error) {
+			value, err := c.column(converted.As, as)
+			return c.converted(t, converted, value), err
+		})
+	}
 	switch {
 	case isTime(t):
 		return timeColumn{}, nil
@@ -120,44 +113,97 @@ func (c *compiler) column(t reflect.Type) (column, error) {
 		return fixedColumn[int64]{arrow.FixedWidthTypes.Duration_ns}, nil
 	case t == dateType:
 		return fixedColumn[int32]{arrow.FixedWidthTypes.Date32}, nil
-	case isOptional(t):
-		return c.optional(t)
+	case t == reflect.TypeFor[convert.JSON]():
+		return stringColumn{raw: true}, nil
+	case isOptional(t), form.Nullable(t):
+		return c.optional(t, form)
 	case decimal.Is(t):
 		return c.decimal(t)
-	}
-	switch t.Kind() {
-	case reflect.Struct:
-		fields, err := c.fields(t)
-		if err != nil {
-			return nil, err
-		}
-		return structColumn{fields}, nil
-	case reflect.Slice:
-		if t.Elem().Kind() == reflect.Uint8 {
-			return binaryColumn{}, nil
-		}
-		element, err := c.element(t)
-		if err != nil {
-			return nil, err
-		}
-		return listColumn{slice: t, element: element}, nil
-	case reflect.Array:
-		if n := t.Len(); n == 0 || n > math.MaxInt32 { // what a FixedSizeList can hold
-			return nil, c.unsupported("is or holds an array of %d elements; it must have at least one and at most %d", n, math.MaxInt32)
-		}
-		element, err := c.element(t)
-		if err != nil {
-			return nil, err
-		}
-		return arrayColumn{n: t.Len(), size: t.Elem().Size(), element: element}, nil
+	case convert.IsMessage(t):
+		return nil, c.refuse(t, `is a Protocol Buffers message; add import _ "fletch/engine/protobuf" to the job`)
 	}
 	if s, ok := scalarColumn(t.Kind()); ok {
 		return s, nil
 	}
-	if len(c.path) == 0 {
-		return nil, c.unsupported("is not supported; %s", supported)
+	return c.within(t, func() (column, error) { return c.composite(t, form) })
+}
+
+// within calls compile for the parts of a type, unless the type is a part of itself.
+func (c *compiler) within(t reflect.Type, compile func() (column, error)) (column, error) {
+	if c.inside[t] {
+		return nil, c.unsupported("contains itself, but columns have a fixed depth; store %v in one column, for example as JSON, with engine.RegisterCodec", t)
 	}
-	return nil, c.unsupported("has type %v, which is not supported; %s", t, supported)
+	if t.Name() != "" { // a cycle has at least one, and the advice is about it
+		c.inside[t] = true
+		defer delete(c.inside, t)
+	}
+	return compile()
+}
+
+func (c *compiler) converted(t reflect.Type, converted *convert.Conversion, value column) column {
+	c.conversions++
+	return convertedColumn{conversion{converted, t, strings.Join(c.path, ".")}, value}
+}
+
+// composite compiles a type that has others in it.
+func (c *compiler) composite(t reflect.Type, form convert.Form) (column, error) {
+	switch t.Kind() {
+	case reflect.Struct:
+		fields, err := c.fields(t, form)
+		return structColumn{fields}, err
+	case reflect.Pointer:
+		value, err := c.column(t.Elem(), form)
+		if err != nil {
+			return nil, err
+		}
+		return pointerColumn(t.Elem(), boxed(value, true)), nil
+	case reflect.Map:
+		return c.entries(t, form)
+	case reflect.Slice:
+		element, err := c.element(t.Elem(), form)
+		if _, ok := element.(fixedColumn[uint8]); ok {
+			return binaryColumn{}, nil
+		}
+		return listColumn{slice: t, element: field{name: "item", column: element}}, err
+	case reflect.Array:
+		if n := t.Len(); n == 0 || n > math.MaxInt32 { // what a FixedSizeList can hold
+			return nil, c.unsupported("is or holds an array of %d elements; it must have at least one and at most %d", n, math.MaxInt32)
+		}
+		element, err := c.element(t.Elem(), form)
+		return arrayColumn{n: t.Len(), size: t.Elem().Size(), element: element}, err
+	case reflect.Interface:
+		return nil, c.refuse(t, "is an interface with methods, so nothing tells which type to decode; use a struct, or "+registerAdvice)
+	case reflect.Complex64, reflect.Complex128:
+		return nil, c.refuse(t, "is not supported; use a struct with the real and the imaginary part")
+	}
+	if len(c.path) == 0 {
+		return nil, c.refuse(t, "is not supported, because its values mean nothing in another process")
+	}
+	return nil, c.refuse(t, "is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:\"-\"`")
+}
+
+// entries compiles a map.
+func (c *compiler) entries(t reflect.Type, form convert.Form) (column, error) {
+	_, err := c.element(t.Key(), shuffled{})
+	if err != nil {
+		return nil, err
+	}
+	if k := t.Key().Kind(); k == reflect.Pointer || k == reflect.Interface || isOptional(t.Key()) {
+		return nil, c.refuse(t, "has keys that may be null; use a map with other keys, or a slice of engine.KV")
+	}
+	name := form.MapKey(t.Key())
+	converted := mapConversion(t, name)
+	entry := field{name: "item"}
+	if name == nil && isSet(t) {
+		entry.column, err = c.element(t.Key(), form)
+	} else {
+		pair := converted.As.Elem()
+		k, errKey := c.element(pair.Field(0).Type, form)
+		v, errValue := c.element(t.Elem(), form)
+		entry.name, err = convert.Entries, cmp.Or(errKey, errValue)
+		entry.column = structColumn{[]field{{name: "key", column: k}, {name: "value", offset: pair.Field(1).Offset, column: v}}}
+	}
+	return c.converted(t, converted, listColumn{slice: converted.As, element: entry}), err
 }
 
 func (c *compiler) decimal(t reflect.Type) (column, error) {
@@ -168,28 +214,26 @@ func (c *compiler) decimal(t reflect.Type) (column, error) {
 	return fixedColumn[decimal128.Num]{&arrow.Decimal128Type{Precision: decimal.MaxDigits, Scale: int32(places)}}, nil
 }
 
-// element compiles what an array or a slice holds.
-func (c *compiler) element(t reflect.Type) (column, error) {
+// element compiles what an array, a slice or a map holds.
+func (c *compiler) element(t reflect.Type, form convert.Form) (column, error) {
 	c.path = append(c.path, "[]")
-	element, err := c.column(t.Elem())
-	if err == nil {
-		c.path = c.path[:len(c.path)-1]
-	}
-	return element, err
+	defer func(depth int) { c.path = c.path[:depth] }(len(c.path) - 1)
+	return c.column(t, form)
 }
 
-// optional compiles Optional[T] to a nullable column of T, boxed in a struct where T's own column may be null.
-func (c *compiler) optional(t reflect.Type) (column, error) {
-	value, _ := t.FieldByName("Value")
-	valid, _ := t.FieldByName("Valid")
-	inner, err := c.column(value.Type)
+// optional compiles Optional[T], or a struct of its layout, to a nullable column of T.
+func (c *compiler) optional(t reflect.Type, form convert.Form) (column, error) {
+	value, before := t.Field(0).Type, c.conversions
+	inner, err := c.column(value, form)
 	if err != nil {
 		return nil, err
 	}
-	if inner.nullable() {
-		inner = structColumn{[]field{{name: "value", column: inner}}}
+	// A struct that looks like a box is written as one where it always was.
+	optional := optionalColumn{value: boxed(inner, c.conversions > before), valueType: value, validOffset: t.Field(1).Offset}
+	if c.conversions > before {
+		return optional.sparse(), nil
 	}
-	return optionalColumn{value: inner, valueType: value.Type, validOffset: valid.Offset}, nil
+	return optional, nil
 }
 
 func scalarColumn(k reflect.Kind) (column, bool) {

@@ -20,12 +20,18 @@ const maxName = 255
 
 // CheckDirectories returns an error unless records of type t can be partitioned into directories by the columns in by.
 func CheckDirectories(t reflect.Type, by []string) error {
-	var fields []field
-	if isStruct(t) {
-		var err error
-		if fields, err = compileRecord(t); err != nil {
-			return nil //nolint:nilerr // the dataset reports a type that is not supported
-		}
+	c, err := codecOf(t)
+	if err != nil {
+		return err
+	}
+	return c.CheckDirectories(by)
+}
+
+// CheckDirectories is the function CheckDirectories for the codec's columns.
+func (c *RowCodec) CheckDirectories(by []string) error {
+	t, fields := c.typ, c.fields
+	if c.scalar {
+		fields = nil
 	}
 	var names []string
 	for _, f := range fields {

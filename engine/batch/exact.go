@@ -7,12 +7,12 @@ import (
 )
 
 // Exact reports whether equal keys are always the same value, so that one can replace the other. That is not true for floats (-0 equals 0),
-// times (their zones may differ), slices (nil equals empty), and types that contain these.
+// times (their zones may differ), slices and maps (nil equals empty), pointers, types that encode themselves, and types that contain these.
 func (k *Keyer[K]) Exact() bool { return exact(reflect.TypeFor[K]()) }
 
 func exact(t reflect.Type) bool {
 	switch {
-	case isTime(t), isOptional(t):
+	case isTime(t), isOptional(t), isConverted(t):
 		return false
 	case decimal.Is(t):
 		return true
@@ -27,7 +27,7 @@ func exact(t reflect.Type) bool {
 		return true
 	case reflect.Array:
 		return exact(t.Elem())
-	case reflect.Slice, reflect.Float32, reflect.Float64:
+	case reflect.Slice, reflect.Map, reflect.Pointer, reflect.Float32, reflect.Float64:
 		return false
 	default:
 		return true

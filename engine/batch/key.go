@@ -14,7 +14,8 @@ import (
 // The encoding depends on the type. A bool is one byte. Integers are big-endian, signed ones with their sign bit flipped. Floats are the
 // same, with all bits flipped if they are negative. A decimal is the number of its bytes that matter, followed by these. A time is its seconds
 // and nanoseconds. An Optional is 0, or 1 and its value. A string or []byte that is the whole key is unchanged; within a key, its zero bytes
-// become 0x00 0xff, and it ends with 0x00 0x01. A slice has 1 before each element and ends with 0.
+// become 0x00 0xff, and it ends with 0x00 0x01. A slice has 1 before each element and ends with 0. A pointer is like an Optional, and a map like
+// the slice of its entries. A type that encodes itself is its text, after a rank that orders numbers by value.
 type Keyer[K any] struct {
 	encoder RowKeyer
 	last    K // that Decode has returned
@@ -60,6 +61,9 @@ func RowKeyerOf(t reflect.Type) (RowKeyer, error) {
 }
 
 func kindOf(t reflect.Type) kind {
+	if isConverted(t) {
+		return kindCoded
+	}
 	switch t.Kind() {
 	case reflect.String:
 		return kindString

@@ -289,7 +289,7 @@ func TestHashWithAZeroFactor(t *testing.T) {
 }
 
 func TestKeyWithoutOrder(t *testing.T) {
-	if _, err := batch.KeyerOf[map[string]int](); err == nil || !strings.Contains(err.Error(), "no order for a key") {
+	if _, err := batch.KeyerOf[chan int](); err == nil || !strings.Contains(err.Error(), "no order for a key") {
 		t.Errorf("error %v, want one that says the key has no order", err)
 	}
 }

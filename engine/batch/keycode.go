@@ -10,6 +10,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/convert"
 )
 
 // keyCode encodes and decodes one value at p.
@@ -23,6 +24,9 @@ type keyCode interface {
 
 // compileKey returns the code of t, which must be a supported type. A string that is the whole key needs no end mark.
 func compileKey(t reflect.Type, whole bool) keyCode {
+	if c, ok := keyConversion(t); ok {
+		return convertedCode{c, compileKey(c.As, whole)}
+	}
 	switch {
 	case isTime(t):
 		return timeCode{}
@@ -36,13 +40,15 @@ func compileKey(t reflect.Type, whole bool) keyCode {
 	switch t.Kind() {
 	case reflect.Struct:
 		return compileStruct(t)
+	case reflect.Pointer:
+		return pointerCode{t.Elem(), compileKey(t.Elem(), false)}
 	case reflect.Array:
-		if t.Elem().Kind() == reflect.Uint8 {
+		if isByte(t.Elem()) {
 			return bytesCode(t.Len())
 		}
 		return arrayCode{t.Len(), t.Elem().Size(), compileKey(t.Elem(), false)}
 	case reflect.Slice:
-		if t.Elem().Kind() == reflect.Uint8 {
+		if isByte(t.Elem()) {
 			return textCode{whole: whole, slice: true}
 		}
 		return sliceCode{t, compileKey(t.Elem(), false)}
@@ -59,8 +65,10 @@ func compileKey(t reflect.Type, whole bool) keyCode {
 	}
 }
 
+func isByte(t reflect.Type) bool { return t.Kind() == reflect.Uint8 && !isConverted(t) }
+
 func skipped(f reflect.StructField) bool {
-	_, skip := columnName(f)
+	_, skip := convert.ColumnName(f)
 	return skip
 }
 

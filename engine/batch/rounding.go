@@ -9,6 +9,8 @@ import (
 	"strings"
 	"time"
 	"unsafe"
+
+	"fletch/internal/convert"
 )
 
 const (
@@ -24,7 +26,18 @@ const (
 func Magnitude[T any](rec *T) float64 { return magnitude(reflect.ValueOf(rec).Elem()) }
 
 func magnitude(v reflect.Value) (most float64) {
+	if isOpaque(v) {
+		return 0
+	}
 	switch v.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if !v.IsNil() {
+			return magnitude(v.Elem())
+		}
+	case reflect.Map:
+		for _, value := range v.Seq2() {
+			most = max(most, magnitude(value))
+		}
 	case reflect.Float32, reflect.Float64:
 		if f := math.Abs(v.Float()); f <= math.MaxFloat64 { // neither infinite nor NaN
 			return f
@@ -47,6 +60,18 @@ func magnitude(v reflect.Value) (most float64) {
 	return most
 }
 
+// isOpaque reports whether only a value's encoding tells what it means.
+func isOpaque(v reflect.Value) bool {
+	if !convert.IsAny(v.Type()) {
+		return isConverted(v.Type())
+	}
+	switch v.Interface().(type) {
+	case nil, []any, map[string]any:
+		return false
+	}
+	return v.Elem().Kind() > reflect.Float64 && v.Elem().Kind() != reflect.String // it may have any fields, or contain itself
+}
+
 // Apart reports whether two records differ by more than floating-point rounding can explain, given the greatest magnitude of the floats
 // from which they were computed. If some floats differ by rounding, other differences are ignored, because they may result from it. The
 // order of slice elements is ignored.
@@ -67,7 +92,26 @@ type difference struct {
 func (d *difference) apart() bool { return d.far || d.other && !d.rounded }
 
 func (d *difference) compare(a, b reflect.Value) {
+	if isOpaque(a) || isOpaque(b) {
+		d.opaque(a, b)
+		return
+	}
 	switch t := a.Type(); t.Kind() {
+	case reflect.Pointer, reflect.Interface:
+		if a.IsNil() || b.IsNil() || a.Elem().Type() != b.Elem().Type() {
+			d.other = d.other || a.IsNil() != b.IsNil() || !a.IsNil()
+			return
+		}
+		d.compare(a.Elem(), b.Elem())
+	case reflect.Map:
+		d.other = d.other || a.Len() != b.Len()
+		for key, value := range a.Seq2() {
+			if other := b.MapIndex(key); other.IsValid() {
+				d.compare(value, other)
+			} else {
+				d.other = true
+			}
+		}
 	case reflect.Struct:
 		if isTime(t) {
 			d.other = d.other || !a.Convert(timeType).Interface().(time.Time).Equal(b.Convert(timeType).Interface().(time.Time))
@@ -95,6 +139,30 @@ func (d *difference) compare(a, b reflect.Value) {
 		d.strings(a.String(), b.String())
 	default:
 		d.other = d.other || !a.Equal(b)
+	}
+}
+
+// opaque compares encodings. Unless they are numbers, a difference may be due to floats in them.
+func (d *difference) opaque(a, b reflect.Value) {
+	if !a.CanInterface() { // an embedded struct of an unexported type
+		d.rounded = true
+		return
+	}
+	code := compileKey(a.Type(), true)
+	var texts [2]string
+	for i, v := range []reflect.Value{a, b} {
+		addressable := reflect.New(v.Type())
+		addressable.Elem().Set(v)
+		texts[i] = string(code.encode(nil, addressable.UnsafePointer()))
+	}
+	x, isNumber := convert.NumberOfKey(texts[0])
+	y, alsoNumber := convert.NumberOfKey(texts[1])
+	switch {
+	case texts[0] == texts[1]:
+	case isNumber && alsoNumber:
+		d.strings(x, y)
+	default:
+		d.rounded = true
 	}
 }
 
@@ -174,7 +242,7 @@ func Leaver[T any]() func(rec *T) {
 }
 
 func compileLeaver(t reflect.Type) func(p unsafe.Pointer) {
-	if t.Kind() != reflect.Struct || isTime(t) {
+	if t.Kind() != reflect.Struct || isTime(t) || isConverted(t) {
 		return nil
 	}
 	var fields []func(p unsafe.Pointer)

@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"reflect"
 	"strings"
+
+	"fletch/internal/convert"
 )
 
 // KV is a key with a value.
@@ -26,6 +28,15 @@ func (o Optional[T]) MarshalJSON() ([]byte, error) {
 	return json.Marshal(o.Value)
 }
 
+// UnmarshalJSON reads the value, or null as none.
+func (o *Optional[T]) UnmarshalJSON(text []byte) error {
+	*o = Optional[T]{Valid: string(text) != "null"}
+	if !o.Valid {
+		return nil
+	}
+	return json.Unmarshal(text, &o.Value)
+}
+
 // Some returns a present value.
 func Some[T any](v T) Optional[T] { return Optional[T]{Value: v, Valid: true} }
 
@@ -37,6 +48,4 @@ func isOptional(t reflect.Type) bool {
 var optionalPackage = reflect.TypeFor[Optional[bool]]().PkgPath()
 
 // isTime recognises time.Time and the types defined from it.
-func isTime(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && t.ConvertibleTo(timeType)
-}
+func isTime(t reflect.Type) bool { return convert.IsTime(t) }

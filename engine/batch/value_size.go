@@ -3,15 +3,17 @@ package batch
 import (
 	"reflect"
 	"unsafe"
+
+	"fletch/internal/convert"
 )
 
-// Pointed returns a function that counts the bytes that a record's strings and slices point to, or nil for a type without any. Bytes that
+// Pointed returns a function that counts the bytes that a record's strings, slices, pointers and maps point to, or nil for a type without any. Bytes that
 // two of them share count twice.
 func Pointed[T any]() func(rec *T) int64 {
 	return ofRecord[T](compilePointed(reflect.TypeFor[T](), false))
 }
 
-// Listed is like Pointed, but counts only what decoding allocates: slices, but not strings, which are views of the batch.
+// Listed is like Pointed, but counts only what decoding allocates: all but strings, which are views of the batch.
 func Listed[T any]() func(rec *T) int64 {
 	return ofRecord[T](compilePointed(reflect.TypeFor[T](), true))
 }
@@ -50,6 +52,8 @@ func textsOf(t reflect.Type, offset uintptr, texts []uintptr) (all []uintptr, on
 	switch {
 	case compilePointed(t, false) == nil:
 		return texts, true
+	case isConverted(t):
+		return nil, false
 	case t.Kind() == reflect.String:
 		return append(texts, offset), true
 	case t.Kind() != reflect.Struct:
@@ -138,10 +142,13 @@ func immutable(t reflect.Type) bool {
 	}
 }
 
-// compilePointed returns nil for a type without strings and slices.
+// compilePointed returns nil for a type that points to nothing.
 func compilePointed(t reflect.Type, decoded bool) pointed {
 	if isTime(t) {
 		return nil // its location is shared
+	}
+	if c := convert.Of(t, convert.Shuffle); c != nil {
+		return pointedConverted(conversion{Conversion: c, typ: t})
 	}
 	switch t.Kind() {
 	case reflect.String:
@@ -149,6 +156,10 @@ func compilePointed(t reflect.Type, decoded bool) pointed {
 			return nil
 		}
 		return func(p unsafe.Pointer) int64 { return int64(len(*(*string)(p))) }
+	case reflect.Pointer:
+		return pointedPointer(t.Elem(), decoded)
+	case reflect.Map:
+		return pointedMap(t, decoded)
 	case reflect.Slice:
 		return pointedSlice(t.Elem(), decoded)
 	case reflect.Array:
@@ -162,6 +173,63 @@ func compilePointed(t reflect.Type, decoded bool) pointed {
 		return pointedStruct(t, decoded)
 	default:
 		return nil
+	}
+}
+
+// pointedConverted estimates the memory of a value by the size of its encoding, because its pointers may lead to anything.
+func pointedConverted(c conversion) pointed {
+	if c.Size != nil {
+		return c.Size
+	}
+	if len(pointerOffsets(c.typ, 0, true)) == 0 {
+		return nil
+	}
+	stored := compilePointed(c.As, false)
+	return func(p unsafe.Pointer) int64 {
+		value := reflect.New(c.As).UnsafePointer()
+		if stored == nil || c.Encode(p, value) != nil { // storing the value reports the error
+			return int64(c.As.Size())
+		}
+		return int64(c.As.Size()) + 2*stored(value)
+	}
+}
+
+func pointedPointer(pointee reflect.Type, decoded bool) pointed {
+	value, size := compilePointed(pointee, decoded), int64(pointee.Size())
+	return func(p unsafe.Pointer) int64 {
+		switch p = *(*unsafe.Pointer)(p); {
+		case p == nil:
+			return 0
+		case value == nil:
+			return size
+		}
+		return size + value(p)
+	}
+}
+
+func pointedMap(t reflect.Type, decoded bool) pointed {
+	key, value, entry := compilePointed(t.Key(), decoded), compilePointed(t.Elem(), decoded), t.Key().Size()+t.Elem().Size()
+	return func(p unsafe.Pointer) int64 {
+		m := reflect.NewAt(t, p).Elem()
+		if m.IsNil() {
+			return 0
+		}
+		bytes := convert.MapBytes(m.Len(), entry)
+		if key == nil && value == nil || m.Len() == 0 {
+			return bytes
+		}
+		k, v := reflect.New(t.Key()), reflect.New(t.Elem())
+		for each := m.MapRange(); each.Next(); {
+			if key != nil {
+				k.Elem().SetIterKey(each)
+				bytes += key(k.UnsafePointer())
+			}
+			if value != nil {
+				v.Elem().SetIterValue(each)
+				bytes += value(v.UnsafePointer())
+			}
+		}
+		return bytes
 	}
 }
 

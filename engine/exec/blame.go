@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"runtime/debug"
 
+	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/fault"
 )
@@ -96,6 +97,8 @@ func (t *Task) recovered(value any, ended bool) error {
 			return nil
 		}
 		return t.blame(ErrGoexit, nil)
+	case *batch.ValueError:
+		return t.blameFunction(v, nil)
 	default:
 		return t.blameFunction(&PanicError{v}, debug.Stack())
 	}

@@ -27,6 +27,9 @@ func makeLookupTable[K, B any](t *Task, keyer *batch.Keyer[K], in *joinInput, co
 	g := newGroupTable(t, codec, keyer, hashtable.New[uint32](nil, slots, hashtable.Aggregating))
 	g.group = make([]uint32, 0, in.rows)
 	kind, views := integerKindOf(reflect.TypeFor[K]()), batch.Listed[B]() == nil
+	if !keyer.Exact() { // an integer with a codec
+		kind = integerKind{}
+	}
 	var integers []uint64 // the keys of all rows, if they are integers
 	if kind.bytes > 0 {
 		integers = make([]uint64, 0, in.rows)

@@ -1,9 +1,12 @@
 package exec
 
 import (
+	"bytes"
+	"fmt"
 	"io"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch"
 )
@@ -93,13 +96,49 @@ func recordVectors[T any](t *Task, d *batch.Decoder[T], rec arrow.Record, rows [
 	t.decoded += batch.SizeOf(rec)
 	for from := 0; from < d.Len(); from += len(rows) {
 		some := rows[:min(len(rows), d.Len()-from)]
-		d.Read(some, from)
+		if !d.Converts() {
+			d.Read(some, from)
+		} else if batch.Catch(func() { d.Read(some, from) }) != nil {
+			for row := from; row < from+len(some); row++ {
+				if wrong := batch.Catch(func() { d.Read(some[:1], row) }); wrong != nil {
+					err = t.rejectRow(rec, row, wrong)
+				} else if t.countRows(1); !f(some[:1], row) {
+					return false, nil
+				}
+				if err != nil {
+					return false, err
+				}
+			}
+			continue
+		}
 		t.countRows(len(some))
 		if !f(some, from) {
 			return false, nil
 		}
 	}
 	return true, nil
+}
+
+// rejectRow quarantines a row of a file that its type's methods refuse, or returns the error that fails the run.
+func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
+	record := t.record
+	defer func() { t.record = record }()
+	t.op, t.row, t.record = t.root, row, nil
+	placed, ok := t.source.(Placed)
+	if !ok {
+		return t.blame(wrong, nil)
+	}
+	one := rec.NewSlice(int64(row), int64(row)+1)
+	defer one.Release()
+	var text bytes.Buffer
+	if array.RecordToJSON(one, &text) != nil {
+		text.Reset() // the file and the offset identify it
+	}
+	file, offset := placed.Place(row)
+	if quarantined, err := t.Quarantine(file, offset, bytes.TrimSpace(text.Bytes()), wrong); quarantined || err != nil {
+		return err
+	}
+	return t.blame(fmt.Errorf("%w (--max-failed-records quarantines such records)", wrong), nil)
 }
 
 // countRows counts n rows that the stage has read.

@@ -6,9 +6,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
@@ -32,23 +32,22 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from := input.Of(o.Patterns, plan.CutBlocks)
 	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
-	return engine.From(job, engine.Source[T]{
-		Op:    "arrowio.Read",
-		Input: from,
-		Err:   o.Err,
-		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
-			codec, err := batch.CodecOf[T]()
-			if err != nil {
-				return nil, err
-			}
-			if split.Files, err = dirs.Choose(split.Files, o.Directories, codec.Schema()); err != nil {
-				return nil, err
-			}
-			return newReader(codec.Schema(), split, &settings{
-				ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
-			}), nil
-		},
-	})
+	source := engine.Source[T]{Op: "arrowio.Read", Input: from, Err: o.Err}
+	codec, err := form.Read(&source, o.natural, "arrowio.Natural()")
+	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+		if err != nil {
+			return nil, err
+		}
+		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
+		if err != nil {
+			return nil, err
+		}
+		split.Files = files
+		return newReader(codec.Schema(), split, &settings{
+			ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
+		}), nil
+	}
+	return engine.From(job, source)
 }
 
 // Write makes dir a directory of Arrow files, part-00000.arrow and so on.
@@ -57,7 +56,7 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 // WriteWith is Write with options: AsBytes, and those of package sink. The files can't be compressed.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
-	codec, err := batch.CodecOf[T]()
+	codec, err := form.Write(&out, options)
 	newOutput := func() (*strict.Output, error) {
 		if err != nil {
 			return nil, err

@@ -5,7 +5,10 @@ import "fletch/format/internal/dirs"
 // Option configures how ReadWith reads files.
 type Option func(*options)
 
-type options struct{ dirs.Selection }
+type options struct {
+	dirs.Selection
+	natural bool
+}
 
 // InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
 // comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
@@ -18,3 +21,7 @@ func InDirectories(column, comparison string, values ...any) Option {
 func Also(patterns ...string) Option {
 	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
 }
+
+// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
+// text, a sql.Null from a column with nulls.
+func Natural() Option { return func(o *options) { o.natural = true } }

@@ -5,9 +5,9 @@ import (
 	"io"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/sink"
 )
@@ -21,7 +21,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
 	source.Input.TablesAsFiles = o.TablesAsFiles
 	var l *layout
-	codec, err := batch.CodecOf[T]()
+	codec, err := form.Read(&source, o.natural, "csvio.Natural()")
 	if err == nil { // else From says why T is not supported
 		l, err = layoutOf(codec.Schema())
 		source.Err = cmp.Or(source.Err, err)
@@ -49,8 +49,8 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 // WriteWith is Write with options: see package sink.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".csv"}}
+	codec, err := form.Write(&out, options)
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-		codec, err := batch.CodecOf[T]()
 		if err != nil {
 			return nil, err
 		}
@@ -60,7 +60,7 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 		}
 		return out, err
 	}
-	if codec, err := batch.CodecOf[T](); err == nil {
+	if err == nil {
 		_, out.Err = newRowEncoder(sink.Columns(codec.Schema(), options...))
 	}
 	engine.To(in, sink.Apply(out, options...))

@@ -19,6 +19,7 @@ type Option func(*options)
 
 type options struct {
 	dirs.Selection
+	natural    bool
 	delimiter  byte
 	noHeader   bool
 	skipLines  int
@@ -172,3 +173,7 @@ const (
 // carriage return. Spreadsheets evaluate such strings as formulas, so untrusted input could leak data. Other readers see the ' as part of the
 // string.
 func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }
+
+// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
+// text, a sql.Null from a column with nulls.
+func Natural() Option { return func(o *options) { o.natural = true } }

@@ -10,10 +10,12 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
+	forms "fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
+	"fletch/internal/convert"
 )
 
 // Read returns the records of the JSON files that the patterns name. Each pattern is a path, a directory (all files below
@@ -35,14 +37,16 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from := input.Of(o.Patterns, plan.CutText)
 	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
-	codec, err := batch.CodecOf[T]() // From says what is wrong with T
-	from.Multiline = err == nil && mayBeMultiline(codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()))
+	codec, err := forms.ReadJSON[T](o.natural) // From says what is wrong with T
+	arrays := err == nil && mayBeArrays(codec.Rows(), reflect.TypeFor[T]())
+	from.Multiline = err == nil && !arrays
 	if len(o.path) > 0 {
 		from.Cut, from.Multiline = plan.CutNever, false
 	}
 	return engine.From(job, engine.Source[T]{
 		Op:    "jsonio.Read",
 		Input: from,
+		Codec: codec,
 		Err:   o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
@@ -52,8 +56,8 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 			if err != nil {
 				return nil, err
 			}
-			return newReader(files, codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()), &settings{
-				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, memory: t,
+			return newReader(files, codec.Schema(), codec.Rows().Scalar(), &settings{
+				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
@@ -65,39 +69,29 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: see package sink.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	engine.To(in, sink.Apply(engine.Sink[T]{
-		Op:       "jsonio.Write",
-		Location: plan.Location{Path: dir, Suffix: ".jsonl"},
-		Open: func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-			codec, err := batch.CodecOf[T]()
-			if err != nil {
-				return nil, err
-			}
-			return newWriter(sink.Columns(codec.Schema(), options...), isScalar(codec.Schema(), reflect.TypeFor[T]()), w), nil
-		},
-	}, options...))
+	out := engine.Sink[T]{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
+	codec, err := forms.WriteJSON[T](options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
+	out.Codec = codec
+	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
+		if err != nil {
+			return nil, err
+		}
+		schema := sink.Columns(codec.Schema(), options...)
+		return newWriter(schema, codec.Rows().Scalar() || schema.HasField(forms.Whole), w), nil
+	}
+	engine.To(in, sink.Apply(out, options...))
 }
 
-// isScalar distinguishes records of one value from structs. The only column of a scalar is named "value". A struct's
-// column has that name only if a tag gives it.
-func isScalar(schema *arrow.Schema, t reflect.Type) bool {
-	if schema.NumFields() != 1 || schema.Field(0).Name != "value" {
+// mayBeArrays reports whether records of a type may be arrays. An array at the beginning of a file is then the first record, and not all.
+func mayBeArrays(codec *batch.RowCodec, t reflect.Type) bool {
+	if !codec.Scalar() {
 		return false
 	}
-	if t.Kind() != reflect.Struct {
-		return true
+	value := codec.Schema().Field(0)
+	if jsontext.Marked(value, convert.Raw) {
+		return t.Kind() == reflect.Interface || t.Kind() == reflect.Slice || t.Kind() == reflect.Array
 	}
-	for f := range t.Fields() {
-		if f.Tag.Get("fletch") == "value" {
-			return false
-		}
-	}
-	return true // a time or an Optional
-}
-
-// mayBeMultiline reports whether a file may be one array of records. If the records are themselves arrays, it is the first of them.
-func mayBeMultiline(schema *arrow.Schema, scalar bool) bool {
-	return !scalar || !isList(schema.Field(0))
+	return isList(value)
 }
 
 // isList reports whether the values of a column are arrays, or may be.
@@ -106,5 +100,5 @@ func isList(f arrow.Field) bool {
 		return isList(inner)
 	}
 	_, ok := f.Type.(arrow.ListLikeType)
-	return ok
+	return ok && !jsontext.IsObject(f.Type)
 }

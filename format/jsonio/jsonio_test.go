@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"reflect"
 	"strings"
 	"testing"
 	"time"
@@ -41,7 +40,7 @@ func encode[T any](t *testing.T, rows ...T) (string, error) {
 	t.Helper()
 	rec, schema := record(t, rows...)
 	var out bytes.Buffer
-	w := newWriter(schema, isScalar(schema, reflect.TypeFor[T]()), &out)
+	w := newWriter(schema, isScalar[T](), &out)
 	err := errors.Join(w.Write(rec), w.Close())
 	return out.String(), err
 }
@@ -121,4 +120,9 @@ func BenchmarkWrite(b *testing.B) {
 	}
 	b.SetBytes(int64(out.Len()))
 	b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(rows)), "ns/row")
+}
+
+func isScalar[T any]() bool {
+	codec, err := batch.CodecOf[T]()
+	return err == nil && codec.Rows().Scalar()
 }

@@ -7,7 +7,8 @@ type Option func(*options)
 
 type options struct {
 	dirs.Selection
-	path []string
+	natural bool
+	path    []string
 }
 
 // InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
@@ -29,3 +30,6 @@ func Also(patterns ...string) Option {
 func RecordsAt(name string, more ...string) Option {
 	return func(o *options) { o.path = append([]string{name}, more...) }
 }
+
+// Natural reads a sql.Null from a plain value or null, as sink.Natural writes it, and not from an object as encoding/json does.
+func Natural() Option { return func(o *options) { o.natural = true } }

@@ -31,6 +31,7 @@ type settings struct {
 	maxLine int      // the longest record, in bytes
 	sample  bool     // see engine.Task.Sampled
 	path    []string // see RecordsAt
+	arrays  bool     // see mayBeArrays
 	memory  input.Memory
 	start   input.Start[lines.Block]
 	do      func(f func() error) error // runs f, which may block
@@ -67,7 +68,7 @@ type reader struct {
 // newReader returns a reader of objects, or of the bare values of the one column if scalar is set.
 func newReader(files []plan.FileRange, schema *arrow.Schema, scalar bool, s *settings) *reader {
 	r := &reader{settings: s, schema: schema, scalar: scalar, names: newNames(schema, scalar), hold: input.NewHold(s.memory)}
-	if r.opener = '{'; !mayBeMultiline(schema, scalar) {
+	if r.opener = '{'; s.arrays {
 		r.opener = '['
 	}
 	r.records = jsontext.NewRecords(schema, scalar, r.reserveColumn)

@@ -60,7 +60,8 @@ func readFiles[T any](t interface{ Fatal(...any) }, s *test, files ...plan.FileR
 	if err != nil {
 		t.Fatal(err)
 	}
-	r := newReader(files, codec.Schema(), isScalar(codec.Schema(), reflect.TypeFor[T]()), &s.settings)
+	s.arrays = mayBeArrays(codec.Rows(), reflect.TypeFor[T]())
+	r := newReader(files, codec.Schema(), codec.Rows().Scalar(), &s.settings)
 	r.blocks.Chunk = s.chunk
 	d := codec.NewDecoder()
 	for {
@@ -269,7 +270,7 @@ func roundTrip[T any](draw *rapid.Generator[T]) func(*testing.T) {
 			rows := rapid.SliceOfN(draw, 0, 6).Draw(rt, "rows")
 			rec, schema := record(t, rows...)
 			var out bytes.Buffer
-			w := newWriter(schema, isScalar(schema, reflect.TypeFor[T]()), &out)
+			w := newWriter(schema, isScalar[T](), &out)
 			if err := errors.Join(w.Write(rec), w.Close()); err != nil {
 				rt.Fatal(err)
 			}

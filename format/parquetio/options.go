@@ -14,6 +14,7 @@ type Option func(*options)
 
 type options struct {
 	dirs.Selection
+	natural    bool
 	partial    bool
 	conditions []where.Condition
 }
@@ -79,3 +80,7 @@ func timeNanos(options []sink.Option) int64 {
 	}
 	return 1000
 }
+
+// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
+// text, a sql.Null from a column with nulls.
+func Natural() Option { return func(o *options) { o.natural = true } }

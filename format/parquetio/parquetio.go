@@ -7,9 +7,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/batch"
 	"fletch/engine/plan"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
@@ -21,7 +21,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 	o := newOptions(pattern, options)
 	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
 	source.Input.TablesAsFiles = o.TablesAsFiles
-	codec, err := batch.CodecOf[T]()
+	codec, err := form.Read(&source, o.natural, "parquetio.Natural()")
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
 	}
@@ -48,7 +48,7 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 // WriteWith is Write with options: Nanoseconds, AsBytes, AsList, and those of package sink except Zstd and Gzip.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
 	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
-	codec, err := batch.CodecOf[T]()
+	codec, err := form.Write(&out, options)
 	if err == nil { // otherwise To says why T is not supported
 		out.Open, out.Err = opener(codec.Schema(), dir, options)
 	} else {

@@ -69,10 +69,15 @@ func FileSize(bytes int64) Option {
 	}
 }
 
+// Natural writes types as they describe themselves, and not by their Go structure: columns have the names of json tags, the fields of
+// embedded structs are columns of the record, an enum or a UUID is its text, and a sql.Null is a column with nulls. In JSON, only the last
+// makes a difference. Read such files with their format's option Natural.
+func Natural() Option { return Own("", "sink.Natural()") }
+
 // formatOption is an option specific to one format.
 type formatOption struct{ op, name string }
 
-// Own returns an option specific to the format whose sinks are named op. Other formats reject it.
+// Own returns an option specific to the format whose sinks are named op. Other formats reject it, unless op is empty.
 func Own(op, name string) Option {
 	return func(o *options) { o.formatOption = append(o.formatOption, formatOption{op, name}) }
 }
@@ -146,7 +151,7 @@ func Apply[T any](s engine.Sink[T], set ...Option) engine.Sink[T] {
 	o := newOptions(set)
 	s.Err = errors.Join(s.Err, o.err)
 	for _, other := range o.formatOption {
-		if other.op != s.Op {
+		if other.op != s.Op && other.op != "" {
 			s.Err = errors.Join(s.Err, fmt.Errorf("%s is an option of %s: leave it out", other.name, other.op))
 		}
 	}

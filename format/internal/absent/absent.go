@@ -12,6 +12,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/names"
+	"fletch/internal/convert"
 )
 
 // A warning quotes up to maxNames names of the input, and up to maxNameRunes of each.
@@ -29,7 +30,7 @@ type Fields struct {
 
 type field struct {
 	name     string
-	nullable bool // otherwise a record that lacks it fails
+	warns    bool // otherwise a record that lacks it fails, or its tag says that it may be missing
 	found    bool
 	spelling string  // of its name in the input; empty if only directories have it
 	inner    *Fields // of the structs in its values
@@ -46,7 +47,8 @@ func New(column arrow.Field) *Fields {
 	s := &Fields{}
 	if t, ok := column.Type.(*arrow.StructType); ok && !jsontext.IsTime(t) {
 		for _, f := range t.Fields() {
-			s.fields = append(s.fields, field{name: f.Name, nullable: f.Nullable, inner: New(f)})
+			zero, ok := f.Metadata.GetValue(convert.ZeroIfAbsent)
+			s.fields = append(s.fields, field{name: f.Name, warns: (f.Nullable || ok) && zero != convert.Expected, inner: New(f)})
 		}
 	}
 	return s
@@ -103,7 +105,7 @@ func (s *Fields) report(warnIfAll func(topic, text string), prefix string, recor
 	for _, f := range s.fields {
 		path := prefix + f.name
 		switch {
-		case f.found || !f.nullable:
+		case f.found || !f.warns:
 		case records && s.met:
 			warnIfAll(path, fmt.Sprintf("no record has the field {topic}, so it is always empty; the input has %s: if one of these is meant, "+
 				"name it in a tag such as `fletch:\"user_id\"`%s", s.names(prefix), advice))

@@ -63,7 +63,7 @@ func listOf(element arrow.Field) arrow.DataType {
 func Export(rec arrow.Record, schema *arrow.Schema) (arrow.Record, error) {
 	columns := make([]arrow.Array, rec.NumCols())
 	for i, f := range rec.Schema().Fields() {
-		data, err := write(rec.Column(i), f, f.Name)
+		data, err := write(rec.Column(i), f, f.Name, never)
 		if err != nil {
 			return nil, err
 		}
@@ -84,9 +84,13 @@ func retyped(data arrow.ArrayData, t arrow.DataType) arrow.ArrayData {
 	return array.NewData(t, data.Len(), data.Buffers(), children, data.NullN(), data.Offset())
 }
 
-func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
+func never(int) bool { return false }
+
+// write converts a column. The function below reports whether a row is within a null, where its value has no meaning.
+func write(a arrow.Array, f arrow.Field, name string, below func(int) bool) (arrow.ArrayData, error) {
+	absent := func(i int) bool { return a.IsNull(i) || below(i) }
 	if inner, ok := jsontext.Boxed(f); ok {
-		data, err := write(a.(*array.Struct).Field(0), inner, name)
+		data, err := write(a.(*array.Struct).Field(0), inner, name, absent)
 		if err != nil || a.NullN() == 0 {
 			return data, err
 		}
@@ -97,13 +101,17 @@ func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
 	t := exportField(f).Type
 	switch a := a.(type) {
 	case *array.List:
-		child, err := write(a.ListValues(), f.Type.(*arrow.ListType).ElemField(), name+"[]")
+		child, err := write(a.ListValues(), f.Type.(*arrow.ListType).ElemField(), name+"[]", never)
 		if err != nil {
 			return nil, err
 		}
 		return array.NewData(t, a.Len(), a.Data().Buffers(), []arrow.ArrayData{child}, a.NullN(), a.Data().Offset()), nil
 	case *array.FixedSizeList:
-		child, err := write(a.ListValues(), f.Type.(*arrow.FixedSizeListType).ElemField(), name+"[]")
+		fixed := f.Type.(*arrow.FixedSizeListType)
+		child, err := write(a.ListValues(), fixed.ElemField(), name+"[]", func(i int) bool {
+			row := i/int(fixed.Len()) - a.Offset()
+			return row < 0 || row >= a.Len() || absent(row)
+		})
 		if err != nil {
 			return nil, err
 		}
@@ -111,12 +119,12 @@ func write(a arrow.Array, f arrow.Field, name string) (arrow.ArrayData, error) {
 	case *array.Struct:
 		valid, nulls := bitmap(a.Len(), a.IsNull)
 		if jsontext.IsTime(f.Type.(*arrow.StructType)) {
-			times, err := timestamps(a, name, f.Nullable)
+			times, err := timestamps(a, name, f.Nullable, absent)
 			return array.NewData(t, a.Len(), []*memory.Buffer{valid, times}, nil, nulls, 0), err
 		}
 		var children []arrow.ArrayData
 		for i, f := range f.Type.(*arrow.StructType).Fields() {
-			child, err := write(a.Field(i), f, name+"."+f.Name) // Field returns only the struct's rows
+			child, err := write(a.Field(i), f, name+"."+f.Name, absent) // Field returns only the struct's rows
 			if err != nil {
 				return nil, err
 			}
@@ -144,11 +152,11 @@ func bitmap(n int, isNull func(int) bool) (valid *memory.Buffer, nulls int) {
 }
 
 // timestamps returns times as nanoseconds.
-func timestamps(a *array.Struct, name string, optional bool) (*memory.Buffer, error) {
+func timestamps(a *array.Struct, name string, optional bool, absent func(int) bool) (*memory.Buffer, error) {
 	seconds, nanos := arrow.GetValues[int64](a.Field(0).Data(), 1), arrow.GetValues[int32](a.Field(1).Data(), 1)
 	values := make([]int64, a.Len())
 	for i := range values {
-		if a.IsNull(i) {
+		if absent(i) {
 			continue
 		}
 		t := time.Unix(seconds[i], int64(nanos[i])).UTC()

@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/convert"
 )
 
 // column collects the values of one column from JSON.
@@ -24,8 +25,11 @@ type column interface {
 // columnOf returns an empty column for values of a field.
 func columnOf(f arrow.Field, reserve Reserve) column {
 	c := valuesOf(f, reserve)
+	if Marked(f, convert.Quoted) && f.Type.ID() == arrow.STRING {
+		c = quotedValues{c}
+	}
 	if f.Nullable {
-		return &nulls{value: c, valid: flags{buffer[bool]{reserve: reserve}}, isText: isText(f)}
+		return &nulls{value: c, valid: flags{buffer[bool]{reserve: reserve}}, isText: isText(f), omittable: Marked(f, convert.Omittable)}
 	}
 	return c
 }
@@ -62,6 +66,9 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 	case *arrow.Decimal128Type:
 		return newScalars(t, decimal.Name(int(t.Scale)), reserve, decimalAt(int(t.Scale)))
 	case *arrow.StringType:
+		if Marked(f, convert.Raw) {
+			return &raws{texts{newVarlen(reserve)}}
+		}
 		return &texts{newVarlen(reserve)}
 	case *arrow.BinaryType:
 		return &blobs{newVarlen(reserve)}

@@ -13,10 +13,13 @@ type nulls struct {
 	value  column
 	valid  flags
 	isText bool // an empty string is a value
+	// omittable says that only a missing member is absent, and null is a value if its column has nulls.
+	omittable bool
 }
 
 func (c *nulls) read(t *Text, at int) (next int, err error) {
 	switch {
+	case c.omittable:
 	case t.Bytes[at] == 'n' && t.has(at, "null"):
 		return at + len("null"), c.resize(len(c.valid.values) + 1)
 	case t.Bytes[at] == '"' && t.Bytes[at+1] == '"' && !c.isText: // as programs write that convert CSV
@@ -63,19 +66,27 @@ type elements struct {
 	fixed   int           // the length of every array; zero: any length
 	offsets buffer[int32] // if the length is not fixed: empty, or one more than there are arrays
 	element column
-	count   int // elements in all arrays
+	pairs   *members // the elements, if they are keys with values, which an object may hold too
+	count   int      // elements in all arrays
 }
 
 func newElements(t arrow.ListLikeType, reserve Reserve) *elements {
 	c := &elements{typ: t, offsets: buffer[int32]{reserve: reserve}, element: columnOf(t.ElemField(), reserve)}
 	if t, ok := t.(*arrow.FixedSizeListType); ok {
 		c.fixed = int(t.Len())
+	} else if m, ok := c.element.(*members); ok && len(m.fields) == 2 && m.fields[0].name == "key" && m.fields[1].name == "value" {
+		c.pairs = m
 	}
 	return c
 }
 
 func (c *elements) read(t *Text, at int) (next int, err error) {
-	if t.Bytes[at] != '[' {
+	switch open := t.Bytes[at]; {
+	case open == '{' && c.pairs != nil:
+		return c.readObject(t, at)
+	case open != '[' && IsObject(c.typ):
+		return at, t.typeError(at, "object")
+	case open != '[':
 		return at, t.typeError(at, "array")
 	}
 	n := 0
@@ -93,6 +104,34 @@ func (c *elements) read(t *Text, at int) (next int, err error) {
 	}
 	if c.fixed > 0 && n != c.fixed {
 		return at, &Error{Why: fmt.Sprintf("the array has %d elements, but its type has %d", n, c.fixed)}
+	}
+	c.count += n
+	return next, c.end()
+}
+
+// readObject reads the members of an object as keys with values.
+func (c *elements) readObject(t *Text, at int) (next int, err error) {
+	key, value := &c.pairs.fields[0], &c.pairs.fields[1]
+	if next = t.Space(at + 1); t.Bytes[next] == '}' {
+		return next + 1, c.end()
+	}
+	n := 0
+	for more := true; more; n++ {
+		name := next
+		if _, next, err = t.Key(name); err != nil {
+			return at, err
+		}
+		if _, err = key.read(t, name); err == nil {
+			next, err = value.read(t, next)
+		}
+		if err != nil {
+			end, _ := t.quoted(name)
+			return at, within(t.excerpt(name+1, end), err)
+		}
+		c.pairs.rows++
+		if next, more, err = t.after(next, '}'); err != nil {
+			return at, err
+		}
 	}
 	c.count += n
 	return next, c.end()

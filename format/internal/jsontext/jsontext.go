@@ -9,9 +9,10 @@
 //	durations          nanoseconds
 //	times              RFC 3339 in quotes, with as many digits of the second as necessary
 //	structs, lists     objects and arrays
+//	maps               objects, if the keys are strings, integers or dates
 //	null               null; an Optional that holds a nil value is also written as null
 //
-// Reading accepts more: see package jsonio.
+// The marks of package internal/convert change how a column is written and read. Reading accepts more: see package jsonio.
 package jsontext
 
 import (
@@ -25,6 +26,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch/decimal"
+	"fletch/internal/convert"
 )
 
 // Encoder writes the values of one column, batch by batch. It is not safe for concurrent use.
@@ -39,6 +41,9 @@ type Encoder interface {
 // Compile returns the encoder of a column.
 func Compile(f arrow.Field) Encoder {
 	e := compile(f)
+	if _, boxed := e.(*boxed); !boxed && Marked(f, convert.Quoted) {
+		e = &quotedText{Encoder: e}
+	}
 	if f.Nullable {
 		return &nullable{value: e}
 	}
@@ -74,10 +79,16 @@ func compile(f arrow.Field) Encoder {
 	case *arrow.Decimal128Type:
 		return &decimals{places: int(t.Scale)}
 	case *arrow.StringType:
+		if Marked(f, convert.Raw) {
+			return &rawText{}
+		}
 		return &text{}
 	case *arrow.BinaryType:
 		return &base64Bytes{}
 	case arrow.ListLikeType:
+		if IsObject(t) {
+			return newEntries(f)
+		}
 		element := t.ElemField()
 		element.Name = f.Name
 		return &list{element: Compile(element)}

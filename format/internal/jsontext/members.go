@@ -8,6 +8,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/format/internal/names"
+	"fletch/internal/convert"
 )
 
 // members are objects. The members that no field names are skipped. If an object has a member twice, the last one
@@ -18,9 +21,10 @@ type members struct {
 	rows   int
 	// byName and byFold find a field by its name, and by its name in lower case.
 	byName, byFold map[string]int
+	byGoName       *goName
 
 	names  []name   // of the last objects, in their order
-	serial uint64   // of the current object; even
+	serial uint64   // of the current object; a multiple of ranks
 	others []string // the first names that no field has
 }
 
@@ -29,9 +33,10 @@ type member struct {
 	column
 	name     string
 	spelling string // the first one in the input that differs from name in case
-	nullable bool
+	optional bool   // it may be missing
+	zeroes   bool   // null is its zero value, which its column can't read
 	missing  []byte // the JSON that takes the place of a missing value, with a newline; nil: there is none
-	// seen is the serial number of the last object with the field, plus one if the name's case matched too.
+	// seen is the serial number of the last object with the field, plus the rank of the name that it had.
 	seen uint64
 }
 
@@ -42,7 +47,35 @@ type name struct {
 	first uint64 // the first bytes of text, up to eight
 	mask  uint64 // has the bits of first that text has
 	field int    // the field that it names, or unknown
-	exact bool   // see member.seen
+	rank  uint64
+	inner *goName // if it is a Go name; field is then unknown
+}
+
+// If an object has several names for a field, that of the highest rank counts.
+const (
+	rankGoName = iota
+	rankFold
+	rankExact
+	ranks
+)
+
+// goName is a name that Fletch 1.7 wrote: that of a field, or of an embedded struct with names in it.
+type goName struct {
+	field int
+	inner map[string]*goName
+}
+
+func (n *goName) add(path []string, field int) {
+	for _, name := range path {
+		if n.inner == nil {
+			n.inner = map[string]*goName{}
+		}
+		if n.inner[name] == nil {
+			n.inner[name] = &goName{field: unknown}
+		}
+		n = n.inner[name]
+	}
+	n.field = field
 }
 
 const (
@@ -56,11 +89,28 @@ const (
 )
 
 func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *members {
-	c := &members{typ: t, byName: map[string]int{}, byFold: map[string]int{}}
+	c := &members{typ: t, byName: map[string]int{}, byFold: map[string]int{}, byGoName: &goName{}}
 	for i, f := range fields {
-		c.fields = append(c.fields, member{column: columnOf(f, reserve), name: f.Name, nullable: f.Nullable})
+		value := f
+		if Marked(f, convert.Omittable) {
+			value, _ = Boxed(f)
+		}
+		zero := Marked(f, convert.ZeroIfAbsent)
+		c.fields = append(c.fields, member{
+			column: columnOf(f, reserve), name: f.Name, optional: f.Nullable || zero, zeroes: zero && !value.Nullable && !Marked(value, convert.Raw),
+		})
 		c.byName[f.Name] = i
 		c.byFold[strings.ToLower(f.Name)] = i
+		if path := GoName(f); path != nil {
+			c.byGoName.add(path, i)
+		}
+	}
+	for i, f := range fields {
+		if plain, ok := names.Fallback(f.Name); ok {
+			if _, taken := c.byFold[strings.ToLower(plain)]; !taken {
+				c.byFold[strings.ToLower(plain)] = i
+			}
+		}
 	}
 	return c
 }
@@ -69,7 +119,7 @@ func (c *members) read(t *Text, at int) (next int, err error) {
 	if t.Bytes[at] != '{' {
 		return at, t.typeError(at, "object")
 	}
-	c.serial += 2
+	c.serial += ranks
 	found, expected := 0, 0
 	next = t.Space(at + 1)
 	more := t.Bytes[next] != '}'
@@ -81,14 +131,13 @@ func (c *members) read(t *Text, at int) (next int, err error) {
 		if n, next, err = c.name(t, next, &expected); err != nil {
 			return at, err
 		}
-		if n.field == unknown {
+		switch {
+		case n.field != unknown:
+			next, err = c.readField(t, next, n.field, n.rank, &found)
+		case n.inner != nil:
+			next, err = c.readGoName(t, next, n.inner, &found)
+		default:
 			next, err = t.skip(next, 1)
-		} else {
-			var isNew bool
-			next, isNew, err = c.readField(t, next, n)
-			if isNew {
-				found++
-			}
 		}
 		if err != nil {
 			return at, err
@@ -124,9 +173,11 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 	}
 	found := name{field: unknown}
 	if i, ok := c.byName[string(text)]; ok {
-		found.field, found.exact = i, true
+		found.field, found.rank = i, rankExact
+	} else if old := c.byGoName.inner[string(text)]; old != nil {
+		found.inner = old
 	} else if i, ok := c.byFold[string(bytes.ToLower(text))]; ok {
-		if found.field = i; c.fields[i].spelling == "" {
+		if found.field, found.rank = i, rankFold; c.fields[i].spelling == "" {
 			c.fields[i].spelling = string(text)
 		}
 	} else if len(c.others) < maxOthers {
@@ -158,27 +209,60 @@ func (n *name) begins(text []byte) bool {
 	return binary.LittleEndian.Uint64(text)&n.mask == n.first && (len(n.text) <= 8 || bytes.HasPrefix(text, n.text))
 }
 
-// readField reads the value of a field. isNew is false if the object had the field before.
-func (c *members) readField(t *Text, at int, n *name) (next int, isNew bool, err error) {
-	f := &c.fields[n.field]
-	isNew = f.seen < c.serial
-	if !isNew {
-		if f.seen > c.serial && !n.exact {
-			next, err = t.skip(at, 1)
-			return next, false, err
-		}
+// readField reads the value of a field, and counts the field unless the object had it before.
+func (c *members) readField(t *Text, at, field int, rank uint64, found *int) (next int, err error) {
+	f := &c.fields[field]
+	switch {
+	case f.seen < c.serial:
+		*found++
+	case f.seen > c.serial+rank:
+		return t.skip(at, 1)
+	default:
 		if err := f.resize(c.rows); err != nil {
-			return at, false, err
+			return at, err
 		}
 	}
-	f.seen = c.serial
-	if n.exact {
-		f.seen++
+	f.seen = c.serial + rank
+	if f.zeroes && t.Bytes[at] == 'n' && t.has(at, "null") {
+		return at + len("null"), f.resize(c.rows + 1)
 	}
 	if next, err = f.read(t, at); err != nil {
-		return at, isNew, within(f.name, err)
+		return at, within(f.name, err)
 	}
-	return next, isNew, nil
+	return next, nil
+}
+
+// readGoName reads the value of a field under its Go name, or the fields of an embedded struct from an object of their own.
+func (c *members) readGoName(t *Text, at int, n *goName, found *int) (next int, err error) {
+	if n.field != unknown {
+		outer := t.underGoName
+		t.underGoName = true
+		next, err = c.readField(t, at, n.field, rankGoName, found)
+		t.underGoName = outer
+		return next, err
+	}
+	if t.Bytes[at] != '{' || t.Bytes[t.Space(at+1)] == '}' {
+		return t.skip(at, 1)
+	}
+	next = t.Space(at + 1)
+	for more := true; more; {
+		var name []byte
+		if name, next, err = t.Key(next); err != nil {
+			return at, err
+		}
+		if inner := n.inner[string(name)]; inner != nil {
+			next, err = c.readGoName(t, next, inner, found)
+		} else {
+			next, err = t.skip(next, 2)
+		}
+		if err == nil {
+			next, more, err = t.after(next, '}')
+		}
+		if err != nil {
+			return at, err
+		}
+	}
+	return next, nil
 }
 
 // addMissing adds nulls for the fields that the object lacks.
@@ -188,13 +272,13 @@ func (c *members) addMissing() error {
 		if f.seen >= c.serial {
 			continue
 		}
-		if f.missing != nil {
-			if _, err := f.read(&Text{Bytes: f.missing, Lines: true}, 0); err != nil {
+		if f.missing != nil && (!f.zeroes || f.missing[0] != 'n') {
+			if _, err := f.read(&Text{Bytes: f.missing, Lines: true, underGoName: true}, 0); err != nil {
 				return within(f.name, err)
 			}
 			continue
 		}
-		if !f.nullable {
+		if !f.optional {
 			return within(f.name, &Error{Missing: true, Why: "it is missing: make it an Optional if it may be, or give it the name that the file has, with a tag such as `fletch:\"user_id\"`"})
 		}
 		if err := f.resize(c.rows + 1); err != nil {

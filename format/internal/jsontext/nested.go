@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/convert"
 )
 
 // nullable writes null for rows without a value.
@@ -29,13 +31,15 @@ func (e *nullable) Append(dst []byte, row int) ([]byte, error) {
 }
 
 // Boxed returns the inner column of f if f is an Optional of a type that itself has nulls. Such a value is in a struct
-// with one field. Both kinds of null are written in the same way.
+// with one field. Both kinds of null are written in the same way. It also returns the inner column of an omittable member.
 func Boxed(f arrow.Field) (inner arrow.Field, ok bool) {
 	t, isStruct := f.Type.(*arrow.StructType)
-	if !isStruct || !f.Nullable || t.NumFields() != 1 || t.Field(0).Name != "value" || !t.Field(0).Nullable {
+	if !isStruct || !f.Nullable || t.NumFields() != 1 {
 		return arrow.Field{}, false
 	}
-	inner = t.Field(0)
+	if inner = t.Field(0); !Marked(f, convert.Omittable) && (inner.Name != "value" || !inner.Nullable || Marked(inner, convert.Field)) {
+		return arrow.Field{}, false
+	}
 	inner.Name = f.Name
 	return inner, true
 }
@@ -75,19 +79,21 @@ func (e *list) Append(dst []byte, row int) ([]byte, error) {
 
 // Object writes rows as objects with one member for each column.
 type Object struct {
-	keys    [][]byte // with the punctuation around them: {"a": ,"b":
+	keys    [][]byte // with the punctuation around them: ,"a":
 	members []Encoder
+	// omitted has the column of each member that is left out where that is null. It is nil if no member can be.
+	omitted   []arrow.Array
+	omittable []int
 }
 
 // NewObject returns the writer of a batch's rows.
 func NewObject(fields []arrow.Field) *Object {
 	o := &Object{}
 	for i, f := range fields {
-		key := []byte{','}
-		if i == 0 {
-			key[0] = '{'
+		if Marked(f, convert.Omittable) {
+			o.omitted, o.omittable = make([]arrow.Array, len(fields)), append(o.omittable, i)
 		}
-		o.keys = append(o.keys, append(AppendString(key, f.Name), ':'))
+		o.keys = append(o.keys, append(AppendString([]byte{','}, f.Name), ':'))
 		o.members = append(o.members, Compile(f))
 	}
 	return o
@@ -98,19 +104,27 @@ func (o *Object) Reset(columns []arrow.Array) {
 	for i, m := range o.members {
 		m.Reset(columns[i])
 	}
+	for _, i := range o.omittable {
+		o.omitted[i] = columns[i]
+	}
 }
 
 // Append appends a row to dst.
 func (o *Object) Append(dst []byte, row int) (_ []byte, err error) {
-	if len(o.members) == 0 {
-		dst = append(dst, '{')
-	}
+	start := len(dst)
 	for i, m := range o.members {
+		if o.omitted != nil && o.omitted[i] != nil && o.omitted[i].IsNull(row) {
+			continue
+		}
 		dst = append(dst, o.keys[i]...)
 		if dst, err = m.Append(dst, row); err != nil {
 			return dst, err
 		}
 	}
+	if len(dst) == start {
+		return append(dst, "{}"...), nil
+	}
+	dst[start] = '{' // in place of the first comma
 	return append(dst, '}'), nil
 }
 

@@ -13,7 +13,8 @@ type Text struct {
 	// Lines says that a newline ends a record.
 	Lines bool
 
-	scratch []byte // holds a string without its escapes
+	scratch     []byte // holds a string without its escapes
+	underGoName bool   // the current value is within a member that has a Go name in place of its tag's name
 }
 
 // maxDepth is how many arrays and objects may be within each other, as in encoding/json.

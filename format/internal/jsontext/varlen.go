@@ -3,6 +3,7 @@ package jsontext
 import (
 	"encoding/base64"
 	"math/bits"
+	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -155,8 +156,12 @@ func (c *times) read(t *Text, at int) (int, error) {
 }
 
 func (c *times) resize(n int) error {
+	old := len(c.seconds.values)
 	if err := c.seconds.resize(n); err != nil {
 		return err
+	}
+	for i := old; i < n; i++ {
+		c.seconds.values[i] = time.Time{}.Unix()
 	}
 	return c.nanos.resize(n)
 }

@@ -15,7 +15,7 @@ import (
 
 type measurement struct {
 	Name   string
-	Values map[string]float64
+	Values chan float64
 }
 
 type node struct {

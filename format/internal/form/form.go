@@ -1,0 +1,142 @@
+// Package form has the forms that Go types take in files: which columns a struct has, and which methods encode a value. The readers and
+// writers see only the resulting Arrow schema. docs/guide/types.md describes the forms.
+package form
+
+import (
+	"encoding/json"
+	"reflect"
+	"time"
+	"unsafe"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/format/internal/jsontext"
+	"fletch/format/sink"
+	"fletch/internal/convert"
+)
+
+// Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
+func Read[T any](source *engine.Source[T], natural bool, option string) (_ *batch.Codec[T], err error) {
+	if source.Codec, err = codecOf[T](columns{natural}, nil); err != nil || natural {
+		return source.Codec, err
+	}
+	if other, err := codecOf[T](columns{natural: true}, nil); err == nil && other.Schema().Fingerprint() != source.Codec.Schema().Fingerprint() {
+		source.Advice = "if the files have json names, text for enums and UUIDs, or nulls for sql.Null, read them with " + option
+	}
+	return source.Codec, nil
+}
+
+// Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.
+func Write[T any](out *engine.Sink[T], options []sink.Option) (_ *batch.Codec[T], err error) {
+	out.Codec, err = codecOf[T](columns{isNatural(options)}, nil)
+	return out.Codec, err
+}
+
+// ReadJSON returns the codec with which JSON is read.
+func ReadJSON[T any](natural bool) (*batch.Codec[T], error) {
+	return codecOf[T](jsonForm{natural: natural}, nil)
+}
+
+// WriteJSON returns the codec with which JSON is written. It has the columns that by names for directories.
+func WriteJSON[T any](options []sink.Option, by []string) (*batch.Codec[T], error) {
+	return codecOf[T](jsonForm{natural: isNatural(options), writing: true}, by)
+}
+
+func isNatural(options []sink.Option) bool { return sink.Has("", "sink.Natural()", options...) }
+
+func codecOf[T any](f convert.Form, by []string) (*batch.Codec[T], error) {
+	return batch.CodecIn[T](record{Form: f, typ: reflect.TypeFor[T](), by: by})
+}
+
+// columns is the form in CSV, Parquet and Arrow files. Unless it is natural, a type that has a structure is stored by it, under its Go
+// names, as stored files have it.
+type columns struct{ natural bool }
+
+func (f columns) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
+	stored := columns{natural: true}
+	switch c := convert.Of(t, convert.File); {
+	case c != nil:
+		return c, stored
+	case convert.IsAny(t):
+		return anyInColumn, f
+	case !f.natural || isBuiltIn(t) || f.Nullable(t):
+		return nil, nil
+	case t == rawMessageType:
+		return rawMessageInColumn, f
+	}
+	// A struct's JSON methods are for its fields, which are of more use as columns.
+	if text := convert.Readable(t); text.Complete() && (t.Kind() != reflect.Struct || convert.TextOf(t).Complete()) {
+		return text.Strings(), f
+	}
+	return nil, nil
+}
+
+func (f columns) Nullable(t reflect.Type) bool          { return f.natural && isSQLNull(t) }
+func (columns) MapKey(reflect.Type) *convert.Conversion { return nil }
+
+func (f columns) Members(t reflect.Type) (members []convert.Member, ok bool) {
+	if !f.natural {
+		return nil, false
+	}
+	for _, field := range jsonFields(t) {
+		members = append(members, convert.Member{Name: field.name, Index: field.index, Form: f})
+	}
+	if len(members) == 1 {
+		members[0].Marks = map[string]string{convert.Field: ""}
+	}
+	return members, true
+}
+
+// isSQLNull recognises sql.Null, sql.NullString and its relatives, and types of other packages that are built like them.
+func isSQLNull(t reflect.Type) bool {
+	return t.Kind() == reflect.Struct && t.NumField() == 2 && t.Field(0).IsExported() &&
+		t.Field(1).Name == "Valid" && t.Field(1).Type.Kind() == reflect.Bool &&
+		reflect.PointerTo(t).Implements(reflect.TypeFor[interface{ Scan(any) error }]())
+}
+
+// isBuiltIn recognises the types whose methods say what the formats do anyway.
+func isBuiltIn(t reflect.Type) bool {
+	if t == reflect.TypeFor[time.Time]() {
+		return true
+	}
+	own := reflect.TypeFor[engine.Date]().PkgPath()
+	return t.PkgPath() == own || t.PkgPath() == own+"/decimal"
+}
+
+var rawMessageType = reflect.TypeFor[json.RawMessage]()
+
+// anyInColumn stores an interface as JSON. Text that is not JSON, as other programs write, is read as a string.
+var anyInColumn = convert.To(func(p unsafe.Pointer) (batch.Optional[convert.JSON], error) {
+	text, err := encodeAny(p)
+	return batch.Optional[convert.JSON]{Value: text, Valid: *(*any)(p) != nil}, err
+}, func(text batch.Optional[convert.JSON], p unsafe.Pointer) error {
+	if text.Valid && decodeAny(text.Value, p) != nil {
+		*(*any)(p) = string(text.Value)
+	}
+	return nil
+})
+
+func encodeAny(p unsafe.Pointer) (convert.JSON, error) {
+	text, err := jsontext.AppendValue(nil, *(*any)(p))
+	return convert.JSON(unsafe.String(unsafe.SliceData(text), len(text))), err
+}
+
+func decodeAny(text convert.JSON, p unsafe.Pointer) (err error) {
+	if text != "" { // a member that is missing
+		*(*any)(p), err = jsontext.ParseValue(string(text))
+	}
+	return err
+}
+
+var rawMessageInColumn = convert.To(func(p unsafe.Pointer) (batch.Optional[convert.JSON], error) {
+	if *(*json.RawMessage)(p) == nil {
+		return batch.Optional[convert.JSON]{}, nil
+	}
+	text, err := convert.MarshalJSON(*(*json.RawMessage)(p))
+	return batch.Some(convert.JSON(text)), err
+}, func(text batch.Optional[convert.JSON], p unsafe.Pointer) error {
+	if !text.Valid {
+		return nil
+	}
+	return convert.Explain(string(text.Value), json.Unmarshal([]byte(text.Value), (*json.RawMessage)(p)))
+})

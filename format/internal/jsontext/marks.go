@@ -1,0 +1,127 @@
+package jsontext
+
+import (
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/internal/convert"
+)
+
+// Marked reports whether a column has one of the marks of package convert.
+func Marked(f arrow.Field, mark string) bool { return f.Metadata.FindKey(mark) >= 0 }
+
+// GoName returns the path under which Fletch 1.7 wrote a member, or nil if that was its name.
+func GoName(f arrow.Field) []string {
+	if path, ok := f.Metadata.GetValue(convert.GoName); ok {
+		return strings.Split(path, "\n")
+	}
+	return nil
+}
+
+// IsObject reports whether a column holds Go maps whose keys can be the names of an object.
+func IsObject(t arrow.DataType) bool {
+	list, ok := t.(*arrow.ListType)
+	if !ok || list.ElemField().Name != convert.Entries {
+		return false
+	}
+	key := list.Elem().(*arrow.StructType).Field(0)
+	return !key.Nullable && !Marked(key, convert.Raw) && (key.Type.ID() == arrow.STRING || key.Type.ID() == arrow.DATE32 || arrow.IsInteger(key.Type.ID()))
+}
+
+// rawText writes strings that are JSON.
+type rawText struct{ text }
+
+func (e *rawText) Append(dst []byte, row int) ([]byte, error) {
+	return append(dst, e.column.Value(row)...), nil
+}
+
+// quotedText writes a value's JSON as a string.
+type quotedText struct {
+	Encoder
+	scratch []byte
+}
+
+func (e *quotedText) Append(dst []byte, row int) (_ []byte, err error) {
+	e.scratch, err = e.Encoder.Append(e.scratch[:0], row)
+	return AppendString(dst, string(e.scratch)), err
+}
+
+// entries writes maps as objects.
+type entries struct {
+	key, value Encoder
+	column     *array.List
+}
+
+func newEntries(f arrow.Field) *entries {
+	pair := f.Type.(*arrow.ListType).Elem().(*arrow.StructType)
+	key, value := pair.Field(0), pair.Field(1)
+	key.Name, value.Name = f.Name, f.Name
+	e := &entries{key: Compile(key), value: Compile(value)}
+	if arrow.IsInteger(key.Type.ID()) {
+		e.key = &quotedText{Encoder: e.key}
+	}
+	return e
+}
+
+func (e *entries) Reset(c arrow.Array) {
+	e.column = c.(*array.List)
+	pairs := e.column.ListValues().(*array.Struct)
+	e.key.Reset(pairs.Field(0))
+	e.value.Reset(pairs.Field(1))
+}
+
+func (e *entries) Append(dst []byte, row int) (_ []byte, err error) {
+	from, to := e.column.ValueOffsets(row)
+	dst = append(dst, '{')
+	for i := int(from); i < int(to) && err == nil; i++ {
+		if i > int(from) {
+			dst = append(dst, ',')
+		}
+		if dst, err = e.key.Append(dst, i); err == nil {
+			dst, err = e.value.Append(append(dst, ':'), i)
+		}
+	}
+	return append(dst, '}'), err
+}
+
+// UnderGoName precedes a raw value that was found under a Go name in place of its tag's name. As a space, it leaves the JSON valid.
+const UnderGoName = " "
+
+// raws are JSON values as the text has them. A missing one is empty.
+type raws struct{ texts }
+
+func (c *raws) read(t *Text, at int) (next int, err error) {
+	if next, err = t.Skip(at); err == nil {
+		err = c.data.grow(len(UnderGoName) + next - at)
+	}
+	if err != nil {
+		return at, err
+	}
+	if t.underGoName {
+		c.data.values = append(c.data.values, UnderGoName...)
+	}
+	c.data.values = append(c.data.values, t.Bytes[at:next]...)
+	return next, c.end()
+}
+
+// quotedValues are strings or raw values whose JSON is in a string. Numbers and bools need no such column, as they may always be quoted.
+type quotedValues struct{ column }
+
+func (c quotedValues) read(t *Text, at int) (int, error) {
+	if t.Bytes[at] != '"' || t.underGoName {
+		return c.column.read(t, at)
+	}
+	s, next, err := t.text(at)
+	if err != nil {
+		return at, err
+	}
+	inner := Text{Bytes: append(append([]byte(nil), s...), '\n'), Lines: true}
+	_, isRaw := c.column.(*raws)
+	if end, err := inner.Skip(0); err != nil || end != len(s) || !isRaw && s[0] != '"' {
+		return c.column.read(t, at) // as Fletch 1.7 wrote it
+	}
+	_, err = c.column.read(&inner, 0)
+	return next, err
+}

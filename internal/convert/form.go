@@ -1,0 +1,56 @@
+package convert
+
+import (
+	"reflect"
+	"unsafe"
+)
+
+// Form decides how a format maps Go types to columns, where that differs from a shuffle.
+type Form interface {
+	// Conversion returns the conversion of a type and the form of what it stores, or nil if the type is stored by its structure.
+	Conversion(t reflect.Type) (*Conversion, Form)
+	// Nullable reports whether a struct is stored like an Optional. Its first field is the value, and it has a field Valid.
+	Nullable(t reflect.Type) bool
+	// MapKey returns the conversion of a map's keys to the names of a JSON object, or nil.
+	MapKey(t reflect.Type) *Conversion
+	// Members returns the columns of a struct. If it returns false, they are its fields.
+	Members(t reflect.Type) ([]Member, bool)
+}
+
+// Member is a column of a struct.
+type Member struct {
+	Name string
+	// Index leads to the value through embedded structs, as in reflect.StructField. If it is empty, the value is the struct itself.
+	Index []int
+	Form  Form
+	// Omit, if not nil, makes this an Omittable column, and reports whether a value is left out.
+	Omit func(value unsafe.Pointer) bool
+	// Marks become the metadata of the column.
+	Marks map[string]string
+}
+
+// JSON is the text of a JSON value. Its column has the mark Raw.
+type JSON string
+
+// The marks are the keys of a column's metadata. Only the columns of a Form have marks.
+const (
+	// Raw marks strings that are JSON values.
+	Raw = "fletch.raw"
+	// Omittable marks a struct that has the real column as its one field. It is null where an object lacks the member.
+	Omittable = "fletch.omittable"
+	// Field marks the only field of a struct of the job, which could be mistaken for the box around a nullable value.
+	Field = "fletch.field"
+	// ZeroIfAbsent marks a member that is zero if it is null or missing.
+	ZeroIfAbsent = "fletch.zero"
+	// Quoted marks numbers and bools that are written in quotes.
+	Quoted = "fletch.quoted"
+	// GoName marks a member that Fletch 1.7 wrote under another name. The value has that name, after those of the embedded structs that
+	// enclose it, separated by newlines.
+	GoName = "fletch.go_name"
+)
+
+// Expected is the value of the mark ZeroIfAbsent if the member's tag says that it may be missing.
+const Expected = "expected"
+
+// Entries is the name of the elements of a list that holds a Go map, in place of "item".
+const Entries = "entries"
