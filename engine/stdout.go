@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"cmp"
+
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
@@ -13,9 +15,10 @@ import (
 func toStdout[T any](in Dataset[T], sink Sink[T]) {
 	gathered := exchange[T](in.job, in.node, sink.Op+".gather", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
 	x := in.job.ops[gathered.node]
-	x.Moved = schemaOf(gathered.codec)
+	codec := cmp.Or(sink.Codec, gathered.codec)
+	x.Moved = schemaOf(codec)
 	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.RoundRobin(t, x.ID, port, in.codec, 1)
+		return exec.RoundRobin(t, x.ID, port, codec, 1)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.PullBatches(t, src, to.Consume.(func(arrow.Record) error))

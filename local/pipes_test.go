@@ -162,6 +162,17 @@ func TestStdoutKeepsTheOrder(t *testing.T) {
 	}
 }
 
+func TestStdoutHasTheFormOfItsFormat(t *testing.T) {
+	type user struct {
+		Name     string `json:"name"`
+		Password string `json:"-"`
+	}
+	got := mustFilter(t, "", func(job *engine.Job) { jsonio.Write(engine.FromSlice(job, []user{{"ann", "secret"}}), "-") })
+	if want := `{"name":"ann"}` + "\n"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
+
 func TestStdinBesideFiles(t *testing.T) {
 	t.Chdir(t.TempDir())
 	if err := errors.Join(os.WriteFile("-", []byte("dash\n"), 0o600), os.WriteFile("standard input", []byte("namesake\n"), 0o600)); err != nil {
