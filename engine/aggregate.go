@@ -103,7 +103,7 @@ func aggregateKeys[K, A, U any](in Dataset[K], op string, fold exec.Fold[exec.No
 func asValue[K, V any](result *KV[K, V], acc *V) { result.Value = *acc }
 
 // Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
-// the values in their order. It may change the slices of its first argument and return them.
+// the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them.
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
 	var own func(acc, v *V) // others may hold the slices of v, too
 	if _, err := batch.CodecOf[V](); err == nil {

@@ -54,8 +54,11 @@ func ownConverted(c conversion) owner {
 	if len(pointers) == 0 {
 		return nil
 	}
-	ownStored := compileOwner(c.As)
+	ownStored, isAny := compileOwner(c.As), convert.IsAny(c.typ)
 	return func(p, other unsafe.Pointer) {
+		if isAny && isScalar(reflect.ValueOf(*(*any)(p)).Kind()) {
+			return
+		}
 		if !slices.ContainsFunc(pointers, func(offset uintptr) bool {
 			pointer := *(*unsafe.Pointer)(unsafe.Add(p, offset))
 			return pointer != nil && pointer == *(*unsafe.Pointer)(unsafe.Add(other, offset))
@@ -71,6 +74,9 @@ func ownConverted(c conversion) owner {
 		c.restore(stored.UnsafePointer(), p)
 	}
 }
+
+// isScalar reports whether values of a kind can't be changed.
+func isScalar(k reflect.Kind) bool { return k <= reflect.Float64 || k == reflect.String }
 
 // pointerOffsets returns where a value has pointers, in all of its fields. Those of strings are included if texts is set.
 func pointerOffsets(t reflect.Type, offset uintptr, texts bool) (all []uintptr) {

@@ -69,7 +69,7 @@ func isOpaque(v reflect.Value) bool {
 	case nil, []any, map[string]any:
 		return false
 	}
-	return v.Elem().Kind() > reflect.Float64 && v.Elem().Kind() != reflect.String // it may have any fields, or contain itself
+	return !isScalar(v.Elem().Kind()) // it may have any fields, or contain itself
 }
 
 // Apart reports whether two records differ by more than floating-point rounding can explain, given the greatest magnitude of the floats

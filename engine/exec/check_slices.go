@@ -9,8 +9,8 @@ import (
 	"fletch/engine/batch"
 )
 
-// A checked run finds functions that change slices which others read too: slices that the function was given, or that it has
-// passed on. Records are hashed when an operator hands them to the next one. The hashes of the latest records are compared
+// A checked run finds functions that change slices, maps or pointers' targets which others read too: those that the function was given, or
+// has passed on. Records are hashed when an operator hands them to the next one. The hashes of the latest records are compared
 // before and after each such step. So it is clear which function has run in between.
 
 const (
@@ -25,7 +25,8 @@ const (
 )
 
 // errChanged is a mistake that changes the result only if others read the same slice.
-var errChanged = errors.New("the function changes a slice that it was given or has passed on, and that others may read: clone it first (slices.Clone)")
+var errChanged = errors.New("the function changes a slice, a map or a pointer's target that it was given or has passed on, and that others may read: " +
+	"clone it first (slices.Clone, maps.Clone)")
 
 // trackedRecord is a record of any type with its hash when it was handed on.
 type trackedRecord struct {
@@ -49,7 +50,7 @@ func newHasher(t *Task, typ reflect.Type) *hasher {
 	return &hasher{task: t, keyer: &keyer}
 }
 
-// newSliceHasher is newHasher for types with slices. It returns nil for other types, as their records cannot change.
+// newSliceHasher is newHasher for types with slices, maps or pointers. It returns nil for other types, as their records cannot change.
 func newSliceHasher[T any](t *Task) *hasher {
 	if batch.Owner[T]() == nil {
 		return nil

@@ -35,6 +35,9 @@ func JSONOf(t reflect.Type) Encoding {
 		if err != nil {
 			return nil, err
 		}
+		if len(text) == 0 && t == reflect.TypeFor[json.RawMessage]() { // as a key, a nil slice becomes an empty one
+			return []byte("null"), nil
+		}
 		var compact bytes.Buffer
 		if err := json.Compact(&compact, text); err != nil {
 			return nil, fmt.Errorf("%.100q is not valid JSON: %w", text, err)

@@ -129,7 +129,7 @@ func decodeAny(text convert.JSON, p unsafe.Pointer) (err error) {
 }
 
 var rawMessageInColumn = convert.To(func(p unsafe.Pointer) (batch.Optional[convert.JSON], error) {
-	if *(*json.RawMessage)(p) == nil {
+	if len(*(*json.RawMessage)(p)) == 0 {
 		return batch.Optional[convert.JSON]{}, nil
 	}
 	text, err := convert.MarshalJSON(*(*json.RawMessage)(p))
