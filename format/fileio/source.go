@@ -150,7 +150,7 @@ func (s *source) read(f func(File, io.Reader) error) (err error) {
 		return err
 	}
 	r := &reader{task: s.task, content: content}
-	defer r.close()
+	defer r.close() //nolint:errcheck // in case f panics
 	err = f(File{Path: s.at.Path, Member: s.at.Member, Size: s.size}, r)
 	begun, damage := r.close()
 	if err == nil && damage == nil && begun && (s.archives || s.decompress) {
