@@ -15,7 +15,7 @@
 //	engine.Date          date32            date64, timestamps at midnight in UTC, strings such as 2026-05-01
 //	time.Duration        duration[ns]      durations of every unit, times of day
 //	slices               lists             large lists; maps, as slices of KV
-//	maps                 map, keys sorted  maps in any order, lists of structs with a key and a value
+//	maps                 map               lists of structs with a key and a value
 //	structs, arrays      structs, lists of a fixed size
 //	Optional             with nulls        the nulls of a column of any type
 //

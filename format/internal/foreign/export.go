@@ -48,13 +48,13 @@ func exportField(f arrow.Field) arrow.Field {
 }
 
 // listOf returns the type of a list. That of a Go map's entries becomes a map, unless its keys can be null, which Arrow forbids.
+// It does not claim sorted keys: they are in the order of their Go type, and a netip.Addr, for one, has another order than its text.
 func listOf(element arrow.Field) arrow.DataType {
 	if list := arrow.ListOfField(element); element.Name != "entries" || !strict.IsMap(list) {
 		return list
 	}
 	entry := element.Type.(*arrow.StructType)
 	t := arrow.MapOf(entry.Field(0).Type, entry.Field(1).Type)
-	t.KeysSorted = true
 	t.SetItemNullable(entry.Field(1).Nullable)
 	return t
 }
