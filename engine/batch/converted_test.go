@@ -50,6 +50,7 @@ type (
 		Empty   *struct{}
 		Maybe   batch.Optional[pointee]
 		Counts  map[string]int
+		Lists   map[string][]int8
 		Deep    map[[2]int8]map[positive]*string
 		Set     map[float64]struct{}
 		Dynamic any
@@ -108,6 +109,7 @@ func drawIndirect(t *rapid.T) indirect {
 		Inners:   rapid.SliceOfN(rapid.Ptr(pointees, true), 0, 4).Draw(t, "inners"),
 		Empty:    rapid.Ptr(rapid.Just(struct{}{}), true).Draw(t, "empty"),
 		Counts:   mapOf(rapid.String(), rapid.Int()).Draw(t, "counts"),
+		Lists:    mapOf(rapid.String(), rapid.SliceOfN(rapid.Int8(), 0, 2)).Draw(t, "lists"),
 		Deep:     mapOf(rapid.Map(rapid.Int8(), func(n int8) [2]int8 { return [2]int8{n, 1} }), mapOf(positives, texts)).Draw(t, "deep"),
 		Set:      mapOf(rapid.Float64Range(1, 9), rapid.Just(struct{}{})).Draw(t, "set"),
 		Dynamic:  dynamics(2).Draw(t, "dynamic"),

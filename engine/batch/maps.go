@@ -31,6 +31,9 @@ func mapConversion(t reflect.Type, name *convert.Conversion) *convert.Conversion
 		m.order = compileKey(m.key, true)
 	}
 	m.entries = reflect.SliceOf(entry)
+	if common := commonMapOf(t); common != nil { // a plain string is its own name
+		return &convert.Conversion{As: m.entries, Encode: common.encode, Decode: common.decode}
+	}
 	return &convert.Conversion{As: m.entries, Encode: m.encode, Decode: m.decode}
 }
 

@@ -209,6 +209,9 @@ func pointedPointer(pointee reflect.Type, decoded bool) pointed {
 
 func pointedMap(t reflect.Type, decoded bool) pointed {
 	key, value, entry := compilePointed(t.Key(), decoded), compilePointed(t.Elem(), decoded), t.Key().Size()+t.Elem().Size()
+	if common := commonMapOf(t); common != nil {
+		return common.pointed(key, value)
+	}
 	return func(p unsafe.Pointer) int64 {
 		m := reflect.NewAt(t, p).Elem()
 		if m.IsNil() {
