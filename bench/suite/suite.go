@@ -63,6 +63,7 @@ var benchmarks = map[string]benchmark{
 	"groupby":          {"db-benchmark's group-by of 10 million rows, from CSV to CSV", groupBy},
 	"parquet":          {"four of these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},
 	"join":             {"db-benchmark's join of 10 million rows with 1 million, from CSV to CSV", join},
+	"types":            {"a million structs of a Go service sorted from JSON to JSON, against a program with encoding/json", goTypes},
 	"terasort-cluster": {"the same sort on a local cluster against one process", clusterTeraSort},
 	"groupby-cluster":  {"db-benchmark's group-by with the most groups on a local cluster against one process", clusterGroupBy},
 	"wordcount-small":  {"word count in the least memory, which its table does not fit in; slow", wordCountSmall},
@@ -84,7 +85,7 @@ var benchmarks = map[string]benchmark{
 
 // Default lists the benchmarks that run if none are named.
 var Default = []string{
-	"wordcount", "small", "terasort", "sort", "groupby", "parquet", "join", "micro",
+	"wordcount", "small", "terasort", "sort", "groupby", "parquet", "join", "types", "micro",
 	"cluster", "terasort-cluster", "groupby-cluster", "latency", "edit", "control", "shuffle",
 }
 

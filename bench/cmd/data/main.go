@@ -5,6 +5,7 @@
 //	data groupby    db-benchmark's table for grouping
 //	data x          db-benchmark's large table for joining
 //	data medium     the table to join it with
+//	data orders     the JSON of a Go service
 package main
 
 import (
@@ -16,6 +17,7 @@ import (
 
 	"fletch/bench/chunks"
 	"fletch/bench/dbbench"
+	"fletch/bench/orders"
 	"fletch/bench/tera"
 	"fletch/bench/zipf"
 )
@@ -23,7 +25,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 2 {
-		log.Fatal("data: the kind is missing: text, lines, groupby, x or medium")
+		log.Fatal("data: the kind is missing: text, lines, groupby, x, medium or orders")
 	}
 	path, err := makeFile(os.Args[1], os.Args[2:])
 	if errors.Is(err, flag.ErrHelp) {
@@ -72,6 +74,9 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 		return func() (chunks.File, error) {
 			return dbbench.GroupBy{Rows: *rows, Groups: *groups, Seed: *seed}.File()
 		}, nil
+	case "orders":
+		rows := flags.Int64("rows", 1e6, "number of orders")
+		return func() (chunks.File, error) { return orders.File(*rows, *seed), nil }, nil
 	case "x", "medium":
 		rows := flags.Int64("rows", 10e6, "number of rows of the large table")
 		medium := flags.Int64("medium", 1e6, "number of rows of the other table")
@@ -83,6 +88,6 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 			return j.Medium()
 		}, nil
 	default:
-		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x or medium", kind)
+		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, medium or orders", kind)
 	}
 }
