@@ -12,9 +12,16 @@
 //	[]byte                                   Binary; nil is null
 //	time.Duration                            Duration in nanoseconds
 //	time.Time                                Struct{sec: Timestamp in seconds UTC, nano: Int32}; the location becomes UTC
+//	Date                                     Date32
 //	Optional[T]                              the column of T, null if the value is absent
 //	[N]T                                     FixedSizeList; N is at least 1
 //	[]T                                      List; nil is null
+//	*T                                       the column of T; nil is null
+//	map[K]V                                  List of "entries", which are Struct{key, value} in the order of the keys; nil is null
+//	map[K]struct{}                           List of the keys, in their order
+//	any                                      Binary, in a private encoding; nil is null
+//	a type that encodes itself               Binary if it has binary methods, otherwise String
+//	a type with a codec                      the column of the type that engine.RegisterCodec stores it as
 //	a struct                                 Struct; at the top of a record, a column for each field
 //
 // A time has two columns because a single one can't hold every time.Time, not even the zero one: nanoseconds end in 2262, and microseconds
@@ -23,5 +30,5 @@
 // # Ownership
 //
 // Strings that a Codec decodes are views of the record's buffers. These are on the Go heap and never reused, so user code may keep a string
-// for as long as it likes. Slices are copies, which user code may change.
+// for as long as it likes. Slices, maps and the targets of pointers are copies, which user code may change.
 package batch
