@@ -75,7 +75,8 @@ type Task struct {
 	counters               map[string]int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
-	steps                  int64          // may be ahead of Progress.Steps
+	steps                  int64          // finished so far
+	published              int64          // those of them that Progress.Steps has
 	decoded                int64          // bytes of the batches whose records have been decoded
 	unreadable             []FailedRecord // quarantined by sources
 	sideCache              map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
@@ -154,12 +155,18 @@ func (t *Task) maybeYield() {
 
 //go:noinline
 func (t *Task) yield() {
-	t.Progress.Steps.Store(t.steps)
+	t.publishSteps()
 	t.check(t.Coroutine.Yield())
+}
+
+// publishSteps adds to Progress.Steps, because storing would undo the calls of Alive.
+func (t *Task) publishSteps() {
+	t.Progress.Steps.Add(t.steps - t.published)
+	t.published = t.steps
 }
 
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
 func (t *Task) Do(f func() error) error {
-	t.Progress.Steps.Store(t.steps) // a new quantum begins afterwards, and may never be used up
+	t.publishSteps() // a new quantum begins afterwards, and may never be used up
 	return coro.Do(t.Coroutine, f)
 }
