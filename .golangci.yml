@@ -101,6 +101,12 @@ linters:
           allow: [fletch/internal/convert, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "the engine knows no format, storage, shuffle or cluster; they are built on it or plugged in" }
+        protobuf:
+          list-mode: lax
+          files: ["${config-path}/engine/protobuf/**", "!$test"]
+          allow: [fletch/internal/convert]
+          deny:
+            - { pkg: fletch, desc: "protobuf supplies conversions; batch and the formats use them" }
         shuffle:
           list-mode: lax
           files: ["${config-path}/shuffle/**", "!$test"]

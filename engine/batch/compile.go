@@ -119,6 +119,8 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 		return c.optional(t, form)
 	case decimal.Is(t):
 		return c.decimal(t)
+	case convert.IsMessage(t) && !reflect.PointerTo(t).Implements(reflect.TypeFor[interface{ ProtoMessage() }]()):
+		return nil, c.refuse(t, "is defined from a Protocol Buffers message, so it lacks its methods; use the generated type, or "+registerAdvice)
 	case convert.IsMessage(t):
 		return nil, c.refuse(t, `is a Protocol Buffers message; add import _ "fletch/engine/protobuf" to the job`)
 	}

@@ -59,7 +59,7 @@ func Of(t reflect.Type, use Use) *Conversion {
 	switch {
 	case IsAny(t) && use < File:
 		return dynamic(use)
-	case IsMessage(t) && Message != nil:
+	case IsMessage(t):
 		return Message(t, use)
 	}
 	// The structure comes first: methods are often written for one purpose, such as an API, and leave fields out.
@@ -92,8 +92,8 @@ func Registered(t reflect.Type) *Conversion {
 	return c.(*Conversion)
 }
 
-// Message returns the conversion of a Protocol Buffers message. Package engine/protobuf sets it, so other jobs don't link the library.
-var Message func(t reflect.Type, use Use) *Conversion
+// Message returns the conversion of a Protocol Buffers message, or nil. Package engine/protobuf sets it, so other jobs don't link the library.
+var Message = func(reflect.Type, Use) *Conversion { return nil }
 
 // IsMessage recognises the structs that protoc-gen-go generates.
 func IsMessage(t reflect.Type) bool {

@@ -1,0 +1,128 @@
+// Package protobuf lets records, fields, map values and keys be the messages that protoc-gen-go generates. A job imports it for this effect
+// alone, so other jobs don't link the Protocol Buffers library:
+//
+//	import _ "fletch/engine/protobuf"
+//
+// A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it. CSV, Parquet and Arrow
+// files have a column for each field. Unknown fields fit into neither, so writing a message that has any is an error. Required fields are
+// never checked. docs/guide/types.md describes the columns and the order of keys.
+package protobuf
+
+import (
+	"fmt"
+	"reflect"
+	"sync"
+	"unsafe"
+
+	"google.golang.org/protobuf/proto"
+	"google.golang.org/protobuf/reflect/protoreflect"
+
+	"fletch/internal/convert"
+)
+
+func init() { convert.Message = conversionOf }
+
+// conversions has a *convert.Conversion for each usage. Checks ask for it with every record.
+var conversions sync.Map
+
+type usage struct {
+	typ reflect.Type
+	use convert.Use
+}
+
+func conversionOf(t reflect.Type, use convert.Use) *convert.Conversion {
+	c, ok := conversions.Load(usage{t, use})
+	if !ok {
+		c, _ = conversions.LoadOrStore(usage{t, use}, newConversion(t, use))
+	}
+	return c.(*convert.Conversion)
+}
+
+// newConversion returns nil for a type that is defined from a message, as it lacks the message's methods.
+func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
+	zero, ok := reflect.New(t).Interface().(proto.Message)
+	if !ok {
+		return nil
+	}
+	var s storage
+	switch d := zero.ProtoReflect().Descriptor(); use {
+	case convert.Shuffle:
+		s = wire
+	case convert.Key:
+		s = keyOf(d)
+	case convert.File:
+		s = messageColumn(d)
+	case convert.JSONFile:
+		s = jsonText
+		s.typ = reflect.TypeFor[convert.JSON]()
+	}
+	message := func(p unsafe.Pointer) protoreflect.Value {
+		return protoreflect.ValueOfMessage(messageAt(t, p).ProtoReflect())
+	}
+	return &convert.Conversion{
+		As:     s.typ,
+		Encode: func(p, stored unsafe.Pointer) error { return s.encode(message(p), reflect.NewAt(s.typ, stored).Elem()) },
+		Decode: func(stored, p unsafe.Pointer) error {
+			_, err := s.decode(reflect.NewAt(s.typ, stored).Elem(), message(p))
+			return err
+		},
+		Size: func(p unsafe.Pointer) int64 { return pointed(reflect.NewAt(t, p).Elem()) },
+	}
+}
+
+func messageAt(t reflect.Type, p unsafe.Pointer) proto.Message {
+	return reflect.NewAt(t, p).Interface().(proto.Message)
+}
+
+// storage stores messages, or the values of a field, as Go values of a type that has columns.
+type storage struct {
+	typ    reflect.Type
+	encode func(v protoreflect.Value, to reflect.Value) error
+	// decode fills and returns empty if the value is a message, a list or a map.
+	decode func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error)
+}
+
+// wire stores a message in the wire format. It uses strings because reading them from a batch copies nothing.
+var wire = storage{
+	typ: reflect.TypeFor[string](),
+	encode: func(v protoreflect.Value, to reflect.Value) error {
+		data, err := proto.MarshalOptions{Deterministic: true, AllowPartial: true}.Marshal(v.Message().Interface())
+		to.SetString(unsafe.String(unsafe.SliceData(data), len(data)))
+		return err
+	},
+	decode: func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error) {
+		// A lazy field would grow after the message's memory was counted. Merge saves resetting an empty message.
+		options := proto.UnmarshalOptions{AllowPartial: true, NoLazyDecoding: true, Merge: true}
+		return empty, options.Unmarshal(unsafe.Slice(unsafe.StringData(from.String()), from.Len()), empty.Message().Interface())
+	},
+}
+
+// keyOf stores a message as a key. The wire format has no useful order, so a message that has only scalars, such as a Timestamp, has their
+// values before it.
+func keyOf(d protoreflect.MessageDescriptor) storage {
+	fields, n := d.Fields(), d.Fields().Len()
+	var all []reflect.StructField
+	for i := range n {
+		f := fields.Get(i)
+		if f.Message() != nil || f.IsList() {
+			return wire
+		}
+		all = append(all, structField(string(f.Name()), scalarType(f)))
+	}
+	return storage{
+		typ: reflect.StructOf(append(all, reflect.StructField{Name: "Wire", Type: wire.typ})),
+		encode: func(v protoreflect.Value, to reflect.Value) error {
+			for i := range n {
+				setScalar(v.Message().Get(fields.Get(i)), to.Field(i))
+			}
+			return wire.encode(v, to.Field(n))
+		},
+		decode: func(from reflect.Value, empty protoreflect.Value) (protoreflect.Value, error) {
+			return wire.decode(from.Field(n), empty)
+		},
+	}
+}
+
+func structField(name string, t reflect.Type) reflect.StructField {
+	return reflect.StructField{Name: "X" + name, Type: t, Tag: reflect.StructTag(fmt.Sprintf("fletch:%q", name))}
+}
