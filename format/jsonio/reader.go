@@ -12,7 +12,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
@@ -120,8 +119,8 @@ func (r *reader) nextFile() (err error) {
 	}
 	if !r.scalar {
 		for i, f := range r.schema.Fields() {
-			value := dirs.JSON(r.in.Path, f)
-			if r.records.SetMissing(i, value); value != nil {
+			value, underGoName := directoryValue(r.in.Path, f)
+			if r.records.SetMissing(i, value, underGoName); value != nil {
 				r.names.fields.Supply(i)
 			}
 		}

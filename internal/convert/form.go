@@ -42,11 +42,15 @@ const (
 	Field = "fletch.field"
 	// ZeroIfAbsent marks a member that is zero if it is null or missing.
 	ZeroIfAbsent = "fletch.zero"
+	// Embedded marks an Omittable member behind an embedded pointer. Null counts as a value there, so the pointer is allocated.
+	Embedded = "fletch.embedded"
 	// Quoted marks numbers and bools that are written in quotes.
 	Quoted = "fletch.quoted"
 	// GoName marks a member that Fletch 1.7 wrote under another name. The value has that name, after those of the embedded structs that
 	// enclose it, separated by newlines.
 	GoName = "fletch.go_name"
+	// Ignored marks a member that could be mistaken for a field with the tag json:"-", which Fletch 1.7 wrote. The value is that field's name.
+	Ignored = "fletch.ignored"
 )
 
 // Expected is the value of the mark ZeroIfAbsent if the member's tag says that it may be missing.

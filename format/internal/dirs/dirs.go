@@ -61,9 +61,6 @@ type Column struct {
 // JSON returns the value that the directories of a file give a field, or nil if they don't name it. It may not fit the field.
 func JSON(path string, f arrow.Field) []byte {
 	value, ok := valueOf(path, f.Name)
-	if old := jsontext.GoName(f); !ok && len(old) == 1 {
-		value, ok = valueOf(path, old[0])
-	}
 	if !ok {
 		return nil
 	}

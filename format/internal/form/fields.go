@@ -20,18 +20,26 @@ type jsonField struct {
 	options []string
 	// indirect says that it is behind an embedded pointer.
 	indirect bool
+	// hidden says that another field has its name, so encoding/json ignores it.
+	hidden bool
 }
 
-// jsonFields returns the fields of a struct by the rules of encoding/json, in their order. Of several with one name, the least deeply
-// embedded one wins, then one that a tag names. If that leaves several, none does.
+// jsonFields returns the fields of a struct by the rules of encoding/json, in their order.
 func jsonFields(t reflect.Type) []jsonField {
+	return slices.DeleteFunc(allFields(t), func(f jsonField) bool { return f.hidden })
+}
+
+// allFields also returns the hidden ones. Of several with one name, the least deeply embedded one wins, then one that a tag names. If that
+// leaves several, none does.
+func allFields(t reflect.Type) []jsonField {
 	all := appendFields(nil, t, jsonField{})
-	return slices.DeleteFunc(slices.Clone(all), func(f jsonField) bool {
-		return slices.ContainsFunc(all, func(other jsonField) bool {
+	for i, f := range all {
+		all[i].hidden = slices.ContainsFunc(all, func(other jsonField) bool {
 			return other.name == f.name && !slices.Equal(other.index, f.index) &&
 				(len(other.index) < len(f.index) || len(other.index) == len(f.index) && (other.named || !f.named))
 		})
-	})
+	}
+	return all
 }
 
 func appendFields(all []jsonField, t reflect.Type, within jsonField) []jsonField {

@@ -34,7 +34,7 @@ func Write[T any](out *engine.Sink[T], options []sink.Option) (_ *batch.Codec[T]
 
 // ReadJSON returns the codec with which JSON is read.
 func ReadJSON[T any](natural bool) (*batch.Codec[T], error) {
-	return codecOf[T](jsonForm{natural: natural}, nil)
+	return codecOf[T](jsonForm{natural: natural}.of(reflect.TypeFor[T]()), nil)
 }
 
 // WriteJSON returns the codec with which JSON is written. It has the columns that by names for directories.

@@ -1,6 +1,7 @@
 package form
 
 import (
+	"cmp"
 	"encoding/json"
 	"errors"
 	"reflect"
@@ -18,11 +19,11 @@ type jsonForm struct {
 	writing bool
 	natural bool
 	tagged  bool // an enclosing struct has json tags
-	renamed bool // Fletch 1.7 wrote an enclosing member under another name: see unmarshaler
+	current bool // a value can't have the old form, unless it is under a Go name: see unmarshaler
 }
 
 func (f jsonForm) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
-	stored := jsonForm{writing: f.writing, natural: true}
+	stored := jsonForm{writing: f.writing, natural: true, current: true}
 	value, text := convert.JSONOf(t), convert.TextOf(t)
 	switch {
 	case convert.Registered(t) != nil:
@@ -43,7 +44,11 @@ func (f jsonForm) Conversion(t reflect.Type) (*convert.Conversion, convert.Form)
 	case f.writing && text.Marshal != nil:
 		return text.Strings(), f
 	case !f.writing && (value.Unmarshal != nil || text.Unmarshal != nil):
-		return convert.To(nil, newUnmarshaler(t, value, text, f.renamed).decode), f
+		return convert.To(nil, newUnmarshaler(t, f).decode), f
+	case !f.writing && t.Kind() == reflect.Slice && t.Elem().Kind() == reflect.Uint8 && hasMethods(t.Elem()) && convert.Registered(t.Elem()) == nil:
+		return convert.To(nil, func(text convert.JSON, p unsafe.Pointer) error { // base64 or an array
+			return convert.Explain(string(text), json.Unmarshal([]byte(cmp.Or(text, "null")), reflect.NewAt(t, p).Interface()))
+		}), f
 	}
 	return convert.Of(t, convert.File), stored
 }
@@ -54,7 +59,7 @@ func encodeNumber(p unsafe.Pointer) (convert.JSON, error) {
 }
 
 func decodeNumber(text convert.JSON, p unsafe.Pointer) error {
-	switch digits := strings.Trim(string(text), `" `); {
+	switch digits := strings.Trim(string(text), "\" \t"); {
 	case digits == "" || text == "null":
 	case jsontext.IsNumber(digits):
 		*(*json.Number)(p) = json.Number(digits)
@@ -102,15 +107,20 @@ func (f jsonForm) MapKey(t reflect.Type) *convert.Conversion {
 }
 
 func (f jsonForm) Members(t reflect.Type) (members []convert.Member, ok bool) {
-	if f.tagged = f.tagged || isTagged(t); f.tagged {
-		for _, field := range jsonFields(t) {
-			members = append(members, f.member(field))
+	if f.tagged = f.tagged || isTagged(t) || hasMethods(t); f.tagged {
+		for _, field := range allFields(t) {
+			if field.hidden { // only Fletch 1.7 wrote it
+				field.name, field.options = "("+strings.Join(field.goName, ".")+")", []string{"omitempty"}
+			}
+			if !field.hidden || !f.writing && !field.indirect {
+				members = append(members, f.member(t, field))
+			}
 		}
 		return members, true
 	}
 	for field := range t.Fields() {
 		if name, skip := convert.ColumnName(field); !skip {
-			m := convert.Member{Name: name, Index: field.Index, Form: f}
+			m := convert.Member{Name: name, Index: field.Index, Form: f.of(field.Type)}
 			if k := field.Type.Kind(); k == reflect.Interface || k == reflect.Slice || k == reflect.Map { // also if it is converted
 				m.Marks = map[string]string{convert.ZeroIfAbsent: ""}
 			}
@@ -120,11 +130,31 @@ func (f jsonForm) Members(t reflect.Type) (members []convert.Member, ok bool) {
 	return members, true
 }
 
+// of returns the form of a record or a field. Fletch 1.7 wrote no pointers and no maps.
+func (f jsonForm) of(t reflect.Type) jsonForm {
+	for t.Name() == "" && (t.Kind() == reflect.Slice || t.Kind() == reflect.Array) {
+		t = t.Elem()
+	}
+	f.current = f.current || t.Kind() == reflect.Pointer || t.Kind() == reflect.Map
+	return f
+}
+
+// hasMethods reports whether a type has a method that encoding/json calls.
+func hasMethods(t reflect.Type) bool {
+	value, text := convert.JSONOf(t), convert.TextOf(t)
+	return value.Marshal != nil || value.Unmarshal != nil || text.Marshal != nil || text.Unmarshal != nil
+}
+
 // member returns the column of a field of a struct that follows encoding/json.
-func (f jsonForm) member(field jsonField) convert.Member {
+func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 	marks := map[string]string{convert.Field: "", convert.ZeroIfAbsent: ""}
 	if goName := strings.Join(field.goName, "\n"); goName != field.name {
-		marks[convert.GoName], f.renamed = goName, true
+		marks[convert.GoName], f.current = goName, true
+	}
+	for other := range t.Fields() {
+		if jsonTag(other) == "-" && strings.EqualFold(other.Name, field.name) {
+			marks[convert.Ignored] = other.Name
+		}
 	}
 	if slices.Contains(field.options, "string") && isQuotable(field.typ, f.writing) {
 		marks[convert.Quoted] = ""
@@ -133,15 +163,20 @@ func (f jsonForm) member(field jsonField) convert.Member {
 	if empty || zero {
 		marks[convert.ZeroIfAbsent] = convert.Expected
 	}
-	m := convert.Member{Name: field.name, Index: field.index, Form: f, Marks: marks}
+	m := convert.Member{Name: field.name, Index: field.index, Form: f.of(field.typ), Marks: marks}
+	c, _ := f.Conversion(field.typ)
 	switch {
 	case f.writing && (empty || zero):
 		m.Omit = omitter(field.typ, empty, zero)
-	case field.indirect, !f.writing && (convert.Registered(field.typ) != nil || convert.IsMessage(field.typ)): // a codec gets no missing values
-		m.Omit = func(unsafe.Pointer) bool { return false }
+	case !f.writing && (c != nil && c.As != reflect.TypeFor[convert.JSON]() || convert.IsMessage(field.typ)): // a codec gets no missing values
+		m.Omit = never
+	case field.indirect:
+		m.Omit, marks[convert.Embedded] = never, ""
 	}
 	return m
 }
+
+func never(unsafe.Pointer) bool { return false }
 
 // isQuotable reports whether the option string applies to a type.
 func isQuotable(t reflect.Type, writing bool) bool {
@@ -149,7 +184,7 @@ func isQuotable(t reflect.Type, writing bool) bool {
 		t = t.Elem()
 	}
 	value, text := convert.JSONOf(t), convert.TextOf(t)
-	if writing && (value.Marshal != nil || text.Marshal != nil) {
+	if writing && (value.Marshal != nil || text.Marshal != nil) || convert.Registered(t) != nil {
 		return false
 	}
 	return t.Kind() >= reflect.Bool && t.Kind() <= reflect.Float64 || t.Kind() == reflect.String

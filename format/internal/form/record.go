@@ -67,7 +67,7 @@ func (r record) Members(t reflect.Type) ([]convert.Member, bool) {
 	if t != r.typ || len(r.by) == 0 {
 		return members, ok
 	}
-	if c, _ := r.Form.Conversion(t); c != nil {
+	if c, _ := r.Form.Conversion(t); c != nil || hasMethods(t) {
 		members = []convert.Member{{Name: Whole, Form: r.Form}}
 	}
 	// By may have a field's name in CSV, or its json name. The value is then as in CSV, or in its natural form.

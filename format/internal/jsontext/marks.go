@@ -1,8 +1,6 @@
 package jsontext
 
 import (
-	"strings"
-
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -11,14 +9,6 @@ import (
 
 // Marked reports whether a column has one of the marks of package convert.
 func Marked(f arrow.Field, mark string) bool { return f.Metadata.FindKey(mark) >= 0 }
-
-// GoName returns the path under which Fletch 1.7 wrote a member, or nil if that was its name.
-func GoName(f arrow.Field) []string {
-	if path, ok := f.Metadata.GetValue(convert.GoName); ok {
-		return strings.Split(path, "\n")
-	}
-	return nil
-}
 
 // IsObject reports whether a column holds Go maps whose keys can be the names of an object.
 func IsObject(t arrow.DataType) bool {
@@ -86,21 +76,27 @@ func (e *entries) Append(dst []byte, row int) (_ []byte, err error) {
 	return append(dst, '}'), err
 }
 
-// UnderGoName precedes a raw value that was found under a Go name in place of its tag's name. As a space, it leaves the JSON valid.
-const UnderGoName = " "
+// These precede a raw value to say where it was found, in this order. As spaces, they leave the JSON valid.
+const (
+	UnderGoName = " "  // in place of its tag's name
+	InDirectory = "\t" // in its name, so it is in quotes whatever its type
+)
 
 // raws are JSON values as the text has them. A missing one is empty.
 type raws struct{ texts }
 
 func (c *raws) read(t *Text, at int) (next int, err error) {
 	if next, err = t.Skip(at); err == nil {
-		err = c.data.grow(len(UnderGoName) + next - at)
+		err = c.data.grow(len(UnderGoName+InDirectory) + next - at)
 	}
 	if err != nil {
 		return at, err
 	}
 	if t.underGoName {
 		c.data.values = append(c.data.values, UnderGoName...)
+	}
+	if t.inDirectory {
+		c.data.values = append(c.data.values, InDirectory...)
 	}
 	c.data.values = append(c.data.values, t.Bytes[at:next]...)
 	return next, c.end()
@@ -110,7 +106,7 @@ func (c *raws) read(t *Text, at int) (next int, err error) {
 type quotedValues struct{ column }
 
 func (c quotedValues) read(t *Text, at int) (int, error) {
-	if t.Bytes[at] != '"' || t.underGoName {
+	if t.Bytes[at] != '"' || t.underGoName || t.inDirectory {
 		return c.column.read(t, at)
 	}
 	s, next, err := t.text(at)

@@ -22,6 +22,7 @@ type members struct {
 	// byName and byFold find a field by its name, and by its name in lower case.
 	byName, byFold map[string]int
 	byGoName       *goName
+	ambiguous      bool // a Go name is also the name of a member
 
 	names  []name   // of the last objects, in their order
 	serial uint64   // of the current object; a multiple of ranks
@@ -35,7 +36,9 @@ type member struct {
 	spelling string // the first one in the input that differs from name in case
 	optional bool   // it may be missing
 	zeroes   bool   // null is its zero value, which its column can't read
-	missing  []byte // the JSON that takes the place of a missing value, with a newline; nil: there is none
+	embedded bool   // it is behind an embedded pointer, which null allocates
+	renamed  bool   // it has a Go name
+	missing  *Text  // takes the place of a missing value; nil: there is none
 	// seen is the serial number of the last object with the field, plus the rank of the name that it had.
 	seen uint64
 }
@@ -48,7 +51,7 @@ type name struct {
 	mask  uint64 // has the bits of first that text has
 	field int    // the field that it names, or unknown
 	rank  uint64
-	inner *goName // if it is a Go name; field is then unknown
+	inner *goName // if it is a Go name
 }
 
 // If an object has several names for a field, that of the highest rank counts.
@@ -58,25 +61,6 @@ const (
 	rankExact
 	ranks
 )
-
-// goName is a name that Fletch 1.7 wrote: that of a field, or of an embedded struct with names in it.
-type goName struct {
-	field int
-	inner map[string]*goName
-}
-
-func (n *goName) add(path []string, field int) {
-	for _, name := range path {
-		if n.inner == nil {
-			n.inner = map[string]*goName{}
-		}
-		if n.inner[name] == nil {
-			n.inner[name] = &goName{field: unknown}
-		}
-		n = n.inner[name]
-	}
-	n.field = field
-}
 
 const (
 	unknown = -1
@@ -98,14 +82,22 @@ func newMembers(t arrow.DataType, fields []arrow.Field, reserve Reserve) *member
 		zero := Marked(f, convert.ZeroIfAbsent)
 		c.fields = append(c.fields, member{
 			column: columnOf(f, reserve), name: f.Name, optional: f.Nullable || zero, zeroes: zero && !value.Nullable && !Marked(value, convert.Raw),
+			embedded: Marked(f, convert.Embedded), renamed: Marked(f, convert.GoName),
 		})
 		c.byName[f.Name] = i
-		c.byFold[strings.ToLower(f.Name)] = i
+		if _, taken := c.byFold[strings.ToLower(f.Name)]; !taken || !Marked(f, convert.Field) { // in encoding/json, the first one counts
+			c.byFold[strings.ToLower(f.Name)] = i
+		}
 		if path := GoName(f); path != nil {
 			c.byGoName.add(path, i)
 		}
+		if name, ok := f.Metadata.GetValue(convert.Ignored); ok {
+			c.byGoName.add([]string{name}, unknown)
+			c.ambiguous = true
+		}
 	}
 	for i, f := range fields {
+		c.ambiguous = c.ambiguous || c.byGoName.inner[f.Name] != nil
 		if plain, ok := names.Fallback(f.Name); ok {
 			if _, taken := c.byFold[strings.ToLower(plain)]; !taken {
 				c.byFold[strings.ToLower(plain)] = i
@@ -120,7 +112,7 @@ func (c *members) read(t *Text, at int) (next int, err error) {
 		return at, t.typeError(at, "object")
 	}
 	c.serial += ranks
-	found, expected := 0, 0
+	found, expected, old := 0, 0, c.ambiguous && c.isOld(t, at)
 	next = t.Space(at + 1)
 	more := t.Bytes[next] != '}'
 	if !more {
@@ -132,7 +124,7 @@ func (c *members) read(t *Text, at int) (next int, err error) {
 			return at, err
 		}
 		switch {
-		case n.field != unknown:
+		case n.field != unknown && (!old || n.inner == nil):
 			next, err = c.readField(t, next, n.field, n.rank, &found)
 		case n.inner != nil:
 			next, err = c.readGoName(t, next, n.inner, &found)
@@ -171,16 +163,14 @@ func (c *members) name(t *Text, at int, expected *int) (n *name, value int, err 
 	if err != nil {
 		return nil, at, err
 	}
-	found := name{field: unknown}
+	found := name{field: unknown, inner: c.byGoName.inner[string(text)]}
 	if i, ok := c.byName[string(text)]; ok {
 		found.field, found.rank = i, rankExact
-	} else if old := c.byGoName.inner[string(text)]; old != nil {
-		found.inner = old
-	} else if i, ok := c.byFold[string(bytes.ToLower(text))]; ok {
+	} else if i, ok := c.byFold[string(bytes.ToLower(text))]; ok && found.inner.isEmpty() {
 		if found.field, found.rank = i, rankFold; c.fields[i].spelling == "" {
 			c.fields[i].spelling = string(text)
 		}
-	} else if len(c.others) < maxOthers {
+	} else if found.inner == nil && len(c.others) < maxOthers {
 		c.addOther(text)
 	}
 	// A name with a newline could match the end of another text, after which there is no value.
@@ -224,43 +214,21 @@ func (c *members) readField(t *Text, at, field int, rank uint64, found *int) (ne
 	}
 	f.seen = c.serial + rank
 	if f.zeroes && t.Bytes[at] == 'n' && t.has(at, "null") {
-		return at + len("null"), f.resize(c.rows + 1)
+		if err = f.resize(c.rows + 1); err == nil && f.embedded {
+			f.column.(*nulls).valid.values[c.rows] = true
+		}
+		return at + len("null"), err
 	}
-	if next, err = f.read(t, at); err != nil {
-		return at, within(f.name, err)
-	}
-	return next, nil
-}
-
-// readGoName reads the value of a field under its Go name, or the fields of an embedded struct from an object of their own.
-func (c *members) readGoName(t *Text, at int, n *goName, found *int) (next int, err error) {
-	if n.field != unknown {
+	if f.renamed {
 		outer := t.underGoName
-		t.underGoName = true
-		next, err = c.readField(t, at, n.field, rankGoName, found)
+		t.underGoName = rank == rankGoName
+		next, err = f.read(t, at)
 		t.underGoName = outer
-		return next, err
+	} else {
+		next, err = f.read(t, at)
 	}
-	if t.Bytes[at] != '{' || t.Bytes[t.Space(at+1)] == '}' {
-		return t.skip(at, 1)
-	}
-	next = t.Space(at + 1)
-	for more := true; more; {
-		var name []byte
-		if name, next, err = t.Key(next); err != nil {
-			return at, err
-		}
-		if inner := n.inner[string(name)]; inner != nil {
-			next, err = c.readGoName(t, next, inner, found)
-		} else {
-			next, err = t.skip(next, 2)
-		}
-		if err == nil {
-			next, more, err = t.after(next, '}')
-		}
-		if err != nil {
-			return at, err
-		}
+	if err != nil {
+		return at, within(f.name, err)
 	}
 	return next, nil
 }
@@ -272,8 +240,8 @@ func (c *members) addMissing() error {
 		if f.seen >= c.serial {
 			continue
 		}
-		if f.missing != nil && (!f.zeroes || f.missing[0] != 'n') {
-			if _, err := f.read(&Text{Bytes: f.missing, Lines: true, underGoName: true}, 0); err != nil {
+		if f.missing != nil && (!f.zeroes || f.missing.Bytes[0] != 'n') {
+			if _, err := f.read(f.missing, 0); err != nil {
 				return within(f.name, err)
 			}
 			continue

@@ -26,12 +26,12 @@ func NewRecords(schema *arrow.Schema, scalar bool, reserve Reserve) *Records {
 	return r
 }
 
-// SetMissing sets the value that a field gets if a record lacks it, as JSON. Nil means that it has none. The records must be objects.
-func (r *Records) SetMissing(field int, value []byte) {
-	if value != nil {
-		value = append(slices.Clip(value), '\n')
+// SetMissing sets the value that a directory gives a field if a record lacks it, as JSON. Nil means that it has none. The records must be objects.
+func (r *Records) SetMissing(field int, value []byte, underGoName bool) {
+	f := &r.record.(*members).fields[field]
+	if f.missing = nil; value != nil {
+		f.missing = &Text{Bytes: append(slices.Clip(value), '\n'), Lines: true, underGoName: underGoName, inDirectory: true}
 	}
-	r.record.(*members).fields[field].missing = value
 }
 
 // Read adds the record at an offset of the text, and returns where it ends. If records end with their lines, that is at

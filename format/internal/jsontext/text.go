@@ -15,6 +15,7 @@ type Text struct {
 
 	scratch     []byte // holds a string without its escapes
 	underGoName bool   // the current value is within a member that has a Go name in place of its tag's name
+	inDirectory bool   // the text is from the name of a directory
 }
 
 // maxDepth is how many arrays and objects may be within each other, as in encoding/json.
