@@ -5,7 +5,7 @@
 //
 // A shuffle carries a message in the wire format, with its unknown fields. JSON files have it as protojson writes it. CSV, Parquet and Arrow
 // files have a column for each field. Unknown fields fit into neither, so writing a message that has any is an error. Required fields are
-// never checked. docs/guide/types.md describes the columns and the order of keys.
+// never checked. docs/guide/records.md describes the columns and the order of keys.
 package protobuf
 
 import (
@@ -40,7 +40,7 @@ func conversionOf(t reflect.Type, use convert.Use) *convert.Conversion {
 
 // newConversion returns nil for a type that is defined from a message, as it lacks the message's methods.
 func newConversion(t reflect.Type, use convert.Use) *convert.Conversion {
-	zero, ok := reflect.New(t).Interface().(proto.Message)
+	zero, ok := reflect.TypeAssert[proto.Message](reflect.New(t))
 	if !ok {
 		return nil
 	}

@@ -65,7 +65,7 @@ type kinds struct {
 func (k kinds) messages() map[string]proto.Message {
 	all := map[string]proto.Message{"ByName": k.ByName["a"]}
 	for f, v := range reflect.ValueOf(k).Fields() {
-		if m, ok := v.Interface().(proto.Message); ok {
+		if m, ok := reflect.TypeAssert[proto.Message](v); ok {
 			all[f.Name] = m
 		}
 	}

@@ -45,7 +45,7 @@ func pointed(v reflect.Value) (bytes int64) {
 
 // pointedFields avoids the pointers that lead to descriptors, which all messages share: those in the state, and in extensions.
 func pointedFields(v reflect.Value) (bytes int64) {
-	for i := range v.NumField() {
+	for i := range v.NumField() { //nolint:modernize // Fields also looks up the name and the tag of each field
 		f := v.Field(i)
 		if f.Kind() == reflect.Struct && convert.IsMessageState(f.Type()) {
 			continue
