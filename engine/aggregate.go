@@ -103,7 +103,8 @@ func aggregateKeys[K, A, U any](in Dataset[K], op string, fold exec.Fold[exec.No
 func asValue[K, V any](result *KV[K, V], acc *V) { result.Value = *acc }
 
 // Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
-// the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them.
+// the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them. But an
+// element that it moves there from the second argument still points to what other records have: clone it, if the fold may change it later.
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
 	var own func(acc, v *V) // others may hold the slices of v, too
 	if _, err := batch.CodecOf[V](); err == nil {
@@ -136,7 +137,7 @@ func checkAccumulator[A any]() error {
 	codec, err := batch.CodecOf[A]()
 	if wrong, ok := errors.AsType[*batch.UnsupportedError](err); ok && wrong.Unexported {
 		return &batch.UnsupportedError{Type: wrong.Type, Field: wrong.Field, Unexported: true,
-			Why: "is not exported; export it, as an accumulator crosses the shuffle with its exported fields only"}
+			Why: "is not exported; export it, as an accumulator crosses the shuffle with its exported fields only, or give its type a codec with engine.RegisterCodec"}
 	}
 	if err != nil || codec.Schema().NumFields() > 0 {
 		return nil // add reports what is wrong with any record

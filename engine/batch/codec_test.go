@@ -1,10 +1,12 @@
 package batch_test
 
 import (
+	"encoding/json"
 	"fmt"
 	"math"
 	"reflect"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 	"unsafe"
@@ -178,6 +180,15 @@ type (
 	tree map[string]tree
 )
 
+// account has methods for an API, which would lose its password.
+type account struct {
+	id       int
+	Password string `json:"-"`
+}
+
+func (a account) MarshalJSON() ([]byte, error)     { return json.Marshal(a.id) }
+func (a *account) UnmarshalJSON(text []byte) error { return json.Unmarshal(text, &a.id) }
+
 func TestUnsupported(t *testing.T) {
 	for _, c := range []struct {
 		name string
@@ -186,7 +197,10 @@ func TestUnsupported(t *testing.T) {
 	}{
 		{"null keys", errOf[map[*int]int], "type map[*int]int has keys that may be null"},
 		{"interface", errOf[struct{ E error }], "field E has type error, which is an interface with methods"},
-		{"not ours", errOf[struct{ B strings.Builder }], "if you can't change strings.Builder, say how it is stored with engine.RegisterCodec"},
+		{"not ours", errOf[struct{ B strings.Builder }], "if you can't change strings.Builder, leave out the field B with that tag, or say how it is stored with engine.RegisterCodec"},
+		{"in an Optional", errOf[batch.Optional[struct{ a int }]], "field a is not exported"},
+		{"hidden from JSON", errOf[account], "field id is not exported"},
+		{"mutex", errOf[struct{ sync.Mutex }], "leave out the field Mutex with that tag"},
 		{"recursive map", errOf[tree], "field [] contains itself"},
 		{"func field", errOf[struct{ Do func() }], "field Do has type func(), which is not supported"},
 		{"nested", errOf[struct{ In struct{ C chan int } }], "field In.C has type chan int"},

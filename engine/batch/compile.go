@@ -174,7 +174,7 @@ func (c *compiler) composite(t reflect.Type, form convert.Form) (column, error) 
 		element, err := c.element(t.Elem(), form)
 		return arrayColumn{n: t.Len(), size: t.Elem().Size(), element: element}, err
 	case reflect.Interface:
-		return nil, c.refuse(t, "is an interface with methods, so nothing tells which type to decode; use a struct, or "+registerAdvice)
+		return nil, c.refuse(t, "is an interface with methods, so nothing tells which type to decode; use a struct, leave it out with the tag `fletch:\"-\"`, or "+registerAdvice)
 	case reflect.Complex64, reflect.Complex128:
 		return nil, c.refuse(t, "is not supported; use a struct with the real and the imaginary part")
 	}

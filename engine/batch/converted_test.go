@@ -84,7 +84,7 @@ var (
 
 func dynamics(depth int) *rapid.Generator[any] {
 	all := []*rapid.Generator[any]{
-		rapid.Just[any](nil), rapid.Bool().AsAny(), rapid.StringOf(rapid.SampledFrom([]rune{0, 1, 'a', 'ÿ'})).AsAny(),
+		rapid.SampledFrom([]any{nil, []any(nil), map[string]any(nil)}), rapid.Bool().AsAny(), rapid.StringOf(rapid.SampledFrom([]rune{0, 1, 'a', 'ÿ'})).AsAny(),
 		rapid.Int().AsAny(), rapid.Uint8().AsAny(), rapid.Float32().AsAny(), rapid.Float64().AsAny(),
 		rapid.Map(numbers, func(s string) any { return json.Number(s) }),
 	}
@@ -192,6 +192,12 @@ func scribble(v reflect.Value) {
 
 func TestOrderOfConvertedKeys(t *testing.T) {
 	t.Run("big.Int", func(t *testing.T) { checkOrder(t, rapid.OneOf(bigInts, rapid.Just(new(big.Int))), (*big.Int).Cmp) })
+	t.Run("big.Float", func(t *testing.T) {
+		checkOrder(t, rapid.Custom(func(t *rapid.T) *big.Float {
+			f := new(big.Float).SetPrec(rapid.SampledFrom([]uint{53, 200}).Draw(t, "precision"))
+			return f.Quo(big.NewFloat(float64(rapid.IntRange(-9, 9).Draw(t, "n"))), big.NewFloat(6))
+		}), (*big.Float).Cmp)
+	})
 	t.Run("netip.Addr", func(t *testing.T) { checkOrder(t, addresses, netip.Addr.Compare) })
 	t.Run("numbers in any", func(t *testing.T) {
 		checkOrder(t, rapid.Map(numbers, func(s string) any { return json.Number(s) }), func(a, b any) int {

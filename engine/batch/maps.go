@@ -4,6 +4,7 @@ import (
 	"errors"
 	"reflect"
 	"sort"
+	"sync"
 	"unsafe"
 
 	"fletch/internal/convert"
@@ -137,4 +138,14 @@ func keyConversion(t reflect.Type) (conversion, bool) {
 }
 
 // isConverted reports whether a type is stored as another one, so that its structure says nothing about its values.
-func isConverted(t reflect.Type) bool { return convert.Of(t, convert.Shuffle) != nil }
+func isConverted(t reflect.Type) bool {
+	is, known := convertedTypes.Load(t)
+	if !known {
+		is = convert.Of(t, convert.Shuffle) != nil
+		convertedTypes.Store(t, is)
+	}
+	return is.(bool)
+}
+
+// convertedTypes caches isConverted, which a checked run asks for each value.
+var convertedTypes sync.Map

@@ -94,7 +94,11 @@ func (c *compiler) fields(t reflect.Type, form convert.Form) ([]field, error) {
 func (c *compiler) unexported(t reflect.Type) error {
 	why := "is not exported; export it, or leave it out with the tag `fletch:\"-\"`"
 	if t.Name() != "" {
-		why += "; if you can't change " + t.String() + ", " + registerAdvice
+		why += "; if you can't change " + t.String() + ", "
+		if outer := slices.DeleteFunc(slices.Clone(c.path), func(name string) bool { return name == "[]" }); len(outer) > 1 {
+			why += "leave out the field " + outer[len(outer)-2] + " with that tag, or "
+		}
+		why += registerAdvice
 	}
 	return &UnsupportedError{Type: c.record, Field: strings.Join(c.path, "."), Unexported: true, Why: why}
 }

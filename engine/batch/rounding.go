@@ -53,7 +53,7 @@ func magnitude(v reflect.Value) (most float64) {
 			}
 		}
 	case reflect.Array, reflect.Slice:
-		for i := range v.Len() {
+		for i := 0; i < v.Len() && v.Type().Elem().Kind() != reflect.Uint8; i++ {
 			most = max(most, magnitude(v.Index(i)))
 		}
 	}

@@ -3,7 +3,6 @@ package batch
 import (
 	"encoding/json"
 	"reflect"
-	"strings"
 
 	"fletch/internal/convert"
 )
@@ -40,12 +39,5 @@ func (o *Optional[T]) UnmarshalJSON(text []byte) error {
 // Some returns a present value.
 func Some[T any](v T) Optional[T] { return Optional[T]{Value: v, Valid: true} }
 
-// isOptional recognises instances of Optional, but not structs that embed one.
-func isOptional(t reflect.Type) bool {
-	return t.PkgPath() == optionalPackage && strings.HasPrefix(t.Name(), "Optional[")
-}
-
-var optionalPackage = reflect.TypeFor[Optional[bool]]().PkgPath()
-
-// isTime recognises time.Time and the types defined from it.
-func isTime(t reflect.Type) bool { return convert.IsTime(t) }
+func isOptional(t reflect.Type) bool { return convert.IsOptional(t) }
+func isTime(t reflect.Type) bool     { return convert.IsTime(t) }

@@ -98,9 +98,9 @@ func recordVectors[T any](t *Task, d *batch.Decoder[T], rec arrow.Record, rows [
 		some := rows[:min(len(rows), d.Len()-from)]
 		if !d.Converts() {
 			d.Read(some, from)
-		} else if batch.Catch(func() { d.Read(some, from) }) != nil {
+		} else if t.tryDecode(func() { d.Read(some, from) }) != nil {
 			for row := from; row < from+len(some); row++ {
-				if wrong := batch.Catch(func() { d.Read(some[:1], row) }); wrong != nil {
+				if wrong := t.tryDecode(func() { d.Read(some[:1], row) }); wrong != nil {
 					err = t.rejectRow(rec, row, wrong)
 				} else if t.countRows(1); !f(some[:1], row) {
 					return false, nil
@@ -119,11 +119,22 @@ func recordVectors[T any](t *Task, d *batch.Decoder[T], rec arrow.Record, rows [
 	return true, nil
 }
 
+// tryDecode calls decode, which runs methods of the job's types, and returns their error or panic.
+func (t *Task) tryDecode(decode func()) (err error) {
+	t.op, t.row = t.root, -1
+	defer func() {
+		if v := recover(); v != nil {
+			err = &PanicError{v}
+		}
+	}()
+	return batch.Catch(decode)
+}
+
 // rejectRow quarantines a row of a file that its type's methods refuse, or returns the error that fails the run.
 func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
 	record := t.record
-	defer func() { t.record = record }()
-	t.op, t.row, t.record = t.root, row, nil
+	defer func() { t.row, t.record = -1, record }()
+	t.row, t.record = row, nil
 	placed, ok := t.source.(Placed)
 	if !ok {
 		return t.blame(wrong, nil)

@@ -74,7 +74,7 @@ var codecs sync.Map
 
 // Register sets the conversion of a type, unless it has one. It is an error if the type was used without it.
 func Register(t reflect.Type, c *Conversion) error {
-	if t.PkgPath() == "" && t.Kind() != reflect.Pointer {
+	if t.PkgPath() == "" && t.Kind() != reflect.Pointer && t != reflect.TypeFor[error]() {
 		return fmt.Errorf("%v is not a type that a package declares: declare one, such as type T %[1]v", t)
 	}
 	if known, _ := codecs.LoadOrStore(t, c); known.(*Conversion) == nil {
@@ -107,6 +107,11 @@ func IsMessageState(t reflect.Type) bool {
 
 // IsAny recognises interfaces without methods.
 func IsAny(t reflect.Type) bool { return t.Kind() == reflect.Interface && t.NumMethod() == 0 }
+
+// IsOptional recognises instances of batch.Optional, but not structs that embed one.
+func IsOptional(t reflect.Type) bool {
+	return t.PkgPath() == "fletch/engine/batch" && strings.HasPrefix(t.Name(), "Optional[")
+}
 
 // IsTime recognises time.Time and the types defined from it.
 func IsTime(t reflect.Type) bool {

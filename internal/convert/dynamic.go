@@ -23,6 +23,8 @@ const (
 	tagArray
 	tagObject // names as strings, each followed by its value
 	tagOther  // its JSON, which is read as a json.RawMessage
+	tagNilArray
+	tagNilObject
 )
 
 // MaxDepth is how many arrays and objects may be within each other, as in encoding/json.
@@ -73,8 +75,8 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 		}
 		return appendText(append(dst, byte(number.Kind())), text), nil
 	case []any:
-		if v == nil {
-			break
+		if v == nil && !ranked { // in a key, nil equals empty
+			return append(dst, tagNilArray), nil
 		}
 		dst = append(dst, tagArray)
 		for _, element := range v {
@@ -84,8 +86,8 @@ func appendDynamic(dst []byte, value any, ranked bool, depth int) (_ []byte, err
 		}
 		return append(dst, tagEnd), nil
 	case map[string]any:
-		if v == nil {
-			break
+		if v == nil && !ranked {
+			return append(dst, tagNilObject), nil
 		}
 		dst = append(dst, tagObject)
 		for _, name := range SortedNames(v) {
@@ -187,6 +189,10 @@ func (d *dynamicDecoder) value(depth int) any {
 			object[name] = d.value(depth + 1)
 		}
 		return object
+	case tagNilArray:
+		return []any(nil)
+	case tagNilObject:
+		return map[string]any(nil)
 	case tagOther:
 		return json.RawMessage(d.text())
 	}

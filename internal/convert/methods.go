@@ -5,6 +5,7 @@ import (
 	"encoding"
 	"encoding/json"
 	"fmt"
+	"math/big"
 	"reflect"
 	"runtime"
 	"unsafe"
@@ -120,11 +121,17 @@ func byMethods(t reflect.Type, use Use) *Conversion {
 	if reflect.PointerTo(t).NumMethod() == 0 {
 		return nil
 	}
+	if t == reflect.TypeFor[big.Float]() && use == Key {
+		return exactFloat.ordered(t)
+	}
 	binary := binaryOf(t)
 	if !binary.Complete() {
 		binary = encodingOf(t, gobEncoder.GobEncode, gobDecoder.GobDecode) // unlike its text, this has the precision of a big.Float
 	}
 	text := Readable(t)
+	if !TextOf(t).Complete() && losesInJSON(t) {
+		text = Encoding{}
+	}
 	switch {
 	case binary.Complete() && (use == Shuffle || !text.Complete()):
 		return binary.bytes()
@@ -135,6 +142,19 @@ func byMethods(t reflect.Type, use Use) *Conversion {
 	default:
 		return text.Strings()
 	}
+}
+
+// losesInJSON reports whether a struct's JSON is known to lack a part of its value, or to depend on parts that are not checked.
+func losesInJSON(t reflect.Type) bool {
+	if t.Kind() != reflect.Struct {
+		return false
+	}
+	for f := range t.Fields() {
+		if _, skip := ColumnName(f); !skip && (f.IsExported() && f.Tag.Get("json") == "-" || f.Anonymous && losesInJSON(f.Type)) {
+			return true
+		}
+	}
+	return IsOptional(t)
 }
 
 // Readable returns the encoding of a type as text, or else as JSON. A JSON string loses its quotes, unless it would then read as other JSON.

@@ -3,6 +3,7 @@ package convert
 import (
 	"bytes"
 	"encoding/hex"
+	"math/big"
 	"net/netip"
 	"reflect"
 	"strconv"
@@ -12,14 +13,16 @@ import (
 
 // ordered returns the conversion to strings for keys. Each has a rank before its text, so that 9 sorts before 10.
 func (e Encoding) ordered(t reflect.Type) *Conversion {
-	isAddr := t == reflect.TypeFor[netip.Addr]()
 	return To(func(p unsafe.Pointer) (string, error) {
 		text, err := e.Marshal(p)
 		key := make([]byte, 0, 96)
-		if isAddr {
+		switch t {
+		case reflect.TypeFor[big.Float]():
+			key = appendRank(key, (*big.Float)(p).Append(nil, 'e', 80))
+		case reflect.TypeFor[netip.Addr]():
 			addr := (*netip.Addr)(p)
 			key = append(hex.AppendEncode(append(key, byte(1+addr.BitLen()/32)), addr.AsSlice()), 0)
-		} else {
+		default:
 			key = appendRank(key, bytes.Trim(text, `"`))
 		}
 		return string(append(key, text...)), err
@@ -27,6 +30,14 @@ func (e Encoding) ordered(t reflect.Type) *Conversion {
 		_, text, _ := strings.Cut(key, "\x00")
 		return Explain(text, e.Unmarshal([]byte(text), p))
 	})
+}
+
+// exactFloat is the encoding of a big.Float in keys. Its own text is read with 64 bits, whatever its precision was.
+var exactFloat = Encoding{
+	Marshal: func(p unsafe.Pointer) ([]byte, error) { return (*big.Float)(p).Append(nil, 'p', 0), nil },
+	Unmarshal: func(text []byte, p unsafe.Pointer) error {
+		return (*big.Float)(p).SetPrec(uint(max(4*len(text), 64))).UnmarshalText(text)
+	},
 }
 
 // NumberOfKey returns the text in the key of a type that encodes itself, if the text is a number.
@@ -38,7 +49,8 @@ func NumberOfKey(key string) (text string, ok bool) {
 
 // The first byte of a rank.
 const (
-	rankNegative = iota + 1
+	rankLeast = iota + 1
+	rankNegative
 	rankZero
 	rankPositive
 	rankText
@@ -48,6 +60,8 @@ const (
 func appendRank(dst, text []byte) []byte {
 	negative, digits, exponent, ok := parseNumber(text)
 	switch {
+	case string(text) == "-Inf":
+		return append(dst, rankLeast, 0)
 	case !ok:
 		return append(dst, rankText, 0)
 	case len(digits) == 0:
