@@ -225,6 +225,9 @@ func (c *compiler) element(t reflect.Type, form convert.Form) (column, error) {
 
 // optional compiles Optional[T], or a struct of its layout, to a nullable column of T.
 func (c *compiler) optional(t reflect.Type, form convert.Form) (column, error) {
+	for t.NumField() == 1 {
+		t = t.Field(0).Type
+	}
 	value, before := t.Field(0).Type, c.conversions
 	inner, err := c.column(value, form)
 	if err != nil {

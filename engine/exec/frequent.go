@@ -2,6 +2,7 @@ package exec
 
 import (
 	"fmt"
+	"reflect"
 	"strings"
 
 	"fletch/engine/batch"
@@ -79,7 +80,11 @@ func reportFrequent[K any](t *Task, exchange int, f *frequent, keyer *batch.Keye
 	}
 	text := "a long key"
 	if key != "" {
-		text = fmt.Sprint(keyer.Decode(key))
+		value := reflect.ValueOf(new(keyer.Decode(key))).Elem()
+		if value.Kind() == reflect.Pointer && !value.IsNil() && value.NumMethod() == 0 { // not its address
+			value = value.Elem()
+		}
+		text = fmt.Sprint(value)
 	}
 	if runes := []rune(text); len(runes) > frequentText {
 		text = string(runes[:frequentText]) + "…"

@@ -9,7 +9,7 @@ import (
 type Form interface {
 	// Conversion returns the conversion of a type and the form of what it stores, or nil if the type is stored by its structure.
 	Conversion(t reflect.Type) (*Conversion, Form)
-	// Nullable reports whether a struct is stored like an Optional. Its first field is the value, and it has a field Valid.
+	// Nullable reports whether a struct is stored like an Optional. Its first field is the value, and its second is Valid; or it embeds such a struct alone.
 	Nullable(t reflect.Type) bool
 	// MapKey returns the conversion of a map's keys to the names of a JSON object, or nil.
 	MapKey(t reflect.Type) *Conversion

@@ -87,8 +87,11 @@ func (f columns) Members(t reflect.Type) (members []convert.Member, ok bool) {
 	return members, true
 }
 
-// isSQLNull recognises sql.Null, sql.NullString and its relatives, and types of other packages that are built like them.
+// isSQLNull recognises sql.Null, sql.NullString and its relatives, and types of other packages that are built like them or embed one.
 func isSQLNull(t reflect.Type) bool {
+	if t.Kind() == reflect.Struct && t.NumField() == 1 && t.Field(0).Anonymous {
+		return isSQLNull(t.Field(0).Type)
+	}
 	return t.Kind() == reflect.Struct && t.NumField() == 2 && t.Field(0).IsExported() &&
 		t.Field(1).Name == "Valid" && t.Field(1).Type.Kind() == reflect.Bool &&
 		reflect.PointerTo(t).Implements(reflect.TypeFor[interface{ Scan(any) error }]())

@@ -250,6 +250,25 @@ func TestFormsInCSV(t *testing.T) {
 	}
 }
 
+// wrappedNull has a text that can't tell null from an empty string.
+type wrappedNull struct{ sql.NullString }
+
+func (n wrappedNull) MarshalText() ([]byte, error) { return []byte(n.String), nil }
+func (n *wrappedNull) UnmarshalText(text []byte) error {
+	n.String, n.Valid = string(text), len(text) > 0
+	return nil
+}
+
+func TestNaturalNullIsNotEmpty(t *testing.T) {
+	out, want := filepath.Join(t.TempDir(), "out"), []wrappedNull{{}, {sql.NullString{Valid: true}}}
+	if err := runJob(t, local.Config{}, func(job *engine.Job) { arrowio.WriteWith(engine.FromSlice(job, want), out, sink.Natural()) }); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := local.Collect(t.Context(), arrowio.ReadWith[wrappedNull](engine.NewJob("read"), out, arrowio.Natural())); !slices.Equal(got, want) {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 func TestValueThatItsTypeRefuses(t *testing.T) {
 	in := filepath.Join(t.TempDir(), "in.jsonl")
 	write(t, in, `{"number":1,"state":"open"}`+"\n"+`{"number":2,"state":"lost"}`+"\n"+`{"number":3,"state":"paid"}`+"\n")
