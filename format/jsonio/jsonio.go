@@ -38,7 +38,11 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 	from := input.Of(o.Patterns, plan.CutText)
 	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
 	codec, err := forms.ReadJSON[T](o.natural) // From says what is wrong with T
-	arrays := err == nil && mayBeArrays(codec.Rows(), reflect.TypeFor[T]())
+	var members []arrow.Field
+	var arrays bool
+	if err == nil {
+		members, arrays = shapeOf(codec.Rows(), reflect.TypeFor[T]())
+	}
 	from.Multiline = err == nil && !arrays
 	if len(o.path) > 0 {
 		from.Cut, from.Multiline = plan.CutNever, false
@@ -57,7 +61,7 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 				return nil, err
 			}
 			return newReader(files, codec.Schema(), codec.Rows().Scalar(), &settings{
-				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, memory: t,
+				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
@@ -82,16 +86,17 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 	engine.To(in, sink.Apply(out, options...))
 }
 
-// mayBeArrays reports whether records of a type may be arrays. An array at the beginning of a file is then the first record, and not all.
-func mayBeArrays(codec *batch.RowCodec, t reflect.Type) bool {
+// shapeOf returns the members of a struct that a method reads, and whether records may be arrays. An array at the beginning of a file is
+// then the first record, and not all.
+func shapeOf(codec *batch.RowCodec, t reflect.Type) (members []arrow.Field, arrays bool) {
 	if !codec.Scalar() {
-		return false
+		return nil, false
 	}
 	value := codec.Schema().Field(0)
 	if jsontext.Marked(value, convert.Raw) {
-		return t.Kind() == reflect.Interface || t.Kind() == reflect.Slice || t.Kind() == reflect.Array
+		return forms.Shape(t)
 	}
-	return isList(value)
+	return nil, isList(value)
 }
 
 // isList reports whether the values of a column are arrays, or may be.

@@ -27,10 +27,11 @@ const (
 // settings are what a reader needs from its task and its options.
 type settings struct {
 	ctx     context.Context
-	maxLine int      // the longest record, in bytes
-	sample  bool     // see engine.Task.Sampled
-	path    []string // see RecordsAt
-	arrays  bool     // see mayBeArrays
+	maxLine int           // the longest record, in bytes
+	sample  bool          // see engine.Task.Sampled
+	path    []string      // see RecordsAt
+	arrays  bool          // see shapeOf
+	members []arrow.Field // see shapeOf
 	memory  input.Memory
 	start   input.Start[lines.Block]
 	do      func(f func() error) error // runs f, which may block
@@ -117,9 +118,12 @@ func (r *reader) nextFile() (err error) {
 	if err := r.open(); err != nil {
 		return err
 	}
-	if !r.scalar {
-		for i, f := range r.schema.Fields() {
-			value, underGoName := directoryValue(r.in.Path, f)
+	if r.scalar {
+		r.records.SetAdditions(directoryMembers(r.in.Path, r.members))
+	} else {
+		fields := r.schema.Fields()
+		for i, f := range fields {
+			value, underGoName := directoryValue(r.in.Path, f, fields)
 			if r.records.SetMissing(i, value, underGoName); value != nil {
 				r.names.fields.Supply(i)
 			}

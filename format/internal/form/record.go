@@ -4,7 +4,10 @@ import (
 	"errors"
 	"reflect"
 	"slices"
+	"strings"
 	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
 	"fletch/internal/convert"
@@ -37,6 +40,32 @@ func (r record) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
 	return r.Form.Conversion(t)
 }
 
+// structure is the form in which a type is stored by its fields, whatever its methods say.
+type structure struct {
+	jsonForm
+	typ reflect.Type
+}
+
+func (s structure) Conversion(t reflect.Type) (*convert.Conversion, convert.Form) {
+	if t == s.typ {
+		return nil, nil
+	}
+	return s.jsonForm.Conversion(t)
+}
+
+// Shape tells what the JSON of a record is like, if a method reads it: which members the struct's fields would have, and whether it may be an array.
+func Shape(t reflect.Type) (members []arrow.Field, array bool) {
+	for t.Kind() == reflect.Pointer {
+		t = t.Elem()
+	}
+	if codec, err := batch.RowCodecIn(t, structure{typ: t}); err == nil && isStruct(t) {
+		members = codec.Schema().Fields()
+	}
+	zero, _ := marshal(reflect.New(t))
+	isList := t.Kind() == reflect.Array || t.Kind() == reflect.Slice && (t.Elem().Kind() != reflect.Uint8 || !strings.HasPrefix(zero, `"`)) // also in the old form
+	return members, isList || t.Kind() == reflect.Interface || strings.HasPrefix(zero, "[")
+}
+
 // dereference returns the conversion of a pointer to what its target is stored as.
 func dereference(t reflect.Type, f convert.Form) (*convert.Conversion, convert.Form) {
 	c, stored := f.Conversion(t)
@@ -67,16 +96,18 @@ func (r record) Members(t reflect.Type) ([]convert.Member, bool) {
 	if t != r.typ || len(r.by) == 0 {
 		return members, ok
 	}
-	if c, _ := r.Form.Conversion(t); c != nil || hasMethods(t) {
-		members = []convert.Member{{Name: Whole, Form: r.Form}}
-	}
-	// By may have a field's name in CSV, or its json name. The value is then as in CSV, or in its natural form.
+	// By may have a field's name in CSV, unless that is another field's json name, or its json name. The value is then as in CSV, or in
+	// its natural form.
 	plain, natural := columns{}, columns{natural: true}
 	var known []convert.Member
 	for f := range t.Fields() {
-		if name, skip := convert.ColumnName(f); !skip {
+		name, skip := convert.ColumnName(f)
+		if !skip && !slices.ContainsFunc(members, func(m convert.Member) bool { return m.Name == name && !slices.Equal(m.Index, f.Index) }) {
 			known = append(known, convert.Member{Name: name, Index: f.Index, Form: plain})
 		}
+	}
+	if c, _ := r.Form.Conversion(t); c != nil || hasMethods(t) {
+		members = []convert.Member{{Name: Whole, Form: r.Form}}
 	}
 	named, _ := natural.Members(t)
 	if known = append(known, named...); r.Form.(jsonForm).natural {

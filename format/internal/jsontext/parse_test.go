@@ -1,9 +1,11 @@
 package jsontext
 
 import (
+	"encoding/json"
 	"reflect"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -11,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"fletch/engine/batch"
+	"fletch/internal/convert"
 )
 
 // optionals has nullable fields of each kind, at each level.
@@ -164,14 +167,45 @@ func TestParseRefuses(t *testing.T) {
 	}
 }
 
+func FuzzParseValue(f *testing.F) {
+	for _, s := range []string{`{"a": [1.0, -0, 1e999, null, true], "a": {}, "\u00e9\ud800": []} `, `"plain"`, `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
+		f.Add(s)
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		got, err := ParseValue(text)
+		if !json.Valid([]byte(text)) {
+			if err == nil && !lenient(strings.ReplaceAll(text, "\n", " ")) {
+				t.Errorf("%q was read as %#v", text, got)
+			}
+			return
+		}
+		var want any
+		d := json.NewDecoder(strings.NewReader(text))
+		d.UseNumber()
+		if d.Decode(&want); err != nil || utf8.ValidString(text) && !reflect.DeepEqual(got, want) {
+			t.Fatalf("%q became %#v, %v, want %#v", text, got, err, want)
+		}
+		if written, err := AppendValue(nil, want); err != nil || string(written) != marshal(t, want) {
+			t.Errorf("%q was written as %s, %v", text, written, err)
+		}
+	})
+}
+
 func FuzzParse(f *testing.F) {
 	f.Add(`[{"A": [1, 2]}, null]`)
+	f.Add(`{"2026-05-01": ["a", null], "1": null}`)
 	f.Fuzz(func(t *testing.T, text string) {
-		codec, err := batch.CodecOf[optionals]()
+		codec, err := batch.CodecOf[struct {
+			A optionals
+			B map[string]*int8
+			C map[batch.Date][]*string
+			D map[[2]bool]**bool
+			E []batch.KV[int, convert.JSON]
+		}]()
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, f := range codec.Schema().Fields() {
+		for _, f := range append(codec.Schema().Fields(), codec.Schema().Field(0).Type.(*arrow.StructType).Fields()...) {
 			p := NewParser(f)
 			if p.Append([]byte(text)) == nil {
 				p.Take().Release()

@@ -2,6 +2,7 @@ package jsontext
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -13,6 +14,14 @@ type Records struct {
 	record column
 	scalar bool
 	rows   int
+	added  []Addition
+}
+
+// Addition is a member for the objects that have neither its name, in any case, nor one in Unless.
+type Addition struct {
+	Name   string
+	Value  []byte
+	Unless []string
 }
 
 // NewRecords returns an empty collection of objects, or of the bare values of the one column if scalar is set.
@@ -34,11 +43,18 @@ func (r *Records) SetMissing(field int, value []byte, underGoName bool) {
 	}
 }
 
+// SetAdditions is SetMissing for records that are raw values.
+func (r *Records) SetAdditions(members []Addition) { r.added = members }
+
 // Read adds the record at an offset of the text, and returns where it ends. If records end with their lines, that is at
 // the newline; a comma may precede it. If Read returns an error, it has added nothing. An error of type *Error is about
 // the record, any other is that of reserve.
 func (r *Records) Read(t *Text, at int) (next int, err error) {
-	next, err = r.record.read(t, at)
+	if len(r.added) > 0 && t.Bytes[at] == '{' {
+		next, err = r.readWithAdditions(t, at)
+	} else {
+		next, err = r.record.read(t, at)
+	}
 	if err == nil && t.Lines && t.Bytes[next] != '\n' {
 		next, err = t.endLine(next)
 	}
@@ -48,6 +64,27 @@ func (r *Records) Read(t *Text, at int) (next int, err error) {
 	}
 	r.rows++
 	return next, nil
+}
+
+func (r *Records) readWithAdditions(t *Text, at int) (next int, err error) {
+	missing, object := slices.Clone(r.added), []byte{'{'}
+	next, err = t.members(at, func(name []byte, value int) (int, error) {
+		missing = slices.DeleteFunc(missing, func(a Addition) bool {
+			return strings.EqualFold(a.Name, string(name)) || slices.Contains(a.Unless, string(name))
+		})
+		return t.skip(value, 1)
+	})
+	if err != nil {
+		return at, err
+	}
+	for _, a := range missing {
+		object = append(append(append(AppendString(object, a.Name), ':'), a.Value...), ',')
+	}
+	if t.Bytes[t.Space(at+1)] == '}' {
+		object = object[:len(object)-1]
+	}
+	_, err = r.record.read(&Text{Bytes: slices.Concat(object, t.Bytes[at+1:next], []byte{'\n'})}, 0)
+	return next, err
 }
 
 // Drop removes the last record.
