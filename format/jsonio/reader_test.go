@@ -60,7 +60,7 @@ func readFiles[T any](t interface{ Fatal(...any) }, s *test, files ...plan.FileR
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.arrays = mayBeArrays(codec.Rows(), reflect.TypeFor[T]())
+	s.members, s.arrays = shapeOf(codec.Rows(), reflect.TypeFor[T]())
 	r := newReader(files, codec.Schema(), codec.Rows().Scalar(), &s.settings)
 	r.blocks.Chunk = s.chunk
 	d := codec.NewDecoder()
