@@ -1,0 +1,55 @@
+package jsonio
+
+import (
+	"fletch/engine"
+	"fletch/format/internal/jsontext"
+	"fletch/format/internal/lines"
+	"fletch/internal/probe"
+)
+
+// Open implements probe.Format.
+func (o *options) Open(r *probe.Request) (engine.Reader, error) {
+	return newReader(r.Files(), r.Schema, r.Scalar, &settings{
+		ctx: r.Context, maxLine: r.MaxLine(), sample: r.Sampled, path: o.path, arrays: r.Arrays, memory: r,
+		start: probe.Lazily[lines.Block], do: r.CountLines, alive: r.Alive, reject: r.Reject,
+	}), nil
+}
+
+// Parse returns the first value of a text, with those in it down to a depth, and the text after it. If the value is not valid, it has what
+// comes before the error, and rest begins there.
+func (*options) Parse(text []byte, depth int) (v probe.Value, rest []byte, valid bool) {
+	t := &jsontext.Text{Bytes: append(text[:len(text):len(text)], '\n')}
+	v, end, valid := parseValue(t, t.Space(0), depth)
+	return v, text[min(t.Space(end), len(text)):], valid
+}
+
+func parseValue(t *jsontext.Text, start, depth int) (v probe.Value, end int, valid bool) {
+	open := t.Bytes[start]
+	if open != '{' && open != '[' || depth == 0 {
+		end, err := t.Skip(start)
+		return probe.Value{Text: t.Bytes[start:max(end, start+1)]}, end, err == nil
+	}
+	for end, valid = t.Space(start+1), true; valid && t.Bytes[end] != open+2; { // the closing bracket, as in jsontext
+		var name string
+		if open == '{' {
+			key, value, err := t.Key(end)
+			if name, end, valid = string(key), value, err == nil; !valid {
+				break
+			}
+		}
+		var inner probe.Value
+		inner, end, valid = parseValue(t, end, depth-1)
+		inner.Name = name
+		v.Inner = append(v.Inner, inner)
+		if end = t.Space(end); valid && t.Bytes[end] == ',' {
+			end = t.Space(end + 1)
+		} else {
+			valid = valid && t.Bytes[end] == open+2
+		}
+	}
+	if valid {
+		end++
+	}
+	v.Text = t.Bytes[start:end]
+	return v, end, valid
+}

@@ -1,0 +1,21 @@
+package textio
+
+import (
+	"context"
+
+	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/format/internal/input"
+	"fletch/format/internal/lines"
+	"fletch/internal/probe"
+)
+
+// Open implements probe.Format.
+func (*options) Open(r *probe.Request) (engine.Reader, error) {
+	return newReader(r.Context, r.Files(), r.MaxLine(), r, probe.Lazily[lines.Block]), nil
+}
+
+// Head is input.Head, for the users of package probe.
+func (*options) Head(ctx context.Context, in plan.FileRange, n int) (text []byte, stored int64, err error) {
+	return input.Head(ctx, in, n)
+}

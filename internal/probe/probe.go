@@ -1,0 +1,137 @@
+// Package probe lets the command line use the readers of the formats without a job, and so without a Go type for the records.
+//
+// Each format implements the interfaces here on the unexported type that its options configure, in its file probe.go. With reaches that
+// type. So the formats export nothing for it, register nothing, and the linker leaves it out of jobs.
+package probe
+
+import (
+	"context"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/internal/units"
+)
+
+// With returns a format with some of its options, as in With[csvio.Option]() or With(csvio.NoHeader()).
+func With[Option ~func(*F), F any](options ...Option) *F {
+	format := new(F)
+	for _, option := range options {
+		option(format)
+	}
+	return format
+}
+
+// Format is what all formats implement.
+type Format interface {
+	// Open returns the reader that a job uses. The caller closes it.
+	Open(r *Request) (engine.Reader, error)
+}
+
+// Columnar is a format whose files describe their columns.
+type Columnar interface {
+	Format
+	// Describe reads the metadata of a request's file. If the rows can only be counted batch by batch, it looks at no more than batches.
+	Describe(r *Request, batches int) (Description, error)
+}
+
+// Description is what a file says about itself.
+type Description struct {
+	// Fields are nullable unless the file proves that they have no nulls. Their metadata may have the key Stored.
+	Fields    []arrow.Field
+	Rows      int64
+	Estimated bool // Rows is
+}
+
+// Stored is the key of the name that a column's type has in its format, if that is not Arrow's name.
+const Stored = "stored"
+
+// Row is a record of a CSV file, whatever its number of fields.
+type Row struct {
+	Fields    []string // nil if its quotes are wrong
+	Line, End int      // the number of lines before it, and before the next one
+}
+
+// Value is a JSON value. Its first byte says of which kind.
+type Value struct {
+	Name  string // in an object
+	Text  []byte
+	Inner []Value // the members or elements
+}
+
+const (
+	// Share is the memory by which readers size their buffers.
+	Share = 64 << 20
+	// maxBytes is the memory that a reader may take if a file leaves it no choice.
+	maxBytes = 2 << 30
+)
+
+// Request says what to read, and stands in for the task that a reader runs in. It serves one reader.
+type Request struct {
+	Context context.Context
+	File    plan.FileRange
+	Schema  *arrow.Schema // of the records
+	Scalar  bool          // the records are not structs, and the schema's only column has them
+	Arrays  bool          // the records of a JSON file may be arrays, so one at its beginning is a record
+	Sampled bool          // see engine.Task.Sampled
+	// Reject is like engine.Task.Reject.
+	Reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+
+	held atomic.Int64
+}
+
+// Files returns the file as those of a split.
+func (r *Request) Files() []plan.FileRange { return []plan.FileRange{r.File} }
+
+// MaxLine returns the size of the longest record: that of a job by default. A sample gives up earlier.
+func (r *Request) MaxLine() int {
+	if r.Sampled {
+		return 1 << 20
+	}
+	return 16 << 20
+}
+
+// TryHold is like engine.Task.TryHold.
+func (r *Request) TryHold(n int64) bool { return r.Hold(n) == nil }
+
+// Hold is like engine.Task.Hold.
+func (r *Request) Hold(n int64) error {
+	if n > maxBytes || r.held.Load()+n > maxBytes {
+		return fmt.Errorf("%s: a look at the file needs more than %s of memory: read it with a job", r.File.Path, units.Memory(maxBytes))
+	}
+	r.held.Add(n)
+	return nil
+}
+
+// Drop is like engine.Task.Drop.
+func (r *Request) Drop(n int64) { r.held.Add(-n) }
+
+// Alive is like engine.Task.Alive.
+func (*Request) Alive() {}
+
+// CountLines runs f, which finds the line of an error. A sample does without, because it may be gigabytes into its file.
+func (r *Request) CountLines(f func() error) error {
+	if r.Sampled {
+		return nil
+	}
+	return f()
+}
+
+// Lazily takes the place of reading ahead: read runs only if its result is awaited.
+func Lazily[B any](read func() (B, error)) (await, join func() (B, error)) {
+	var awaited bool
+	once := sync.OnceValues(read)
+	return func() (B, error) {
+			awaited = true
+			return once()
+		}, func() (none B, _ error) {
+			if !awaited {
+				return none, nil
+			}
+			return once()
+		}
+}
