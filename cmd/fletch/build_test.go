@@ -17,7 +17,7 @@ func TestUnrelatedVendorDir(t *testing.T) {
 	if err := os.Mkdir("vendor", 0o755); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := scaffold.Job(t.Context(), "traffic", ""); err != nil {
+	if _, err := scaffold.Job(t.Context(), "traffic", "", nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(filepath.Join("traffic", "broken.go"), []byte("package main\n\nimport _ \"fletch/nowhere\"\n"), 0o644); err != nil {

@@ -5,10 +5,13 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/scaffold"
+	"fletch/internal/terminal"
 )
 
 func initCommand() *cli.Command {
+	var how lookSettings
 	return &cli.Command{
 		Name:      "init",
 		Usage:     "make a directory with a new job",
@@ -16,18 +19,25 @@ func initCommand() *cli.Command {
 		Description: `DIR becomes a Go module with a job, its test, sample data and a README. Its directory
 third_party/fletch has Fletch's sources, so the module can be built wherever it is copied.
 
-Example:
+With --from, the job reads that input, with the type that fletch schema --go prints. None of its
+records is copied: the test has made-up ones.
+
+Examples:
   fletch init traffic
-  cd traffic && go test ./... && fletch run . --input data --output /tmp/traffic`,
+  cd traffic && go test ./... && fletch run . --input data --output /tmp/traffic
+  fletch init orders --from 's3://shop/orders/*.parquet'`,
 		CustomHelpTemplate: commandHelp,
 		HideHelpCommand:    true,
 		OnUsageError:       usageError,
-		Flags:              []cli.Flag{&cli.StringFlag{Name: "module", Usage: "name the module `NAME` (default: the directory's name)"}},
-		Action:             initJob,
+		Flags: append([]cli.Flag{
+			&cli.StringFlag{Name: "module", Usage: "name the module `NAME` (default: the directory's name)"},
+			&cli.StringFlag{Name: "from", Usage: "make a job that reads the file, directory or glob `PATH`"},
+		}, how.section().Flags()...),
+		Action: func(c *cli.Context) error { return initJob(c, &how) },
 	}
 }
 
-func initJob(c *cli.Context) error {
+func initJob(c *cli.Context, how *lookSettings) error {
 	if err := arguments(c, 1); err != nil {
 		return err
 	}
@@ -35,10 +45,39 @@ func initJob(c *cli.Context) error {
 	if dir == "" {
 		return usagef("the directory is missing: name a new one, as in fletch init ../myjob")
 	}
-	name, err := scaffold.Job(c.Context, dir, c.String("module"))
+	if c.IsSet("from") {
+		return initFrom(c, dir, how)
+	}
+	for _, s := range how.section().Settings {
+		if c.IsSet(s.Name) {
+			return usagef("--%s describes the input of --from, which is missing", s.Name)
+		}
+	}
+	name, err := scaffold.Job(c.Context, dir, c.String("module"), nil)
 	if err == nil {
 		fmt.Fprintf(c.App.ErrWriter, "%s now contains a job. Its README.md describes the next steps:\n\n"+
 			"  cd %s\n  go test ./...\n  fletch run . --input data --output /tmp/%s\n", dir, dir, name)
 	}
 	return err
+}
+
+// initFrom makes a job for an input.
+func initFrom(c *cli.Context, dir string, how *lookSettings) error {
+	if err := config.Read(c, sections(), how.section()); err != nil {
+		return err
+	}
+	ctx, stop := interruptible(c)
+	defer stop()
+	in, err := how.open(ctx, c, c.String("from"))
+	if err != nil {
+		return err
+	}
+	name, err := scaffold.Job(ctx, dir, c.String("module"), in)
+	if err != nil {
+		return err
+	}
+	printNotes(c, in.Notes())
+	fmt.Fprintf(c.App.ErrWriter, "%s now contains a job that reads %s. No records were copied: its test has made-up ones.\n%s\n\n"+
+		"  cd %[1]s\n  go test ./...\n  fletch run .%[4]s --output /tmp/%[5]s\n", dir, terminal.Line(in.Pattern), in.Basis(), scaffold.InputFlag(in), name)
+	return nil
 }

@@ -8,6 +8,7 @@ import (
 	"embed"
 	"errors"
 	"fmt"
+	"go/format"
 	"io/fs"
 	"os"
 	"path"
@@ -18,21 +19,25 @@ import (
 
 	"golang.org/x/mod/module"
 
+	"fletch/cmd/fletch/internal/look"
 	"fletch/plugins/source"
 )
 
 // files are the files of the module. Those with the suffix .tmpl are templates and lose the suffix. go.mod and go.sum are as go mod
-// tidy leaves them; a test compares them.
+// tidy leaves them; a test compares them. A job for an input takes only these two from the directory job.
 //
-//go:embed job
+//go:embed job from
 var files embed.FS
 
 // values are the values of the templates.
-type values struct{ Module, Name string } // the module's path, and its last element
+type values struct {
+	Module, Name string // the module's path, and its last element
+	Input        *input // nil for the job with sample data
+}
 
 // Job creates the module in a directory, which must be empty or not exist. The module's path is name, or else the
-// directory's name. Job returns the name of the job.
-func Job(ctx context.Context, dir, name string) (job string, err error) {
+// directory's name. The job reads the input from, or sample data if that is nil. Job returns the name of the job.
+func Job(ctx context.Context, dir, name string, from *look.Input) (job string, err error) {
 	if name == "" {
 		abs, err := filepath.Abs(dir)
 		if err != nil {
@@ -51,6 +56,11 @@ func Job(ctx context.Context, dir, name string) (job string, err error) {
 		return "", err
 	}
 	v := values{Module: name, Name: path.Base(name)}
+	if from != nil {
+		if v.Input, err = newInput(from); err != nil {
+			return "", err
+		}
+	}
 	return v.Name, v.write(dir)
 }
 
@@ -107,11 +117,12 @@ func (v *values) write(dir string) (err error) {
 		}
 		return err
 	}
-	err = fs.WalkDir(files, "job", func(name string, d fs.DirEntry, err error) error {
+	create := func(name string, d fs.DirEntry, err error) error {
 		if err != nil {
 			return err
 		}
-		target := filepath.Join(dir, strings.TrimPrefix(name, "job"))
+		_, below, _ := strings.Cut(name, "/")
+		target := filepath.Join(dir, below)
 		if d.IsDir() {
 			return mkdir(target)
 		}
@@ -127,7 +138,16 @@ func (v *values) write(dir string) (err error) {
 		}
 		made = append(made, target)
 		return os.WriteFile(target, text, 0o666)
-	})
+	}
+	roots := []string{"job"}
+	if v.Input != nil {
+		roots = []string{"from", "job/go.mod.tmpl", "job/go.sum"}
+	}
+	for _, root := range roots {
+		if err == nil {
+			err = fs.WalkDir(files, root, create)
+		}
+	}
 	if err == nil {
 		made = append(made, filepath.Join(dir, filepath.Dir(sourcesDir)))
 		err = copySources(dir)
@@ -144,6 +164,8 @@ func (v *values) execute(name string, text []byte) ([]byte, error) {
 		return nil, err
 	}
 	var out bytes.Buffer
-	err = t.Execute(&out, v)
-	return out.Bytes(), err
+	if err := t.Execute(&out, v); err != nil || !strings.HasSuffix(name, ".go.tmpl") {
+		return out.Bytes(), err
+	}
+	return format.Source(out.Bytes())
 }

@@ -15,7 +15,7 @@ var update = flag.Bool("update", false, "write the go.mod and go.sum of new jobs
 // TestTidy checks that go mod tidy leaves a new job's module as it is.
 func TestTidy(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "traffic")
-	if _, err := Job(t.Context(), dir, ""); err != nil {
+	if _, err := Job(t.Context(), dir, "", nil); err != nil {
 		t.Fatal(err)
 	}
 	tool, err := source.FindTool()

@@ -1,0 +1,192 @@
+package look
+
+import (
+	"fmt"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"unicode"
+
+	"fletch/format/csvio"
+	"fletch/internal/probe"
+)
+
+// trim removes what csvio takes for spaces.
+func trim(field string) string {
+	return strings.TrimFunc(field, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
+}
+
+// isNull reports whether a field is empty, or a word that programs write for no value.
+func isNull(field string) bool {
+	switch field {
+	case "", "NULL", "null", "Null", "(null)", `\N`, "NA", "N/A", "n/a", "#N/A", "<NA>", "NaT", "None", "nil":
+		return true
+	}
+	return false
+}
+
+// maxIntegerDigits is how many digits a spreadsheet or a float64 keeps. A longer number is more often an ID than an amount.
+const maxIntegerDigits = 15
+
+// isIdentifier reports whether a text would lose something as a number, as postal codes, phone numbers and long IDs do.
+func isIdentifier(text string) bool {
+	rest := strings.TrimLeft(text, "+-")
+	digits := len(rest) - len(strings.TrimLeft(rest, "0123456789"))
+	whole := !strings.ContainsAny(rest, ".,")
+	return digits > maxIntegerDigits || digits > 1 && rest[0] == '0' || whole && (strings.HasPrefix(text, "+") || strings.Contains(rest, " "))
+}
+
+// parses reports whether the reader takes all values for a type.
+func parses(t Type, values []string, options ...csvio.Option) bool {
+	return probe.With(options...).Parses((&Column{Type: t}).field(CSV), values)
+}
+
+func areNumbers(values []string, options ...csvio.Option) bool {
+	return parses(floatType, values, options...) && !slices.ContainsFunc(values, isIdentifier) &&
+		slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "0123456789") }) // not only Nan and Inf
+}
+
+// timeTypeOf returns the type of values that are all dates or times, and otherwise that of strings.
+func timeTypeOf(values []string, options ...csvio.Option) Type {
+	switch {
+	case !parses(timeType, values, options...) || slices.ContainsFunc(values, func(v string) bool { return strings.Trim(v, "0123456789") == "" }):
+		return stringType
+	case !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, ":Z") }) && parses(dateType, values, options...):
+		return dateType
+	}
+	return timeType
+}
+
+// typeColumns returns the columns of a table, and adds the options that their values need.
+func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*Column {
+	columns, known := make([]*Column, len(t.names)), make([][]string, len(t.names))
+	for i, name := range t.names {
+		if name == "" && !d.header {
+			name = "column" + strconv.Itoa(i+1)
+		}
+		columns[i] = &Column{Name: name, Type: stringType, padded: name == "" || name == "-"}
+		known[i] = slices.DeleteFunc(slices.Clone(t.values[i]), isNull)
+	}
+	mark := in.chooseMark(columns, known, d, options)
+	in.chooseLayout(columns, known, options)
+	var nulls []string
+	for i, c := range columns {
+		if len(known[i]) > 0 {
+			c.Type = typeOfTexts(known[i], mark, options.values)
+		}
+		if len(t.values[i]) < t.rows {
+			c.Optional, in.partial = true, true
+		}
+		for _, v := range t.values[i] {
+			if isNull(v) && (c.Type != stringType || v == `\N`) { // in a string, the other words may be meant
+				if c.Optional = true; v != "" && !slices.Contains(nulls, v) {
+					nulls = append(nulls, v)
+				}
+			}
+		}
+	}
+	if len(nulls) > 0 {
+		options.add(csvio.Null(nulls...), "Null(%s)", quoteAll(nulls))
+	}
+	return columns
+}
+
+// typeOfTexts returns the narrowest type that reads all values. Numbers that have the decimal mark are floats, unless it is unknown.
+func typeOfTexts(values []string, mark byte, options []csvio.Option) Type {
+	switch {
+	case every(values, func(v string) bool { return strings.EqualFold(v, "true") || strings.EqualFold(v, "false") }):
+		return boolType
+	case !areNumbers(values, options...):
+		return timeTypeOf(values, options...)
+	case mark == 0 && contains(values, ".,"):
+		return stringType
+	case !contains(values, string(mark)+"eE") && parses(intType, values, options...):
+		return intType
+	}
+	return floatType
+}
+
+func contains(values []string, characters string) bool {
+	return slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, characters) })
+}
+
+// chooseMark returns the decimal mark that the most columns prove. It is zero if the file may be from a locale that has either one.
+func (in *Input) chooseMark(columns []*Column, known [][]string, d dialect, options *csvOptions) byte {
+	var points, commas int
+	var either []string
+	grouped := false // a column needs to be told that the mark is a point
+	for i, values := range known {
+		if !contains(values, ".,") {
+			continue
+		}
+		point, comma := areNumbers(values, csvio.DecimalMark('.')), areNumbers(values, csvio.DecimalMark(','))
+		needs := point && !areNumbers(values)
+		switch grouped = grouped || needs; {
+		case point && !comma:
+			points++
+		case comma && !point && contains(values, ","):
+			commas++
+		case point && (needs || d.delimiter == ';'):
+			either = append(either, columns[i].Name)
+		}
+	}
+	switch {
+	case commas > points:
+		options.add(csvio.DecimalMark(','), "DecimalMark(',')")
+		return ','
+	case points > 0 && grouped:
+		options.add(csvio.DecimalMark('.'), "DecimalMark('.')")
+	case points == 0 && len(either) > 0:
+		in.note("Nothing tells whether a point or a comma is the decimal mark, so these columns are strings: %s. To read them as numbers, give Read the "+
+			"option csvio.DecimalMark('.') or csvio.DecimalMark(',').", quoteSome(either))
+		if d.delimiter == ';' {
+			return 0
+		}
+	}
+	return '.'
+}
+
+var datePattern = regexp.MustCompile(`^\d\d?([-/.])\d\d?[-/.]\d{4}`)
+
+// chooseLayout adds the layout of dates that end in the year, if a column proves whether the day or the month comes first.
+func (in *Input) chooseLayout(columns []*Column, known [][]string, options *csvOptions) {
+	var either []string
+	for i, values := range known {
+		if len(values) == 0 || !datePattern.MatchString(values[0]) {
+			continue
+		}
+		between := datePattern.FindStringSubmatch(values[0])[1]
+		layouts := []string{fmt.Sprintf("02%s01%[1]s2006", between)}
+		if between != "." { // nobody writes the month first with points
+			layouts = append(layouts, fmt.Sprintf("01%s02%[1]s2006", between))
+		}
+		switch layouts = slices.DeleteFunc(layouts, func(l string) bool { return !parses(timeType, values, csvio.TimeLayout(l)) }); len(layouts) {
+		case 1:
+			options.add(csvio.TimeLayout(layouts[0]), "TimeLayout(%q)", layouts[0])
+			return
+		case 2:
+			either = append(either, columns[i].Name)
+		}
+	}
+	if len(either) > 0 {
+		in.note("Nothing tells whether the day or the month comes first, so these columns are strings: %s. To read them as dates, give Read the "+
+			"option csvio.TimeLayout.", quoteSome(either))
+	}
+}
+
+func quoteAll(texts []string) string {
+	quoted := make([]string, len(texts))
+	for i, text := range texts {
+		quoted[i] = strconv.Quote(text)
+	}
+	return strings.Join(quoted, ", ")
+}
+
+func quoteSome(names []string) string {
+	const most = 5
+	if len(names) > most {
+		return fmt.Sprintf("%s and %d more", quoteAll(names[:most]), len(names)-most)
+	}
+	return quoteAll(names)
+}

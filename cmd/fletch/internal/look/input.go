@@ -1,0 +1,185 @@
+// Package look finds out what an input holds, without a job: its format, the options and the Go type with which a job reads it, its
+// number of rows and its first records. It reads metadata or a sample, always with the readers of jobs, which package probe makes
+// available. Its own part is guessing and printing. The rules are in docs/guide/look.md.
+package look
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"fletch/engine/plan"
+	"fletch/internal/probe"
+	"fletch/storage"
+)
+
+// Config overrides what would be detected.
+type Config struct {
+	Format    string // one of Formats
+	Delimiter byte   // of CSV
+	Header    string // whether CSV files have one: "yes" or "no"
+	SkipLines *int   // above the header or the first record of CSV files
+	// RecordsAt are the names that lead to the records of JSON files. If it is empty but not nil, the records are at the top.
+	RecordsAt []string
+	// Records is how many records from the beginning the sample must include.
+	Records int
+}
+
+// Input is what is known about the files of a pattern.
+type Input struct {
+	Pattern string
+	Format  string // one of Formats
+	Record  *Column
+	// Options are the Go expressions that the format's Read needs.
+	Options   []string
+	Bytes     int64
+	Rows      int64
+	Estimated bool // Rows is
+	// Sampled is the number of records from which the types of CSV and JSON were inferred.
+	Sampled int64
+	// Guesses are sentences about what is uncertain.
+	Guesses []string
+	// Failure is a sentence about what the sample has that fails a job. It may be empty.
+	Failure string
+
+	config  Config
+	files   []plan.FileRange // each as a whole
+	reader  probe.Format
+	arrays  bool // see probe.Request.Arrays
+	partial bool // some files lack columns
+}
+
+// Open examines the files that a pattern names.
+func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
+	in := &Input{Pattern: pattern, config: config}
+	if err := in.list(ctx); err != nil {
+		return nil, err
+	}
+	first, err := in.detectFormat(ctx)
+	if err != nil {
+		return nil, err
+	}
+	switch in.Format {
+	case Parquet, Arrow:
+		err = in.describe(ctx)
+	case CSV:
+		err = in.inferCSV(ctx, first)
+	case JSON:
+		err = in.inferJSON(ctx, first)
+	default:
+		err = in.countLines(ctx)
+	}
+	if err != nil {
+		return nil, err
+	}
+	if in.Record.Type == structType && !slices.ContainsFunc(in.Record.Inner, func(c *Column) bool { return c.Unreadable == "" }) {
+		return nil, fmt.Errorf("input %s has no column that Fletch can read", pattern)
+	}
+	if in.Estimated { // more digits would claim a precision that it lacks
+		unit := math.Pow10(max(int(math.Log10(float64(in.Rows+1)))-2, 0))
+		in.Rows = int64(math.Round(float64(in.Rows)/unit) * unit)
+	}
+	return in, nil
+}
+
+// source returns a graph that reads the input. Without knowing the format, it assumes the one for which tables are looked for most
+// thoroughly, and whose files are not opened.
+func (in *Input) source() *plan.Graph {
+	return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Op: "parquetio.Read", Source: &plan.Input{Patterns: []string{in.Pattern}, Cut: plan.CutBlocks}}}}
+}
+
+func (in *Input) list(ctx context.Context) error {
+	splits, err := storage.Inputs(ctx, in.source(), []plan.Stage{{}})
+	if cause := errors.Unwrap(err); cause != nil {
+		return cause // without the name of the operator
+	} else if err != nil {
+		return err
+	}
+	for _, split := range splits[0] {
+		for _, f := range split.Files {
+			if f.Offset == 0 {
+				f.Length, f.Blocks = f.Size, false
+				in.files, in.Bytes = append(in.files, f), in.Bytes+f.Size
+			}
+		}
+	}
+	if len(in.files) == 0 {
+		return fmt.Errorf("input %s is the output of a job without records, so it has no columns", in.Pattern)
+	}
+	return nil
+}
+
+// Files returns the number of files.
+func (in *Input) Files() int { return len(in.files) }
+
+// Absolute returns a pattern that names the same files from any directory.
+func (in *Input) Absolute() (string, error) {
+	g := in.source()
+	err := storage.AbsoluteInputs(g)
+	return g.Nodes[0].Source.Patterns[0], err
+}
+
+// Remote reports whether the input is in a store or on a web server.
+func (in *Input) Remote() bool {
+	return strings.Contains(in.Pattern, "://") && !strings.HasPrefix(in.Pattern, "file://")
+}
+
+// limits say how much can be looked at in a fraction of a second.
+type limits struct {
+	files   int // if there are more, only some are opened
+	batches int // of Arrow files, whose headers are read one after another
+}
+
+func (in *Input) limits() limits {
+	if in.Remote() {
+		return limits{files: 64, batches: 16}
+	}
+	return limits{files: 1000, batches: 20_000}
+}
+
+func (in *Input) note(format string, args ...any) {
+	in.Guesses = append(in.Guesses, fmt.Sprintf(format, args...))
+}
+
+// Notes returns the guesses and the failure.
+func (in *Input) Notes() []string {
+	notes := append([]string{}, in.Guesses...)
+	if in.Failure != "" {
+		notes = append(notes, in.Failure)
+	}
+	return notes
+}
+
+// spread returns up to n elements that are evenly spaced, with the first and the last one. n is at least 2.
+func spread[E any](all []E, n int) []E {
+	if len(all) <= n {
+		return all
+	}
+	some := make([]E, n)
+	for i := range some {
+		some[i] = all[i*(len(all)-1)/(n-1)]
+	}
+	return some
+}
+
+// each calls f for all elements, in parallel to hide the latency of a store. It returns the results in order, or the first error.
+func each[E, R any](all []E, f func(E) (R, error)) ([]R, error) {
+	var g errgroup.Group
+	g.SetLimit(maxPlaces)
+	results, errs := make([]R, len(all)), make([]error, len(all))
+	for i := range all {
+		g.Go(func() error {
+			results[i], errs[i] = f(all[i])
+			return errs[i]
+		})
+	}
+	if g.Wait() != nil {
+		return nil, errs[slices.IndexFunc(errs, func(err error) bool { return err != nil })]
+	}
+	return results, nil
+}

@@ -1,0 +1,174 @@
+package main
+
+import (
+	"bufio"
+	"context"
+	"fmt"
+	"io"
+	"os"
+	"strconv"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/urfave/cli/v2"
+	"golang.org/x/term"
+
+	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/look"
+	"fletch/internal/terminal"
+)
+
+const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. The format and its
+options are detected from the content and the name.`
+
+// lookSettings override what is detected about an input.
+type lookSettings struct {
+	look.Config
+	delimiter, recordsAt string
+	skipLines            int
+}
+
+func (s *lookSettings) section() config.Section {
+	return config.Section{Settings: []config.Setting{
+		{Name: "format", Usage: "read the input as `FORMAT`: " + strings.Join(look.Formats, ", "), Value: config.Choice(&s.Format, look.Formats...), FlagOnly: true},
+		{Name: "delimiter", Usage: "CSV: fields are separated by `CHARACTER`; \\t is a tab", Value: config.Text(&s.delimiter), FlagOnly: true},
+		{Name: "header", Usage: "CSV: whether the first row has the names of the columns, `yes|no`", Value: config.Choice(&s.Header, "yes", "no"), FlagOnly: true},
+		{Name: "skip-lines", Usage: "CSV: the table begins after `N` lines", Value: config.Count(&s.skipLines, 0, 10_000), FlagOnly: true},
+		{Name: "records-at", Usage: "JSON: the records are in the array at `NAMES`, such as data.items; . is the top", Value: config.Text(&s.recordsAt), FlagOnly: true},
+	}}
+}
+
+// open examines an input.
+func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*look.Input, error) {
+	if pattern == "" || pattern == "-" {
+		return nil, usagef("%s reads its input more than once: name a file, a directory or a glob", c.Command.HelpName)
+	}
+	if d := strings.Replace(s.delimiter, `\t`, "\t", 1); c.IsSet("delimiter") {
+		if len(d) != 1 || d[0] >= utf8.RuneSelf || strings.ContainsAny(d, "\"\r\n") {
+			return nil, usagef("--delimiter is %q: it must be one ASCII character, but not a quote or a line end", s.delimiter)
+		}
+		s.Delimiter = d[0]
+	}
+	if c.IsSet("skip-lines") {
+		s.SkipLines = &s.skipLines
+	}
+	if s.recordsAt != "" {
+		s.RecordsAt = strings.FieldsFunc(s.recordsAt, func(r rune) bool { return r == '.' })
+	}
+	in, err := look.Open(ctx, pattern, s.Config)
+	if cause := context.Cause(ctx); cause != nil {
+		return nil, cause
+	}
+	return in, err
+}
+
+func schemaCommand() *cli.Command {
+	var how lookSettings
+	var out output
+	var asGo bool
+	return command(&cli.Command{Name: "schema", Usage: "show the columns, types, rows and size of an input", ArgsUsage: "PATH",
+		Description: pathHelp + ` The types of CSV and JSON are inferred
+from a sample.
+
+Example:
+  fletch schema --go 'sales/**/*.parquet'`,
+	}, func(c *cli.Context) error {
+		if asGo && out.json && c.IsSet("json") {
+			return usagef("--go and --json exclude each other: the JSON has the Go code as its member \"go\"")
+		}
+		ctx, stop := interruptible(c)
+		defer stop()
+		in, err := how.open(ctx, c, c.Args().First())
+		if err != nil {
+			return err
+		}
+		source, err := in.Source()
+		if err != nil {
+			return err
+		}
+		read := source.Read(strconv.Quote(c.Args().First()))
+		switch {
+		case asGo:
+			_, err = io.WriteString(c.App.Writer, source.Comment(in.Notes())+source.Types+"\n// records := "+read+"\n")
+		case out.json:
+			err = printJSON(c.App.Writer, schemaJSON{
+				Format: in.Format, Files: in.Files(), Bytes: in.Bytes, Rows: in.Rows, Estimated: in.Estimated, Sampled: in.Sampled, Columns: in.Fields(),
+				Go: source.Types, Read: read, Imports: source.Imports, Notes: in.Notes(),
+			})
+		default:
+			_, err = io.WriteString(c.App.Writer, in.Summary(read))
+		}
+		return err
+	}, config.Section{Settings: []config.Setting{
+		{Name: "go", Usage: "print a Go type for the records, and the call that reads them", Value: config.Switch(&asGo), FlagOnly: true},
+	}}, out.section(), how.section())
+}
+
+// schemaJSON is what fletch schema --json prints.
+type schemaJSON struct {
+	Format    string       `json:"format"`
+	Files     int          `json:"files"`
+	Bytes     int64        `json:"bytes"`
+	Rows      int64        `json:"rows"`
+	Estimated bool         `json:"rows_estimated"`
+	Sampled   int64        `json:"sampled_rows,omitempty"`
+	Columns   []look.Field `json:"columns"`
+	Go        string       `json:"go"`
+	Read      string       `json:"read"`
+	Imports   []string     `json:"imports"`
+	Notes     []string     `json:"notes"`
+}
+
+func headCommand() *cli.Command {
+	how := lookSettings{Config: look.Config{Records: 10}}
+	var out output
+	return command(&cli.Command{Name: "head", Usage: "show the first records of an input", ArgsUsage: "PATH",
+		Description: pathHelp + ` The records are those that a job gets with
+the type of fletch schema --go. A table cuts long values off; --json prints each record in full,
+in one line.
+
+Example:
+  fletch head -n 3 s3://shop/orders.csv.gz`,
+	}, func(c *cli.Context) error {
+		ctx, stop := interruptible(c)
+		defer stop()
+		in, err := how.open(ctx, c, c.Args().First())
+		if err != nil {
+			return err
+		}
+		records, skipped, failed := in.Head(ctx, how.Records)
+		w := bufio.NewWriter(c.App.Writer) // Flush returns the error of any write
+		if out.json {
+			for _, r := range records {
+				fmt.Fprintf(terminal.JSON(w), "%s\n", r.JSON())
+			}
+		} else if len(records) > 0 || failed == nil {
+			fmt.Fprint(w, in.Table(records, screenWidth(c.App.Writer)))
+		}
+		if err := w.Flush(); err != nil {
+			return err
+		}
+		printNotes(c, append(in.Guesses, skipped))
+		return failed
+	}, config.Section{Settings: []config.Setting{
+		{Name: "records", Short: "n", Usage: "show `N` records (default: 10)", Value: config.Count(&how.Records, 0, 1_000_000), FlagOnly: true},
+	}}, out.section(), how.section())
+}
+
+func printNotes(c *cli.Context, notes []string) {
+	for _, note := range notes {
+		if note != "" {
+			fmt.Fprintf(c.App.ErrWriter, "note: %s\n", terminal.Line(note))
+		}
+	}
+}
+
+// screenWidth returns the width of a terminal, or zero if w is none.
+func screenWidth(w io.Writer) int {
+	if f, ok := w.(*os.File); ok {
+		if width, _, err := term.GetSize(int(f.Fd())); err == nil {
+			return width
+		}
+	}
+	return 0
+}
