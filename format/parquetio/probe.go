@@ -135,7 +135,7 @@ func naturalType(n *parquet.Node) arrow.DataType {
 		if s.signed {
 			sizes = []arrow.DataType{p.Int8, p.Int16, p.Int32, p.Int64}
 		}
-		if i := slices.Index([]int{8, 16, 32}, int(s.bits)); i >= 0 {
+		if i := slices.Index([]int{8, 16, 32}, s.bits); i >= 0 {
 			return sizes[i]
 		}
 		return sizes[3]

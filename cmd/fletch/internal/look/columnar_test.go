@@ -30,7 +30,8 @@ func TestColumnar(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want, err := format.Source(bytes.ReplaceAll(text[bytes.Index(text, []byte("type Row")):], []byte("Row"), []byte("Record")))
+	_, types, _ := bytes.Cut(text, []byte("these types.\n\n"))
+	want, err := format.Source(bytes.ReplaceAll(types, []byte("Row"), []byte("Record")))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -64,11 +64,11 @@ func (s *Source) Read(pattern string) string {
 
 // Comment returns the comment of the type Record, with notes.
 func (s *Source) Comment(notes []string) string {
-	text := comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.in.Format], s.in.Basis()))
+	lines := []string{comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.in.Format], s.in.Basis()))}
 	for _, note := range notes {
-		text += comment(note)
+		lines = append(lines, comment(note))
 	}
-	return text
+	return strings.Join(lines, "")
 }
 
 // Basis says what the types rest on.

@@ -55,11 +55,12 @@ func (in *Input) Summary(read string) string {
 		}
 	}
 	table, _ := layOut(rows, defaultWidth/2, 0)
-	text := fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n", titles[in.Format], units.Plural(len(in.files), "file"), units.Bytes(in.Bytes), count, table, read, in.Basis())
+	sentences := []string{in.Basis()}
 	for _, note := range in.Notes() {
-		text += escape(note) + "\n"
+		sentences = append(sentences, escape(note))
 	}
-	return text
+	return fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
+		titles[in.Format], units.Plural(len(in.files), "file"), units.Bytes(in.Bytes), count, table, read, strings.Join(sentences, "\n"))
 }
 
 // Field describes a column, or a field of a struct in one.
