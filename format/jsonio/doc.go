@@ -11,8 +11,20 @@
 //	time.Time         RFC 3339 in UTC, with as many digits of the second as necessary; also read: what csvio reads without TimeLayout
 //	time.Duration     a number of nanoseconds; also read: 1h15m30.5s
 //	structs           objects
-//	slices, arrays    arrays
-//	no value          null; also read: a field that is missing, and for numbers, bools, times and the like an empty string
+//	slices, arrays    arrays; also read: an object, for a slice of KV
+//	engine.Date       "2026-05-01"
+//	maps              objects in the order of their names; arrays of {"key", "value"} if the keys are not strings, integers or text
+//	any               any value; numbers are read as json.Number, so they keep their digits
+//	no value, nil     null; also read: a field that is missing, and for numbers, bools, times and the like an empty string
+//
+// # Tags and methods
+//
+// A type with a json tag or a JSON or text method is written and read as encoding/json does it, with everything in it: names, "-",
+// omitempty, omitzero, string and embedded structs. A member that is missing or null leaves the zero value. A field with a fletch tag
+// ignores its json tag.
+//
+// Fletch 1.7 ignored json tags and methods. Its files are still read: a member may have the exact Go name of its field, and a value
+// the form that its structure gives it. docs/guide/types.md lists all differences from encoding/json.
 //
 // # Writing
 //
@@ -21,18 +33,19 @@
 //
 // # Reading
 //
-// A field of T has the name in its tag `fletch:"name"`, or else its own. If no name in an object matches exactly, one that
-// differs only in case is used. Names that T does not have are skipped. If an object has a name twice, the last one wins.
-// A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise a field that is
-// missing or null is an error, unless it is an Optional, a slice or a []byte. If no record of the input has such a field,
-// the job's summary warns.
+// A field of T has the name in its tag `fletch:"name"` or `json:"name"`, or else its own. If no name in an object matches exactly,
+// one that differs only in case is used. Names that T does not have are skipped. If an object has a name twice, the last one wins.
+// A field that a record lacks may be in the names of the file's directories: year=2026/month=01. Otherwise, in a struct without
+// json tags, a field that is missing or null is an error, unless it is an Optional or can be nil. If no record of the input has a
+// field, the job's summary warns, unless its tag says omitempty or omitzero.
 //
 // Bytes in a string that are not UTF-8 stay as they are, and half a surrogate pair becomes \ufffd. Commas after the last
 // element, control characters in strings, and the floats NaN, Infinity and -Infinity are accepted.
 //
 // Empty lines are ignored. Objects may span several lines, or share a line, anywhere in a file. Large files are cut into ranges
-// that many tasks read. A file that begins with a [ holds arrays of records, unless the records are themselves arrays. One task
-// streams all of it, as it does a file whose first line is not one whole object. RecordsAt reads an array within an object.
+// that many tasks read. A file that begins with a [ holds arrays of records, unless the records may themselves be arrays, as slices,
+// any and json.RawMessage may. One task streams all of it, as it does a file whose first line is not one whole object.
+// RecordsAt reads an array within an object.
 //
 // A line that is not valid JSON is one record that can't be read. So is a broken object among others that span or share lines.
 // If the text does not show where it ends, the job fails.

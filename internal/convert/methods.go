@@ -194,7 +194,12 @@ func (e Encoding) bytes() *Conversion {
 	return To(func(p unsafe.Pointer) ([]byte, error) {
 		data, err := e.Marshal(p)
 		return append([]byte{}, data...), err // the method may use its buffer again
-	}, e.Unmarshal)
+	}, func(data []byte, p unsafe.Pointer) error {
+		if data == nil { // a null in a file
+			return nil
+		}
+		return e.Unmarshal(data, p)
+	})
 }
 
 // Explain adds to an error the text that could not be decoded.

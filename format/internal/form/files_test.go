@@ -178,6 +178,17 @@ func TestOldForms(t *testing.T) {
 	expect(t, `{"Model":{"ID":1},"ID":2,"Password":"secret","Hash":"h"} {"ID":1,"order_no":2,"Password":"h"}`, want, want)
 }
 
+// flag has a binary form only, which is never empty.
+type flag struct{ bits byte }
+
+func (f flag) MarshalBinary() ([]byte, error)     { return []byte{f.bits}, nil }
+func (f *flag) UnmarshalBinary(data []byte) error { f.bits = data[0]; return nil }
+
+func TestCodecsGetNoMissingValues(t *testing.T) {
+	expect(t, `{} {"value":null} {"value":"AQ=="}`, tagged[flag]{}, tagged[flag]{}, tagged[flag]{flag{1}})
+	expect(t, `{} {"value":null}`, tagged[[2]category]{}, tagged[[2]category]{})
+}
+
 func TestFletchTagWins(t *testing.T) {
 	type row struct {
 		A int      `fletch:"a" json:"x,omitempty,string"`

@@ -164,16 +164,23 @@ func (f jsonForm) member(t reflect.Type, field jsonField) convert.Member {
 		marks[convert.ZeroIfAbsent] = convert.Expected
 	}
 	m := convert.Member{Name: field.name, Index: field.index, Form: f.of(field.typ), Marks: marks}
-	c, _ := f.Conversion(field.typ)
 	switch {
 	case f.writing && (empty || zero):
 		m.Omit = omitter(field.typ, empty, zero)
-	case !f.writing && (c != nil && c.As != reflect.TypeFor[convert.JSON]() || convert.IsMessage(field.typ)): // a codec gets no missing values
+	case !f.writing && f.hasCodec(field.typ): // it gets no missing values
 		m.Omit = never
 	case field.indirect:
 		m.Omit, marks[convert.Embedded] = never, ""
 	}
 	return m
+}
+
+// hasCodec reports whether a value, or each element of an array, is decoded from something other than its JSON.
+func (f jsonForm) hasCodec(t reflect.Type) bool {
+	if c, _ := f.Conversion(t); c != nil {
+		return c.As != reflect.TypeFor[convert.JSON]() || convert.IsMessage(t)
+	}
+	return t.Kind() == reflect.Array && f.hasCodec(t.Elem())
 }
 
 func never(unsafe.Pointer) bool { return false }
