@@ -168,7 +168,7 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func FuzzParseValue(f *testing.F) {
-	for _, s := range []string{`{"a": [1.0, -0, 1e999, null, true], "a": {}, "\u00e9\ud800": []} `, `"plain"`, `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
+	for _, s := range []string{`{"b": [1.0, -0, 1e999, null, true], "a": 1, "a": {}, "\u00e9\ud800": []} `, `"plain"`, `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
