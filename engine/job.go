@@ -2,6 +2,7 @@ package engine
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"errors"
 	"fmt"
 	"path/filepath"
@@ -215,6 +216,11 @@ func describe(s *arrow.Schema) string {
 			b.WriteString(", ")
 		}
 		fmt.Fprintf(&b, "%s: %v", f.Name, f.Type)
+	}
+	// A plan limits the text, which thousands of columns exceed. The hash still tells types apart.
+	const most, kept = 65_536, 60_000
+	if text := b.String(); len(text) > most {
+		return fmt.Sprintf("%s... (%x)", strings.ToValidUTF8(text[:kept], ""), sha256.Sum256([]byte(text)))
 	}
 	return b.String()
 }

@@ -195,6 +195,19 @@ func (r *settings) match(path string, names []string, lines int) ([]int, error) 
 	if len(names) == 0 {
 		return nil, errors.New("is missing: the file is empty and has no header: write it again, or leave it out")
 	}
+	// Searching for each of thousands of names would take seconds.
+	columns, has := make(map[string]int, len(names)), make([]bool, len(r.cells))
+	for column, name := range names {
+		if _, twice := columns[name]; twice {
+			column = ignored
+		}
+		columns[name] = column
+	}
+	for cell, n := range r.cells {
+		if column, ok := columns[n.name]; ok && column >= 0 {
+			wanted[column], has[cell] = cell, true
+		}
+	}
 	for _, alike := range []func(name string, n *node) bool{
 		func(name string, n *node) bool { return name == n.name },
 		func(name string, n *node) bool { return trim(name) == trim(n.name) },
@@ -203,13 +216,13 @@ func (r *settings) match(path string, names []string, lines int) ([]int, error) 
 		func(name string, n *node) bool { return strings.EqualFold(trim(name), trim(n.fallback)) },
 	} {
 		for cell, n := range r.cells {
-			if slices.Contains(wanted, cell) {
+			if has[cell] {
 				continue
 			}
 			found := find(names, func(column int) bool { return wanted[column] < 0 && alike(names[column], n) })
 			switch {
 			case len(found) == 1:
-				wanted[found[0]] = cell
+				wanted[found[0]], has[cell] = cell, true
 			case len(found) > 1 && names[found[0]] == names[found[1]]:
 				return nil, fmt.Errorf("has the name %q twice, in the columns %d and %d: to read the columns by their position, give Read the options "+
 					"csvio.SkipLines(%d) and csvio.NoHeader(), and give the records' type a field for each column from the first one on", names[found[0]], found[0]+1, found[1]+1, lines)
@@ -220,7 +233,7 @@ func (r *settings) match(path string, names []string, lines int) ([]int, error) 
 	}
 	none := !slices.ContainsFunc(wanted, func(cell int) bool { return cell >= 0 })
 	for cell, n := range r.cells {
-		if !slices.Contains(wanted, cell) && !dirs.Has(path, n.name) && (none || !r.partial || !r.mayLack(wanted, n)) {
+		if !has[cell] && !dirs.Has(path, n.name) && (none || !r.partial || !r.mayLack(wanted, n)) {
 			return nil, fmt.Errorf("%w %q, only %s", errNoColumn, n.name, quoteAll(names))
 		}
 	}
