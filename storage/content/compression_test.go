@@ -94,22 +94,20 @@ func TestNotText(t *testing.T) {
 	copy(tar[257:], "ustar\x0000")
 	spices := strings.Repeat("salt\n", 51) + " mustard\n" // the letters "ustar" are where a tar archive has them
 	for head, words := range map[string]string{
-		"PK\x03\x04\x14\x00":                   "zip archive (as .xlsx and .ods files are): read its members with fileio.Read",
-		string(tar):                            "tar archive: read its members with fileio.Read",
-		"%PDF-1.7\n":                           "fileio.Read",
-		"\xff\xd8\xff\xe0":                     "fileio.Read",
-		"GIF89a\x01\x00":                       "fileio.Read",
-		"RIFF\x24\x00\x00\x00WEBPVP8 \x18\x00": "fileio.Read",
-		"GIF89a is a format\n":                 "",
-		"PAR1\x15\x04\x15":                     "Parquet",
-		"SQLite format 3\x00":                  "SQLite",
-		"ORC\x0a\x00\x12":                      "ORC",
-		"ORC, ELF, GOBLIN\n1,2,3\n":            "",
-		"PAR1 is the first stock\n":            "",
-		"LZIPPED is no word\n":                 "",
-		spices:                                 "",
-		"":                                     "",
-		"name,size\n":                          "",
+		"PK\x03\x04\x14\x00":        "zip archive (as .xlsx and .ods files are): read its members with fileio.Read",
+		string(tar):                 "tar archive: read its members with fileio.Read",
+		"%PDF-1.7\n":                "fileio.Read",
+		"\xff\xd8\xff\xe0":          "fileio.Read",
+		"GIF89a\x01\x00":            "", // jobs of 1.7 read it as text
+		"PAR1\x15\x04\x15":          "Parquet",
+		"SQLite format 3\x00":       "SQLite",
+		"ORC\x0a\x00\x12":           "ORC",
+		"ORC, ELF, GOBLIN\n1,2,3\n": "",
+		"PAR1 is the first stock\n": "",
+		"LZIPPED is no word\n":      "",
+		spices:                      "",
+		"":                          "",
+		"name,size\n":               "",
 	} {
 		if got := content.NotText([]byte(head)); !strings.Contains(got, words) || (words == "") != (got == "") {
 			t.Errorf("%.20q is %q, want %q", head, got, words)

@@ -35,11 +35,6 @@ var binaryFormats = []struct {
 	{magic: "\x89HDF\r\n\x1a\n", is: "an HDF5 file: export it with h5dump or pandas"},
 	{magic: "\x89PNG\r\n\x1a\n", is: picture},
 	{magic: "\xff\xd8\xff", is: picture},
-	{magic: "GIF87a", binary: true, is: picture},
-	{magic: "GIF89a", binary: true, is: picture},
-	{magic: "WEBPVP8", offset: 8, binary: true, is: picture},
-	{magic: "II*\x00", binary: true, is: picture}, // TIFF
-	{magic: "MM\x00*", binary: true, is: picture},
 	{magic: "\x7fELF", is: "a program: read it as a whole with fileio.Read"},
 }
 
