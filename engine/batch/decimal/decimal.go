@@ -61,8 +61,11 @@ func MulExact[P, A, B Places](a Decimal[A], b Decimal[B]) Decimal[P] {
 	if !errors.Is(err, ErrPlaces) {
 		overflow("%v * %v with %d places", a, b, to)
 	}
-	panic(fmt.Sprintf("%v * %v is not a %s, and would have to be rounded: give MulExact a type with %d places, and round the final result with RoundDecimal",
-		a, b, Name(to), min(from, MaxDigits)))
+	advice := fmt.Sprintf("give MulExact a type with %d places, and round the final result with RoundDecimal", from)
+	if from > MaxDigits {
+		advice = fmt.Sprintf("the factors have %d places together, and a decimal has at most %d, so round a factor first with RoundDecimal", from, MaxDigits)
+	}
+	panic(fmt.Sprintf("%v * %v is not a %s, and would have to be rounded: %s", a, b, Name(to), advice))
 }
 
 // Add returns d + e.

@@ -145,6 +145,15 @@ func TestMulExact(t *testing.T) {
 	MulExact[Places2](price, discount)
 }
 
+func TestMulExactWithTooManyPlaces(t *testing.T) {
+	defer func() {
+		if got, _ := recover().(string); !strings.Contains(got, "57 places together") || !strings.Contains(got, "round a factor first") {
+			t.Errorf("the panic is %q", got)
+		}
+	}()
+	MulExact[places38](Decimal[places19]{units: decimal128.FromI64(1)}, Decimal[places38]{units: decimal128.FromI64(1)})
+}
+
 // What is written is read again, as text and as JSON.
 func TestText(t *testing.T) {
 	t.Run("0", func(t *testing.T) { rapid.Check(t, text[Places0]) })
