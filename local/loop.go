@@ -151,6 +151,7 @@ func (l *loop) publish(job *state.Job) state.Command {
 		// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
 		all = slices.Concat(all[:i], all[i+1:], all[i:i+1])
 		l.show()
+		l.config.status.printing()
 	}
 	if len(all) > 0 && !all[0].Sink.WritesStdout() {
 		l.config.status.publishing(l.id)

@@ -10,6 +10,8 @@ import (
 	"log/slog"
 	"os"
 	"os/signal"
+	"slices"
+	"strings"
 	"syscall"
 	"time"
 
@@ -22,6 +24,7 @@ import (
 	"fletch/internal/machine"
 	"fletch/internal/terminal"
 	"fletch/report"
+	"fletch/storage"
 )
 
 // The exit codes of Main.
@@ -64,7 +67,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 			fmt.Fprintf(os.Stderr, "warning: %s\n", s)
 		}
 	}
-	job, err := engine.Declare(declare, args)
+	job, err := declareJob(declare, args)
 	switch {
 	case errors.Is(err, flag.ErrHelp):
 		return ExitDone
@@ -94,23 +97,47 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	return exitCode(ctx, err)
 }
 
+// declareJob declares the job. Its outputs are not known yet, so if an argument is -, what it prints meanwhile goes to standard error.
+func declareJob(declare func(args []string) (*engine.Job, error), args []string) (*engine.Job, error) {
+	if !slices.ContainsFunc(args, func(arg string) bool { return arg == plan.Stdio || strings.HasSuffix(arg, "="+plan.Stdio) }) {
+		return engine.Declare(declare, args)
+	}
+	stdout, err := reserveStdout()
+	if err != nil {
+		return nil, err
+	}
+	job, err := engine.Declare(declare, args)
+	return job, errors.Join(err, unix.Dup3(int(stdout.Fd()), 1, 0), stdout.Close())
+}
+
 // exitCode returns the exit code for the result of a job, and prints its error.
 func exitCode(ctx context.Context, err error) int {
 	switch {
 	case err == nil:
 		return ExitDone
-	case errors.Is(err, errClosedPipe):
+	case errors.Is(err, errClosedPipe) && !hasOtherCause(err):
 		return ExitClosedPipe
 	case errors.Is(err, errIncomplete) && ctx.Err() != nil:
 		printError(os.Stderr, err)
 		return ExitInterrupted
-	case fault.ClassOf(err) == fault.Cancelled: // cancelling is too late once the outputs are being published
+	case fault.ClassOf(err) == fault.Cancelled && !errors.Is(err, errClosedPipe): // cancelling is too late once the outputs are being published
 		printError(os.Stderr, fmt.Errorf("%w: the job was cancelled and no output was published", context.Cause(ctx)))
 		return ExitInterrupted
 	default:
 		printError(os.Stderr, err)
 		return ExitFailed
 	}
+}
+
+// hasOtherCause reports whether err says more than that the pipe is closed and other outputs are published.
+func hasOtherCause(err error) bool {
+	if joined, ok := err.(interface{ Unwrap() []error }); ok {
+		return slices.ContainsFunc(joined.Unwrap(), hasOtherCause)
+	}
+	if inner := errors.Unwrap(err); inner != nil {
+		return hasOtherCause(inner)
+	}
+	return !errors.Is(err, unix.EPIPE) && !errors.Is(err, storage.ErrPublished)
 }
 
 // reserveForRecords is reserveStdout for a job that writes to the output -.

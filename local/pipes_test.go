@@ -233,6 +233,17 @@ func TestBadRecordOnStdin(t *testing.T) {
 	}
 }
 
+func TestWrongFormatOnStdin(t *testing.T) {
+	for want, declare := range map[string]func(*engine.Job){
+		": standard input is a Parquet file": copyLines,
+		": standard input is ":               func(job *engine.Job) { csvio.Write(arrowio.Read[pipedRow](job, "-"), "-") },
+	} {
+		if _, err := filter(t, "PAR1\x15\x04\x15\x00\x00\x00", local.Config{}, declare); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("error %v, want %q", err, want)
+		}
+	}
+}
+
 func TestFailedJobPrintsNothing(t *testing.T) {
 	got, err := filter(t, strings.Join(manyLines(), "")+"last\n", local.Config{}, func(job *engine.Job) {
 		textio.Write(engine.Map(textio.Read(job, "-"), strings.NewReplacer("last", "two\nlines").Replace), "-")

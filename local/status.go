@@ -13,14 +13,15 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output. Before it publishes the first one, it writes a line "publishing" with the job's ID. Just before it exits, it writes a line
-// "ended" with the exit code.
+// each output. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
+// "printing" at that time. Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
 	Outputs    []string // the outputs that the job writes: absolute paths or URLs
 	Publishing string   // the job's ID, once outputs may be published
+	Printing   bool     // records may have gone to standard output
 	Ended      bool     // Main ended the process itself, with Code
 	Code       int      // one of the Exit constants
 }
@@ -41,6 +42,8 @@ func ParseStatus(text string) Status {
 			}
 		case "publishing":
 			s.Publishing = rest
+		case "printing":
+			s.Printing = true
 		case "ended":
 			code, err := strconv.Atoi(rest)
 			s.Ended, s.Code = err == nil, code
@@ -89,6 +92,12 @@ func (s status) outputs(job *engine.Job) {
 func (s status) publishing(job string) {
 	if s.file != nil {
 		fmt.Fprintln(s.file, "publishing", job)
+	}
+}
+
+func (s status) printing() {
+	if s.file != nil {
+		fmt.Fprintln(s.file, "printing")
 	}
 }
 

@@ -178,7 +178,7 @@ func (f *file) inspect(ctx context.Context, look bool) (err error) {
 			return shorter(f.Name, f.Size, opened.Size())
 		}
 		if f.stamp.end, err = endOf(opened, f.Size); err != nil {
-			return fmt.Errorf("inspect input %s: %w", f.Name, err)
+			return fmt.Errorf("inspect %s: %w", f.Name, err)
 		}
 	}
 	if !look {
@@ -187,7 +187,7 @@ func (f *file) inspect(ctx context.Context, look bool) (err error) {
 	text := make([]byte, head.Length)
 	n, err := opened.ReadAt(text, 0)
 	if err != nil && !errors.Is(err, io.EOF) {
-		return fmt.Errorf("inspect input %s: %w", f.Name, err)
+		return fmt.Errorf("inspect %s: %w", f.Name, err)
 	}
 	f.plain = content.Plain(text[:n], f.Size > int64(n))
 	f.multiline = f.multiline && content.Multiline(text[:n])

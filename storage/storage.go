@@ -107,12 +107,12 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 
 func shorter(name string, was, is int64) error {
 	return fault.WithClass(fault.User,
-		fmt.Errorf("input %s was truncated while the job ran, from %d to %d bytes: run the job again once nothing writes to the file", name, was, is))
+		fmt.Errorf("%s was truncated while the job ran, from %d to %d bytes: run the job again once nothing writes to the file", name, was, is))
 }
 
 // Replaced returns the error for an input that has changed since it was listed.
 func Replaced(name string) error {
-	return fault.WithClass(fault.User, fmt.Errorf("input %s was replaced or rewritten while the job ran: run the job again", name))
+	return fault.WithClass(fault.User, fmt.Errorf("%s was replaced or rewritten while the job ran: run the job again", name))
 }
 
 // providerOf returns the provider for the name of an input or output.

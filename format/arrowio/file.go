@@ -259,7 +259,7 @@ func (f *file) explain(err error) error {
 		return fault.WithClass(fault.User, fmt.Errorf("%s: %w", f.in.Path, err))
 	}
 	if _, ok := errors.AsType[notArrow](err); ok {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("input %s %w", f.in.Path, err))
+		return fault.WithClass(fault.Permanent, fmt.Errorf("%s %w", f.in.Path, err))
 	}
 	where := ""
 	if f.begun {

@@ -436,7 +436,7 @@ func TestErrors(t *testing.T) {
 		"a,b\n1,2\n":              "neither an Arrow file nor an Arrow stream",
 	} {
 		_, _, err = readFiles[one[int]](t, inputtest.Ample(), read([]byte(content)))
-		faulttest.Want(t, err, fault.Permanent, "input test://in", words)
+		faulttest.Want(t, err, fault.Permanent, "test://in", words)
 	}
 	codec, err := batch.CodecOf[time.Time]()
 	if err != nil {

@@ -59,7 +59,7 @@ func (s *stored) load(at int64) (err error) {
 	s.bytes += int64(n)
 	switch {
 	case n < len(s.chunk) && errors.Is(err, io.EOF):
-		return fault.WithClass(fault.User, fmt.Errorf("input %s was truncated while the job ran: run the job again once nothing writes to the file", s.in.Path))
+		return fault.WithClass(fault.User, fmt.Errorf("%s was truncated while the job ran: run the job again once nothing writes to the file", s.in.Path))
 	case n < len(s.chunk):
 		return fmt.Errorf("%s: %w", input.Position(s.in.Path, at+int64(n)), err)
 	case int64(n) == s.in.Size:

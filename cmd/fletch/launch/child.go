@@ -1,6 +1,7 @@
 package launch
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -111,11 +112,15 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 	if status.Ended && (status.Publishing == "" || status.Code != local.ExitInterrupted) { // a second signal ends the child without a message
 		return status.Code, nil // not the exit code of the process, which a second signal may have killed after that
 	}
-	published := nothingPublished
-	if status.Publishing != "" {
-		published = fmt.Sprintf("the job had begun to publish its outputs: before you run it again, check whether _SUCCESS contains %s in %s",
-			status.Publishing, strings.Join(status.Outputs, ", "))
+	var states []string
+	if status.Printing {
+		states = append(states, "standard output may be incomplete")
 	}
+	if status.Publishing != "" {
+		states = append(states, fmt.Sprintf("the job had begun to publish its outputs: before you run it again, check whether _SUCCESS contains %s in %s",
+			status.Publishing, strings.Join(status.Outputs, ", ")))
+	}
+	published := cmp.Or(strings.Join(states, "; "), nothingPublished)
 	// A signal to the process group may reach the child first.
 	if interrupted || status.Ended || endedBy(state, os.Interrupt) || endedBy(state, syscall.SIGTERM) {
 		return 0, fmt.Errorf("%w: %s", ErrInterrupted, published)

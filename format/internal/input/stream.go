@@ -45,7 +45,7 @@ func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
 
 // notTextError returns the error for a file that does not contain text.
 func notTextError(path, verb, is string) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf("input %s %s %s", path, verb, is))
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%s %s %s", path, verb, is))
 }
 
 // window returns the memory that decompressing will need.

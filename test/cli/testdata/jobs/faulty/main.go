@@ -25,6 +25,9 @@ func Job(args []string) (*engine.Job, error) {
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
+	if *do == "print" && *input == "-" {
+		fmt.Println("printed by the declaration")
+	}
 	job := engine.NewJob("faulty")
 	lines := textio.Read(job, *input)
 	copies := engine.Process(lines, func(task *engine.Task, line string, emit func(string)) error {
