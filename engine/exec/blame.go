@@ -89,7 +89,7 @@ func (t *Task) withOperator(err error) error {
 // reached its end.
 func (t *Task) recovered(value any, ended bool) error {
 	if t.aborted != nil {
-		return t.aborted
+		return t.verified(t.aborted)
 	}
 	switch v := value.(type) {
 	case nil:
@@ -98,8 +98,8 @@ func (t *Task) recovered(value any, ended bool) error {
 		}
 		return t.blame(ErrGoexit, nil)
 	case *batch.ValueError:
-		return t.blameFunction(v, nil)
+		return t.verified(t.blameFunction(v, nil))
 	default:
-		return t.blameFunction(&PanicError{v}, debug.Stack())
+		return t.verified(t.blameFunction(&PanicError{v}, debug.Stack()))
 	}
 }

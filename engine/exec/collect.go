@@ -14,6 +14,7 @@ import (
 // show in the batches of an output.
 func collect[T any](t *Task, most int, take func(recs []T) bool, finish func() error) Stream {
 	c := &collector[T]{task: t, take: take, size: batch.NewSizer(reflect.TypeFor[T]()), most: most, more: true}
+	t.onLoaded(c.flush)
 	one := func(rec T) bool {
 		n := c.n
 		c.recs[n] = rec

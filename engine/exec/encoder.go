@@ -37,6 +37,15 @@ func newInnerEncoder(t *Task, node int, typ *recordType, limit int, write func(a
 	return e
 }
 
+// flushOnLoaded is Task.onLoaded for an encoder that keeps records while the source is read.
+func (e *encoder) flushOnLoaded() {
+	e.task.onLoaded(func() {
+		if e.n > 0 {
+			e.task.check(e.flush())
+		}
+	})
+}
+
 // put adds a record of the encoder's type. It unwinds the run if that fails.
 func put[T any](e *encoder, rec T) {
 	unsafe.Slice((*T)(e.recs.first), vectorRows)[e.n] = rec // checked, as a wrong job may emit from several goroutines

@@ -94,6 +94,7 @@ func (l *lookupJoin[K, B, P]) begin() {
 	// The task's allocator takes the memory of the batches. They get little, as a stage may have several such joins.
 	room := t.Share.Sure() / 8
 	l.splitter, l.spiller = s, newInnerEncoder(t, l.node, typ, spillBytes, func(rec arrow.Record) error { return s.add(rec, room) })
+	l.spiller.flushOnLoaded()
 }
 
 // getTable returns the attempt's own view of the table, or nil if there is no memory for the table.

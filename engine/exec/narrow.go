@@ -144,6 +144,7 @@ func MapBatches[T, U any](t *Task, node int, in *batch.Codec[T], to *batch.Codec
 		}
 		return nil
 	})
+	e.flushOnLoaded()
 	return Stream{Consume: func(rec T) bool {
 		put(e, rec)
 		if t.Search != nil { // a failure has to belong to the current record

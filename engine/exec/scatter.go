@@ -10,6 +10,7 @@ import (
 // different one, so that inputs with few records each are spread too.
 func RoundRobin[T any](t *Task, node int, port Port, codec *batch.Codec[T], partitions int) Stream {
 	e := newEncoder(t, node, port, typeOf(codec))
+	e.flushOnLoaded()
 	next := uint32(t.Ordinal % partitions)
 	return Stream{Consume: func(rec T) bool {
 		e.parts = append(e.parts, next)

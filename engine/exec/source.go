@@ -39,6 +39,7 @@ type input struct {
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task
 	t.source = in.Source
+	t.releaseLoaded()
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()

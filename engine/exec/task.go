@@ -97,6 +97,8 @@ type run struct {
 	atEnd       []func()       // release what the run holds, however it ends
 	combiners   []anyCombiner  // of the run, for Task.emptyLargest
 	callbacks   []*callback    // of the run
+	flushes     []func()       // of consumers, for an Indirect source
+	loaded      int64          // bytes of its content since the last flush
 	checkpoints []checkpoint   // of consumers, for Search
 	tracked     trackedRecords // for Check
 }

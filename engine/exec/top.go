@@ -85,6 +85,7 @@ func newTop(t *Task, node int, typ *recordType, n int, key sortKey) *top {
 		rec.Retain()
 		return p.candidates.add(rec)
 	})
+	p.out.flushOnLoaded()
 	t.atEnd = append(t.atEnd, func() { p.candidates.release() })
 	return p
 }

@@ -202,6 +202,24 @@ func TestFunctionFailsOnMembers(t *testing.T) {
 	}
 }
 
+// Only the checksum at the end of the archive shows why the function fails on its members.
+func TestGarbledMembersAreOneFailedRecord(t *testing.T) {
+	garbled := gz(t, tarOf(t, "a", "good", "b", "bad", "c", "bad", "d", "bad"))
+	dir := directory(t, map[string]string{
+		"1": garbled[:len(garbled)-8] + "12345678", "2": gz(t, tarOf(t, "a", "good")), "3": tarOf(t, "cut", string(make([]byte, 5<<20)))[:4<<20],
+	})
+	got, failed := quarantining(t, fileio.Process(engine.NewJob("test"), dir, func(_ *engine.Task, f fileio.File, r io.Reader, emit func(string)) error {
+		if content, _ := io.ReadAll(r); string(content) != "good" {
+			panic("it is bad")
+		}
+		emit(nameOf(f))
+		return nil
+	}, fileio.Members()), 2)
+	if !slices.Equal(got, []string{"2:a"}) || len(failed) != 2 || !strings.Contains(failed[0], "damaged") || !strings.Contains(failed[1], "truncated") {
+		t.Errorf("got %q, failed %q", got, failed)
+	}
+}
+
 func TestZipDirectoryIsCounted(t *testing.T) {
 	var members []string
 	for i := range 120 {

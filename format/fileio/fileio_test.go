@@ -1,6 +1,7 @@
 package fileio_test
 
 import (
+	"bufio"
 	"bytes"
 	"errors"
 	"fmt"
@@ -11,8 +12,11 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
+	"weak"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"go.uber.org/goleak"
 
 	"fletch/engine"
@@ -252,6 +256,89 @@ func TestFileChanges(t *testing.T) {
 			expectError(t, err, "log", words)
 		} else if err != nil || !slices.Equal(got, []string{content}) {
 			t.Errorf("a file that grows: %d records, %v", len(got), err)
+		}
+	}
+}
+
+// A function that fails because a file could not be read must not get that file quarantined.
+func TestErrorOfFileWins(t *testing.T) {
+	const line = "a complete line\n"
+	lines := func(onError func(error)) engine.Dataset[string] {
+		dir := directory(t, map[string]string{"log": "x" + strings.Repeat(line, 40_000)})
+		return fileio.Process(engine.NewJob("test"), dir, func(_ *engine.Task, f fileio.File, r io.Reader, emit func(string)) error {
+			r.Read(make([]byte, 1))
+			os.Truncate(f.Path, 300_000)
+			for buffered := bufio.NewReader(r); ; {
+				text, err := buffered.ReadString('\n')
+				if err == io.EOF {
+					return nil
+				}
+				if emit(text); err != nil {
+					onError(err)
+					return nil
+				}
+			}
+		})
+	}
+	ignore := func(error) {}
+	complete := func(_ *engine.Task, text string, _ func(string)) error {
+		if text != line {
+			return errors.New("a bad line")
+		}
+		return nil
+	}
+	for name, in := range map[string]engine.Dataset[string]{
+		"a panic":       lines(func(err error) { panic(err) }),
+		"a later error": engine.Process(lines(ignore), complete),
+		"a later panic": engine.Map(lines(ignore), func(text string) string { return text[:len(line)] }),
+	} {
+		_, err := local.CollectWith(t.Context(), in, local.Config{MaxFailedRecords: 5})
+		if err == nil || strings.Count(err.Error(), "truncated") != 1 || strings.Contains(err.Error(), "panic") {
+			t.Errorf("%s: the error is %v", name, err)
+		}
+	}
+}
+
+func TestSlicesOfContentDoNotKeepAllFiles(t *testing.T) {
+	const files, size = 60, 1 << 20
+	type found = engine.KV[string, []byte]
+	var members []string
+	for i, zeros := 0, string(make([]byte, size)); i < files; i++ {
+		members = append(members, fmt.Sprint(i), zeros)
+	}
+	dir := directory(t, map[string]string{"x.zip": zipOf(t, members...)}) // one task reads all
+	for name, consume := range map[string]func(engine.Dataset[found]) engine.Dataset[found]{
+		"sink":    func(in engine.Dataset[found]) engine.Dataset[found] { return in },
+		"scatter": func(in engine.Dataset[found]) engine.Dataset[found] { return engine.Repartition(in, 2) },
+		"combine": func(in engine.Dataset[found]) engine.Dataset[found] {
+			return engine.Reduce(in, func(a, _ []byte) []byte { return a })
+		},
+		"top": func(in engine.Dataset[found]) engine.Dataset[found] {
+			return engine.TopN(in, files, engine.Asc(func(f found) string { return f.Key }))
+		},
+		"lookup": func(in engine.Dataset[found]) engine.Dataset[found] {
+			return engine.AntiJoin(in, engine.FromSlice(in.Job(), []found{{Key: "none"}}))
+		},
+		"batches": func(in engine.Dataset[found]) engine.Dataset[found] {
+			return engine.MapBatches[found, found](in, func(_ *engine.Task, rec arrow.Record) (arrow.Record, error) { rec.Retain(); return rec, nil })
+		},
+	} {
+		var mu sync.Mutex
+		var contents []weak.Pointer[byte]
+		most := 0
+		heads := engine.Map(fileio.Read(engine.NewJob("test"), dir, fileio.Members()), func(f fileio.File) found {
+			mu.Lock()
+			defer mu.Unlock()
+			if contents = append(contents, weak.Make(&f.Content[0])); len(contents)%20 == 0 {
+				runtime.GC()
+				contents = slices.DeleteFunc(contents, func(p weak.Pointer[byte]) bool { return p.Value() == nil })
+				most = max(most, len(contents))
+			}
+			return engine.Pair(f.Member, f.Content[:4:4])
+		})
+		got, err := local.CollectWith(t.Context(), consume(heads), local.Config{MemoryBytes: 64 << 20, Parallelism: 1})
+		if err != nil || len(got) != files || most*size > 32<<20 {
+			t.Errorf("%s: %d records, %d files in memory: %v", name, len(got), most, err)
 		}
 	}
 }

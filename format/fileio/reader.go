@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"reflect"
 	"runtime"
 	"slices"
 	"sync"
 
 	"fletch/engine"
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 )
 
 // reader passes on content, reports progress, and lets other tasks run. It is safe for the job's function, which may ignore its errors or
@@ -72,6 +74,9 @@ func offload(t *engine.Task, f func() error) error {
 	return err
 }
 
+// runName is the name of the function that runs a stage on its task's coroutine.
+var runName = runtime.FuncForPC(reflect.ValueOf(exec.Program.Run).Pointer()).Name()
+
 // onCoroutine reports whether the caller runs on a task's coroutine, which only its own goroutine may suspend. Libraries such as os/exec and
 // zstd use a reader on goroutines of their own, and only the stack shows that. A stack that is too deep counts as another goroutine's, which
 // is safe.
@@ -79,7 +84,7 @@ func onCoroutine() bool {
 	var callers [128]uintptr
 	// From the outermost frame, because looking up the generic functions further in is slow.
 	for _, pc := range slices.Backward(callers[:runtime.Callers(2, callers[:])]) {
-		if runtime.FuncForPC(pc-1).Name() == "fletch/engine/exec.Program.Run" {
+		if runtime.FuncForPC(pc-1).Name() == runName {
 			return true
 		}
 	}

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 )
@@ -35,6 +36,7 @@ type source struct {
 	builder *batch.Builder[entry]
 	closed  func()
 	bytes   int64 // read from earlier files
+	loaded  int64 // see Loaded
 
 	file    *stored // nil before the first one
 	at      entry
@@ -54,6 +56,8 @@ type archive interface {
 	// open returns the content of the current member from its beginning.
 	open() (io.Reader, error)
 }
+
+var _ exec.Indirect = (*source)(nil)
 
 func newSource(t *engine.Task, o *options, files []plan.FileRange, builder *batch.Builder[entry], closed func()) *source {
 	return &source{
@@ -120,22 +124,18 @@ func (s *source) closeFile() (err error) {
 	return err
 }
 
-// visit calls f with the content of the current entry. Its error fails that entry. Errors that are not the entry's fault must not quarantine
-// it, so they are left for Next.
+// visit calls f with the content of the current entry. Its error fails that entry, unless Verify has another. The damage of an archive is
+// left for Next.
 func (s *source) visit(f func(File, io.Reader) error) error {
 	if s.archives && s.at.Number == 0 {
 		s.entered = s.damage == nil
 		return s.damage
 	}
 	defer s.visitHold.Release()
-	err := s.read(f)
-	if err != nil {
-		s.file.close() //nolint:errcheck // it finds out whether the file has changed, and keeps the error
+	if err := s.read(f); s.damage == nil {
+		return err
 	}
-	if s.file.err != nil || s.damage != nil {
-		return nil
-	}
-	return err
+	return nil
 }
 
 func (s *source) read(f func(File, io.Reader) error) (err error) {
@@ -190,6 +190,20 @@ func (s *source) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
 // reserve adds n bytes to h. A lack of memory fails the task, because the result must not depend on the amount of memory.
 func (s *source) reserve(h *input.Hold, n int64, purpose string) error {
 	return s.file.fail(h.Await(n, s.Position(0)+purpose))
+}
+
+// Loaded implements exec.Indirect.
+func (s *source) Loaded() (n int64) {
+	n, s.loaded = s.loaded, 0
+	return n
+}
+
+// Verify implements exec.Indirect. Closing the file shows whether it has changed.
+func (s *source) Verify() error {
+	if s.file == nil || s.file.close() == nil {
+		return nil
+	}
+	return s.closeFile() // so that Close does not return the error again
 }
 
 // Position implements engine.Reader.

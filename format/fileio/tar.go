@@ -16,6 +16,7 @@ type tarArchive struct {
 	headers int    // read so far
 	opened  bool   // the current member was opened before
 	kept    []byte // its content, if it is small
+	intact  bool   // the archive has been read to its end
 }
 
 // keptShare is the inverse of the part of a task's memory that a kept member may take. A member on which the job fails is opened twice, and
@@ -94,12 +95,9 @@ func (a *tarArchive) end() error {
 
 func (a *tarArchive) open() (_ io.Reader, err error) {
 	switch {
-	case a.kept != nil:
+	case a.kept != nil && a.intact:
 	case a.opened:
-		current := a.headers
-		for err = a.rewind(); err == nil && a.headers < current; {
-			_, err = a.header()
-		}
+		err = a.reopen()
 	case a.size <= a.task.Share()/keptShare:
 		a.kept, err = a.load(a.entryHold, a.tar, a.size)
 	}
@@ -111,6 +109,23 @@ func (a *tarArchive) open() (_ io.Reader, err error) {
 		return bytes.NewReader(a.kept), nil
 	}
 	return a, nil
+}
+
+// reopen returns to the beginning of a member on which the job has failed. The first time, it reads the rest of the archive before that,
+// because damage may have garbled the member. Then only the archive counts as a failed record.
+func (a *tarArchive) reopen() (err error) {
+	current := a.headers
+	for !a.intact && err == nil {
+		_, _, err = a.next()
+		a.intact = err == io.EOF //nolint:errorlint // see unended
+	}
+	if !a.intact {
+		return err
+	}
+	for err = a.rewind(); err == nil && a.headers < current; {
+		_, err = a.header()
+	}
+	return err
 }
 
 // Read reads a member that is not kept.
