@@ -66,7 +66,7 @@ linters:
         plan:
           list-mode: lax
           files: ["${config-path}/engine/plan/**", "!$test"]
-          allow: [fletch/internal/units, fletch/fault, fletch/engine/plan]
+          allow: [fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine/plan]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
             - { pkg: "net", desc: "plan is pure" }
@@ -132,7 +132,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/probe, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/convert, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         attempt:

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/csvio"
+	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
 	"fletch/local"
@@ -93,6 +94,45 @@ func TestDatesInDirectories(t *testing.T) {
 	if _, err := tryWrite(t, "parquet", []dated{{Day: math.MaxInt32}}, sink.By("Day")); err == nil || !strings.Contains(err.Error(), "the years 0 to 9999") {
 		t.Errorf("a far date: %v", err)
 	}
+}
+
+// A condition on directories sees the value that the field gets, however it is spelt.
+func TestConditionsOnSpeltDates(t *testing.T) {
+	type row[T any] struct {
+		N   int
+		Day T
+	}
+	const zoned = "2026-05-01T00:00:00+02:00" // as an instant, it is in April
+	root, part := t.TempDir(), os.DirFS(write(t, "parquet", []struct{ N int }{{1}}))
+	for _, day := range []string{"2026-05-01", "2026-05-01T00:00:00", "2026%2F05%2F01", "2026.05.01", "01-May-2026", "2026-05-01 00%3A00%3A00%2B00", zoned, "2-May-2026"} {
+		if err := os.CopyFS(filepath.Join(root, "day="+day), part); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		is           string
+		dates, times int
+	}{{"=", 7, 6}, {"!=", 1, 2}, {"<", 0, 1}, {">=", 8, 7}} {
+		for _, option := range []parquetio.Option{parquetio.InDirectories("day", c.is, mayDay), parquetio.Where("day", c.is, mayDay)} {
+			dates, err := local.Collect(t.Context(), parquetio.Read[row[engine.Optional[engine.Date]]](engine.NewJob("dates"), root, option))
+			if err != nil || len(dates) != c.dates {
+				t.Errorf("%s: %d dates, want %d: %v", c.is, len(dates), c.dates, err)
+			}
+			times, err := local.Collect(t.Context(), parquetio.Read[row[time.Time]](engine.NewJob("times"), root, option))
+			if err != nil || len(times) != c.times {
+				t.Errorf("%s: %d times, want %d: %v", c.is, len(times), c.times, err)
+			}
+		}
+	}
+	type tagged struct {
+		N   int
+		Day *engine.Date `json:"day,omitempty"`
+	}
+	root = t.TempDir()
+	if err := os.CopyFS(filepath.Join(root, "day="+zoned), os.DirFS(write(t, "json", []struct{ N int }{{1}}))); err != nil {
+		t.Fatal(err)
+	}
+	expect(t, jsonio.ReadWith[tagged](engine.NewJob("json"), root, jsonio.InDirectories("day", "=", mayDay)), tagged{1, &mayDay})
 }
 
 func TestDatesAsKeys(t *testing.T) {

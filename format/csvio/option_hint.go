@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // hint is an error that says what to do about a field.

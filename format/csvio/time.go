@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/engine/batch"
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // timeParser parses the times of a column.
@@ -50,7 +50,8 @@ func (p *timeParser) parseDate(s []byte) (batch.Date, error) {
 	if err != nil {
 		return 0, err
 	}
-	return timetext.DateOf(v)
+	days, err := timetext.DateOf(v)
+	return batch.Date(days), err
 }
 
 // parseForeign parses a time that no layout was given for.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // timeLayout is a layout that was given to Read.

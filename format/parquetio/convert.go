@@ -10,7 +10,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/format/internal/parquet"
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // conversion turns the values of a column as they are stored into those of the records.
@@ -167,7 +167,7 @@ func datesOf(n *parquet.Node) (conversion, bool) {
 		return conversion{width: 4}, n.Type == parquet.Int32
 	case parquet.String:
 		return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
-			out := parquet.Extend[batch.Date](dst, src.Len())
+			out := parquet.Extend[int32](dst, src.Len())
 			var err error
 			for i := range out {
 				if out[i], err = timetext.ParseDate(src.String(i)); err != nil {
@@ -180,7 +180,7 @@ func datesOf(n *parquet.Node) (conversion, bool) {
 	return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		instants := parquet.NewValues(instantBytes)
 		times.convert(instants, src, nil)
-		out := parquet.Extend[batch.Date](dst, src.Len())
+		out := parquet.Extend[int32](dst, src.Len())
 		var err error
 		for i, v := range parquet.Cast[instant](instants.Fixed) {
 			t := time.Unix(v.sec, int64(v.nano)).UTC()

@@ -4,7 +4,8 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"time"
+
+	"fletch/internal/timetext"
 )
 
 // NullDirectory is the value in a directory name that stands for null or an empty string.
@@ -40,7 +41,7 @@ func Unescape(s string) string {
 func Excludes(conditions []Condition, directory string) bool {
 	column, text, ok := Directory(directory)
 	return ok && slices.ContainsFunc(conditions, func(c Condition) bool {
-		return strings.EqualFold(c.Column, column) && !c.MatchText(text) && (!MayBeNull(text) || !c.Match(Value{}))
+		return strings.EqualFold(c.Column, column) && !c.MatchText(text) && !c.MatchDate(text) && (!MayBeNull(text) || !c.Match(Value{}))
 	})
 }
 
@@ -73,6 +74,16 @@ func (c *Condition) MatchText(text string) bool {
 	return c.Is == NotEqual
 }
 
+// MatchDate is MatchText for a column of dates, where midnight in any zone stands for its day and not for an instant.
+func (c *Condition) MatchDate(text string) bool {
+	if slices.ContainsFunc(c.Values, func(v Value) bool { return v.Kind == Time }) {
+		if days, err := timetext.ParseDate([]byte(text)); err == nil {
+			return c.Match(Value{Kind: Time, Int: int64(days) * 24 * 60 * 60})
+		}
+	}
+	return c.MatchText(text)
+}
+
 func parse(text string, as Kind) (v Value, ok bool) {
 	switch as {
 	case Int, Uint, Float:
@@ -88,12 +99,8 @@ func parse(text string, as Kind) (v Value, ok bool) {
 		b, err := strconv.ParseBool(text)
 		return BoolValue(b), err == nil
 	case Time:
-		for _, layout := range []string{"2006-1-2", time.RFC3339Nano, time.DateTime, "20060102"} {
-			if t, err := time.Parse(layout, text); err == nil {
-				return Value{Kind: Time, Int: t.Unix(), Nano: int32(t.Nanosecond())}, true
-			}
-		}
-		return v, false
+		t, err := timetext.Parse([]byte(text))
+		return Value{Kind: Time, Int: t.Unix(), Nano: int32(t.Nanosecond())}, err == nil
 	}
 	return Value{Kind: Text, Text: []byte(text)}, true
 }

@@ -34,32 +34,25 @@ func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.
 }
 
 // Matches reports whether the value that the directories of a file give a column satisfies a condition. Unlike a listing, it knows whether
-// NULL is a word or a null: that depends on the column's field, or on the condition's values if the records have no such field.
+// NULL is a word or a null, and whether a time is an instant or a day. That depends on the column's field, or on the condition's values if
+// the records have no such field. The directories must name the column.
 func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
-	if plain, ok := names.Fallback(c.Column); ok {
-		if open, _ := where.Below([]where.Condition{c}, path); len(open) > 0 { // no directory has the whole name
-			c.Column = plain
-		}
-	}
-	if _, ok := where.Below([]where.Condition{c}, path); !ok {
-		return false
-	}
-	value, ok := valueOf(path, c.Column)
-	i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) })
-	if value == where.NullDirectory && i >= 0 && schema.Field(i).Nullable && c.Is != where.Equal {
-		return c.Match(where.Value{}) // it is read as null; only = asks for the empty strings that share its name
-	}
-	if !ok || !where.MayBeNull(value) {
-		return true
-	}
+	value, _ := valueOf(path, c.Column)
 	text := slices.ContainsFunc(c.Values, func(v where.Value) bool { return v.Kind == where.Text })
-	if i >= 0 {
-		text = isText(schema.Field(i))
+	if i := slices.IndexFunc(schema.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) }); i >= 0 {
+		f := schema.Field(i)
+		if value == where.NullDirectory && f.Nullable && c.Is != where.Equal {
+			return c.Match(where.Value{}) // it is read as null; only = asks for the empty strings that share its name
+		}
+		if typeOf(f) == arrow.DATE32 && !where.MayBeNull(value) {
+			return c.MatchDate(value)
+		}
+		text = arrow.IsBaseBinary(typeOf(f))
 	}
-	if text {
-		return c.MatchText(value)
+	if where.MayBeNull(value) && !text {
+		return c.Match(where.Value{})
 	}
-	return c.Match(where.Value{})
+	return c.MatchText(value)
 }
 
 // Selection is the part of a format's options that says which files to read.

@@ -70,7 +70,7 @@ func JSON(path string, f arrow.Field) []byte {
 		}
 		return []byte("null")
 	}
-	if where.MayBeNull(value) && !isText(f) {
+	if where.MayBeNull(value) && !arrow.IsBaseBinary(typeOf(f)) {
 		return []byte("null")
 	}
 	if arrow.IsInteger(f.Type.ID()) && len(value) > 1 {
@@ -79,12 +79,12 @@ func JSON(path string, f arrow.Field) []byte {
 	return quoted(value)
 }
 
-// isText reports whether a field holds strings or bytes.
-func isText(f arrow.Field) bool {
+// typeOf returns the type of a field's values.
+func typeOf(f arrow.Field) arrow.Type {
 	if inner, ok := jsontext.Boxed(f); ok {
-		return isText(inner)
+		return typeOf(inner)
 	}
-	return arrow.IsBaseBinary(f.Type.ID())
+	return f.Type.ID()
 }
 
 // New returns the column that the directories of a file give a field, or nil if they don't name it.

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/batch"
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // perSecond has how many of a unit are in a second.
@@ -61,7 +61,7 @@ func (c *converter) dates(a arrow.Array, name string, absent func(int) bool) []*
 	if instant == nil && text == nil {
 		return nil
 	}
-	days, buffer := makeBuffer[batch.Date](c, a.Len())
+	days, buffer := makeBuffer[int32](c, a.Len())
 	var err error
 	for i := range days {
 		switch {

@@ -7,7 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/engine/batch"
-	"fletch/format/internal/timetext"
+	"fletch/internal/timetext"
 )
 
 // Dates writes dates as 2026-05-01, without quotes.
@@ -51,7 +51,7 @@ func (c *dates) read(t *Text, at int) (int, error) {
 	if err != nil {
 		return at, t.typeError(at, "date: "+err.Error())
 	}
-	return next, c.add(int32(v))
+	return next, c.add(v)
 }
 
 func (c *dates) take(n int) *array.Data {

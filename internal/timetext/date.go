@@ -4,8 +4,6 @@ import (
 	"errors"
 	"math"
 	"time"
-
-	"fletch/engine/batch"
 )
 
 // The errors for what is no date.
@@ -15,8 +13,8 @@ const (
 	otherDateLayout Hint = "write it in a layout such as 2006-01-02, or read it as a string and convert it in the job"
 )
 
-// ParseDate parses a date in any form that Parse accepts. The error is a Hint.
-func ParseDate(s []byte) (batch.Date, error) {
+// ParseDate parses a date in any form that Parse accepts, and returns its days since 1970. The error is a Hint.
+func ParseDate(s []byte) (int32, error) {
 	t, err := Parse(s)
 	if errors.Is(err, OtherLayout) {
 		return 0, otherDateLayout
@@ -27,13 +25,15 @@ func ParseDate(s []byte) (batch.Date, error) {
 	return DateOf(t)
 }
 
-// DateOf returns the date of a time that is midnight in its own zone. Any other time would lose its time of day.
-func DateOf(t time.Time) (batch.Date, error) {
+// DateOf returns the days since 1970 of a time that is midnight in its own zone. Any other time would lose its time of day.
+func DateOf(t time.Time) (int32, error) {
 	if hour, minute, second := t.Clock(); hour|minute|second|t.Nanosecond() != 0 {
 		return 0, notMidnight
 	}
-	if days := t.Unix() / (24 * 60 * 60); days < math.MinInt32 || days > math.MaxInt32 {
+	_, offset := t.Zone()
+	days := (t.Unix() + int64(offset)) / (24 * 60 * 60)
+	if days < math.MinInt32 || days > math.MaxInt32 {
 		return 0, tooFar
 	}
-	return batch.DateOf(t), nil
+	return int32(days), nil
 }

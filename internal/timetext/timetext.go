@@ -1,5 +1,5 @@
-// Package timetext reads times as people, databases and programs write them, for all text formats. It accepts only
-// unambiguous forms.
+// Package timetext reads times as people, databases and programs write them, for all text formats and for conditions on
+// directories. It accepts only unambiguous forms.
 package timetext
 
 import (
