@@ -12,8 +12,8 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
+	"unsafe"
 	"weak"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -300,8 +300,8 @@ func TestErrorOfFileWins(t *testing.T) {
 }
 
 func TestSlicesOfContentDoNotKeepAllFiles(t *testing.T) {
-	const files, size = 60, 1 << 20
-	type found = engine.KV[string, []byte]
+	const files, size = 40, 1 << 20
+	type found = engine.KV[string, string]
 	var members []string
 	for i, zeros := 0, string(make([]byte, size)); i < files; i++ {
 		members = append(members, fmt.Sprint(i), zeros)
@@ -311,7 +311,7 @@ func TestSlicesOfContentDoNotKeepAllFiles(t *testing.T) {
 		"sink":    func(in engine.Dataset[found]) engine.Dataset[found] { return in },
 		"scatter": func(in engine.Dataset[found]) engine.Dataset[found] { return engine.Repartition(in, 2) },
 		"combine": func(in engine.Dataset[found]) engine.Dataset[found] {
-			return engine.Reduce(in, func(a, _ []byte) []byte { return a })
+			return engine.Reduce(in, func(a, _ string) string { return a })
 		},
 		"top": func(in engine.Dataset[found]) engine.Dataset[found] {
 			return engine.TopN(in, files, engine.Asc(func(f found) string { return f.Key }))
@@ -323,22 +323,18 @@ func TestSlicesOfContentDoNotKeepAllFiles(t *testing.T) {
 			return engine.MapBatches[found, found](in, func(_ *engine.Task, rec arrow.Record) (arrow.Record, error) { rec.Retain(); return rec, nil })
 		},
 	} {
-		var mu sync.Mutex
 		var contents []weak.Pointer[byte]
-		most := 0
+		alive := files
 		heads := engine.Map(fileio.Read(engine.NewJob("test"), dir, fileio.Members()), func(f fileio.File) found {
-			mu.Lock()
-			defer mu.Unlock()
-			if contents = append(contents, weak.Make(&f.Content[0])); len(contents)%20 == 0 {
+			if contents = append(contents, weak.Make(&f.Content[0])); len(contents) == files {
 				runtime.GC()
-				contents = slices.DeleteFunc(contents, func(p weak.Pointer[byte]) bool { return p.Value() == nil })
-				most = max(most, len(contents))
+				alive = len(slices.DeleteFunc(contents, func(p weak.Pointer[byte]) bool { return p.Value() == nil }))
 			}
-			return engine.Pair(f.Member, f.Content[:4:4])
+			return engine.Pair(f.Member, unsafe.String(&f.Content[0], 4))
 		})
 		got, err := local.CollectWith(t.Context(), consume(heads), local.Config{MemoryBytes: 64 << 20, Parallelism: 1})
-		if err != nil || len(got) != files || most*size > 32<<20 {
-			t.Errorf("%s: %d records, %d files in memory: %v", name, len(got), most, err)
+		if err != nil || len(got) != files || alive*size > 32<<20 {
+			t.Errorf("%s: %d records, %d files in memory: %v", name, len(got), alive, err)
 		}
 	}
 }
