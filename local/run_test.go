@@ -266,7 +266,7 @@ func TestConfigIsChecked(t *testing.T) {
 
 func TestCollectReportsMistakesOnce(t *testing.T) {
 	job := engine.NewJob("wrong")
-	_, err := local.Collect(t.Context(), engine.Map(engine.Range(job, 0, 1), func(int64) *int { return nil }))
+	_, err := local.Collect(t.Context(), engine.Map(engine.Range(job, 0, 1), func(int64) chan int { return nil }))
 	if err == nil || strings.Count(err.Error(), "not supported") != 1 || !strings.Contains(err.Error(), "Map (local/run_test.go:") {
 		t.Errorf("error %v, want the one of the operator", err)
 	}
