@@ -142,7 +142,9 @@ func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
 	one := rec.NewSlice(int64(row), int64(row)+1)
 	defer one.Release()
 	var text bytes.Buffer
-	if array.RecordToJSON(one, &text) != nil {
+	if printer, ok := t.source.(Printer); ok {
+		printer.Print(one, &text)
+	} else if array.RecordToJSON(one, &text) != nil {
 		text.Reset() // the file and the offset identify it
 	}
 	file, offset := placed.Place(row)

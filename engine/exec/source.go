@@ -2,6 +2,7 @@ package exec
 
 import (
 	"errors"
+	"io"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -26,6 +27,12 @@ type Measured interface{ BytesRead() int64 }
 type Placed interface {
 	// Place returns the file that has a row of the last batch, and the row's offset in it.
 	Place(row int) (file string, offset int64)
+}
+
+// Printer is a Source whose columns don't show what a record looks like in its file.
+type Printer interface {
+	// Print writes the rows of one of its batches as the files have them, as far as it can.
+	Print(rec arrow.Record, to io.Writer)
 }
 
 // input is a source of a run. It tells the task which source the current record came from.

@@ -333,6 +333,12 @@ func (r *reader) Position(row int) string { return input.Position(r.Place(row)) 
 // Place is like Position, but returns the file and the offset separately.
 func (r *reader) Place(row int) (file string, offset int64) { return r.in.Path, r.starts[row] }
 
+// Print writes records as JSON, with the members that their type has.
+func (r *reader) Print(rec arrow.Record, to io.Writer) {
+	w := newWriter(r.schema, r.scalar, to)
+	_ = errors.Join(w.Write(rec), w.Close()) //nolint:errcheck // the text is for a message, which also has the file and the offset
+}
+
 // Close waits for a read in progress.
 func (r *reader) Close() error {
 	r.hold.Release()

@@ -283,7 +283,7 @@ func TestValueThatItsTypeRefuses(t *testing.T) {
 	if err := runJob(t, local.Config{MaxFailedRecords: 1}, numbers); err != nil {
 		t.Fatal(err)
 	}
-	if got, failed := content(t, out), read(t, out, "_quarantine"); got != "1\n3\n" || !strings.Contains(failed, `"offset":28`) {
+	if got, failed := content(t, out), read(t, out, "_quarantine"); got != "1\n3\n" || !strings.Contains(failed, `"offset":28,"record":"{\"number\":2,\"id\":null,\"state\":\"lost\"`) {
 		t.Errorf("got %q, and quarantined %s", got, failed)
 	}
 	err := runJob(t, local.Config{}, func(job *engine.Job) { jsonio.Write(engine.FromSlice(job, []legacy{{State: 9}}), out+"2") })

@@ -1,6 +1,7 @@
 package jsontext
 
 import (
+	"cmp"
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
@@ -24,7 +25,7 @@ func IsObject(t arrow.DataType) bool {
 type rawText struct{ text }
 
 func (e *rawText) Append(dst []byte, row int) ([]byte, error) {
-	return append(dst, e.column.Value(row)...), nil
+	return append(dst, cmp.Or(e.column.Value(row), "null")...), nil // only a reader has empty ones
 }
 
 // quotedText writes a value's JSON as a string.
