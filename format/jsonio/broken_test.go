@@ -36,6 +36,9 @@ func TestBrokenNeighbours(t *testing.T) {
 		check(line(1)+"\n"+bad+"\n"+line(2), bad, 1, 2)
 		check(indented(1, " ")+"\n"+bad+"\n"+line(2), bad, 1, 2)
 	}
+	for _, bad := range []string{`WARN retry {"N":7} {"N":8}`, `12:00 sent {"N":7}{"N":8}`, `diff: {"N":7}, {"N":8}`} {
+		check(line(1)+"\n"+bad+"\n"+line(2), bad, 1, 2)
+	}
 	everyCut(t, `{"N":x}{"N":y}{"N":1}`, nil, outcome{numbers: []int{1}, quarantined: []string{`{"N":x}`, `{"N":y}`}})
 }
 
