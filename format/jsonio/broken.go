@@ -189,7 +189,7 @@ func (r *reader) nextRecord(from int, b broken) (at int, found bool) {
 		case run.first <= b.bad, // the broken record was cut off before this value, or after it
 			!afterRecord && r.Bytes[r.at] != r.opener && r.fresh && len(before) > 1 && !r.spansLines(r.at, at): // records after text, or a log's message
 			// Among JSON Lines, a line that begins with other text is one failed record, whatever it quotes.
-			return ambiguous, r.Bytes[r.at] == r.opener || r.form.whole || !r.fresh || !b.known || r.spansLines(r.at, b.end)
+			return ambiguous, r.Bytes[r.at] == r.opener || r.form.whole || !r.fresh || b.known && r.spansLines(r.at, b.end)
 		default:
 			return at, true
 		}
