@@ -89,14 +89,14 @@ Example:
 		read := source.Read(strconv.Quote(c.Args().First()))
 		switch {
 		case asGo:
-			_, err = io.WriteString(c.App.Writer, source.Comment(in.Notes())+source.Types+"\n// records := "+read+"\n")
+			_, err = io.WriteString(c.App.Writer, source.Code(in.Notes())+"\n// records := "+read+"\n")
 		case out.json:
 			err = printJSON(c.App.Writer, schemaJSON{
-				Format: in.Format, Files: in.Files(), Bytes: in.Bytes, Rows: in.Rows, Estimated: in.Estimated, Sampled: in.Sampled, Columns: in.Fields(),
-				Go: source.Types, Read: read, Imports: source.Imports, Notes: in.Notes(),
+				Format: in.Format, Files: in.Files, Bytes: in.Bytes, Rows: in.Rows, Estimated: in.Estimated, Columns: source.Fields,
+				Go: source.Types, Read: read, Notes: in.Notes(),
 			})
 		default:
-			_, err = io.WriteString(c.App.Writer, in.Summary(read))
+			_, err = io.WriteString(c.App.Writer, source.Summary(read))
 		}
 		return err
 	}, config.Section{Settings: []config.Setting{
@@ -111,11 +111,9 @@ type schemaJSON struct {
 	Bytes     int64        `json:"bytes"`
 	Rows      int64        `json:"rows"`
 	Estimated bool         `json:"rows_estimated"`
-	Sampled   int64        `json:"sampled_rows,omitempty"`
 	Columns   []look.Field `json:"columns"`
 	Go        string       `json:"go"`
 	Read      string       `json:"read"`
-	Imports   []string     `json:"imports"`
 	Notes     []string     `json:"notes"`
 }
 
@@ -140,7 +138,7 @@ Example:
 		w := bufio.NewWriter(c.App.Writer) // Flush returns the error of any write
 		if out.json {
 			for _, r := range records {
-				fmt.Fprintf(terminal.JSON(w), "%s\n", r.JSON())
+				fmt.Fprintln(terminal.JSON(w), r.JSON())
 			}
 		} else if len(records) > 0 || failed == nil {
 			fmt.Fprint(w, in.Table(records, screenWidth(c.App.Writer)))

@@ -64,7 +64,7 @@ func (f *file) describe(d *probe.Description, batches int) error {
 		}
 	}
 	for _, c := range f.columns.columns {
-		d.Fields = append(d.Fields, c.described(func(c *column) bool { return nulls[c] || c.Nullable && (d.Estimated || d.Rows == 0) }))
+		d.Columns = append(d.Columns, c.described(func(c *column) bool { return nulls[c] || c.Nullable && (d.Estimated || d.Rows == 0) }))
 	}
 	return nil
 }
@@ -76,26 +76,39 @@ func (p part) noteNulls(in map[*column]bool) {
 	}
 }
 
-// described returns the field of a column, in which only what may have nulls is nullable. Dictionaries are not read, so they may have some.
-func (c *column) described(hasNulls func(*column) bool) arrow.Field {
-	f := c.Field
-	if c.values != nil {
-		return f
+// described returns a column with the Go type that reads it.
+func (c *column) described(hasNulls func(*column) bool) *probe.Column {
+	if c.values != nil { // dictionaries are not read, so they may have nulls
+		d := c.values.described(func(c *column) bool { return c.Nullable })
+		d.Stored, d.Optional = "dictionary of "+d.Stored, d.Optional || hasNulls(c)
+		return d
 	}
-	inner := make([]arrow.Field, len(c.inner))
-	for i := range inner {
-		inner[i] = c.inner[i].described(hasNulls)
+	d := &probe.Column{Name: c.Name, Type: goTypes[c.Type.ID()], Optional: hasNulls(c), Stored: c.Type.Name()}
+	if len(c.inner) == 0 {
+		d.Stored = c.Type.String()
 	}
-	switch f.Nullable = hasNulls(c); f.Type.ID() {
-	case arrow.STRUCT:
-		f.Type = arrow.StructOf(inner...)
-	case arrow.LIST, arrow.LARGE_LIST, arrow.FIXED_SIZE_LIST:
-		f.Type = arrow.ListOfField(inner[0])
-	case arrow.MAP:
-		entry := inner[0].Type.(*arrow.StructType)
-		m := arrow.MapOf(entry.Field(0).Type, entry.Field(1).Type)
-		m.SetItemNullable(entry.Field(1).Nullable)
-		f.Type = m
+	if t, ok := c.Type.(arrow.DecimalType); ok {
+		d.SetDecimal(t.GetPrecision(), t.GetScale())
 	}
-	return f
+	for _, inner := range c.inner {
+		d.Inner = append(d.Inner, inner.described(hasNulls))
+	}
+	switch d.Type {
+	case probe.List: // a damaged schema may have more
+		d.Inner = d.Inner[:1]
+	case probe.Map:
+		d.Inner = d.Inner[0].Inner[:2]
+	}
+	return d
+}
+
+var goTypes = map[arrow.Type]probe.Type{
+	arrow.NULL: probe.Null, arrow.BOOL: probe.Bool, arrow.FLOAT16: "float32", arrow.FLOAT32: "float32", arrow.FLOAT64: "float64",
+	arrow.INT8: "int8", arrow.INT16: "int16", arrow.INT32: "int32", arrow.INT64: "int64",
+	arrow.UINT8: "uint8", arrow.UINT16: "uint16", arrow.UINT32: "uint32", arrow.UINT64: "uint64",
+	arrow.STRING: probe.String, arrow.LARGE_STRING: probe.String, arrow.STRING_VIEW: probe.String,
+	arrow.BINARY: probe.Bytes, arrow.LARGE_BINARY: probe.Bytes, arrow.BINARY_VIEW: probe.Bytes, arrow.FIXED_SIZE_BINARY: probe.Bytes,
+	arrow.DATE32: probe.Date, arrow.DATE64: probe.Date, arrow.TIMESTAMP: probe.Time,
+	arrow.DURATION: probe.Duration, arrow.TIME32: probe.Duration, arrow.TIME64: probe.Duration,
+	arrow.STRUCT: probe.Struct, arrow.MAP: probe.Map, arrow.LIST: probe.List, arrow.LARGE_LIST: probe.List, arrow.FIXED_SIZE_LIST: probe.List,
 }

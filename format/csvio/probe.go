@@ -19,8 +19,8 @@ func (o *options) Open(r *probe.Request) (engine.Reader, error) {
 	own := *o
 	own.Patterns = []string{""} // so the file may be empty, like one among others
 	return newReader(r.Files(), r.Schema, l, settings{
-		options: &own, ctx: r.Context, maxLine: r.MaxLine(), sample: r.Sampled, memory: r,
-		start: probe.Lazily[chunk], do: r.CountLines, alive: r.Alive, reject: r.Reject,
+		options: &own, ctx: r.Context, maxLine: probe.MaxLine, memory: r,
+		start: probe.Lazily[chunk], do: r.Do, alive: r.Alive, reject: r.Reject,
 	}), o.Err
 }
 

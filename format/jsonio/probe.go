@@ -10,8 +10,8 @@ import (
 // Open implements probe.Format.
 func (o *options) Open(r *probe.Request) (engine.Reader, error) {
 	return newReader(r.Files(), r.Schema, r.Scalar, &settings{
-		ctx: r.Context, maxLine: r.MaxLine(), sample: r.Sampled, path: o.path, arrays: r.Arrays, memory: r,
-		start: probe.Lazily[lines.Block], do: r.CountLines, alive: r.Alive, reject: r.Reject,
+		ctx: r.Context, maxLine: probe.MaxLine, path: o.path, arrays: r.Arrays, memory: r,
+		start: probe.Lazily[lines.Block], do: r.Do, alive: r.Alive, reject: r.Reject,
 	}), nil
 }
 

@@ -1,6 +1,8 @@
 package parquetio
 
 import (
+	"fmt"
+	"math/bits"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -38,57 +40,55 @@ func (*options) Describe(r *probe.Request, _ int) (d probe.Description, err erro
 	for _, g := range f.footer.Groups {
 		d.Rows += g.Rows
 	}
-	d.Fields = describer{f.footer}.fields(f.footer.Root)
+	file := &describer{Footer: f.footer}
+	d.Columns = file.columns(f.footer.Root)
+	d.Partial = file.partial
 	return d, f.close()
 }
 
 // describer finds the fields that the columns of a file fit into. It is the reverse of match.
-type describer struct{ *parquet.Footer }
-
-func (d describer) fields(group *parquet.Node) (fields []arrow.Field) {
-	for _, n := range group.Children {
-		fields = append(fields, d.field(n))
-	}
-	return fields
+type describer struct {
+	*parquet.Footer
+	partial bool // a map has no values
 }
 
-func (d describer) field(n *parquet.Node) arrow.Field {
-	f := d.element(n)
-	if n.Repetition == parquet.Repeated {
-		f.Type, f.Metadata = arrow.ListOfField(f), arrow.NewMetadata([]string{probe.Stored}, []string{"repeated " + n.String()})
+func (d *describer) columns(group *parquet.Node) (columns []*probe.Column) {
+	for _, n := range group.Children {
+		c := d.element(n)
+		if n.Repetition == parquet.Repeated {
+			c = &probe.Column{Name: n.Name, Type: probe.List, Inner: []*probe.Column{c}, Stored: "repeated " + c.Stored}
+		}
+		columns = append(columns, c)
 	}
-	return f
+	return columns
 }
 
 // element describes one occurrence of a node.
-func (d describer) element(n *parquet.Node) arrow.Field {
-	f := arrow.Field{Name: n.Name, Nullable: n.Repetition == parquet.Optional && !d.noNulls(n), Metadata: arrow.NewMetadata([]string{probe.Stored}, []string{n.String()})}
-	isList := len(n.Children) == 1 && n.Children[0].Repetition == parquet.Repeated
+func (d *describer) element(n *parquet.Node) *probe.Column {
+	c := &probe.Column{Name: n.Name, Optional: n.Repetition == parquet.Optional && !d.noNulls(n), Stored: n.String()}
 	switch kind := n.Logical.Kind; {
+	case !n.IsGroup() && kind == parquet.Decimal:
+		c.SetDecimal(n.Logical.Precision, n.Logical.Scale)
 	case !n.IsGroup():
-		f.Type = naturalType(n)
+		c.Type = naturalType(n)
 	case kind != parquet.List && kind != parquet.Map:
-		f.Type = arrow.StructOf(d.fields(n)...)
-	case isList && kind == parquet.List && isElement(n, n.Children[0]):
-		f.Type = arrow.ListOfField(d.element(n.Children[0]))
-	case isList && kind == parquet.List:
-		f.Type = arrow.ListOfField(d.field(n.Children[0].Children[0]))
-	case isList && len(n.Children[0].Children) == 1: // a map without values
-		f.Type = arrow.MapOf(d.field(n.Children[0].Children[0]).Type, arrow.StructOf())
-	case isList && len(n.Children[0].Children) == 2:
-		entry := d.fields(n.Children[0])
-		m := arrow.MapOf(entry[0].Type, entry[1].Type)
-		m.SetItemNullable(entry[1].Nullable)
-		f.Type = m
-	default:
-		f.Type = arrow.StructOf() // nothing in it can be read
+		c.Type, c.Inner = probe.Struct, d.columns(n)
+	case len(n.Children) != 1 || n.Children[0].Repetition != parquet.Repeated: // neither a list nor a map
+	case kind == parquet.List && isElement(n, n.Children[0]):
+		c.Type, c.Inner = probe.List, []*probe.Column{d.element(n.Children[0])}
+	case kind == parquet.List:
+		c.Type, c.Inner = probe.List, d.columns(n.Children[0])
+	case len(n.Children[0].Children) == 1:
+		c.Type, c.Inner, d.partial = probe.Map, append(d.columns(n.Children[0]), &probe.Column{Type: probe.Null}), true
+	case len(n.Children[0].Children) == 2:
+		c.Type, c.Inner = probe.Map, d.columns(n.Children[0])
 	}
-	return f
+	return c
 }
 
 // noNulls reports whether the statistics prove that a node has no nulls. A column counts those of the groups around it as its own, but
 // writers disagree about lists.
-func (d describer) noNulls(n *parquet.Node) bool {
+func (d *describer) noNulls(n *parquet.Node) bool {
 	if n.IsGroup() {
 		return slices.ContainsFunc(n.Children, func(c *parquet.Node) bool { return c.Repetition != parquet.Repeated && d.noNulls(c) })
 	}
@@ -102,49 +102,34 @@ func (d describer) noNulls(n *parquet.Node) bool {
 }
 
 // naturalType returns the type that holds all values of a column.
-func naturalType(n *parquet.Node) arrow.DataType {
-	var t arrow.DataType
-	as := timeType // the type of the field that it becomes
-	switch n.Logical.Kind {
-	case parquet.Null:
-		return arrow.Null
-	case parquet.Decimal:
-		return &arrow.Decimal128Type{Precision: n.Logical.Precision, Scale: n.Logical.Scale}
-	case parquet.Timestamp:
-		t = arrow.FixedWidthTypes.Timestamp_ns
-	default:
-		t = map[parquet.LogicalKind]arrow.DataType{
-			parquet.String: arrow.BinaryTypes.String, parquet.Enum: arrow.BinaryTypes.String, parquet.JSON: arrow.BinaryTypes.String,
-			parquet.UUID: arrow.BinaryTypes.String, parquet.Date: arrow.FixedWidthTypes.Date32, parquet.Time: arrow.FixedWidthTypes.Duration_ns,
-			parquet.Float16: arrow.PrimitiveTypes.Float32,
-		}[n.Logical.Kind]
-		as = t
+func naturalType(n *parquet.Node) probe.Type {
+	kind := n.Logical.Kind
+	fits := func(field arrow.DataType) bool { // an annotation may be on a type that can't have it
+		_, ok := conversionOf(n, field, false)
+		return ok
 	}
-	if t != nil {
-		if _, ok := conversionOf(n, as, false); ok {
-			return t
-		}
+	number, isNumber := sourceOf(n)
+	switch {
+	case kind == parquet.Null:
+		return probe.Null
+	case kind == parquet.Timestamp && fits(timeType), n.Type == parquet.Int96:
+		return probe.Time
+	case kind == parquet.Date && fits(arrow.FixedWidthTypes.Date32):
+		return probe.Date
+	case kind == parquet.Time && fits(arrow.FixedWidthTypes.Duration_ns):
+		return probe.Duration
+	case (kind == parquet.String || kind == parquet.Enum || kind == parquet.JSON || kind == parquet.UUID) && fits(arrow.BinaryTypes.String):
+		return probe.String
+	case n.Type == parquet.Boolean:
+		return probe.Bool
+	case number.float:
+		return probe.Type(fmt.Sprint("float", max(number.bits, 32)))
+	case isNumber && number.signed:
+		return probe.Type(fmt.Sprint("int", 1<<bits.Len(uint(number.bits-1))))
+	case isNumber:
+		return probe.Type(fmt.Sprint("uint", 1<<bits.Len(uint(number.bits-1))))
+	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
+		return probe.Bytes
 	}
-	p := &arrow.PrimitiveTypes
-	switch n.Type {
-	case parquet.Boolean:
-		return arrow.FixedWidthTypes.Boolean
-	case parquet.Int32, parquet.Int64:
-		s, _ := sourceOf(n)
-		sizes := []arrow.DataType{p.Uint8, p.Uint16, p.Uint32, p.Uint64}
-		if s.signed {
-			sizes = []arrow.DataType{p.Int8, p.Int16, p.Int32, p.Int64}
-		}
-		if i := slices.Index([]int{8, 16, 32}, s.bits); i >= 0 {
-			return sizes[i]
-		}
-		return sizes[3]
-	case parquet.Int96:
-		return arrow.FixedWidthTypes.Timestamp_ns
-	case parquet.Float:
-		return p.Float32
-	case parquet.Double:
-		return p.Float64
-	}
-	return arrow.BinaryTypes.Binary
+	return ""
 }

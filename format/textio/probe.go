@@ -12,7 +12,7 @@ import (
 
 // Open implements probe.Format.
 func (*options) Open(r *probe.Request) (engine.Reader, error) {
-	return newReader(r.Context, r.Files(), r.MaxLine(), r, probe.Lazily[lines.Block]), nil
+	return newReader(r.Context, r.Files(), probe.MaxLine, r, probe.Lazily[lines.Block]), nil
 }
 
 // Head is input.Head, for the users of package probe.

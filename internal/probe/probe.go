@@ -41,14 +41,11 @@ type Columnar interface {
 
 // Description is what a file says about itself.
 type Description struct {
-	// Fields are nullable unless the file proves that they have no nulls. Their metadata may have the key Stored.
-	Fields    []arrow.Field
+	Columns   []*Column // optional unless the file proves that they have no nulls
 	Rows      int64
 	Estimated bool // Rows is
+	Partial   bool // reading the columns needs the option of that name
 }
-
-// Stored is the key of the name that a column's type has in its format, if that is not Arrow's name.
-const Stored = "stored"
 
 // Row is a record of a CSV file, whatever its number of fields.
 type Row struct {
@@ -66,6 +63,8 @@ type Value struct {
 const (
 	// Share is the memory by which readers size their buffers.
 	Share = 64 << 20
+	// MaxLine is the size of the longest record, as in a job by default.
+	MaxLine = 16 << 20
 	// maxBytes is the memory that a reader may take if a file leaves it no choice.
 	maxBytes = 2 << 30
 )
@@ -77,7 +76,6 @@ type Request struct {
 	Schema  *arrow.Schema // of the records
 	Scalar  bool          // the records are not structs, and the schema's only column has them
 	Arrays  bool          // the records of a JSON file may be arrays, so one at its beginning is a record
-	Sampled bool          // see engine.Task.Sampled
 	// Reject is like engine.Task.Reject.
 	Reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 
@@ -86,14 +84,6 @@ type Request struct {
 
 // Files returns the file as those of a split.
 func (r *Request) Files() []plan.FileRange { return []plan.FileRange{r.File} }
-
-// MaxLine returns the size of the longest record: that of a job by default. A sample gives up earlier.
-func (r *Request) MaxLine() int {
-	if r.Sampled {
-		return 1 << 20
-	}
-	return 16 << 20
-}
 
 // TryHold is like engine.Task.TryHold.
 func (r *Request) TryHold(n int64) bool { return r.Hold(n) == nil }
@@ -113,13 +103,8 @@ func (r *Request) Drop(n int64) { r.held.Add(-n) }
 // Alive is like engine.Task.Alive.
 func (*Request) Alive() {}
 
-// CountLines runs f, which finds the line of an error. A sample does without, because it may be gigabytes into its file.
-func (r *Request) CountLines(f func() error) error {
-	if r.Sampled {
-		return nil
-	}
-	return f()
-}
+// Do is like engine.Task.Do.
+func (*Request) Do(f func() error) error { return f() }
 
 // Lazily takes the place of reading ahead: read runs only if its result is awaited.
 func Lazily[B any](read func() (B, error)) (await, join func() (B, error)) {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"go/format"
 	"os"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -65,19 +66,22 @@ func TestColumnsThatChange(t *testing.T) {
 	type before struct {
 		N   int32
 		Old bool
+		Odd bool
 	}
 	type after struct {
 		N   float64
 		New string
+		Odd []string
 	}
 	t.Chdir(t.TempDir())
 	os.Mkdir("in", 0o755)
 	run(t, func(job *engine.Job) {
-		parquetio.Write(engine.FromSlice(job, []before{{1, true}}), "in/v=1")
-		parquetio.Write(engine.FromSlice(job, []after{{2.5, "x"}}), "in/v=2")
+		parquetio.Write(engine.FromSlice(job, []before{{1, true, true}}), "in/v=1")
+		parquetio.Write(engine.FromSlice(job, []after{{2.5, "x", nil}}), "in/v=2")
 	})
 	in := open(t, "in", Config{})
-	if got, want := columns(in), "N float64, Old Optional[bool], New Optional[string], v int64 parquetio.Partial()"; got != want {
+	if got, want := regexp.MustCompile(`\(it is.*both\)`).ReplaceAllString(columns(in), "(left out)"),
+		"N float64, Old Optional[bool], Odd (left out), New Optional[string], v int64 parquetio.Partial()"; got != want {
 		t.Errorf("got %s, want %s", got, want)
 	}
 	if got, want := strings.Join(lines(t, in, 2), ""), `{"N":1,"Old":true,"New":null,"v":1}{"N":2.5,"Old":null,"New":"x","v":2}`; got != want {

@@ -1,16 +1,12 @@
 package look
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
 	"strconv"
-	"unicode/utf8"
 
-	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
-	"golang.org/x/text/encoding/charmap"
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
@@ -23,7 +19,7 @@ type table struct {
 	values [][]string // by column, without the spaces around them; a file that lacks the column adds none
 	rows   int
 	// Readers skip such rows unless they fit the types.
-	emptyRows, headerRows int64
+	emptyRows, headerRows int
 }
 
 // inferCSV finds the options and the columns of CSV files.
@@ -42,25 +38,14 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if !d.header && in.config.Header == "" {
 		in.note("The first row was taken for a record. If it has the names of the columns, give --header yes.")
 	}
-	// By their position, columns are read whatever their names are, and much faster if there are thousands.
-	places, err := in.sample(ctx, func(h head) (probe.Format, *probe.Request) {
-		rows, own := d.rows(h, 20), d
-		if len(rows) == 0 && h.eof {
-			return nil, nil
-		}
-		fields := []arrow.Field{{Name: "0", Type: arrow.BinaryTypes.String}}
-		if len(rows) > 0 {
-			own.skipLines = rows[0].Line
-			for i := 1; i < len(rows[0].Fields); i++ {
-				fields = append(fields, arrow.Field{Name: strconv.Itoa(i), Type: arrow.BinaryTypes.String})
-			}
-		}
-		return probe.With(append(own.options().values, csvio.NoHeader())...), &probe.Request{Schema: arrow.NewSchema(fields, nil)}
-	}, func(head) bool { return true })
+	if d.windows {
+		in.note("The text is not UTF-8. Windows-1252 is a guess: check the letters with accents.")
+	}
+	parts, err := in.sample(ctx, d.asText)
 	if err != nil {
 		return err
 	}
-	t := newTable(places, d.header)
+	t := newTable(parts, d.header)
 	if len(t.names) == 0 {
 		return fmt.Errorf("input %s has no row that can be read as CSV", in.Pattern)
 	}
@@ -76,12 +61,9 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 			t.names, t.values = t.names[:n], t.values[:n]
 		}
 	}
-	if t.decodeWindows() {
-		in.note("The text is not UTF-8. Windows-1252 is a guess: check the letters with accents.")
-		options.add(csvio.Encoding(charmap.Windows1252), "Encoding(charmap.Windows1252)")
-	}
-	in.Record = &Column{Type: structType, Inner: in.typeColumns(t, d, &options)}
-	in.recount(t)
+	in.Record = &probe.Column{Type: probe.Struct, Inner: in.typeColumns(t, d, &options)}
+	in.Sampled = t.records(in.Record.Inner)
+	in.count(parts)
 	if d.header {
 		if in.addDirectories(); in.partial {
 			options.add(csvio.Partial(), "Partial()")
@@ -91,26 +73,42 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	return nil
 }
 
-func newTable(places []*place, header bool) *table {
+// asText returns what reads all rows of a file as strings. By their position, columns are read whatever their names are, and much faster
+// if there are thousands.
+func (d dialect) asText(h head) (probe.Format, *probe.Column) {
+	rows, width := d.rows(h, 20), 1
+	if len(rows) > 0 {
+		d.skipLines, width = rows[0].Line, max(len(rows[0].Fields), 1)
+	} else if h.eof {
+		return nil, nil
+	}
+	record := &probe.Column{Type: probe.Struct}
+	for i := range width {
+		record.Inner = append(record.Inner, &probe.Column{Name: strconv.Itoa(i), Type: probe.String})
+	}
+	return probe.With(append(d.options().values, csvio.NoHeader())...), record
+}
+
+func newTable(parts []part, header bool) *table {
 	t := &table{}
-	var names []string // of the current file
-	var columns []int  // where its columns are in the table
-	for _, p := range places {
-		for b, rec := range p.batches {
+	for _, p := range parts {
+		var names []string // of the file's columns
+		var columns []int  // where they are in the table
+		for _, rec := range p.batches {
 			row := make([]string, rec.NumCols())
 			for i := range int(rec.NumRows()) {
 				for k, c := range rec.Columns() {
 					row[k] = trim(c.(*array.String).Value(i))
 				}
-				if begins := b == 0 && i == 0 && p.file.Offset == 0; begins || len(columns) != len(row) {
-					if names = make([]string, len(row)); header {
-						copy(names, row)
-					}
-					if columns = t.addColumns(names); header {
-						continue
-					}
+				switch {
+				case columns != nil:
+					t.add(row, names, columns)
+				case header:
+					names, columns = slices.Clone(row), t.addColumns(row)
+				default:
+					columns = t.addColumns(make([]string, len(row)))
+					t.add(row, names, columns)
 				}
-				t.add(row, names, columns)
 			}
 		}
 	}
@@ -162,38 +160,14 @@ func (t *table) nameColumns() (unique bool) {
 	return unique
 }
 
-// decodeWindows converts the names if most of the text that is not ASCII is not UTF-8 either, and reports whether that is so.
-func (t *table) decodeWindows() bool {
-	balance := 0
-	for _, texts := range append(slices.Clip(t.values), t.names) {
-		for _, text := range texts {
-			if !utf8.ValidString(text) {
-				balance++
-			} else if utf8.RuneCountInString(text) < len(text) {
-				balance--
-			}
-		}
+// records returns how many records a job with these columns gets of the table.
+func (t *table) records(columns []*probe.Column) int64 {
+	n := t.rows
+	if every(columns, func(c *probe.Column) bool { return c.Type == probe.String || c.Optional }) {
+		n += t.emptyRows
 	}
-	if balance <= 0 {
-		return false
+	if every(columns, func(c *probe.Column) bool { return c.Type == probe.String }) {
+		n += t.headerRows
 	}
-	for i, name := range t.names {
-		decoded, _ := charmap.Windows1252.NewDecoder().String(name) //nolint:errcheck // this decoder returns none
-		t.names[i] = trim(decoded)
-	}
-	return true
-}
-
-// recount removes from the numbers of rows those that are no records.
-func (in *Input) recount(t *table) {
-	records := int64(t.rows)
-	typed := func(c *Column) bool { return c.Type != stringType }
-	if !slices.ContainsFunc(in.Record.Inner, func(c *Column) bool { return typed(c) && !c.Optional }) {
-		records += t.emptyRows
-	}
-	if !slices.ContainsFunc(in.Record.Inner, typed) {
-		records += t.headerRows
-	}
-	in.Rows = int64(float64(in.Rows) / float64(cmp.Or(in.Sampled, 1)) * float64(records))
-	in.Sampled = records
+	return int64(n)
 }

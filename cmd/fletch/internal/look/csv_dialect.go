@@ -6,6 +6,9 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode/utf8"
+
+	"golang.org/x/text/encoding/charmap"
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
@@ -18,8 +21,7 @@ type dialect struct {
 	comments  bool
 	skipLines int
 	header    bool
-	// certain says that the text is a table, even if its name does not say so.
-	certain bool
+	windows   bool // the text is in Windows-1252
 }
 
 // dialectRows is how many records decide the dialect.
@@ -38,6 +40,9 @@ func (d dialect) options() (all csvOptions) {
 	}
 	if d.skipLines > 0 {
 		all.add(csvio.SkipLines(d.skipLines), "SkipLines(%d)", d.skipLines)
+	}
+	if d.windows {
+		all.add(csvio.Encoding(charmap.Windows1252), "Encoding(charmap.Windows1252)")
 	}
 	return all
 }
@@ -83,7 +88,7 @@ func commonWidth(rows []probe.Row) (width int, share float64) {
 }
 
 func detectDialect(h head, c Config) dialect {
-	d := dialect{delimiter: c.Delimiter}
+	d := dialect{delimiter: c.Delimiter, windows: !isUTF8(h.text)}
 	if c.SkipLines != nil {
 		d.skipLines = *c.SkipLines
 	}
@@ -100,18 +105,31 @@ func detectDialect(h head, c Config) dialect {
 	if !d.header && len(rows) > 0 && len(d.rows(h, 1)) == 0 { // the reader would count the columns in a row without values
 		d.skipLines = rows[0].Line
 	}
-	// Sentences and logs have commas, too.
-	width, share := commonWidth(rows)
-	prose := d.delimiter == ',' && (bytes.Count(h.text, []byte(",")) == bytes.Count(h.text, []byte(", ")) || width == 2 && !every(rows[0].Fields, isShort))
-	d.certain = width > 1 && len(rows) > 1 && share >= 0.95 && (d.skipLines == 0 || len(rows) > 10*d.skipLines) && !prose
 	return d
 }
 
-func isShort(field string) bool { return strings.Count(trim(field), " ") < 3 }
+// isUTF8 reports whether at least as many bytes continue a character as are invalid, because UTF-8 may be damaged, too.
+func isUTF8(text []byte) bool {
+	valid := bytes.ToValidUTF8(text, nil)
+	return len(text)-len(valid) <= len(valid)-utf8.RuneCount(valid)
+}
+
+// isTable reports whether a text is CSV even if its name does not say so.
+func isTable(h head) bool {
+	d := detectDialect(h, Config{})
+	rows := d.rows(h, dialectRows)
+	width, share := commonWidth(rows)
+	// Sentences and logs have commas, too.
+	prose := d.delimiter == ',' && (bytes.Count(h.text, []byte(",")) == bytes.Count(h.text, []byte(", ")) || width == 2 && !every(rows[0].Fields, isShort))
+	return width > 1 && len(rows) > max(10*d.skipLines, 1) && share >= 0.95 && !prose
+}
 
 // detectDelimiter returns the delimiter with which the most records have the same number of fields. Of equally good ones, the comma is the
 // least likely, because it also occurs in numbers and sentences.
 func (d dialect) detectDelimiter(h head) byte {
+	if bytes.Contains(bytes.ToLower(h.text[:min(len(h.text), 8)]), []byte("sep=")) { // the reader takes the one that the file names
+		return ','
+	}
 	best, most := byte(','), 0.0
 	for _, d.delimiter = range []byte("\t;|,") {
 		for _, d.noQuotes = range []bool{false, true} {
@@ -128,10 +146,7 @@ func (d dialect) detectDelimiter(h head) byte {
 			}
 		}
 	}
-	switch d.delimiter, d.noQuotes = ',', false; {
-	case bytes.Contains(bytes.ToLower(h.text[:min(len(h.text), 8)]), []byte("sep=")): // the reader takes the one that the file names
-		return ','
-	case most > 0 && best == ',' && isColumnOfFractions(d.rows(h, dialectRows)):
+	if d.delimiter, d.noQuotes = ',', false; most > 0 && best == ',' && isColumnOfFractions(d.rows(h, dialectRows)) {
 		return ';'
 	}
 	return best
@@ -142,6 +157,8 @@ func isColumnOfFractions(rows []probe.Row) bool {
 	return len(rows) > 1 && len(rows[0].Fields) == 1 && isShort(rows[0].Fields[0]) &&
 		every(rows[1:], func(r probe.Row) bool { return len(r.Fields) <= 2 && every(r.Fields, isValue) })
 }
+
+func isShort(field string) bool { return strings.Count(trim(field), " ") < 3 }
 
 // hasPlainQuotes reports whether quotes are ordinary characters: each line is then a whole record, and otherwise not.
 func (d dialect) hasPlainQuotes(h head) bool {

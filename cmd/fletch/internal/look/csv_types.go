@@ -1,12 +1,12 @@
 package look
 
 import (
-	"fmt"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
@@ -38,34 +38,34 @@ func isIdentifier(text string) bool {
 }
 
 // parses reports whether the reader takes all values for a type.
-func parses(t Type, values []string, options ...csvio.Option) bool {
-	return probe.With(options...).Parses((&Column{Type: t}).field(CSV), values)
+func parses(t probe.Type, values []string, options ...csvio.Option) bool {
+	return probe.With(options...).Parses(arrow.Field{Type: leaves[t]}, values)
 }
 
 func areNumbers(values []string, options ...csvio.Option) bool {
-	return parses(floatType, values, options...) && !slices.ContainsFunc(values, isIdentifier) &&
+	return parses(probe.Float, values, options...) && !slices.ContainsFunc(values, isIdentifier) &&
 		slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "0123456789") }) // not only Nan and Inf
 }
 
 // timeTypeOf returns the type of values that are all dates or times, and otherwise that of strings.
-func timeTypeOf(values []string, options ...csvio.Option) Type {
+func timeTypeOf(values []string, options ...csvio.Option) probe.Type {
 	switch {
-	case !parses(timeType, values, options...) || slices.ContainsFunc(values, func(v string) bool { return strings.Trim(v, "0123456789") == "" }):
-		return stringType
-	case !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, ":Z") }) && parses(dateType, values, options...):
-		return dateType
+	case !parses(probe.Time, values, options...) || slices.ContainsFunc(values, func(v string) bool { return strings.Trim(v, "0123456789") == "" }):
+		return probe.String
+	case !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, ":Z") }) && parses(probe.Date, values, options...):
+		return probe.Date
 	}
-	return timeType
+	return probe.Time
 }
 
 // typeColumns returns the columns of a table, and adds the options that their values need.
-func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*Column {
-	columns, known := make([]*Column, len(t.names)), make([][]string, len(t.names))
+func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.Column {
+	columns, known := make([]*probe.Column, len(t.names)), make([][]string, len(t.names))
 	for i, name := range t.names {
 		if name == "" && !d.header {
 			name = "column" + strconv.Itoa(i+1)
 		}
-		columns[i] = &Column{Name: name, Type: stringType, padded: name == "" || name == "-"}
+		columns[i] = &probe.Column{Name: name, Type: probe.String}
 		known[i] = slices.DeleteFunc(slices.Clone(t.values[i]), isNull)
 	}
 	mark := in.chooseMark(columns, known, d, options)
@@ -79,7 +79,7 @@ func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*Column
 			c.Optional, in.partial = true, true
 		}
 		for _, v := range t.values[i] {
-			if isNull(v) && (c.Type != stringType || v == `\N`) { // in a string, the other words may be meant
+			if isNull(v) && (c.Type != probe.String || v == `\N`) { // in a string, the other words may be meant
 				if c.Optional = true; v != "" && !slices.Contains(nulls, v) {
 					nulls = append(nulls, v)
 				}
@@ -93,18 +93,18 @@ func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*Column
 }
 
 // typeOfTexts returns the narrowest type that reads all values. Numbers that have the decimal mark are floats, unless it is unknown.
-func typeOfTexts(values []string, mark byte, options []csvio.Option) Type {
+func typeOfTexts(values []string, mark byte, options []csvio.Option) probe.Type {
 	switch {
 	case every(values, func(v string) bool { return strings.EqualFold(v, "true") || strings.EqualFold(v, "false") }):
-		return boolType
+		return probe.Bool
 	case !areNumbers(values, options...):
 		return timeTypeOf(values, options...)
 	case mark == 0 && contains(values, ".,"):
-		return stringType
-	case !contains(values, string(mark)+"eE") && parses(intType, values, options...):
-		return intType
+		return probe.String
+	case !contains(values, string(mark)+"eE") && parses(probe.Int, values, options...):
+		return probe.Int
 	}
-	return floatType
+	return probe.Float
 }
 
 func contains(values []string, characters string) bool {
@@ -112,7 +112,7 @@ func contains(values []string, characters string) bool {
 }
 
 // chooseMark returns the decimal mark that the most columns prove. It is zero if the file may be from a locale that has either one.
-func (in *Input) chooseMark(columns []*Column, known [][]string, d dialect, options *csvOptions) byte {
+func (in *Input) chooseMark(columns []*probe.Column, known [][]string, d dialect, options *csvOptions) byte {
 	var points, commas int
 	var either []string
 	grouped := false // a column needs to be told that the mark is a point
@@ -138,8 +138,8 @@ func (in *Input) chooseMark(columns []*Column, known [][]string, d dialect, opti
 	case points > 0 && grouped:
 		options.add(csvio.DecimalMark('.'), "DecimalMark('.')")
 	case points == 0 && len(either) > 0:
-		in.note("Nothing tells whether a point or a comma is the decimal mark, so these columns are strings: %s. To read them as numbers, give Read the "+
-			"option csvio.DecimalMark('.') or csvio.DecimalMark(',').", quoteSome(either))
+		in.note("Nothing tells whether a point or a comma is the decimal mark, so columns such as %q are strings. To read them as numbers, give Read the "+
+			"option csvio.DecimalMark('.') or csvio.DecimalMark(',').", either[0])
 		if d.delimiter == ';' {
 			return 0
 		}
@@ -147,21 +147,15 @@ func (in *Input) chooseMark(columns []*Column, known [][]string, d dialect, opti
 	return '.'
 }
 
-var datePattern = regexp.MustCompile(`^\d\d?([-/.])\d\d?[-/.]\d{4}`)
-
 // chooseLayout adds the layout of dates that end in the year, if a column proves whether the day or the month comes first.
-func (in *Input) chooseLayout(columns []*Column, known [][]string, options *csvOptions) {
+func (in *Input) chooseLayout(columns []*probe.Column, known [][]string, options *csvOptions) {
 	var either []string
 	for i, values := range known {
-		if len(values) == 0 || !datePattern.MatchString(values[0]) {
+		if len(values) == 0 || !contains(values[:1], "/-.") || parses(probe.Time, values) {
 			continue
 		}
-		between := datePattern.FindStringSubmatch(values[0])[1]
-		layouts := []string{fmt.Sprintf("02%s01%[1]s2006", between)}
-		if between != "." { // nobody writes the month first with points
-			layouts = append(layouts, fmt.Sprintf("01%s02%[1]s2006", between))
-		}
-		switch layouts = slices.DeleteFunc(layouts, func(l string) bool { return !parses(timeType, values, csvio.TimeLayout(l)) }); len(layouts) {
+		layouts := []string{"02/01/2006", "01/02/2006", "02-01-2006", "01-02-2006", "02.01.2006"} // nobody writes the month first with points
+		switch layouts = slices.DeleteFunc(layouts, func(l string) bool { return !parses(probe.Time, values, csvio.TimeLayout(l)) }); len(layouts) {
 		case 1:
 			options.add(csvio.TimeLayout(layouts[0]), "TimeLayout(%q)", layouts[0])
 			return
@@ -170,8 +164,8 @@ func (in *Input) chooseLayout(columns []*Column, known [][]string, options *csvO
 		}
 	}
 	if len(either) > 0 {
-		in.note("Nothing tells whether the day or the month comes first, so these columns are strings: %s. To read them as dates, give Read the "+
-			"option csvio.TimeLayout.", quoteSome(either))
+		in.note("Nothing tells whether the day or the month comes first, so columns such as %q are strings. To read them as dates, give Read the "+
+			"option csvio.TimeLayout.", either[0])
 	}
 }
 
@@ -181,12 +175,4 @@ func quoteAll(texts []string) string {
 		quoted[i] = strconv.Quote(text)
 	}
 	return strings.Join(quoted, ", ")
-}
-
-func quoteSome(names []string) string {
-	const most = 5
-	if len(names) > most {
-		return fmt.Sprintf("%s and %d more", quoteAll(names[:most]), len(names)-most)
-	}
-	return quoteAll(names)
 }

@@ -8,37 +8,32 @@ import (
 	"time"
 
 	"fletch/engine/plan/where"
+	"fletch/internal/probe"
 )
 
 // addDirectories adds the columns whose values are in the names of directories, such as year=2026.
 func (in *Input) addDirectories() {
-	if in.Record.isScalar() {
-		return
-	}
 	var names []string
-	values, directories := map[string][]string{}, 0
-	for i, f := range in.files {
-		dir := path.Dir(f.Path)
-		if i > 0 && dir == path.Dir(in.files[i-1].Path) {
-			continue
-		}
-		directories++
+	values := map[string][]string{} // one for each file that has the column, by its name in lower case
+	for _, f := range in.files {
 		own := map[string]string{} // the innermost directory counts
-		for name := range strings.SplitSeq(dir, "/") {
+		for name := range strings.SplitSeq(path.Dir(f.Path), "/") {
 			if column, value, ok := where.Directory(name); ok {
-				if own[strings.ToLower(column)] = value; !slices.ContainsFunc(names, func(name string) bool { return strings.EqualFold(name, column) }) {
-					names = append(names, column)
+				key := strings.ToLower(column)
+				if _, known := values[key]; !known {
+					names, values[key] = append(names, column), nil
 				}
+				own[key] = value
 			}
 		}
-		for column, value := range own {
-			values[column] = append(values[column], value)
+		for key, value := range own {
+			values[key] = append(values[key], value)
 		}
 	}
 	for i, at := range align(namesOf(in.Record.Inner), names) {
-		if all := values[strings.ToLower(names[i])]; at < 0 {
+		if all := values[strings.ToLower(names[i])]; at < 0 && !in.Record.Scalar() {
 			c := directoryColumn(names[i], all)
-			if len(all) < directories {
+			if len(all) < in.Files {
 				c.Optional, in.partial = true, true
 			}
 			in.Record.Inner = append(in.Record.Inner, c)
@@ -46,23 +41,15 @@ func (in *Input) addDirectories() {
 	}
 }
 
-func directoryColumn(name string, values []string) *Column {
-	c := &Column{Name: name, Type: stringType, Stored: "directory", Optional: slices.Contains(values, where.NullDirectory)}
+func directoryColumn(name string, values []string) *probe.Column {
+	c := &probe.Column{Name: name, Type: probe.String, Stored: "directory", Optional: slices.Contains(values, where.NullDirectory)}
 	known := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == where.NullDirectory || where.MayBeNull(v) })
 	switch {
 	case len(known) == 0:
-		return c
 	case every(known, func(v string) bool { _, err := strconv.Atoi(v); return err == nil && !isIdentifier(v) }):
-		c.Type = intType
+		c.Type, c.Optional = probe.Int, len(known) < len(values)
 	case every(known, func(v string) bool { _, err := time.Parse(time.DateOnly, v); return err == nil }):
-		c.Type = dateType
-	default:
-		return c
+		c.Type, c.Optional = probe.Date, len(known) < len(values)
 	}
-	c.Optional = len(known) < len(values)
 	return c
-}
-
-func every[E any](all []E, is func(E) bool) bool {
-	return !slices.ContainsFunc(all, func(e E) bool { return !is(e) })
 }

@@ -2,6 +2,7 @@ package look
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -42,16 +43,18 @@ const headBytes = 1 << 20
 
 // head is the beginning of a file's text.
 type head struct {
-	path   string
+	file   plan.FileRange
 	text   []byte
 	eof    bool  // the file ends with it
 	stored int64 // the bytes of the file that hold it
 }
 
 func readHead(ctx context.Context, f plan.FileRange, n int) (h head, err error) {
-	f.Length = min(f.Size, int64(n)) // a store reads ahead to the end of the range
+	const maxRatio = 64 // of compression; without a limit, each of many small files would take the memory of a large one
+	n = int(min(f.Size+1, int64(n/maxRatio))) * maxRatio
+	h.file, f.Length = f, min(f.Size, int64(n)) // a store reads ahead to the end of the range
 	h.text, h.stored, err = probe.With[textio.Option]().Head(ctx, f, n)
-	h.path, h.eof = f.Path, len(h.text) < n
+	h.eof = len(h.text) < n
 	if len(h.text) > 0 && ctx.Err() == nil { // the reader reports damage if it gets there
 		return h, nil
 	}
@@ -64,7 +67,7 @@ func (in *Input) detectFormat(ctx context.Context) (head, error) {
 	if len(files) == 0 {
 		files = in.files
 	}
-	files = spread(files, maxPlaces)
+	files = spread(files, sampleFiles)
 	formats, err := each(files, func(f plan.FileRange) (string, error) { return in.formatOf(ctx, f) })
 	if err != nil {
 		return head{}, err
@@ -72,23 +75,20 @@ func (in *Input) detectFormat(ctx context.Context) (head, error) {
 	first := max(slices.IndexFunc(formats, func(format string) bool { return format != "" }), 0)
 	in.Format = formats[first]
 	for i, other := range formats {
-		// Content alone can't always tell CSV from text.
-		unsure := (other == CSV || other == Text) && (in.Format == CSV || in.Format == Text) && suffixOf(files[i].Path) == suffixOf(files[first].Path)
-		if other != in.Format && other != "" && !unsure {
+		if other != in.Format && other != "" {
 			return head{}, fmt.Errorf("input %s has files of several formats, such as %s (%s) and %s (%s): name those of one format with a glob in quotes, "+
 				"or give --format", in.Pattern, files[first].Path, titles[in.Format], files[i].Path, titles[other])
 		}
 	}
-	switch in.Format {
-	case Parquet, Arrow:
+	if in.Format == Parquet || in.Format == Arrow {
 		return head{}, nil
-	case "":
-		in.Format = in.namedFormat(files[0].Path)
-		if in.Format == "" {
-			in.Format = Text
-		}
 	}
-	return readHead(ctx, files[first], headBytes)
+	h, err := readHead(ctx, files[first], headBytes)
+	named := in.namedFormat(h.file.Path)
+	if in.Format = cmp.Or(in.Format, named, Text); in.Format == Text && named == "" && isTable(h) {
+		in.Format = CSV
+	}
+	return h, err
 }
 
 // namedFormat returns the format that the flags or the name of a file imply, if they do.
@@ -104,7 +104,7 @@ func (in *Input) namedFormat(name string) string {
 	return suffixes[suffixOf(name)]
 }
 
-// formatOf returns the format of a file, or nothing if it is blank.
+// formatOf returns the format of a file, or nothing if it is blank. CSV without a name that says so is text.
 func (in *Input) formatOf(ctx context.Context, f plan.FileRange) (string, error) {
 	given, named := in.namedFormat(""), in.namedFormat(f.Path)
 	if given == Parquet || given == Arrow {
@@ -126,16 +126,10 @@ func (in *Input) formatOf(ctx context.Context, f plan.FileRange) (string, error)
 	switch {
 	case err != nil || h.eof && len(bytes.TrimSpace(h.text)) == 0:
 		return "", err
-	case given != "":
-		return given, nil
-	case named != CSV && h.isJSON():
+	case given == "" && named != CSV && h.isJSON():
 		return JSON, nil
-	case named != "":
-		return named, nil
-	case detectDialect(h, in.config).certain:
-		return CSV, nil
 	}
-	return Text, nil
+	return cmp.Or(named, Text), nil
 }
 
 func readMagic(ctx context.Context, f plan.FileRange) ([]byte, error) {

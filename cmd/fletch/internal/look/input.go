@@ -4,16 +4,17 @@
 package look
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/plan"
+	"fletch/format/textio"
 	"fletch/internal/probe"
 	"fletch/storage"
 )
@@ -34,9 +35,10 @@ type Config struct {
 type Input struct {
 	Pattern string
 	Format  string // one of Formats
-	Record  *Column
+	Record  *probe.Column
 	// Options are the Go expressions that the format's Read needs.
 	Options   []string
+	Files     int
 	Bytes     int64
 	Rows      int64
 	Estimated bool // Rows is
@@ -74,17 +76,15 @@ func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 	default:
 		err = in.countLines(ctx)
 	}
-	if err != nil {
-		return nil, err
-	}
-	if in.Record.Type == structType && !slices.ContainsFunc(in.Record.Inner, func(c *Column) bool { return c.Unreadable == "" }) {
-		return nil, fmt.Errorf("input %s has no column that Fletch can read", pattern)
-	}
-	if in.Estimated { // more digits would claim a precision that it lacks
-		unit := math.Pow10(max(int(math.Log10(float64(in.Rows+1)))-2, 0))
-		in.Rows = int64(math.Round(float64(in.Rows)/unit) * unit)
-	}
-	return in, nil
+	return in, err
+}
+
+// countLines samples text, whose records need no inference.
+func (in *Input) countLines(ctx context.Context) error {
+	in.reader, in.Record = probe.With[textio.Option](), &probe.Column{Name: "line", Type: probe.String}
+	parts, err := in.sample(ctx, func(head) (probe.Format, *probe.Column) { return in.reader, in.Record })
+	in.count(parts)
+	return err
 }
 
 // source returns a graph that reads the input. Without knowing the format, it assumes the one for which tables are looked for most
@@ -93,29 +93,32 @@ func (in *Input) source() *plan.Graph {
 	return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Op: "parquetio.Read", Source: &plan.Input{Patterns: []string{in.Pattern}, Cut: plan.CutBlocks}}}}
 }
 
+// list finds the files as a job does. So it also refuses a URL with a secret, which messages and generated code would repeat.
 func (in *Input) list(ctx context.Context) error {
 	splits, err := storage.Inputs(ctx, in.source(), []plan.Stage{{}})
-	if cause := errors.Unwrap(err); cause != nil {
-		return cause // without the name of the operator
-	} else if err != nil {
-		return err
+	if err != nil {
+		return cmp.Or(errors.Unwrap(err), err) // without the name of the operator
 	}
 	for _, split := range splits[0] {
 		for _, f := range split.Files {
 			if f.Offset == 0 {
 				f.Length, f.Blocks = f.Size, false
-				in.files, in.Bytes = append(in.files, f), in.Bytes+f.Size
+				in.files = append(in.files, f)
 			}
 		}
 	}
-	if len(in.files) == 0 {
+	if in.Files, in.Bytes = len(in.files), sizeOf(in.files); in.Files == 0 {
 		return fmt.Errorf("input %s is the output of a job without records, so it has no columns", in.Pattern)
 	}
 	return nil
 }
 
-// Files returns the number of files.
-func (in *Input) Files() int { return len(in.files) }
+func sizeOf(files []plan.FileRange) (size int64) {
+	for _, f := range files {
+		size += f.Size
+	}
+	return size
+}
 
 // Absolute returns a pattern that names the same files from any directory.
 func (in *Input) Absolute() (string, error) {
@@ -129,17 +132,20 @@ func (in *Input) Remote() bool {
 	return strings.Contains(in.Pattern, "://") && !strings.HasPrefix(in.Pattern, "file://")
 }
 
-// limits say how much can be looked at in a fraction of a second.
-type limits struct {
-	files   int // if there are more, only some are opened
-	batches int // of Arrow files, whose headers are read one after another
+// maxFiles returns how many files can be opened in a fraction of a second.
+func (in *Input) maxFiles() int {
+	if in.Remote() {
+		return 64
+	}
+	return 1000
 }
 
-func (in *Input) limits() limits {
-	if in.Remote() {
-		return limits{files: 64, batches: 16}
-	}
-	return limits{files: 1000, batches: 20_000}
+// estimate scales the rows, which are those in so many bytes, to the whole input. More than three digits would claim a precision that the
+// result lacks.
+func (in *Input) estimate(bytes float64) {
+	rows := float64(in.Rows) * max(float64(in.Bytes)/max(bytes, 1), 1)
+	unit := math.Pow10(max(int(math.Log10(rows+1))-2, 0))
+	in.Rows, in.Estimated = int64(math.Round(rows/unit)*unit), true
 }
 
 func (in *Input) note(format string, args ...any) {
@@ -170,7 +176,7 @@ func spread[E any](all []E, n int) []E {
 // each calls f for all elements, in parallel to hide the latency of a store. It returns the results in order, or the first error.
 func each[E, R any](all []E, f func(E) (R, error)) ([]R, error) {
 	var g errgroup.Group
-	g.SetLimit(maxPlaces)
+	g.SetLimit(sampleFiles)
 	results, errs := make([]R, len(all)), make([]error, len(all))
 	for i := range all {
 		g.Go(func() error {
@@ -179,7 +185,7 @@ func each[E, R any](all []E, f func(E) (R, error)) ([]R, error) {
 		})
 	}
 	if g.Wait() != nil {
-		return nil, errs[slices.IndexFunc(errs, func(err error) bool { return err != nil })]
+		return nil, cmp.Or(errs...)
 	}
 	return results, nil
 }

@@ -7,8 +7,6 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/apache/arrow/go/v15/arrow/array"
-
 	"fletch/format/jsonio"
 	"fletch/internal/probe"
 	"fletch/storage/content"
@@ -42,7 +40,7 @@ func (in *Input) inferJSON(ctx context.Context, first head) error {
 	path := in.config.RecordsAt
 	top, rest, valid := parseJSON(first.text, maxDepth)
 	alone := valid && len(rest) == 0 || !valid && !first.eof
-	if suffix := suffixOf(first.path); path == nil && alone && suffix != ".jsonl" && suffix != ".ndjson" {
+	if suffix := suffixOf(first.file.Path); path == nil && alone && suffix != ".jsonl" && suffix != ".ndjson" {
 		if path = wrapped(top, len(top.Text)/2); path != nil {
 			in.note("The elements of the array %q were taken for the records. If the object around it is the record, give --records-at .", strings.Join(path, "."))
 		}
@@ -52,20 +50,17 @@ func (in *Input) inferJSON(ctx context.Context, first head) error {
 	} else if top.Text[0] == '[' && len(top.Inner) > 0 && top.Inner[0].Text[0] != '{' {
 		in.arrays = !alone || top.Inner[0].Text[0] == '[' // a job that reads arrays takes the outermost one for a record
 	}
-	raw := (&Column{Type: anyType}).schema(JSON)
-	places, err := in.sample(ctx, func(head) (probe.Format, *probe.Request) {
-		return in.reader, &probe.Request{Schema: raw, Scalar: true, Arrays: in.arrays}
-	}, func(h head) bool { return len(path) == 0 && (in.arrays || !content.Multiline(h.text)) })
+	parts, err := in.sample(ctx, func(head) (probe.Format, *probe.Column) { return in.reader, &probe.Column{Type: probe.Any} })
 	if err != nil {
 		return err
 	}
+	in.count(parts)
 	var records []*probe.Value
-	for _, p := range places {
+	for _, p := range parts {
 		for _, rec := range p.batches {
-			texts := rec.Column(0).(*array.String)
-			for i := range texts.Len() {
-				text := texts.Value(i)
-				if texts.IsNull(i) {
+			for i := range int(rec.NumRows()) {
+				text := rec.Column(0).ValueStr(i)
+				if rec.Column(0).IsNull(i) {
 					text = "null"
 				}
 				v, _, _ := parseJSON([]byte(text), maxDepth)
@@ -76,8 +71,8 @@ func (in *Input) inferJSON(ctx context.Context, first head) error {
 	if in.Record = inferValues("value", records, 0); len(records) == 0 {
 		in.Record = freeObject("value", nil, 0)
 	}
-	if t := in.Record.Type; (t == anyType || t == listType) && top.Text[0] == '[' && !in.arrays && len(path) == 0 {
-		in.Record.Type, in.Record.Inner = stringType, nil // it takes the JSON of any value, but not the array around the records
+	if t := in.Record.Type; (t == probe.Any || t == probe.List) && top.Text[0] == '[' && !in.arrays && len(path) == 0 {
+		in.Record.Type, in.Record.Inner = probe.String, nil // it takes the JSON of any value, but not the array around the records
 	}
 	in.addDirectories()
 	return nil
@@ -111,9 +106,9 @@ func kindOf(v *probe.Value) byte {
 }
 
 // inferValues returns the column that reads all values.
-func inferValues(name string, all []*probe.Value, depth int) *Column {
+func inferValues(name string, all []*probe.Value, depth int) *probe.Column {
 	values := slices.DeleteFunc(slices.Clone(all), func(v *probe.Value) bool { return kindOf(v) == 'n' })
-	c := &Column{Name: name, Type: anyType, Optional: len(values) < len(all)}
+	c := &probe.Column{Name: name, Type: probe.Any, Optional: len(values) < len(all)}
 	if len(values) == 0 || depth == maxDepth || !every(values, func(v *probe.Value) bool { return kindOf(v) == kindOf(values[0]) }) {
 		return c
 	}
@@ -123,11 +118,11 @@ func inferValues(name string, all []*probe.Value, depth int) *Column {
 		object.Optional = c.Optional
 		return object
 	case '[':
-		c.Type, c.Inner = listType, []*Column{inferValues("item", innerOf(values), depth+1)}
+		c.Type, c.Inner = probe.List, []*probe.Column{inferValues("item", innerOf(values), depth+1)}
 	case '"':
-		c.inferStrings(values)
+		inferStrings(c, values)
 	case 't':
-		c.Type = boolType
+		c.Type = probe.Bool
 	default:
 		c.Type = numberTypeOf(values)
 	}
@@ -144,8 +139,8 @@ func innerOf(values []*probe.Value) (all []*probe.Value) {
 }
 
 // inferStrings recognises dates and times of ISO 8601.
-func (c *Column) inferStrings(values []*probe.Value) {
-	c.Type = stringType
+func inferStrings(c *probe.Column, values []*probe.Value) {
+	c.Type = probe.String
 	var texts []string
 	for _, v := range values {
 		switch text := v.Text[1 : len(v.Text)-1]; {
@@ -157,50 +152,49 @@ func (c *Column) inferStrings(values []*probe.Value) {
 	}
 	if len(texts) > 0 {
 		c.Type = timeTypeOf(texts)
-		c.Optional = c.Optional || c.Type != stringType && len(texts) < len(values)
+		c.Optional = c.Optional || c.Type != probe.String && len(texts) < len(values)
 	}
 }
 
 // numberTypeOf returns a type that keeps the digits of all integers among the numbers.
-func numberTypeOf(values []*probe.Value) Type {
+func numberTypeOf(values []*probe.Value) probe.Type {
 	fractions, long := false, false
 	for _, v := range values {
 		if bytes.ContainsAny(v.Text, ".eENI") { // also NaN and Infinity
 			fractions = true
 			if _, err := strconv.ParseFloat(string(v.Text), 64); err != nil {
-				return stringType
+				return probe.String
 			}
 		} else if len(v.Text) > maxIntegerDigits {
 			long = true
 			if _, err := strconv.ParseInt(string(v.Text), 10, 64); err != nil {
-				return stringType
+				return probe.String
 			}
 		}
 	}
 	switch {
 	case fractions && long:
-		return stringType
+		return probe.String
 	case fractions:
-		return floatType
+		return probe.Float
 	}
-	return intType
+	return probe.Int
 }
 
 // inferObjects returns a struct, or a map if the names of the members are data.
-func inferObjects(name string, objects []*probe.Value, depth int) *Column {
+func inferObjects(name string, objects []*probe.Value, depth int) *probe.Column {
 	var names []string
 	members, counts := map[string][]*probe.Value{}, map[string]int{}
+	last := map[string]*probe.Value{} // the object in which a name was seen, because one may have it twice
 	for _, object := range objects {
-		for i := range object.Inner {
-			m := &object.Inner[i]
-			if members[m.Name] == nil {
+		for i, m := range object.Inner {
+			if last[m.Name] == nil {
 				names = append(names, m.Name)
 			}
-			// An object may have a name twice.
-			if !slices.ContainsFunc(object.Inner[max(i-maxFields, 0):i], func(v probe.Value) bool { return v.Name == m.Name }) {
+			if last[m.Name] != object {
 				counts[m.Name]++
 			}
-			members[m.Name] = append(members[m.Name], m)
+			members[m.Name], last[m.Name] = append(members[m.Name], &object.Inner[i]), object
 		}
 	}
 	all := innerOf(objects)
@@ -211,7 +205,7 @@ func inferObjects(name string, objects []*probe.Value, depth int) *Column {
 	if numbered || sparse || depth > 0 && rare && alike {
 		return freeObject(name, all, depth)
 	}
-	c := &Column{Name: name, Type: structType}
+	c := &probe.Column{Name: name, Type: probe.Struct}
 	for _, name := range names {
 		field := inferValues(name, members[name], depth+1)
 		field.Optional = field.Optional || counts[name] < len(objects)
@@ -220,6 +214,6 @@ func inferObjects(name string, objects []*probe.Value, depth int) *Column {
 	return c
 }
 
-func freeObject(name string, members []*probe.Value, depth int) *Column {
-	return &Column{Name: name, Type: mapType, Inner: []*Column{{Name: "key", Type: stringType}, inferValues("value", members, depth+1)}}
+func freeObject(name string, members []*probe.Value, depth int) *probe.Column {
+	return &probe.Column{Name: name, Type: probe.Map, Inner: []*probe.Column{{Name: "key", Type: probe.String}, inferValues("value", members, depth+1)}}
 }

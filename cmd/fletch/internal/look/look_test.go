@@ -50,7 +50,8 @@ func open(t *testing.T, pattern string, config Config) *Input {
 // columns returns the names and types of the columns, and the options.
 func columns(in *Input) string {
 	var all []string
-	for _, f := range in.Fields() {
+	source, _ := in.Source()
+	for _, f := range source.Fields {
 		all = append(all, f.Name+" "+f.Type)
 	}
 	return strings.Join(append([]string{strings.Join(all, ", ")}, in.Options...), " ")
@@ -64,7 +65,7 @@ func lines(t *testing.T, in *Input, n int) (all []string) {
 		t.Fatalf("head: %v %s", err, skipped)
 	}
 	for _, r := range records {
-		all = append(all, string(r.JSON()))
+		all = append(all, r.JSON())
 	}
 	return all
 }
@@ -101,12 +102,14 @@ func TestInference(t *testing.T) {
 		{"prose.txt", "Hello, world\nGood day, sir\n", "line string", `"Good day, sir"`},
 		{"brackets.log", "[1] up\n[2] down\n", "line string", `"[2] down"`},
 		{"json.log", `{"a":1,"l":[{"b":1}]}` + "\n" + `{"a":1.5,"s":"007","l":[{}]}`, "a float64, l []map[string]int64, s Optional[string]", `{"a":1.5,"l":[{}],"s":"007"}`},
-		{"shapes.jsonl", `{"v":1,"o":{"a":1},"m":{"7":true},"at":""}` + "\n" + `{"v":["x", NaN],"o":{"a":2,"b":"2026-05-01"},"m":{"7":false},"at":"2026-05-01T10:00:00+02:00"}`,
-			"v any, o struct, o.a int64, o.b Optional[Date], m map[string]bool, at Optional[time.Time]", `{"v":["x","NaN"],"o":{"a":2,"b":"2026-05-01"},"m":{"7":false},"at":"2026-05-01T08:00:00Z"}`},
+		{"shapes.jsonl", `{"v":1,"o":{"a":1},"m":{"7":true},"at":""}` + "\n" + `{"v":["x", 1],"o":{"a":2,"b":"2026-05-01"},"m":{"7":false},"at":"2026-05-01T10:00:00+02:00"}`,
+			"v any, o RecordO, o.a int64, o.b Optional[Date], m map[string]bool, at Optional[time.Time]", `{"v":["x",1],"o":{"a":2,"b":"2026-05-01"},"m":{"7":false},"at":"2026-05-01T08:00:00Z"}`},
 		{"long.json", `[{"a":9007199254740993,"b":0.5,"c":1},{"a":1,"b":9007199254740993,"c":99999999999999999999}]`,
 			"a int64, b string, c string", `{"a":1,"b":"9007199254740993","c":"99999999999999999999"}`},
 		{"wrapped.json", `{"n":2,"data":{"items":[{"a":"first one"},{"a":"second one"}]}}`, `a string jsonio.RecordsAt("data", "items")`, `{"a":"second one"}`},
-		{"one.json", `{"name":"a record with an array","l":[{"a":1}]}`, "name string, l []struct, l.a int64", `{"name":"a record with an array","l":[{"a":1}]}`},
+		{"one.json", `{"name":"a record with an array","l":[{"a":1}]}`, "name string, l []RecordL, l.a int64", `{"name":"a record with an array","l":[{"a":1}]}`},
+		{"nan.jsonl", `{"f":NaN,"v":1}` + "\n" + `{"f":-Infinity,"v":[NaN]}`, "f float64, v any", `{"f":"-Inf","v":"[NaN]"}`},
+		{"boxed.jsonl", `{"a":null} {"a":{"value":null}} {"a":{"value":1}}`, "a Optional[RecordA], a.value Optional[int64]", `{"a":{"value":1}}`},
 		{"arrays.jsonl", "[1,2]\n[3]\n", "value []int64", "[3]"},
 		{"numbers.json", "[1,null]", "value Optional[int64]", "null"},
 	} {
@@ -160,16 +163,24 @@ func large(rows, odd int) string {
 func TestSample(t *testing.T) {
 	const rows = 40_000
 	t.Chdir(t.TempDir())
-	write(t, "end.csv", large(rows, rows-1), "early.csv", large(rows, 4000), "packed.csv.gz", large(rows, -1))
-	for name, want := range map[string]string{"end.csv": "b string", "early.csv": "b int64", "packed.csv.gz": "b int64"} {
+	write(t, "late.csv", large(rows, rows-1), "early.csv", large(rows, 4000), "packed.csv.gz", large(rows, -1))
+	for name, want := range map[string]string{"late.csv": "b int64", "early.csv": "b string", "packed.csv.gz": "b int64"} {
 		in := open(t, name, Config{})
 		if !strings.Contains(columns(in), want) || !in.Estimated || in.Sampled > rows*3/4 || in.Rows < rows*0.85 || in.Rows > rows*1.15 {
 			t.Errorf("%s: %s, %d rows from a sample of %d (estimated: %t)", name, columns(in), in.Rows, in.Sampled, in.Estimated)
 		}
 	}
-	// The sample grows to include what Head shows.
-	if all := lines(t, open(t, "early.csv", Config{Records: 4001}), 4001); !strings.HasPrefix(all[4000], `{"a":4000,"b":"x"`) {
-		t.Errorf("the last record is %s", all[4000])
+}
+
+// TestSampleForHead expects the records that Head shows to be in the sample, which then still has few files.
+func TestSampleForHead(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for i := range 1001 {
+		write(t, fmt.Sprintf("in/%04d.json", i), fmt.Sprintf(`{"a":1,"b":2,"c%d":3}`, i))
+	}
+	in := open(t, "in", Config{Records: 3})
+	if all := lines(t, in, 3); !strings.Contains(all[2], `"c2":3`) || in.Sampled > 2*sampleFiles {
+		t.Errorf("%s from a sample of %d", all, in.Sampled)
 	}
 }
 
@@ -211,7 +222,6 @@ func TestRecordsThatFail(t *testing.T) {
 	if want := "a.csv byte 12: the record has 3 fields"; !strings.Contains(in.Failure, want) {
 		t.Errorf("the failure is %q, want %q", in.Failure, want)
 	}
-	lines(t, in, 2)
 	if _, skipped, _ := in.Head(t.Context(), 3); skipped != in.Failure {
 		t.Errorf("Head says %q", skipped)
 	}
@@ -219,11 +229,11 @@ func TestRecordsThatFail(t *testing.T) {
 
 func TestTable(t *testing.T) {
 	t.Chdir(t.TempDir())
-	write(t, "a.csv", "\x1b[2J,b,c\n漢字漢字,\"\u202ex\ny\",1\ne\u0301,"+strings.Repeat("長", 100)+",2\n")
+	write(t, "a.csv", "\x1b[2J,b,c\n漢字漢字,\"\u202ex\ny\",11\ne\u0301,"+strings.Repeat("長", 100)+",2\n")
 	in := open(t, "a.csv", Config{})
 	records, _, _ := in.Head(t.Context(), 2)
-	want := `\x1b[2J   b` + "\n" + `漢字漢字  \u202ex\ny` + "\ne\u0301         " + strings.Repeat("長", 19) + "…\n(1 more column not shown; --json shows all)\n"
-	if got := in.Table(records, 50); got != want {
+	want := `\x1b[2J   b` + strings.Repeat(" ", 40) + "c\n" + `漢字漢字  \u202ex\ny` + strings.Repeat(" ", 31) + "…\ne\u0301         " + strings.Repeat("長", 19) + "…  2\n"
+	if got := in.Table(records, 52); got != want {
 		t.Errorf("got\n%swant\n%s", got, want)
 	}
 }
@@ -248,7 +258,7 @@ func FuzzLook(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		code := source.Comment(in.Notes()) + source.Types
+		code := source.Code(in.Notes())
 		if _, err := format.Source([]byte(code)); err != nil {
 			t.Fatalf("%v\n%s", err, code)
 		}
@@ -257,11 +267,11 @@ func FuzzLook(f *testing.F) {
 			t.Fatalf("%s: %v %s", columns(in), err, skipped)
 		}
 		for _, r := range records {
-			if !json.Valid(r.JSON()) {
+			if !json.Valid([]byte(r.JSON())) {
 				t.Fatalf("not JSON: %s", r.JSON())
 			}
 		}
-		if all := code + in.Summary("") + in.Table(records, 0); strings.ContainsAny(all, "\x1b\r\u202e\u009b") {
+		if all := code + source.Summary("") + in.Table(records, 0); strings.ContainsAny(all, "\x1b\r\u202e\u009b") {
 			t.Fatalf("a control character in %q", all)
 		}
 	})

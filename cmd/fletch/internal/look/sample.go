@@ -12,191 +12,116 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/format/textio"
 	"fletch/internal/probe"
-	"fletch/internal/units"
-	"fletch/storage/content"
 )
 
 const (
-	// sampleBytes is the size of a sample's text. It comes from up to maxPlaces places, because the beginning of an input often differs
-	// from the rest.
-	sampleBytes   = 4 << 20
-	maxPlaces     = 16
-	minPlaceBytes = 64 << 10
-	// maxRejects is how many records that can't be read are skipped in one place.
+	// sampleBytes is the size of a sample's text. It comes from the beginnings of sampleFiles files, or from all of a small input.
+	sampleBytes = 4 << 20
+	sampleFiles = 16
+	// maxShown is how many records a sample grows to, so that it includes those that Head shows.
+	maxShown = 10_000
+	// maxRejects is how many records that can't be read are skipped in one file.
 	maxRejects = 1000
 )
 
-// place is a part of a sample.
-type place struct {
-	file    plan.FileRange
-	bytes   int64 // it ends after this much text,
-	records int   // and at least this many records
-
-	head     head
+// part is the beginning of a file's records.
+type part struct {
 	batches  []arrow.Record
-	rows     int64
-	stored   float64 // the bytes of the file that were read
-	complete bool    // all of the file was
-	rejects  rejects
-	err      error // that ended it
+	rows     int
+	stored   float64 // the bytes of the file that hold them
+	complete bool    // the file ends with them
+	rejected error   // why a record that was skipped can't be read
+	err      error   // that ended it
 }
 
-// opener returns the format and the request that read a file as text, or nil if it has no records.
-type opener func(h head) (probe.Format, *probe.Request)
-
-// sample reads a sample, and counts or estimates the rows by it. The first place of each file comes before the others.
-func (in *Input) sample(ctx context.Context, open opener, divisible func(head) bool) ([]*place, error) {
-	files := in.files
-	if in.Bytes > sampleBytes || len(files) > in.limits().files {
-		files = spread(files, maxPlaces)
+// read returns at least so many rows and bytes of a file's text, if it has them. The file's head tells how well it is compressed.
+func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Column, h head, rows int, bytes int64) (p part) {
+	fields := []arrow.Field{fieldOf(record, "value")}
+	if !record.Scalar() {
+		fields = fields[0].Type.(*arrow.StructType).Fields()
 	}
-	var size int64
-	for _, f := range files {
-		size += f.Size
-	}
-	byFile, err := each(files, func(f plan.FileRange) ([]*place, error) {
-		share := int64(float64(sampleBytes) * float64(f.Size) / float64(max(size, 1)))
-		return in.sampleFile(ctx, f, max(share, 1), max(maxPlaces/2/len(files), 1), open, divisible)
-	})
-	if err != nil {
-		return nil, err
-	}
-	places := slices.Concat(byFile...)
-	if err := in.count(places); err != nil {
-		return nil, err
-	}
-	// Head reads the files in order, and must not meet a value that the types were not made for. One row of each may be a header.
-	if missing := in.config.Records; in.Estimated && places[0].rows <= int64(missing) {
-		for i := 0; missing > 0 && i < len(in.files); i++ {
-			p := &place{file: in.files[i], records: missing + 1}
-			if p.head, err = readHead(ctx, p.file, headBytes); err != nil {
-				return nil, err
+	rejects := 0
+	reader, err := format.Open(&probe.Request{
+		Context: ctx, File: h.file, Schema: arrow.NewSchema(fields, nil), Scalar: record.Scalar(), Arrays: in.arrays,
+		Reject: func(file string, offset int64, _ []byte, why error) (bool, error) {
+			if rejects++; rejects == 1 && h.file.Blocks {
+				p.rejected = fmt.Errorf("%s row %d: %w", file, offset+1, why)
+			} else if rejects == 1 {
+				p.rejected = fmt.Errorf("%s byte %d: %w", file, offset, why)
 			}
-			p.read(ctx, open)
-			places, missing = append(places, p), missing-max(int(p.rows)-1, 0)
-		}
-	}
-	return places, context.Cause(ctx)
-}
-
-// sampleFile reads about so many bytes of a file's text, in n places if the file can be read from any line on.
-func (in *Input) sampleFile(ctx context.Context, f plan.FileRange, bytes int64, n int, open opener, divisible func(head) bool) ([]*place, error) {
-	const maxRatio = 64 // of compression; without a limit, each of many small files would take the memory of a large one
-	h, err := readHead(ctx, f, int(min(f.Size+1, headBytes/maxRatio))*maxRatio)
-	if err != nil {
-		return nil, err
-	}
-	plain := h.stored == int64(len(h.text)) && !f.Whole && !content.NamedCompressed(f.Path)
-	divided := plain && f.Size > max(bytes, minPlaceBytes) && divisible(h)
-	if !divided {
-		n = 1
-	}
-	places := make([]*place, n)
-	for i := range places {
-		p := &place{file: f, head: h, bytes: bytes / int64(n), records: 1}
-		if divided {
-			p.bytes = max(p.bytes, minPlaceBytes)
-			p.file.Offset, p.file.Length, p.file.Plain = (f.Size-p.bytes)/int64(max(n-1, 1))*int64(i), p.bytes, true
-		}
-		places[i] = p
-	}
-	return each(places, func(p *place) (*place, error) {
-		p.read(ctx, open)
-		return p, nil
+			return rejects <= maxRejects, nil
+		},
 	})
-}
-
-// read fills in what the place has.
-func (p *place) read(ctx context.Context, open opener) {
-	format, request := open(p.head)
-	if request == nil {
-		p.stored, p.complete = float64(p.file.Size), true
-		return
+	if err != nil {
+		return part{err: err}
 	}
-	request.Context, request.File, request.Sampled, request.Reject = ctx, p.file, p.file.Offset > 0, p.rejects.add
-	reader, err := format.Open(request)
-	if p.err = err; err != nil {
-		return
-	}
-	measured := reader.(exec.Measured)
 	// The text may end with the last byte that is wanted, which only the next read tells.
-	for p.err == nil && (measured.BytesRead() <= p.bytes || p.rows < int64(p.records)) {
-		var rec arrow.Record
-		if rec, p.err = reader.Next(); p.err == nil {
-			p.batches, p.rows = append(p.batches, rec), p.rows+rec.NumRows()
+	for p.rows < rows || bytes > 0 && reader.(exec.Measured).BytesRead() <= bytes {
+		rec, err := reader.Next()
+		if p.err = err; err != nil {
+			break
 		}
+		p.batches, p.rows = append(p.batches, rec), p.rows+int(rec.NumRows())
 	}
-	p.stored = float64(measured.BytesRead()) * float64(p.head.stored) / float64(max(len(p.head.text), 1))
-	if p.err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage
-		p.stored, p.complete, p.err = float64(p.file.Length), p.file.Length == p.file.Size, nil
+	if p.complete = p.err == io.EOF; p.complete { //nolint:errorlint // a wrapped io.EOF is damage
+		p.stored, p.err = float64(h.file.Size), nil
+	} else if bytes > 0 {
+		p.stored = float64(reader.(exec.Measured).BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
 	}
-	p.err, p.head = errors.Join(p.err, reader.Close()), head{}
+	p.err = errors.Join(p.err, reader.Close())
+	return p
 }
 
-// count sets the number of rows, and notes what could not be read. That is an error if nothing else could.
-func (in *Input) count(places []*place) error {
-	var stored float64
-	var failed error
-	var bad rejects
-	complete := 0
-	for _, p := range places {
-		in.Sampled, stored = in.Sampled+p.rows, stored+p.stored
-		if p.complete {
-			complete++
-		}
-		if p.file.Offset == 0 { // elsewhere, it is a guess where records begin
-			failed, bad = cmp.Or(failed, p.err), append(bad, p.rejects...)
-		}
+// sample reads a sample, and notes what in it can't be read. That is an error if nothing else can. asText returns what reads a file before
+// its types are known, or nil if it has no records.
+func (in *Input) sample(ctx context.Context, asText func(head) (probe.Format, *probe.Column)) ([]part, error) {
+	files, shown := in.files, min(in.config.Records, maxShown)
+	if in.Bytes > sampleBytes || len(files) > in.maxFiles() {
+		// Head reads the files in order, and should not meet a value that the types were not made for.
+		first := min(shown, sampleFiles, len(files))
+		files = slices.Concat(files[:first], spread(files[first:], sampleFiles))
 	}
-	if in.Sampled == 0 && failed == nil && len(bad) > 0 {
-		failed = errors.New(bad[0].describe(in.Format))
+	share := sampleBytes / float64(max(sizeOf(files), 1))
+	parts, err := each(files, func(f plan.FileRange) (part, error) {
+		h, err := readHead(ctx, f, headBytes)
+		format, record := asText(h)
+		if err != nil || format == nil {
+			return part{stored: float64(f.Size), complete: true}, err
+		}
+		rows := 1
+		if f.Path == files[0].Path {
+			rows += shown
+		}
+		return in.read(ctx, format, record, h, rows, int64(share*float64(f.Size))+1), context.Cause(ctx)
+	})
+	var failed, rejected error
+	for _, p := range parts {
+		in.Sampled, failed, rejected = in.Sampled+int64(p.rows), cmp.Or(failed, p.err), cmp.Or(rejected, p.rejected)
 	}
-	switch {
-	case failed != nil && in.Sampled == 0:
-		return fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", failed, titles[in.Format])
-	case failed != nil:
+	if first := cmp.Or(failed, rejected); first != nil && in.Sampled == 0 {
+		return nil, fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", first, titles[in.Format])
+	}
+	if in.Failure = skippedNote(rejected); failed != nil {
 		in.Failure = fmt.Sprintf("A job fails at %v", failed)
-	case len(bad) > 0:
-		in.Failure = bad.note(in.Format)
 	}
-	if in.Rows, in.Estimated = in.Sampled, complete < len(in.files); in.Estimated {
-		in.Rows = max(int64(float64(in.Sampled)*float64(in.Bytes)/max(stored, 1)), in.Sampled)
+	return parts, err
+}
+
+// count sets the number of rows by that in a sample.
+func (in *Input) count(parts []part) {
+	stored, whole := 0.0, len(parts) == in.Files
+	for _, p := range parts {
+		stored, whole = stored+p.stored, whole && p.complete
 	}
-	return nil
-}
-
-// countLines samples text, whose records need no inference.
-func (in *Input) countLines(ctx context.Context) error {
-	in.Record, in.reader = &Column{Name: "line", Type: stringType}, probe.With[textio.Option]()
-	in.config.Records = 0
-	_, err := in.sample(ctx, func(head) (probe.Format, *probe.Request) { return in.reader, &probe.Request{} }, func(head) bool { return true })
-	in.Sampled = 0
-	return err
-}
-
-// reject is a record that can't be read.
-type reject struct {
-	file   string
-	offset int64
-	why    string
-}
-
-func (r reject) describe(format string) string {
-	if format == Parquet || format == Arrow {
-		return fmt.Sprintf("%s row %d: %s", r.file, r.offset+1, r.why)
+	if in.Rows = in.Sampled; !whole {
+		in.estimate(stored)
 	}
-	return fmt.Sprintf("%s byte %d: %s", r.file, r.offset, r.why)
 }
 
-type rejects []reject
-
-func (r *rejects) add(file string, offset int64, _ []byte, why error) (quarantined bool, err error) {
-	*r = append(*r, reject{file, offset, why.Error()})
-	return len(*r) <= maxRejects, nil
-}
-
-func (r rejects) note(format string) string {
-	return fmt.Sprintf("%s could not be read. A job fails there unless --max-failed-records allows it: %s", units.Plural(len(r), "record"), r[0].describe(format))
+func skippedNote(why error) string {
+	if why == nil {
+		return ""
+	}
+	return fmt.Sprintf("Records that can't be read were skipped. They fail a job unless --max-failed-records allows them. One is at %v", why)
 }

@@ -3,72 +3,152 @@ package look
 import (
 	"fmt"
 	"go/format"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
 	"unicode"
 
-	"fletch/internal/terminal"
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 
 // Source is the Go code that reads an input.
 type Source struct {
+	*Input
+	// Fields are the columns, each followed by the fields of the structs in it.
+	Fields []Field
 	// Types declares the type Record, and those that it needs.
-	Types string
-	// Imports are the packages that Types and the result of Read need.
-	Imports []string
-	// Fields are the names of Record's fields, by column.
-	Fields map[*Column]string
+	Types    string
+	UsesTime bool // Types does
 
-	in      *Input
-	names   uniqueNames // of types
-	decls   []string
-	imports map[string]bool
+	names uniqueNames // of types
+	decls []string
+}
+
+// Field describes a column, or a field of a struct in one.
+type Field struct {
+	Name     string `json:"name"` // with those of the structs around it, and dots
+	Type     string `json:"type"` // without the name of package engine
+	Optional bool   `json:"optional"`
+	Stored   string `json:"stored,omitempty"`
+	GoName   string `json:"-"` // of a field of Record itself
 }
 
 // Source returns the code for an input.
 func (in *Input) Source() (*Source, error) {
-	s := &Source{in: in, Fields: map[*Column]string{}, names: uniqueNames{}, imports: map[string]bool{"fletch/format/" + in.Format + "io": true}}
-	if in.Record.isScalar() {
-		s.names.add("Record")
+	s := &Source{Input: in, names: uniqueNames{}}
+	if in.Record.Scalar() {
 		s.decls = []string{""}
-		record := s.typeOf(in.Record, "RecordValue")
+		record := s.addField(in.Record, "", "RecordValue", "")
 		s.decls[0] = "type Record = " + record
-	} else {
-		s.typeOf(in.Record, "Record")
-	}
-	if !in.Record.isScalar() && len(s.Fields) == 0 {
+	} else if s.goType(in.Record, "", "Record"); every(s.Fields, func(f Field) bool { return f.GoName == "" }) {
 		return nil, fmt.Errorf("input %s has no column whose name a tag can have: rename its columns", in.Pattern)
 	}
-	if slices.ContainsFunc(in.Options, func(option string) bool { return strings.Contains(option, "(charmap.") }) {
-		s.imports["golang.org/x/text/encoding/charmap"] = true
-	}
 	text, err := format.Source([]byte(strings.Join(s.decls, "\n\n") + "\n"))
-	s.Types, s.Imports = string(text), slices.Sorted(maps.Keys(s.imports))
+	s.Types = string(text)
 	return s, err
+}
+
+// addField adds a column to Fields, and returns its type.
+func (s *Source) addField(c *probe.Column, prefix, structName, goName string) string {
+	at := len(s.Fields)
+	s.Fields = append(s.Fields, Field{Name: prefix + c.Name, Optional: c.Optional, Stored: c.Stored, GoName: goName})
+	t := s.goType(c, prefix+c.Name+".", structName)
+	s.Fields[at].Type = strings.ReplaceAll(t, "engine.", "")
+	return t
+}
+
+// goType returns the type of a column. A struct in it is declared with a name, and its fields are listed with a prefix.
+func (s *Source) goType(c *probe.Column, prefix, structName string) string {
+	inner := func(i int) string { return s.goType(c.Inner[i], prefix, structName) }
+	t := string(c.Type)
+	switch c.Type {
+	case probe.Bytes, probe.Any: // like lists and maps, they can be nil
+		return t
+	case probe.List:
+		return "[]" + inner(0)
+	case probe.Map:
+		if key := c.Inner[0]; len(key.Inner) > 0 || key.Optional || key.Type == probe.Bytes || strings.HasPrefix(string(key.Type), "float") {
+			return "[]engine.KV[" + inner(0) + ", " + inner(1) + "]"
+		}
+		return "map[" + inner(0) + "]" + inner(1)
+	case probe.Struct:
+		t = s.declareStruct(c, prefix, s.names.add(structName))
+	case probe.Decimal:
+		t = "engine.Decimal[" + s.declarePlaces(c.Places) + "]"
+	case probe.Null:
+		t = "string"
+	case probe.Time, probe.Duration:
+		s.UsesTime = true
+	}
+	if c.Optional {
+		return "engine.Optional[" + t + "]"
+	}
+	return t
+}
+
+func (s *Source) declareStruct(c *probe.Column, prefix, name string) string {
+	at := len(s.decls)
+	s.decls = append(s.decls, "")
+	var b strings.Builder
+	fields := uniqueNames{}
+	for i, f := range c.Inner {
+		// Quote leaves a backquote as it is, which would end the tag.
+		tag, why := "fletch:"+strings.ReplaceAll(strconv.Quote(f.Name), "`", `\x60`), f.Unreadable
+		switch {
+		case f.Name != "" && f.Name != "-":
+		case s.Format == CSV: // which ignores spaces around names
+			tag = `fletch:" ` + f.Name + `"`
+		case s.Format == JSON && f.Name == "-":
+			tag = `json:"-,"`
+		default:
+			why = "a tag can't have this name"
+		}
+		if why != "" {
+			s.Fields = append(s.Fields, Field{Name: prefix + f.Name, Type: "(" + why + ")", Optional: f.Optional, Stored: f.Stored})
+			b.WriteString(comment(fmt.Sprintf("The column %q is left out: %s.", f.Name, why)))
+			continue
+		}
+		field, goName := fields.add(identifier(f.Name, i)), ""
+		if prefix == "" {
+			goName = field
+		}
+		fmt.Fprintf(&b, "%s %s `%s`\n", field, s.addField(f, prefix, name+field, goName), tag)
+	}
+	s.decls[at] = "type " + name + " struct {\n" + b.String() + "}"
+	return name
+}
+
+func (s *Source) declarePlaces(places int) string {
+	name := "Places" + strconv.Itoa(places)
+	if slices.Contains([]int{0, 2, 3, 4, 6, 8}, places) {
+		return "engine." + name
+	}
+	if s.names[name] == 0 {
+		s.decls = append(s.decls, fmt.Sprintf("type %s struct{}\n\nfunc (%[1]s) Places() int { return %d }", s.names.add(name), places))
+	}
+	return name
 }
 
 // Read returns the call that reads the input. pattern is a Go expression.
 func (s *Source) Read(pattern string) string {
-	function := s.in.Format + "io.Read"
-	if s.in.Format == JSON && len(s.in.Options) > 0 {
+	function := s.Format + "io.Read"
+	if s.Format == JSON && len(s.Options) > 0 {
 		function += "With"
 	}
-	if s.in.Format != Text {
+	if s.Format != Text {
 		function += "[Record]"
 	}
-	return function + "(" + strings.Join(append([]string{"job", pattern}, s.in.Options...), ", ") + ")"
+	return function + "(" + strings.Join(append([]string{"job", pattern}, s.Options...), ", ") + ")"
 }
 
-// Comment returns the comment of the type Record, with notes.
-func (s *Source) Comment(notes []string) string {
-	lines := []string{comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.in.Format], s.in.Basis()))}
+// Code returns Types, with notes in the comment of Record.
+func (s *Source) Code(notes []string) string {
+	code := comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.Format], s.Basis()))
 	for _, note := range notes {
-		lines = append(lines, comment(note))
+		code += comment(note)
 	}
-	return strings.Join(lines, "")
+	return code + s.Types
 }
 
 // Basis says what the types rest on.
@@ -88,90 +168,13 @@ func (in *Input) Basis() string {
 func comment(text string) string {
 	const width = 120
 	out, line := "", "//"
-	for word := range strings.FieldsSeq(escape(terminal.Line(text))) {
+	for word := range strings.FieldsSeq(escape(text)) {
 		if len(line)+len(word) > width && len(line) > len("//") {
 			out, line = out+line+"\n", "//"
 		}
 		line += " " + word
 	}
 	return out + line + "\n"
-}
-
-// typeOf returns the type of a column. A struct in it is declared with a name.
-func (s *Source) typeOf(c *Column, name string) string {
-	return c.goType(func(c *Column) string {
-		switch c.Type {
-		case structType:
-			return s.declareStruct(c, s.names.add(name))
-		case decimalType:
-			return s.decimal(c.Places)
-		}
-		return ""
-	}, s.imports)
-}
-
-// goType returns the column's type, and adds the packages that it needs. declared returns the types of structs and decimals.
-func (c *Column) goType(declared func(*Column) string, imports map[string]bool) (t string) {
-	inner := func(i int) string { return c.Inner[i].goType(declared, imports) }
-	switch t = string(c.Type); c.Type {
-	case listType:
-		t = "[]" + inner(0)
-	case mapType:
-		if key := c.Inner[0]; len(key.Inner) > 0 || key.Optional || key.Type == bytesType || strings.HasPrefix(string(key.Type), "float") {
-			t, imports["fletch/engine"] = "[]engine.KV["+inner(0)+", "+inner(1)+"]", true
-		} else {
-			t = "map[" + inner(0) + "]" + inner(1)
-		}
-	case structType, decimalType:
-		t = declared(c)
-	case nullType:
-		t = string(stringType)
-	case timeType, spanType:
-		imports["time"] = true
-	}
-	if c.Optional && !slices.Contains([]Type{listType, mapType, bytesType, anyType}, c.Type) { // these can be nil
-		t = "engine.Optional[" + t + "]"
-	}
-	if strings.HasPrefix(t, "engine.") {
-		imports["fletch/engine"] = true
-	}
-	return t
-}
-
-func (s *Source) declareStruct(c *Column, name string) string {
-	at := len(s.decls)
-	s.decls = append(s.decls, "")
-	var b strings.Builder
-	fields := uniqueNames{}
-	for i, f := range c.Inner {
-		// Quote leaves a backquote as it is, which would end the tag.
-		tag, why := "fletch:"+strings.ReplaceAll(strconv.Quote(f.tag()), "`", `\x60`), f.Unreadable
-		if f.tag() == "-" && s.in.Format == JSON {
-			tag = `json:"-,"`
-		} else if f.tag() == "" || f.tag() == "-" {
-			why = "a tag can't have this name"
-		}
-		if why != "" {
-			b.WriteString(comment(fmt.Sprintf("The column %q is left out: %s.", f.Name, why)))
-			continue
-		}
-		field := fields.add(identifier(f.Name, i))
-		s.Fields[f] = field
-		fmt.Fprintf(&b, "%s %s `%s`\n", field, s.typeOf(f, name+field), tag)
-	}
-	s.decls[at] = "type " + name + " struct {\n" + b.String() + "}"
-	return name
-}
-
-func (s *Source) decimal(places int) string {
-	name := "Places" + strconv.Itoa(places)
-	if slices.Contains([]int{0, 2, 3, 4, 6, 8}, places) {
-		return "engine.Decimal[engine." + name + "]"
-	}
-	if s.names[name] == 0 {
-		s.decls = append(s.decls, fmt.Sprintf("type %s struct{}\n\nfunc (%[1]s) Places() int { return %d }", s.names.add(name), places))
-	}
-	return "engine.Decimal[" + name + "]"
 }
 
 // identifier returns the name of the field for a column: order_id becomes OrderID.
@@ -185,14 +188,8 @@ func identifier(column string, index int) string {
 		case word == upper:
 			word = strings.ToLower(word)
 		}
-		for i, r := range word {
-			if i == 0 {
-				r = unicode.ToUpper(r)
-			}
-			if unicode.IsLetter(r) || unicode.IsDigit(r) {
-				name = append(name, r)
-			}
-		}
+		letters := []rune(word)
+		name = append(append(name, unicode.ToUpper(letters[0])), letters[1:]...)
 	}
 	switch name = name[:min(len(name), most)]; {
 	case len(name) == 0:

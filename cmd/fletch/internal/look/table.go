@@ -1,14 +1,18 @@
 package look
 
 import (
+	"cmp"
 	"fmt"
 	"strconv"
 	"strings"
+	"time"
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/apache/arrow/go/v15/arrow/array"
 	"golang.org/x/text/width"
 
+	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 
@@ -17,129 +21,96 @@ const (
 	minCell = 40
 	// defaultWidth stands in for that of a terminal.
 	defaultWidth = 200
-	gap          = "  "
 )
 
-// Table returns records as a table for a terminal of a width. Columns that don't fit are left out, unless the width is zero.
-func (in *Input) Table(records []Record, screen int) string {
-	columns := in.Columns()
-	rows := [][]string{namesOf(columns)}
+// Table returns records as a table. Its lines are cut off at the width of the screen, unless that is zero.
+func (in *Input) Table(records []Value, screen int) string {
+	rows := [][]string{namesOf(in.Record.Readable())}
+	if in.Record.Scalar() {
+		rows[0] = []string{in.Record.Name}
+	}
 	for _, r := range records {
-		cells := make([]string, len(columns))
-		for i, c := range columns {
-			cells[i] = r.cell(c, i)
+		values := []Value{r}
+		if !in.Record.Scalar() {
+			values = r.fields()
+		}
+		cells := make([]string, len(values))
+		for i, v := range values {
+			cells[i] = v.cell()
 		}
 		rows = append(rows, cells)
 	}
-	line := screen
-	if screen == 0 {
-		line = defaultWidth
+	return layOut(rows, max(cmp.Or(screen, defaultWidth)/len(rows[0]), minCell), screen)
+}
+
+func (v Value) cell() string {
+	if v.array.IsNull(v.row) || v.column.Type == probe.Any {
+		return v.JSON()
 	}
-	text, shown := layOut(rows, min(max(line/len(columns), minCell), line), screen)
-	if more := len(columns) - shown; more > 0 {
-		text += fmt.Sprintf("(%s not shown; --json shows all)\n", units.Plural(more, "more column"))
+	switch a := v.array.(type) {
+	case *array.String:
+		return a.Value(v.row)
+	case *array.Binary:
+		if utf8.Valid(a.Value(v.row)) { // old programs store text as bytes
+			return a.ValueString(v.row)
+		}
+	case *array.Duration:
+		return time.Duration(a.Value(v.row)).String()
 	}
-	return text
+	return strings.Trim(v.JSON(), `"`)
 }
 
 // Summary returns the input's size, columns and notes for a terminal.
-func (in *Input) Summary(read string) string {
-	count := units.Plural(in.Rows, "row")
-	if in.Estimated {
+func (s *Source) Summary(read string) string {
+	count := units.Plural(s.Rows, "row")
+	if s.Estimated {
 		count = "about " + count + " (estimated)"
 	}
 	rows := [][]string{{"COLUMN", "TYPE", ""}}
-	for _, f := range in.Fields() {
+	for _, f := range s.Fields {
 		if rows = append(rows, []string{f.Name, f.Type, f.Stored}); f.Stored != "" {
 			rows[0][2] = "STORED AS"
 		}
 	}
-	table, _ := layOut(rows, defaultWidth/2, 0)
-	sentences := []string{in.Basis()}
-	for _, note := range in.Notes() {
-		sentences = append(sentences, escape(note))
+	text := fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
+		titles[s.Format], units.Plural(s.Files, "file"), units.Bytes(s.Bytes), count, layOut(rows, defaultWidth/2, 0), read, s.Basis())
+	for _, note := range s.Notes() {
+		text += escape(note) + "\n"
 	}
-	return fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
-		titles[in.Format], units.Plural(len(in.files), "file"), units.Bytes(in.Bytes), count, table, read, strings.Join(sentences, "\n"))
+	return text
 }
 
-// Field describes a column, or a field of a struct in one.
-type Field struct {
-	Name     string `json:"name"` // with those of the structs around it, and dots
-	Type     string `json:"type"`
-	Optional bool   `json:"optional"`
-	Stored   string `json:"stored,omitempty"`
+// layOut aligns cells. It cuts each off at a width, and each line at another one unless that is zero.
+func layOut(rows [][]string, cellWidth, lineWidth int) string {
+	widths := make([]int, len(rows[0]))
+	for _, row := range rows {
+		for i, cell := range row {
+			// Marks take no room, and any number of them may follow a letter.
+			shown, size := cut(escape(cell[:min(len(cell), 16*cellWidth)]), cellWidth)
+			row[i], widths[i] = shown, max(widths[i], size)
+		}
+	}
+	var table strings.Builder
+	for _, row := range rows {
+		for i, cell := range row {
+			_, size := cut(cell, cellWidth)
+			row[i] += strings.Repeat(" ", widths[i]-size)
+		}
+		line := strings.TrimRight(strings.Join(row, "  "), " ")
+		if lineWidth > 0 {
+			line, _ = cut(line, lineWidth)
+		}
+		table.WriteString(line + "\n")
+	}
+	return table.String()
 }
 
-// Fields returns the columns, each followed by the fields in it.
-func (in *Input) Fields() (all []Field) {
-	var add func(c *Column, name string)
-	add = func(c *Column, name string) {
-		var structs []*Column
-		f := Field{Name: name, Optional: c.Optional, Stored: c.Stored, Type: "(" + c.Unreadable + ")"}
-		if c.Unreadable == "" {
-			f.Type = strings.ReplaceAll(c.goType(func(c *Column) string {
-				if c.Type == decimalType {
-					return "Decimal[Places" + strconv.Itoa(c.Places) + "]"
-				}
-				structs = append(structs, c)
-				return string(structType)
-			}, map[string]bool{}), "engine.", "")
-		}
-		all = append(all, f)
-		for _, s := range structs {
-			for _, inner := range s.Inner {
-				add(inner, name+"."+inner.Name)
-			}
-		}
-	}
-	if in.Record.isScalar() {
-		add(in.Record, in.Record.Name)
-		return all
-	}
-	for _, c := range in.Record.Inner {
-		add(c, c.Name)
-	}
-	return all
-}
-
-// layOut aligns cells, each of which is cut off at a width. It also returns how many columns fit into a line. Zero is a line of any length.
-func layOut(rows [][]string, cell, line int) (text string, columns int) {
-	sizes, widths := make([][]int, len(rows)), make([]int, len(rows[0]))
-	for i, row := range rows {
-		sizes[i] = make([]int, len(row))
-		for k := range row {
-			row[k], sizes[i][k] = fit(row[k], cell)
-			widths[k] = max(widths[k], sizes[i][k])
-		}
-	}
-	for used := 0; columns < len(widths) && (line == 0 || columns == 0 || used+widths[columns] <= line); columns++ {
-		used += widths[columns] + len(gap)
-	}
-	var b strings.Builder
-	for i, row := range rows {
-		spaces := 0 // none end a line
-		for k, cell := range row[:columns] {
-			if cell != "" {
-				b.WriteString(strings.Repeat(" ", spaces) + cell)
-				spaces = 0
-			}
-			spaces += widths[k] - sizes[i][k] + len(gap)
-		}
-		b.WriteByte('\n')
-	}
-	return b.String(), columns
-}
-
-// fit returns a text as it is shown in at most so many columns of a terminal, and how many it takes.
-func fit(text string, most int) (shown string, size int) {
-	const maxBytes = 16 // for each column; marks take none, and any number of them may follow a letter
-	limit := maxBytes * most
-	shown = escape(text[:min(len(text), limit+utf8.UTFMax)])
-	cut, cutSize := 0, 0
-	for i, r := range shown {
+// cut returns as much of a text as fits into so many columns of a terminal, and how many it takes.
+func cut(text string, most int) (shown string, size int) {
+	end, endSize := 0, 0 // of what leaves room for the ellipsis
+	for i, r := range text {
 		if size < most {
-			cut, cutSize = i, size
+			end, endSize = i, size
 		}
 		switch kind := width.LookupRune(r).Kind(); {
 		case unicode.In(r, unicode.Mn, unicode.Me, unicode.Cf):
@@ -148,11 +119,11 @@ func fit(text string, most int) (shown string, size int) {
 		default:
 			size++
 		}
-		if size > most || i >= limit {
-			return shown[:cut] + "…", cutSize + 1
+		if size > most {
+			return text[:end] + "…", endSize + 1
 		}
 	}
-	return shown, size
+	return text, size
 }
 
 // escape writes characters that are invisible or that a terminal obeys as Go does in a string: \n, \x1b, \u202e.
