@@ -144,11 +144,12 @@ func (s *Source) Read(pattern string) string {
 
 // Code returns Types, with notes in the comment of Record.
 func (s *Source) Code(notes []string) string {
-	code := comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.Format], s.Basis()))
+	var code strings.Builder
+	code.WriteString(comment(fmt.Sprintf("Record is a record of the %s input. %s", titles[s.Format], s.Basis())))
 	for _, note := range notes {
-		code += comment(note)
+		code.WriteString(comment(note))
 	}
-	return code + s.Types
+	return code.String() + s.Types
 }
 
 // Basis says what the types rest on.

@@ -72,12 +72,12 @@ func (s *Source) Summary(read string) string {
 			rows[0][2] = "STORED AS"
 		}
 	}
-	text := fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
-		titles[s.Format], units.Plural(s.Files, "file"), units.Bytes(s.Bytes), count, layOut(rows, defaultWidth/2, 0), read, s.Basis())
+	sentences := []string{s.Basis()}
 	for _, note := range s.Notes() {
-		text += escape(note) + "\n"
+		sentences = append(sentences, escape(note))
 	}
-	return text
+	return fmt.Sprintf("%s, %s, %s, %s\n\n%s\n%s\n\n%s\n",
+		titles[s.Format], units.Plural(s.Files, "file"), units.Bytes(s.Bytes), count, layOut(rows, defaultWidth/2, 0), read, strings.Join(sentences, "\n"))
 }
 
 // layOut aligns cells. It cuts each off at a width, and each line at another one unless that is zero.
