@@ -156,7 +156,8 @@ func Count[T any](in Dataset[T], opts ...Option) Dataset[KV[T, int64]] {
 	return aggregateKeys(in, "Count", exec.CountFold, asValue[T, int64], opts)
 }
 
-// Distinct returns each record once.
+// Distinct returns each record once. It rebuilds the records from their keys, in which nil slices and maps equal empty ones, so these come
+// out empty.
 func Distinct[T any](in Dataset[T], opts ...Option) Dataset[T] {
 	return aggregateKeys(in, "Distinct", exec.DistinctFold, func(*T, *exec.None) {}, opts)
 }

@@ -58,7 +58,7 @@ func TestMisuse(t *testing.T) {
 		if _, err := w.Port(2, pairs, 0); err == nil {
 			t.Error("an exchange has no partition")
 		}
-		dates := arrow.NewSchema([]arrow.Field{{Name: "day", Type: arrow.FixedWidthTypes.Date32}}, nil)
+		dates := arrow.NewSchema([]arrow.Field{{Name: "day", Type: arrow.FixedWidthTypes.Date64}}, nil)
 		if _, err := w.Port(2, dates, 1); err == nil {
 			t.Error("a column of dates is taken")
 		}

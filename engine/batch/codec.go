@@ -145,7 +145,7 @@ func (c *Codec[T]) NewBuilder(mem memory.Allocator) *Builder[T] {
 func (c *RowCodec) NewBuilder(mem memory.Allocator) *RowBuilder {
 	b := &RowBuilder{codec: c}
 	if c.whole != nil {
-		b.whole = newConverter(*c.whole)
+		b.whole.conversion = *c.whole
 	}
 	for _, f := range c.fields {
 		b.fields = append(b.fields, f.column.appender(mem))
@@ -244,7 +244,7 @@ func (c *Codec[T]) NewDecoder() *Decoder[T] { return &Decoder[T]{c.rows.NewDecod
 func (c *RowCodec) NewDecoder() *RowDecoder {
 	d := &RowDecoder{codec: c}
 	if c.whole != nil {
-		d.whole = newConverter(*c.whole)
+		d.whole.conversion = *c.whole
 	}
 	for _, f := range c.fields {
 		d.fields = append(d.fields, f.column.reader())

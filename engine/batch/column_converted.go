@@ -74,16 +74,21 @@ type converter struct {
 	scratch reflect.Value // a slice of As, which is zero between calls
 }
 
-// convertedRows is the length of a converter's scratch.
+// convertedRows is how many values a converter takes at a time.
 const convertedRows = 64
 
-func newConverter(c conversion) converter {
-	return converter{c, reflect.MakeSlice(reflect.SliceOf(c.As), convertedRows, convertedRows)}
+// room returns the scratch for n values, or for as many as are taken at a time. It grows on demand, because operators have a decoder for
+// each batch that they hold, and read single rows with it.
+func (c *converter) room(n int) unsafe.Pointer {
+	if n = min(n, convertedRows); !c.scratch.IsValid() || c.scratch.Len() < n {
+		c.scratch = reflect.MakeSlice(reflect.SliceOf(c.As), n, n)
+	}
+	return c.scratch.UnsafePointer()
 }
 
 // encode passes what is stored for n values to add.
 func (c *converter) encode(base unsafe.Pointer, stride uintptr, n int, add func(base unsafe.Pointer, stride uintptr, n int) error) error {
-	stored, size := c.scratch.UnsafePointer(), c.As.Size()
+	stored, size := c.room(n), c.As.Size()
 	for done := 0; done < n; done += convertedRows {
 		var err error
 		some := min(n-done, convertedRows)
@@ -104,7 +109,7 @@ func (c *converter) encode(base unsafe.Pointer, stride uintptr, n int, add func(
 
 // decode restores n values from what read gives.
 func (c *converter) decode(base unsafe.Pointer, stride uintptr, from, n int, read func(base unsafe.Pointer, stride uintptr, from, n int)) {
-	stored, size := c.scratch.UnsafePointer(), c.As.Size()
+	stored, size := c.room(n), c.As.Size()
 	for done := 0; done < n; done += convertedRows {
 		some := min(n-done, convertedRows)
 		read(stored, size, from+done, some)
@@ -132,11 +137,11 @@ type convertedColumn struct {
 func (c convertedColumn) dataType() arrow.DataType { return c.value.dataType() }
 func (c convertedColumn) nullable() bool           { return c.value.nullable() }
 func (c convertedColumn) reader() reader {
-	return &convertedReader{newConverter(c.conversion), c.value.reader()}
+	return &convertedReader{converter{conversion: c.conversion}, c.value.reader()}
 }
 
 func (c convertedColumn) appender(mem memory.Allocator) appender {
-	return &convertedAppender{newConverter(c.conversion), c.value.appender(mem)}
+	return &convertedAppender{converter{conversion: c.conversion}, c.value.appender(mem)}
 }
 
 type convertedAppender struct {

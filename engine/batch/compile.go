@@ -133,7 +133,7 @@ func (c *compiler) column(t reflect.Type, form convert.Form) (column, error) {
 // within calls compile for the parts of a type, unless the type is a part of itself.
 func (c *compiler) within(t reflect.Type, compile func() (column, error)) (column, error) {
 	if c.inside[t] {
-		return nil, c.unsupported("contains itself, but columns have a fixed depth; store %v in one column, for example as JSON, with engine.RegisterCodec", t)
+		return nil, c.unsupported("contains itself, but columns have a fixed depth; store %v in one column, for example as a json.RawMessage, with engine.RegisterCodec", t)
 	}
 	if t.Name() != "" { // a cycle has at least one, and the advice is about it
 		c.inside[t] = true

@@ -198,6 +198,11 @@ func TestOrderOfConvertedKeys(t *testing.T) {
 			return f.Quo(big.NewFloat(float64(rapid.IntRange(-9, 9).Draw(t, "n"))), big.NewFloat(6))
 		}), (*big.Float).Cmp)
 	})
+	t.Run("big.Rat", func(t *testing.T) {
+		checkOrder(t, rapid.Custom(func(t *rapid.T) *big.Rat {
+			return big.NewRat(rapid.Int64Range(-20, 20).Draw(t, "a"), rapid.Int64Range(1, 12).Draw(t, "b"))
+		}), (*big.Rat).Cmp)
+	})
 	t.Run("netip.Addr", func(t *testing.T) { checkOrder(t, addresses, netip.Addr.Compare) })
 	t.Run("numbers in any", func(t *testing.T) {
 		checkOrder(t, rapid.Map(numbers, func(s string) any { return json.Number(s) }), func(a, b any) int {

@@ -27,6 +27,9 @@ func (f field) describe() arrow.Field {
 	if isRaw(f.column) {
 		marks[convert.Raw] = ""
 	}
+	if isEncoded(f.column) {
+		marks[convert.Encoded] = ""
+	}
 	if len(marks) > 0 {
 		out.Metadata = arrow.MetadataFrom(marks)
 	}
@@ -39,6 +42,17 @@ func describe(fields []field) []arrow.Field {
 		out[i] = f.describe()
 	}
 	return out
+}
+
+// isEncoded reports whether a column has the text of values that are not strings.
+func isEncoded(of column) bool {
+	switch c := of.(type) {
+	case convertedColumn:
+		return c.typ.Kind() != reflect.String && c.dataType().ID() == arrow.STRING
+	case sparseColumn:
+		return isEncoded(c.value)
+	}
+	return false
 }
 
 func isRaw(of column) bool {

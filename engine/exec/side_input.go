@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"fmt"
 	"io"
 	"unsafe"
 
@@ -97,7 +98,7 @@ func (t *Task) takeForSideInput(n int64) error {
 		return nil
 	}
 	if most := t.Share.Most(); t.sideBytes > most {
-		return t.blame(&budget.TooLargeError{Bytes: t.sideBytes, Share: most}, nil)
+		return t.blame(fmt.Errorf("%w (the rest of the dataset is not counted, so it may need much more)", &budget.TooLargeError{Bytes: t.sideBytes, Share: most}), nil)
 	}
 	return t.await(n)
 }

@@ -48,10 +48,11 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 		from.Cut, from.Multiline = plan.CutNever, false
 	}
 	return engine.From(job, engine.Source[T]{
-		Op:    "jsonio.Read",
-		Input: from,
-		Codec: codec,
-		Err:   o.Err,
+		Op:     "jsonio.Read",
+		Input:  from,
+		Codec:  codec,
+		Advice: forms.AdviceForJSON(codec),
+		Err:    o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err

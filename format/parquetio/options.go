@@ -2,11 +2,18 @@ package parquetio
 
 import (
 	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
+	"fletch/internal/convert"
 )
 
 // Option configures how Read reads files.
@@ -84,3 +91,16 @@ func timeNanos(options []sink.Option) int64 {
 // Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
 // text, a sql.Null from a column with nulls.
 func Natural() Option { return func(o *options) { o.natural = true } }
+
+// checkTextOrder refuses to compare the order of texts that stand for other values, because "10" is less than "9".
+func checkTextOrder(records *arrow.Schema, conditions []where.Condition) error {
+	for _, c := range conditions {
+		encoded := func(f arrow.Field) bool {
+			return names.Matches(f.Name, c.Column) && jsontext.Marked(f, convert.Encoded)
+		}
+		if c.Is != where.Equal && c.Is != where.NotEqual && len(c.Values) > 0 && c.Values[0].Kind == where.Text && slices.ContainsFunc(records.Fields(), encoded) {
+			return fmt.Errorf("the condition on column %q would compare texts, which need not sort as the field's values do: use engine.Filter", c.Column)
+		}
+	}
+	return nil
+}

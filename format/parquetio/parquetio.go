@@ -25,6 +25,9 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
 	}
+	if err == nil {
+		source.Err = cmp.Or(source.Err, checkTextOrder(codec.Schema(), o.conditions))
+	}
 	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err

@@ -32,10 +32,12 @@ type Member struct {
 // JSON is the text of a JSON value. Its column has the mark Raw.
 type JSON string
 
-// The marks are the keys of a column's metadata. Only the columns of a Form have marks.
+// The marks are the keys of a column's metadata. The columns of types that Fletch 1.7 accepted have marks only in a Form.
 const (
 	// Raw marks strings that are JSON values.
 	Raw = "fletch.raw"
+	// Encoded marks strings that are the text of other values, and need not sort as these do.
+	Encoded = "fletch.encoded"
 	// Omittable marks a struct that has the real column as its one field. It is null where an object lacks the member.
 	Omittable = "fletch.omittable"
 	// Field marks the only field of a struct of the job, which could be mistaken for the box around a nullable value.

@@ -19,6 +19,8 @@ func (e Encoding) ordered(t reflect.Type) *Conversion {
 		switch t {
 		case reflect.TypeFor[big.Float]():
 			key = appendRank(key, (*big.Float)(p).Append(nil, 'e', 80))
+		case reflect.TypeFor[big.Rat]():
+			key = appendRank(key, new(big.Float).SetPrec(300).SetRat((*big.Rat)(p)).Append(nil, 'e', 80))
 		case reflect.TypeFor[netip.Addr]():
 			addr := (*netip.Addr)(p)
 			key = append(hex.AppendEncode(append(key, byte(1+addr.BitLen()/32)), addr.AsSlice()), 0)

@@ -349,8 +349,8 @@ func TestSelection(t *testing.T) {
 
 func TestRefusedSchemas(t *testing.T) {
 	deep := arrow.NewSchema([]arrow.Field{{Name: "a", Type: arrow.ListOf(arrow.StructOf(
-		arrow.Field{Name: "b", Type: arrow.FixedWidthTypes.Date32}))}}, nil)
-	if _, err := gather.NewBuilder(deep); err == nil || !strings.Contains(err.Error(), "column a.b: type date32") {
+		arrow.Field{Name: "b", Type: arrow.FixedWidthTypes.Date64}))}}, nil)
+	if _, err := gather.NewBuilder(deep); err == nil || !strings.Contains(err.Error(), "column a.b: type date64") {
 		t.Errorf("error is %v, want one that names the column and its type", err)
 	}
 	int64s := arrow.NewSchema([]arrow.Field{{Name: "a", Type: arrow.PrimitiveTypes.Int64}}, nil)

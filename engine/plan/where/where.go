@@ -5,6 +5,7 @@ package where
 import (
 	"bytes"
 	"cmp"
+	"encoding"
 	"encoding/json"
 	"fmt"
 	"math"
@@ -81,7 +82,7 @@ func New(column, comparison string, values []any) (Condition, error) {
 	for _, v := range values {
 		value, ok := valueOf(v)
 		if !ok || value.Kind == Null && !many {
-			return fail("compares with %v of type %T: use numbers, decimals, strings, []byte, bools, dates and times, and nil for = and !=", v, v)
+			return fail("compares with %v of type %T: use numbers, engine.Decimals, strings, []byte, bools, dates, times and types with MarshalText, and nil for = and !=", v, v)
 		}
 		c.Values = append(c.Values, value)
 	}
@@ -168,6 +169,10 @@ func valueOf(v any) (Value, bool) {
 		return Value{Kind: Text, Text: []byte(r.String())}, true
 	case r.Kind() == reflect.Bool:
 		return BoolValue(r.Bool()), true
+	}
+	if m, ok := v.(encoding.TextMarshaler); ok && (reflect.TypeOf(v).Kind() != reflect.Pointer || !reflect.ValueOf(v).IsNil()) {
+		text, err := m.MarshalText()
+		return Value{Kind: Text, Text: text}, err == nil
 	}
 	return Value{}, false
 }

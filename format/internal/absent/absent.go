@@ -30,7 +30,8 @@ type Fields struct {
 
 type field struct {
 	name     string
-	warns    bool // otherwise a record that lacks it fails, or its tag says that it may be missing
+	warns    bool   // otherwise a record that lacks it fails, or its tag says that it may be missing
+	tag      string // the key of the tag that names it
 	found    bool
 	spelling string  // of its name in the input; empty if only directories have it
 	inner    *Fields // of the structs in its values
@@ -48,7 +49,11 @@ func New(column arrow.Field) *Fields {
 	if t, ok := column.Type.(*arrow.StructType); ok && !jsontext.IsTime(t) {
 		for _, f := range t.Fields() {
 			zero, ok := f.Metadata.GetValue(convert.ZeroIfAbsent)
-			s.fields = append(s.fields, field{name: f.Name, warns: (f.Nullable || ok) && zero != convert.Expected, inner: New(f)})
+			tag := "fletch"
+			if jsontext.Marked(f, convert.Field) && ok {
+				tag = "json"
+			}
+			s.fields = append(s.fields, field{name: f.Name, tag: tag, warns: (f.Nullable || ok) && zero != convert.Expected, inner: New(f)})
 		}
 	}
 	return s
@@ -108,7 +113,7 @@ func (s *Fields) report(warnIfAll func(topic, text string), prefix string, recor
 		case f.found || !f.warns:
 		case records && s.met:
 			warnIfAll(path, fmt.Sprintf("no record has the field {topic}, so it is always empty; the input has %s: if one of these is meant, "+
-				"name it in a tag such as `fletch:\"user_id\"`%s", s.names(prefix), advice))
+				"name it in a tag such as `%s:\"user_id\"`%s", s.names(prefix), f.tag, advice))
 		default:
 			warnIfAll(path, "")
 		}

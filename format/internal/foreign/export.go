@@ -161,7 +161,7 @@ func timestamps(a *array.Struct, name string, optional bool, absent func(int) bo
 		}
 		t := time.Unix(seconds[i], int64(nanos[i])).UTC()
 		if values[i] = t.UnixNano(); !time.Unix(0, values[i]).Equal(t) {
-			advice := "make its field an Optional"
+			advice := "make its field an Optional or a pointer, or for a sql.NullTime, write with sink.Natural()"
 			if optional {
 				advice = "leave the Optional without one"
 			}

@@ -17,13 +17,27 @@ import (
 
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
 func Read[T any](source *engine.Source[T], natural bool, option string) (_ *batch.Codec[T], err error) {
-	if source.Codec, err = codecOf[T](columns{natural}, nil); err != nil || natural {
-		return source.Codec, err
+	if source.Codec, err = codecOf[T](columns{natural}, nil); err != nil {
+		return nil, err
 	}
-	if other, err := codecOf[T](columns{natural: true}, nil); err == nil && other.Schema().Fingerprint() != source.Codec.Schema().Fingerprint() {
+	switch other, err := codecOf[T](columns{!natural}, nil); {
+	case reflect.TypeFor[T]().Kind() == reflect.Map || convert.IsAny(reflect.TypeFor[T]()):
+		source.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
+	case err != nil || other.Schema().Fingerprint() == source.Codec.Schema().Fingerprint():
+	case natural:
+		source.Advice = "if the files were written without sink.Natural(), leave out " + option
+	default:
 		source.Advice = "if the files have json names, text for enums and UUIDs, or nulls for sql.Null, read them with " + option
 	}
 	return source.Codec, nil
+}
+
+// AdviceForJSON returns the Advice of a source that reads JSON with a codec.
+func AdviceForJSON[T any](codec *batch.Codec[T]) string {
+	if natural, err := ReadJSON[T](true); err != nil || natural.Schema().Fingerprint() == codec.Schema().Fingerprint() {
+		return ""
+	}
+	return "if the files have plain values and nulls for a sql.Null, read them with jsonio.Natural()"
 }
 
 // Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.

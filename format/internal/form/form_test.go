@@ -269,6 +269,25 @@ func TestNaturalNullIsNotEmpty(t *testing.T) {
 	}
 }
 
+func TestWhereOnEncodedColumn(t *testing.T) {
+	type row struct{ Total *big.Int }
+	out := filepath.Join(t.TempDir(), "out")
+	if err := runJob(t, local.Config{}, func(job *engine.Job) {
+		parquetio.Write(engine.FromSlice(job, []row{{big.NewInt(5)}, {big.NewInt(100)}}), out)
+	}); err != nil {
+		t.Fatal(err)
+	}
+	where := func(comparison string, value any) ([]row, error) {
+		return local.Collect(t.Context(), parquetio.Read[row](engine.NewJob("read"), out, parquetio.Where("Total", comparison, value)))
+	}
+	if got, err := where("=", big.NewInt(100)); err != nil || len(got) != 1 || got[0].Total.Int64() != 100 {
+		t.Errorf("got %v, %v", got, err)
+	}
+	if got, err := where(">", "9"); err == nil || !strings.Contains(err.Error(), "use engine.Filter") {
+		t.Errorf("got %v, %v, want an error", got, err)
+	}
+}
+
 func TestValueThatItsTypeRefuses(t *testing.T) {
 	in := filepath.Join(t.TempDir(), "in.jsonl")
 	write(t, in, `{"number":1,"state":"open"}`+"\n"+`{"number":2,"state":"lost"}`+"\n"+`{"number":3,"state":"paid"}`+"\n")
