@@ -70,6 +70,11 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 		}
 	}
 	in.reader, in.Options = probe.With(options.values...), options.code
+	if !d.header { // the first record then sets the number of fields, and it may have fewer than a header that is skipped
+		if _, _, err := in.Head(ctx, 1); err != nil {
+			in.Failure = fmt.Sprintf("A job fails at %v", err)
+		}
+	}
 	return nil
 }
 

@@ -242,6 +242,7 @@ func TestTable(t *testing.T) {
 func FuzzLook(f *testing.F) {
 	for _, text := range []string{
 		"a,\"b`\n\",-,,1\n1,2,3,4,5\n", "# c\nsep=;\n1,5;\"x\n", `{"a":{"":[1,{"-":null}]},"` + "\x1b\xff" + `":"\u202e"}`, "[[1],[", "{\"a\":[{\"b\":1,}]}\n3",
+		"a,a,b\nx,y\n", "a,a,b\n,\n",
 	} {
 		f.Add(text, uint8(0))
 		f.Add(text, uint8(1))
