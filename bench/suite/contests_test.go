@@ -64,7 +64,7 @@ func TestSmallContests(t *testing.T) {
 		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, 5),
 		"join":            {duckdb, polars, datafusion, fletch},
 		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
-		"types":           {encodingJSON, fletch},
+		"types":           {byHand, fletch},
 		"terasort":        {gnuSort, fletch},
 		"linear":          slices.Repeat([]string{fletch}, 5),
 	} {

@@ -9,7 +9,7 @@ import (
 	"fletch/bench/report"
 )
 
-const encodingJSON = "encoding/json"
+const byHand = "by hand"
 
 // goTypes sorts structs with pointers, a map and types that encode themselves. Both results must have the same bytes.
 func goTypes(ctx context.Context, c Config) ([]report.Row, error) {
@@ -22,7 +22,7 @@ func goTypes(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	rows, err := compete(ctx, c, fmt.Sprintf("sort %s orders", count(c.scaled(1e6))), info.Size(), &contest.Same{},
-		entrant{name: encodingJSON, module: c.Module, command: "./cmd/sortorders", args: inputOutput(file)},
+		entrant{name: byHand, module: c.Module, command: "./cmd/sortorders", args: inputOutput(file)},
 		entrant{name: fletch, module: c.Module, command: "./jobs/orders", args: inputOutput(file)})
 	if err == nil {
 		rows[1].Targets = peerTargets(rows)
