@@ -168,7 +168,7 @@ func TestIndirectRoundTrip(t *testing.T) {
 func scribble(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Pointer, reflect.Interface:
-		if n, ok := v.Interface().(*big.Int); ok && n != nil {
+		if n, ok := reflect.TypeAssert[*big.Int](v); ok && n != nil {
 			clear(n.Bits())
 		} else if !v.IsNil() {
 			scribble(v.Elem())

@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -15,8 +17,18 @@ import (
 // calls on its own goroutine.
 func Refusing(t *testing.T, errno unix.Errno, calls []uint32, f func()) {
 	t.Helper()
-	if err := watch(calls, func(notification) (reply, error) { return refuse(errno), nil }, f); err != nil {
-		t.Fatal(err)
+	// The kernel answers, and not a goroutine as in watch. Go makes some calls, such as prlimit, without telling its scheduler. If one of
+	// these waited for a goroutine while the garbage collector waits for all threads, none would ever continue.
+	var err error
+	var work sync.WaitGroup
+	work.Go(func() {
+		runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
+		if _, err = filter(calls, unix.SECCOMP_RET_ERRNO|uint32(errno), 0); err == nil {
+			f()
+		}
+	})
+	if work.Wait(); err != nil {
+		t.Fatalf("refuse system calls by seccomp: %v", err)
 	}
 }
 

@@ -33,7 +33,7 @@ func watch(calls []uint32, answer func(notification) (reply, error), f func()) e
 	work.Go(func() {
 		defer end.Close()
 		runtime.LockOSThread() // never unlocked, so the thread ends with the goroutine
-		listener, err := filter(calls)
+		listener, err := filter(calls, unix.SECCOMP_RET_USER_NOTIF, unix.SECCOMP_FILTER_FLAG_NEW_LISTENER)
 		started <- start{listener, err}
 		if err == nil {
 			f()
@@ -47,8 +47,8 @@ func watch(calls []uint32, answer func(notification) (reply, error), f func()) e
 	return errors.Join(serve(s.listener, int(ended.Fd()), answer), unix.Close(s.listener))
 }
 
-// filter makes the kernel report each of the given calls of this thread to the returned listener.
-func filter(calls []uint32) (listener int, err error) {
+// filter makes the kernel take an action on each of the given calls of this thread. It returns a listener if the flags ask for one.
+func filter(calls []uint32, action uint32, flags uintptr) (listener int, err error) {
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
 		return 0, err
 	}
@@ -56,10 +56,10 @@ func filter(calls []uint32) (listener int, err error) {
 	for _, call := range calls {
 		program = append(program,
 			unix.SockFilter{Code: unix.BPF_JMP | unix.BPF_JEQ | unix.BPF_K, K: call, Jf: 1},
-			unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_USER_NOTIF})
+			unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: action})
 	}
 	program = append(program, unix.SockFilter{Code: unix.BPF_RET | unix.BPF_K, K: unix.SECCOMP_RET_ALLOW})
-	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, unix.SECCOMP_FILTER_FLAG_NEW_LISTENER,
+	fd, _, errno := unix.Syscall(unix.SYS_SECCOMP, unix.SECCOMP_SET_MODE_FILTER, flags,
 		uintptr(unsafe.Pointer(&unix.SockFprog{Len: uint16(len(program)), Filter: &program[0]})))
 	if errno != 0 {
 		return 0, errno

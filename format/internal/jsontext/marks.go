@@ -2,6 +2,7 @@ package jsontext
 
 import (
 	"cmp"
+
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
