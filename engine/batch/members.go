@@ -142,7 +142,7 @@ func routeOf(t reflect.Type, index []int) (r route) {
 }
 
 // follow returns the address of the value. At a nil pointer it returns nil, or allocates the struct if it may.
-func (r route) follow(p unsafe.Pointer, allocate bool) unsafe.Pointer {
+func (r *route) follow(p unsafe.Pointer, allocate bool) unsafe.Pointer {
 	for _, h := range r.pointers {
 		next := (*unsafe.Pointer)(unsafe.Add(p, h.offset))
 		if *next == nil {
@@ -168,10 +168,11 @@ func memberField(m convert.Member, t reflect.Type, r route, value column, cleare
 	} else {
 		value = boxed(value, true)
 	}
+	omit := m.Omit
 	sparse := sparseColumn{
 		value: value, inline: r.pointers == nil,
 		get: func(p unsafe.Pointer) unsafe.Pointer {
-			if p = r.follow(p, false); p != nil && m.Omit != nil && m.Omit(p) {
+			if p = r.follow(p, false); p != nil && omit != nil && omit(p) {
 				return nil
 			}
 			return p

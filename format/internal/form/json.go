@@ -204,6 +204,18 @@ func omitter(t reflect.Type, empty, zero bool) func(p unsafe.Pointer) bool {
 	hasLength := kind == reflect.Map || kind == reflect.Slice || kind == reflect.String || kind == reflect.Array
 	indirect := kind == reflect.Pointer || kind == reflect.Interface
 	byValue, byPointer := indirect && t.Implements(reflect.TypeFor[zeroer]()), reflect.PointerTo(t).Implements(reflect.TypeFor[zeroer]())
+	if !zero || !byValue && !byPointer { // reflection would take longer than writing the value
+		switch {
+		case kind == reflect.String, kind == reflect.Slice && empty: // a slice begins with the same two words
+			return func(p unsafe.Pointer) bool { return len(*(*string)(p)) == 0 }
+		case kind == reflect.Pointer:
+			return isZero[unsafe.Pointer]
+		case kind == reflect.Float64:
+			return isZero[float64]
+		case kind <= reflect.Uint64:
+			return map[uintptr]func(unsafe.Pointer) bool{1: isZero[uint8], 2: isZero[uint16], 4: isZero[uint32], 8: isZero[uint64]}[t.Size()]
+		}
+	}
 	return func(p unsafe.Pointer) bool {
 		v := reflect.NewAt(t, p).Elem()
 		switch {
@@ -219,3 +231,5 @@ func omitter(t reflect.Type, empty, zero bool) func(p unsafe.Pointer) bool {
 		return v.IsZero()
 	}
 }
+
+func isZero[T comparable](p unsafe.Pointer) bool { return *(*T)(p) == *new(T) }

@@ -105,7 +105,9 @@ func (o *Object) Reset(columns []arrow.Array) {
 		m.Reset(columns[i])
 	}
 	for _, i := range o.omittable {
-		o.omitted[i] = columns[i]
+		if o.omitted[i] = nil; columns[i].NullN() > 0 {
+			o.omitted[i] = columns[i]
+		}
 	}
 }
 
