@@ -3,6 +3,8 @@
 package cluster
 
 import (
+	"bytes"
+	"fmt"
 	"os"
 	"testing"
 
@@ -34,5 +36,26 @@ func TestFormats(t *testing.T) {
 		c.Run(t, 0, "job", "wait", "--quiet", id)
 		harness.Same(t, dir+"/cluster-"+format, dir+"/embedded-csv")
 		harness.Must(t, c.Up())
+	}
+}
+
+// TestGoTypes takes structs with pointers, maps, tags, methods and a codec from JSON through a shuffle to Parquet, and back to the same JSON.
+func TestGoTypes(t *testing.T) {
+	t.Parallel()
+	job, c, dir := plugin(t, "service"), fletch.Cluster(t, size), t.TempDir()
+	var want []byte
+	for n := range 5000 {
+		rest := `"labels":null,"payload":null,"cause":null`
+		if n%3 > 0 {
+			rest = fmt.Sprintf(`"note":"n","labels":{"a":%d.50,"b":[null]},"payload":{"z":%[1]d,"a":1},"cause":{"before":{"before":null}}`, n)
+		}
+		want = fmt.Appendf(want, `{"number":%d,"day":"2026-05-01","level":"WARN","client":"10.0.0.%d",%s}`+"\n", n, n%97, rest)
+	}
+	harness.Must(t, os.WriteFile(dir+"/in.jsonl", want, 0o600))
+	c.Run(t, 0, "submit", "--quiet", "--partitions", "3", job, "--input", dir+"/in.jsonl", "--output", dir+"/parquet")
+	c.Run(t, 0, "submit", "--quiet", "--partitions", "1", job, "--back", "--input", dir+"/parquet", "--output", dir+"/json")
+	got, err := os.ReadFile(dir + "/json/part-00000.jsonl")
+	if err != nil || !bytes.Equal(got, want) {
+		t.Errorf("got %.400s, %v\nwant %.400s", got, err, want)
 	}
 }

@@ -19,6 +19,7 @@ var packages = map[string]string{
 	"wordcount":     "../../examples/wordcount",
 	"formats":       "testdata/jobs/formats",
 	"pipeline":      "testdata/jobs/pipeline",
+	"service":       "testdata/jobs/service",
 	"sides":         "testdata/jobs/sides",
 	"spoiled":       "testdata/jobs/spoiled",
 	"unruly":        "testdata/jobs/unruly",
