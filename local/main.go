@@ -87,8 +87,7 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	machine.LimitHeap(config.MemoryBytes)
 	status.outputs(job)
 	config.status = status
-	ctx, stop := interruptible(status)
-	defer stop()
+	ctx := interruptible(status)
 	if config.Explain {
 		err = explain(ctx, result, job, config)
 	} else {
@@ -170,8 +169,9 @@ func reserveStdout() (*os.File, error) {
 // process and one to its group, or pass on the ones that they get.
 const oneInterrupt = 500 * time.Millisecond
 
-// interruptible returns a context that ends with the first signal to stop. A later signal ends the process.
-func interruptible(status status) (context.Context, func()) {
+// interruptible returns a context that ends with the first signal to stop. A later signal ends the process. The signals stay
+// caught until the process exits: otherwise the copy that fletch run passes on could kill it before it has reported its exit code.
+func interruptible(status status) context.Context {
 	ctx, cancel := context.WithCancelCause(context.Background())
 	signals := make(chan os.Signal, 2) // never closed
 	signal.Notify(signals, os.Interrupt, syscall.SIGTERM)
@@ -186,7 +186,7 @@ func interruptible(status status) (context.Context, func()) {
 		status.ended(ExitInterrupted)
 		os.Exit(ExitInterrupted)
 	}()
-	return ctx, func() { signal.Stop(signals) }
+	return ctx
 }
 
 // explain prints the job's plan.
