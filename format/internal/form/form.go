@@ -20,10 +20,10 @@ func Read[T any](source *engine.Source[T], natural bool, option string) (_ *batc
 	if source.Codec, err = codecOf[T](columns{natural}, nil); err != nil {
 		return nil, err
 	}
-	switch other, err := codecOf[T](columns{!natural}, nil); {
+	switch other, _ := codecOf[T](columns{!natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
 	case reflect.TypeFor[T]().Kind() == reflect.Map || convert.IsAny(reflect.TypeFor[T]()):
 		source.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
-	case err != nil || other.Schema().Fingerprint() == source.Codec.Schema().Fingerprint():
+	case other == nil || other.Schema().Fingerprint() == source.Codec.Schema().Fingerprint():
 	case natural:
 		source.Advice = "if the files were written without sink.Natural(), leave out " + option
 	default:
