@@ -8,8 +8,9 @@
 //
 // # Records
 //
-// A Dataset[T] holds records of type T: bool, numbers, Decimal, string, []byte, time.Time, time.Duration, named types of these, arrays,
-// slices and structs of these, Optional and KV. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
+// A Dataset[T] holds records of type T: bool, numbers, Decimal, Date, string, []byte, time.Time, time.Duration, any, types that encode
+// themselves, and arrays, slices, maps, pointers, structs, Optional and KV of these. RegisterCodec adds other types: see
+// docs/guide/records.md. The tag `fletch:"name"` names a field's column, and `fletch:"-"` leaves the field out.
 // Package batch says how each becomes an Arrow column. After a shuffle, times are in UTC, because the zone of a time.Time is not preserved:
 // call t.In(zone) before you ask for its day or hour.
 //
@@ -17,9 +18,9 @@
 //
 // Functions given to operators run concurrently in different tasks, and one call at a time within a task. What they share must be safe for
 // that. A function may be called for several records before the next function gets the first result. It may keep its arguments, but it must
-// not change the slices in them, nor those in records that it has emitted, because other functions may get the same slices. Clone them
-// first; local.Config.Check finds functions that do not. The accumulator of a fold may be changed. A panic fails the job, and the error
-// names the operator and the record. Use Process for work that can fail.
+// not change the slices, maps and pointers' targets in them, nor those in records that it has emitted, because other functions may get the
+// same ones. Clone them first; local.Config.Check finds functions that do not. The accumulator of a fold may be changed. A panic fails the
+// job, and the error names the operator and the record. Use Process for work that can fail.
 //
 // # Order
 //
