@@ -18,7 +18,7 @@ import (
 //go:embed format/arrowio/*.go format/csvio/*.go format/internal/foreign/*.go format/internal/dirs/*.go format/internal/input/*.go format/internal/jsontext/*.go format/internal/lines/*.go format/internal/parquet/*.go format/internal/rows/*.go internal/timetext/*.go format/jsonio/*.go format/parquetio/*.go format/sink/*.go format/textio/*.go local/*.go report/*.go fault/*.go internal/backoff/*.go internal/failpoint/*.go internal/flock/*.go internal/logtext/*.go internal/machine/*.go internal/queue/*.go internal/regular/*.go internal/sealed/*.go internal/spelling/*.go internal/terminal/*.go internal/trust/*.go internal/units/*.go
 //go:embed master/journal/*.go master/schedule/*.go master/state/*.go master/view/*.go shuffle/*.go shuffle/extent/*.go shuffle/spill/*.go shuffle/transfer/*.go storage/*.go storage/content/*.go storage/internal/glob/*.go storage/internal/manifest/*.go storage/internal/table/*.go worker/attempt/*.go worker/confine/*.go worker/executor/*.go
 //go:embed storage/az/*.go storage/gs/*.go storage/https/*.go storage/s3/*.go storage/object/*.go storage/object/retry/*.go storage/object/transport/*.go
-//go:embed format/internal/absent/*.go format/internal/form/*.go internal/convert/*.go format/internal/exact/*.go format/internal/names/*.go format/internal/strict/*.go internal/warning/*.go
+//go:embed format/internal/absent/*.go format/internal/form/*.go internal/convert/*.go format/internal/exact/*.go format/internal/names/*.go format/internal/strict/*.go internal/keyset/*.go internal/warning/*.go
 //go:embed engine/protobuf/*.go
 //go:embed format/fileio/*.go
 //go:embed internal/probe/*.go

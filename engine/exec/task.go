@@ -45,6 +45,9 @@ type Task struct {
 	Partitions func(exchange int) int
 	// FewParts is set unless the user has asked for a number of partitions. A sort of few records then leaves partitions empty.
 	FewParts bool
+	// FiltersJoin is set if the stage writes one input of a join, and drops the records whose keys are not in the other one. That is
+	// among its side inputs.
+	FiltersJoin bool
 	// SideInput opens the partitions lo to hi-1 of a side input of the stage, one after another. The caller closes it.
 	SideInput func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts that wrote a side input.

@@ -1,0 +1,43 @@
+// Package keyset summarises the keys of one input of a join, so that records of the other input that can't match are dropped early: before
+// the shuffle, or in the reader before their other columns are decoded.
+package keyset
+
+import "math"
+
+// Set is a bitmap of integers. It may report integers that were not added, but never misses one.
+//
+// Neighbouring integers have neighbouring bits, because keys often come in order. Each aligned range of as many integers as there are bits
+// is rotated by another amount, so the set is exact within such a range, and keys with a large stride don't collide.
+type Set struct {
+	// Min and Max are the bounds of the integers. Min is greater than Max if there are none.
+	Min, Max int64
+	words    []uint64
+	log      uint // of the number of bits
+}
+
+// New returns an empty set with 2^log bits. Log is at least 6.
+func New(log uint) *Set {
+	return &Set{Min: math.MaxInt64, Max: math.MinInt64, words: make([]uint64, 1<<(log-6)), log: log}
+}
+
+// Bytes returns the memory of a set with 2^log bits.
+func Bytes(log uint) int64 { return 1 << (log - 3) }
+
+func (s *Set) bit(key int64) (word int, bit uint64) {
+	at := uint64(key) + uint64(key>>(s.log&63))*0x9e3779b97f4a7c15>>24
+	return int(at>>6) & (len(s.words) - 1), at & 63
+}
+
+// Add adds an integer.
+func (s *Set) Add(key int64) {
+	s.Min, s.Max = min(s.Min, key), max(s.Max, key)
+	word, bit := s.bit(key)
+	s.words[word] |= 1 << bit
+}
+
+// Has returns 1 if the integer may have been added, and otherwise 0. A number lets callers select rows without a branch. It does not look
+// at Min and Max.
+func (s *Set) Has(key int64) uint8 {
+	word, bit := s.bit(key)
+	return uint8(s.words[word] >> bit & 1)
+}

@@ -1,0 +1,34 @@
+package keyset
+
+import (
+	"math/rand/v2"
+	"testing"
+)
+
+func TestHasAllKeysAndFewOthers(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 2))
+	for name, key := range map[string]func(i int64) int64{
+		"consecutive": func(i int64) int64 { return i },
+		"negative":    func(i int64) int64 { return -i },
+		"strided":     func(i int64) int64 { return i << 22 },
+		"random":      func(int64) int64 { return random.Int64() },
+	} {
+		s, others := New(16), 0
+		var keys [4000]int64
+		for i := range keys {
+			if keys[i] = key(int64(i)); i%2 == 0 {
+				s.Add(keys[i])
+			}
+		}
+		for i, k := range keys {
+			if i%2 == 1 {
+				others += int(s.Has(k))
+			} else if s.Has(k) != 1 || k < s.Min || k > s.Max {
+				t.Fatalf("%s: %d is missing", name, k)
+			}
+		}
+		if others > 150 { // 2000 keys in 65,536 bits make about 60
+			t.Errorf("%s: %d of 2000 other keys are reported", name, others)
+		}
+	}
+}
