@@ -68,6 +68,9 @@ type Task struct {
 	// Check makes the run look for functions that change what others read, or return something else when they are called again.
 	// Such a run takes many times as long.
 	Check bool
+	// Profile is set while the process records a CPU profile. The run then adds the label "operator" to the profiler's labels in Context
+	// whenever records enter another operator, and restores those of Context when it ends.
+	Profile bool
 	// Warnings collects what operators want the job's summary to say.
 	Warnings warning.Set
 
