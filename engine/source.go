@@ -29,6 +29,8 @@ type Source[T any] struct {
 	Open func(t *Task, split plan.Split) (Reader, error)
 	// Codec decodes the batches. If it is nil, that of batch.CodecOf does.
 	Codec *batch.Codec[T]
+	// Conditions is the number of conditions by which the reader selects records. The planner estimates sizes from it.
+	Conditions int
 	// Advice, if not empty, is added to the reader's errors about the input's content.
 	Advice string
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. From reports a type
@@ -39,7 +41,7 @@ type Source[T any] struct {
 // From returns the dataset of a source's records.
 func From[T any](job *Job, src Source[T]) Dataset[T] {
 	input := src.Input
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input}}
+	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}}
 	out := add[T](job, op)
 	if src.Err != nil {
 		job.mistake(op, src.Err)

@@ -9,7 +9,8 @@ import (
 )
 
 // Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
-// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither does Node.Given.
+// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered
+// and Node.Reduces, which masters may drop.
 func (g *Graph) Fingerprint() string {
 	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
 	for i := range g.Nodes {
@@ -27,7 +28,7 @@ func (g *Graph) Fingerprint() string {
 // Older masters don't know the last ones.
 func (n *Node) bare() Node {
 	b := *n
-	b.Site, b.Given = "", nil
+	b.Site, b.Given, b.Filtered, b.Reduces = "", nil, nil, 0
 	if b.Source != nil {
 		in := *b.Source
 		in.Patterns, in.Found, in.Cut, in.Multiline, in.Where = make([]string, len(in.Patterns)), nil, CutText, false, nil

@@ -57,9 +57,15 @@ type Node struct {
 	Sides []int `json:"sides,omitempty"`
 	// Lookup are the inputs of a Join, 0 or 1, whose records may be looked up. If such an input is small, every task reads it whole, and
 	// the records of the other input are not shuffled. See Stage.If.
-	Lookup []int  `json:"lookup,omitempty"`
-	Order  Order  `json:"order,omitempty"` // its effect on the order of records
-	Type   string `json:"type"`            // the schema of the records that come out
+	Lookup []int `json:"lookup,omitempty"`
+	// Filtered are the inputs of a Join, 0 or 1, whose records without a match are not needed. They may be dropped before the shuffle. See
+	// Task.FiltersJoin.
+	Filtered []int `json:"filtered,omitempty"`
+	// Reduces is the number of selective steps in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
+	// of the records.
+	Reduces uint8  `json:"reduces,omitempty"`
+	Order   Order  `json:"order,omitempty"` // its effect on the order of records
+	Type    string `json:"type"`            // the schema of the records that come out
 	// Given holds the operator's arguments that no other field records. For a source that generates its records, these are two hashes of
 	// the records; the first does not depend on their order. For other operators they are numeric arguments, and the submitted values take
 	// precedence.

@@ -125,7 +125,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)
-	r.task.Writers, r.task.Tables = spec.writers, a.tables
+	r.task.Writers, r.task.Tables, r.task.FiltersJoin = spec.writers, a.tables, spec.Task.FiltersJoin
 	return r
 }
 
