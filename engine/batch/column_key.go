@@ -21,14 +21,23 @@ func Normalised[K, V any]() (*Codec[KV[string, V]], error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Codec[KV[string, V]]{c.normalised(reflect.TypeFor[K]())}, nil
+	return &Codec[KV[string, V]]{c.normalised(compileKey(reflect.TypeFor[K](), true))}, nil
 }
 
-// normalised returns the codec whose first field has keys that were of type t.
-func (c *RowCodec) normalised(t reflect.Type) *RowCodec {
+// NormalisedRows is Normalised without types. rows is a struct with the fields Key, a string, and Value.
+func NormalisedRows(keyer *RowKeyer, rows reflect.Type) (*RowCodec, error) {
+	c, err := codecOf(rows)
+	if err != nil {
+		return nil, err
+	}
+	return c.normalised(keyer.code), nil
+}
+
+// normalised returns the codec whose first field has keys that code has encoded.
+func (c *RowCodec) normalised(code keyCode) *RowCodec {
 	fields := slices.Clone(c.fields)
 	fields[0].column = longKeyColumn{}
-	if size := compileKey(t, true).size(); size > 0 && size <= 8 {
+	if size := code.size(); size > 0 && size <= 8 {
 		fields[0].column = shortKeyColumn{size}
 	}
 	return &RowCodec{typ: c.typ, schema: arrow.NewSchema(describe(fields), nil), fields: fields, size: c.size, converts: c.converts}

@@ -23,12 +23,19 @@ type Keyer[K any] struct {
 
 // RowKeyer is a Keyer for keys of any type: see RowCodec.
 type RowKeyer struct {
-	kind kind
-	code keyCode
-	part keyCode  // of a key that others may follow
+	keyPlan
 	buf  []byte   // of Normalise
 	ends []int    // of the keys in buf
 	keys []string // views of buf
+}
+
+// keyPlan is what the clones of a keyer share.
+type keyPlan struct {
+	kind   kind
+	exact  bool
+	offset uintptr // of the key from the addresses that the keyer gets
+	code   keyCode
+	part   keyCode // of a key that others may follow
 }
 
 // kind selects the loops that know a key's representation.
@@ -53,11 +60,32 @@ func KeyerOf[K any]() (*Keyer[K], error) {
 }
 
 // RowKeyerOf is KeyerOf without the type of the keys.
-func RowKeyerOf(t reflect.Type) (RowKeyer, error) {
-	if _, err := codecOf(t); err != nil {
-		return RowKeyer{}, fmt.Errorf("no order for a key: %w", err)
+func RowKeyerOf(t reflect.Type) (RowKeyer, error) { return RowKeyerOfFields([]KeyField{{Type: t}}) }
+
+// KeyField is a field of a record that belongs to the record's key.
+type KeyField struct {
+	Offset uintptr
+	Type   reflect.Type
+}
+
+// RowKeyerOfFields returns the keyer of a key that consists of fields of a record. Its methods take the address of the record. One field is
+// encoded as a key of its type, several as a struct of them, and none as no bytes.
+func RowKeyerOfFields(fields []KeyField) (RowKeyer, error) {
+	p := keyPlan{exact: true}
+	var all structCode
+	for _, f := range fields {
+		if _, err := codecOf(f.Type); err != nil {
+			return RowKeyer{}, fmt.Errorf("no order for a key: %w", err)
+		}
+		p.exact = p.exact && exact(f.Type)
+		all = all.with(compileKey(f.Type, false), f.Offset)
 	}
-	return RowKeyer{kind: kindOf(t), code: compileKey(t, true), part: compileKey(t, false)}, nil
+	p.code, p.part = all, all
+	if len(fields) == 1 {
+		t := fields[0].Type
+		p.kind, p.offset, p.code, p.part = kindOf(t), fields[0].Offset, compileKey(t, true), compileKey(t, false)
+	}
+	return RowKeyer{keyPlan: p}, nil
 }
 
 func kindOf(t reflect.Type) kind {
@@ -82,9 +110,11 @@ func kindOf(t reflect.Type) kind {
 
 // Clone returns another keyer of K, for another goroutine.
 func (k *Keyer[K]) Clone() *Keyer[K] {
-	e := &k.encoder
-	return &Keyer[K]{encoder: RowKeyer{kind: e.kind, code: e.code, part: e.part}}
+	return &Keyer[K]{encoder: RowKeyer{keyPlan: k.encoder.keyPlan}}
 }
+
+// Clone is like Keyer.Clone.
+func (e *RowKeyer) Clone() *RowKeyer { return &RowKeyer{keyPlan: e.keyPlan} }
 
 // Append encodes key at the end of dst.
 func (k *Keyer[K]) Append(dst []byte, key *K) []byte {
@@ -95,12 +125,19 @@ func (k *Keyer[K]) Append(dst []byte, key *K) []byte {
 func (k *Keyer[K]) Rows() *RowKeyer { return &k.encoder }
 
 // Append is like Keyer.Append.
-func (e *RowKeyer) Append(dst []byte, key unsafe.Pointer) []byte { return e.code.encode(dst, key) }
+func (e *RowKeyer) Append(dst []byte, key unsafe.Pointer) []byte {
+	return e.code.encode(dst, unsafe.Add(key, e.offset))
+}
 
 // AppendPart encodes key at the end of dst so that another key may follow, as in an order by several columns. It may be called
 // concurrently.
 func (k *Keyer[K]) AppendPart(dst []byte, key *K) []byte {
-	return k.encoder.part.encode(dst, unsafe.Pointer(key))
+	return k.encoder.AppendPart(dst, unsafe.Pointer(key))
+}
+
+// AppendPart is like Keyer.AppendPart.
+func (e *RowKeyer) AppendPart(dst []byte, key unsafe.Pointer) []byte {
+	return e.part.encode(dst, unsafe.Add(key, e.offset))
 }
 
 // Decode returns the key that encoded represents. Its strings are views of encoded, which must not be modified afterwards.
@@ -117,7 +154,7 @@ func (k *Keyer[K]) Decode(encoded string) K {
 // DecodeAll is Decode for several keys. The destinations are at first, first+stride, and so on, and must be zero.
 func (e *RowKeyer) DecodeAll(encoded []string, first unsafe.Pointer, stride uintptr) {
 	for i, key := range encoded {
-		e.decode(key, unsafe.Add(first, uintptr(i)*stride))
+		e.decode(key, unsafe.Add(first, e.offset+uintptr(i)*stride))
 	}
 }
 
@@ -182,6 +219,10 @@ func (k *Keyer[K]) Normalise(v *Vector, first *K, stride uintptr, n int) {
 // Normalise is like Keyer.Normalise.
 func (e *RowKeyer) Normalise(v *Vector, base unsafe.Pointer, stride uintptr, n int) {
 	v.resize(n)
+	if n == 0 {
+		return
+	}
+	base = unsafe.Add(base, e.offset)
 	switch e.kind {
 	case kindString:
 		v.strings(base, stride)

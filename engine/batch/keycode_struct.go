@@ -31,39 +31,38 @@ const (
 
 func compileStruct(t reflect.Type) (code structCode) {
 	for f := range t.Fields() {
-		if skipped(f) {
-			continue
+		if !skipped(f) {
+			code = code.with(compileKey(f.Type, false), f.Offset)
 		}
-		c := fieldCode{offset: f.Offset}
-		switch own := compileKey(f.Type, false).(type) {
-		case structCode:
-			for _, inner := range own {
-				inner.offset += f.Offset
-				code = append(code, inner)
-			}
-			continue
-		case textCode:
-			c.code = own
-			if !own.slice {
-				c.kind = fieldText
-			}
-		case intCode:
-			c.code = own
-			if own.signed {
-				c.flip = 1 << (8*own.bytes - 1)
-			}
-			switch own.bytes {
-			case 4:
-				c.kind = field4
-			case 8:
-				c.kind = field8
-			}
-		default:
-			c.code = own
-		}
-		code = append(code, c)
 	}
 	return code
+}
+
+// with appends a field.
+func (c structCode) with(code keyCode, offset uintptr) structCode {
+	f := fieldCode{offset: offset, code: code}
+	switch own := code.(type) {
+	case structCode:
+		for _, inner := range own {
+			c = c.with(inner.code, offset+inner.offset)
+		}
+		return c
+	case textCode:
+		if !own.slice {
+			f.kind = fieldText
+		}
+	case intCode:
+		if own.signed {
+			f.flip = 1 << (8*own.bytes - 1)
+		}
+		switch own.bytes {
+		case 4:
+			f.kind = field4
+		case 8:
+			f.kind = field8
+		}
+	}
+	return append(c, f)
 }
 
 func (c structCode) size() (bytes int) {
