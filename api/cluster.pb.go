@@ -67,6 +67,7 @@ type PingReply struct {
 	Lookups       bool                   `protobuf:"varint,6,opt,name=lookups,proto3" json:"lookups,omitempty"`   // it knows the command submit_with_lookups; false before version 1.2
 	Outputs       bool                   `protobuf:"varint,7,opt,name=outputs,proto3" json:"outputs,omitempty"`   // it can replace and extend outputs; false before version 1.3
 	Tokens        bool                   `protobuf:"varint,8,opt,name=tokens,proto3" json:"tokens,omitempty"`     // it knows the commands for tokens; false before version 1.4
+	Filters       bool                   `protobuf:"varint,9,opt,name=filters,proto3" json:"filters,omitempty"`   // it knows the command submit_with_filters; false before version 1.8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -153,6 +154,13 @@ func (x *PingReply) GetOutputs() bool {
 func (x *PingReply) GetTokens() bool {
 	if x != nil {
 		return x.Tokens
+	}
+	return false
+}
+
+func (x *PingReply) GetFilters() bool {
+	if x != nil {
+		return x.Filters
 	}
 	return false
 }
@@ -2770,7 +2778,7 @@ var File_cluster_proto protoreflect.FileDescriptor
 const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\rcluster.proto\x12\tfletch.v1\x1a\rreplica.proto\x1a\vgraph.proto\"\r\n" +
-	"\vPingRequest\"\xc3\x01\n" +
+	"\vPingRequest\"\xdd\x01\n" +
 	"\tPingReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x10\n" +
@@ -2779,7 +2787,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\bprotocol\x18\x05 \x01(\rR\bprotocol\x12\x18\n" +
 	"\alookups\x18\x06 \x01(\bR\alookups\x12\x18\n" +
 	"\aoutputs\x18\a \x01(\bR\aoutputs\x12\x16\n" +
-	"\x06tokens\x18\b \x01(\bR\x06tokens\")\n" +
+	"\x06tokens\x18\b \x01(\bR\x06tokens\x12\x18\n" +
+	"\afilters\x18\t \x01(\bR\afilters\")\n" +
 	"\rStatusRequest\x12\x18\n" +
 	"\amasters\x18\x01 \x01(\bR\amasters\"\xd7\x01\n" +
 	"\vStatusReply\x12\x18\n" +

@@ -146,6 +146,8 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 		v.SetInt(rapid.Int64Range(1, maxNodes-1).Draw(t, name))
 	case reflect.Int64:
 		v.SetInt(rapid.Int64Range(1, math.MaxInt64).Draw(t, name))
+	case reflect.Uint8:
+		v.SetUint(rapid.Uint64Range(1, math.MaxUint8).Draw(t, name))
 	case reflect.Uint32:
 		v.SetUint(rapid.Uint64Range(1, math.MaxUint32).Draw(t, name))
 	case reflect.Uint64:

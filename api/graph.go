@@ -1,6 +1,8 @@
 package api
 
 import (
+	"math"
+
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
 )
@@ -34,7 +36,7 @@ func nodeOf(n *plan.Node) *Node {
 	m := &Node{
 		Id: narrow(n.ID), Kind: uint32(n.Kind), Op: n.Op, Site: n.Site, Inputs: narrowAll(n.Inputs),
 		Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
-		Type: n.Type, Given: n.Given,
+		Type: n.Type, Given: n.Given, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces),
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles}
@@ -78,6 +80,9 @@ func (c *checker) node(m *Node) plan.Node {
 		Order:  plan.Order(m.GetOrder()),
 		Type:   m.GetType(),
 		Given:  m.GetGiven(),
+
+		Filtered: c.nodes("inputs to filter", m.GetFiltered()),
+		Reduces:  uint8(min(m.GetReduces(), math.MaxUint8)),
 	}
 	if s := m.GetSource(); s != nil {
 		n.Source = &plan.Input{Items: c.size("a source's items", s.GetItems()), ItemBytes: c.size("an item's size", s.GetItemBytes())}

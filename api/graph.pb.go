@@ -120,8 +120,10 @@ type Node struct {
 	Sink          *Location              `protobuf:"bytes,9,opt,name=sink,proto3" json:"sink,omitempty"`
 	Sides         []int32                `protobuf:"varint,10,rep,packed,name=sides,proto3" json:"sides,omitempty"`
 	Lookup        []int32                `protobuf:"varint,11,rep,packed,name=lookup,proto3" json:"lookup,omitempty"`
-	Order         uint32                 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`         // plan.Order
-	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"` // none if masters of an older release have dropped them
+	Order         uint32                 `protobuf:"varint,12,opt,name=order,proto3" json:"order,omitempty"`              // plan.Order
+	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
+	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
+	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -245,6 +247,20 @@ func (x *Node) GetGiven() []uint64 {
 		return x.Given
 	}
 	return nil
+}
+
+func (x *Node) GetFiltered() []int32 {
+	if x != nil {
+		return x.Filtered
+	}
+	return nil
+}
+
+func (x *Node) GetReduces() uint32 {
+	if x != nil {
+		return x.Reduces
+	}
+	return 0
 }
 
 type Input struct {
@@ -810,6 +826,7 @@ type Stage struct {
 	OutputPartitions []int32                `protobuf:"varint,10,rep,packed,name=output_partitions,json=outputPartitions,proto3" json:"output_partitions,omitempty"` // by output
 	Conditions       []*Condition           `protobuf:"bytes,11,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	OrderDependent   bool                   `protobuf:"varint,12,opt,name=order_dependent,json=orderDependent,proto3" json:"order_dependent,omitempty"`
+	Filter           *KeyFilter             `protobuf:"bytes,13,opt,name=filter,proto3" json:"filter,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -928,6 +945,65 @@ func (x *Stage) GetOrderDependent() bool {
 	return false
 }
 
+func (x *Stage) GetFilter() *KeyFilter {
+	if x != nil {
+		return x.Filter
+	}
+	return nil
+}
+
+type KeyFilter struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,2,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *KeyFilter) Reset() {
+	*x = KeyFilter{}
+	mi := &file_graph_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *KeyFilter) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*KeyFilter) ProtoMessage() {}
+
+func (x *KeyFilter) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
+func (*KeyFilter) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{10}
+}
+
+func (x *KeyFilter) GetExchange() int32 {
+	if x != nil {
+		return x.Exchange
+	}
+	return 0
+}
+
+func (x *KeyFilter) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
 type Condition struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -938,7 +1014,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -950,7 +1026,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -963,7 +1039,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -991,7 +1067,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1079,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1092,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1048,13 +1124,14 @@ type Task struct {
 	Lo            int32                  `protobuf:"varint,4,opt,name=lo,proto3" json:"lo,omitempty"`
 	Hi            int32                  `protobuf:"varint,5,opt,name=hi,proto3" json:"hi,omitempty"`
 	Weight        float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
+	FiltersJoin   bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1143,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1156,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Task) GetStage() int32 {
@@ -1124,6 +1201,13 @@ func (x *Task) GetWeight() float64 {
 	return 0
 }
 
+func (x *Task) GetFiltersJoin() bool {
+	if x != nil {
+		return x.FiltersJoin
+	}
+	return false
+}
+
 type Metrics struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RowsIn         int64                  `protobuf:"varint,1,opt,name=rows_in,json=rowsIn,proto3" json:"rows_in,omitempty"`
@@ -1146,7 +1230,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1158,7 +1242,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1171,7 +1255,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -1282,7 +1366,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1294,7 +1378,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1307,7 +1391,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -1339,7 +1423,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1351,7 +1435,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1364,7 +1448,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Part) GetSink() int32 {
@@ -1430,7 +1514,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1442,7 +1526,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1455,7 +1539,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -1511,7 +1595,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1523,7 +1607,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1536,7 +1620,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -1571,7 +1655,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1583,7 +1667,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1596,7 +1680,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -1632,7 +1716,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04zone\x18\x04 \x01(\tR\x04zone\x12\x1b\n" +
 	"\trow_bytes\x18\x05 \x01(\bR\browBytes\x12\x1d\n" +
 	"\n" +
-	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\"\xd7\x02\n" +
+	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\"\x8d\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -1647,7 +1731,9 @@ const file_graph_proto_rawDesc = "" +
 	" \x03(\x05R\x05sides\x12\x16\n" +
 	"\x06lookup\x18\v \x03(\x05R\x06lookup\x12\x14\n" +
 	"\x05order\x18\f \x01(\rR\x05order\x12\x14\n" +
-	"\x05given\x18\r \x03(\x06R\x05given\"\xee\x01\n" +
+	"\x05given\x18\r \x03(\x06R\x05given\x12\x1a\n" +
+	"\bfiltered\x18\x0e \x03(\x05R\bfiltered\x12\x18\n" +
+	"\areduces\x18\x0f \x01(\rR\areduces\"\xee\x01\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -1696,7 +1782,7 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xdf\x02\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\x8d\x03\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -1714,7 +1800,11 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"conditions\x18\v \x03(\v2\x14.fletch.v1.ConditionR\n" +
 	"conditions\x12'\n" +
-	"\x0forder_dependent\x18\f \x01(\bR\x0eorderDependent\"=\n" +
+	"\x0forder_dependent\x18\f \x01(\bR\x0eorderDependent\x12,\n" +
+	"\x06filter\x18\r \x01(\v2\x14.fletch.v1.KeyFilterR\x06filter\"D\n" +
+	"\tKeyFilter\x12\x1a\n" +
+	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
+	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +
 	"\tCondition\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x14\n" +
 	"\x05small\x18\x02 \x01(\bR\x05small\"Y\n" +
@@ -1722,14 +1812,15 @@ const file_graph_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\x92\x01\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xb5\x01\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
 	"\x05split\x18\x03 \x01(\v2\x10.fletch.v1.SplitR\x05split\x12\x0e\n" +
 	"\x02lo\x18\x04 \x01(\x05R\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x05 \x01(\x05R\x02hi\x12\x16\n" +
-	"\x06weight\x18\x06 \x01(\x01R\x06weight\"\xc1\x03\n" +
+	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
+	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\"\xc1\x03\n" +
 	"\aMetrics\x12\x17\n" +
 	"\arows_in\x18\x01 \x01(\x03R\x06rowsIn\x12\x19\n" +
 	"\bbytes_in\x18\x02 \x01(\x03R\abytesIn\x12\x19\n" +
@@ -1796,7 +1887,7 @@ func file_graph_proto_rawDescGZIP() []byte {
 	return file_graph_proto_rawDescData
 }
 
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 20)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
 var file_graph_proto_goTypes = []any{
 	(*Graph)(nil),         // 0: fletch.v1.Graph
 	(*Node)(nil),          // 1: fletch.v1.Node
@@ -1808,16 +1899,17 @@ var file_graph_proto_goTypes = []any{
 	(*Split)(nil),         // 7: fletch.v1.Split
 	(*NodeSplits)(nil),    // 8: fletch.v1.NodeSplits
 	(*Stage)(nil),         // 9: fletch.v1.Stage
-	(*Condition)(nil),     // 10: fletch.v1.Condition
-	(*Skew)(nil),          // 11: fletch.v1.Skew
-	(*Task)(nil),          // 12: fletch.v1.Task
-	(*Metrics)(nil),       // 13: fletch.v1.Metrics
-	(*ShuffleOutput)(nil), // 14: fletch.v1.ShuffleOutput
-	(*Part)(nil),          // 15: fletch.v1.Part
-	(*Result)(nil),        // 16: fletch.v1.Result
-	(*Frequent)(nil),      // 17: fletch.v1.Frequent
-	(*Quarantine)(nil),    // 18: fletch.v1.Quarantine
-	nil,                   // 19: fletch.v1.Result.CountersEntry
+	(*KeyFilter)(nil),     // 10: fletch.v1.KeyFilter
+	(*Condition)(nil),     // 11: fletch.v1.Condition
+	(*Skew)(nil),          // 12: fletch.v1.Skew
+	(*Task)(nil),          // 13: fletch.v1.Task
+	(*Metrics)(nil),       // 14: fletch.v1.Metrics
+	(*ShuffleOutput)(nil), // 15: fletch.v1.ShuffleOutput
+	(*Part)(nil),          // 16: fletch.v1.Part
+	(*Result)(nil),        // 17: fletch.v1.Result
+	(*Frequent)(nil),      // 18: fletch.v1.Frequent
+	(*Quarantine)(nil),    // 19: fletch.v1.Quarantine
+	nil,                   // 20: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -1827,20 +1919,21 @@ var file_graph_proto_depIdxs = []int32{
 	3,  // 4: fletch.v1.Input.found:type_name -> fletch.v1.Found
 	6,  // 5: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
 	7,  // 6: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	10, // 7: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	7,  // 8: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	14, // 9: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	15, // 10: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	19, // 11: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	13, // 12: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	18, // 13: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	17, // 14: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	15, // 15: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	16, // [16:16] is the sub-list for method output_type
-	16, // [16:16] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	11, // 7: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	10, // 8: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	7,  // 9: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	15, // 10: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	16, // 11: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	20, // 12: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	14, // 13: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	19, // 14: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	18, // 15: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	16, // 16: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	17, // [17:17] is the sub-list for method output_type
+	17, // [17:17] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -1854,7 +1947,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   20,
+			NumMessages:   21,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

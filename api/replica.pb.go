@@ -90,6 +90,7 @@ type LogCommand struct {
 	//	*LogCommand_SubmitWithLookups
 	//	*LogCommand_AddToken
 	//	*LogCommand_RevokeToken_
+	//	*LogCommand_SubmitWithFilters
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -286,6 +287,15 @@ func (x *LogCommand) GetRevokeToken() *LogCommand_RevokeToken {
 	return nil
 }
 
+func (x *LogCommand) GetSubmitWithFilters() *LogCommand_Submit {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_SubmitWithFilters); ok {
+			return x.SubmitWithFilters
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -367,6 +377,11 @@ type LogCommand_RevokeToken_ struct {
 	RevokeToken *LogCommand_RevokeToken `protobuf:"bytes,18,opt,name=revoke_token,json=revokeToken,proto3,oneof"`
 }
 
+type LogCommand_SubmitWithFilters struct {
+	// Like submit_with_lookups, for a graph that says which inputs of its joins may be filtered.
+	SubmitWithFilters *LogCommand_Submit `protobuf:"bytes,19,opt,name=submit_with_filters,json=submitWithFilters,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -400,6 +415,8 @@ func (*LogCommand_SubmitWithLookups) isLogCommand_Command() {}
 func (*LogCommand_AddToken) isLogCommand_Command() {}
 
 func (*LogCommand_RevokeToken_) isLogCommand_Command() {}
+
+func (*LogCommand_SubmitWithFilters) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -765,6 +782,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Exchange_
 	//	*SnapshotRecord_JobWithProgram
 	//	*SnapshotRecord_Token
+	//	*SnapshotRecord_JobWithFilters
 	//	*SnapshotRecord_End_
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
@@ -898,6 +916,15 @@ func (x *SnapshotRecord) GetToken() *Token {
 	return nil
 }
 
+func (x *SnapshotRecord) GetJobWithFilters() *SnapshotRecord_Job {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_JobWithFilters); ok {
+			return x.JobWithFilters
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotRecord_End {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_End_); ok {
@@ -951,6 +978,10 @@ type SnapshotRecord_Token struct {
 	Token *Token `protobuf:"bytes,10,opt,name=token,proto3,oneof"`
 }
 
+type SnapshotRecord_JobWithFilters struct {
+	JobWithFilters *SnapshotRecord_Job `protobuf:"bytes,11,opt,name=job_with_filters,json=jobWithFilters,proto3,oneof"` // a job of submit_with_filters that has not ended: earlier masters would plan other tasks
+}
+
 type SnapshotRecord_End_ struct {
 	End *SnapshotRecord_End `protobuf:"bytes,15,opt,name=end,proto3,oneof"`
 }
@@ -974,6 +1005,8 @@ func (*SnapshotRecord_Exchange_) isSnapshotRecord_Record() {}
 func (*SnapshotRecord_JobWithProgram) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_Token) isSnapshotRecord_Record() {}
+
+func (*SnapshotRecord_JobWithFilters) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
@@ -3039,7 +3072,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xb9\x16\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x89\x17\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3059,7 +3092,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x13submit_with_program\x18\x0e \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithProgram\x12N\n" +
 	"\x13submit_with_lookups\x18\x10 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithLookups\x12/\n" +
 	"\tadd_token\x18\x11 \x01(\v2\x10.fletch.v1.TokenH\x00R\baddToken\x12F\n" +
-	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x12\"\n" +
+	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x12N\n" +
+	"\x13submit_with_filters\x18\x13 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithFilters\x12\"\n" +
 	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xa0\x02\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
@@ -3162,7 +3196,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\x83\x1a\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xce\x1a\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -3174,7 +3208,8 @@ const file_replica_proto_rawDesc = "" +
 	"\bexchange\x18\b \x01(\v2\".fletch.v1.SnapshotRecord.ExchangeH\x00R\bexchange\x12I\n" +
 	"\x10job_with_program\x18\t \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithProgram\x12(\n" +
 	"\x05token\x18\n" +
-	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x121\n" +
+	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
+	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x121\n" +
 	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a\x1c\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x1a\xab\x01\n" +
@@ -3353,54 +3388,56 @@ var file_replica_proto_depIdxs = []int32{
 	7,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
 	21, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
-	22, // 18: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	23, // 19: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	24, // 20: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	25, // 21: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	37, // 22: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	30, // 23: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	32, // 24: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	31, // 25: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	25, // 26: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 27: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	35, // 28: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	38, // 29: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	37, // 30: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 31: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	39, // 32: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 33: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	40, // 34: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 35: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 36: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	17, // 37: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	17, // 38: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	17, // 39: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 40: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	17, // 41: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	38, // 42: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 43: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	29, // 44: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	36, // 45: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	28, // 46: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	27, // 47: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	26, // 48: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	41, // 49: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 50: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 51: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	43, // 52: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	44, // 53: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	33, // 54: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	39, // 55: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	34, // 56: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 57: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	34, // 58: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	40, // 59: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	29, // 60: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	61, // [61:61] is the sub-list for method output_type
-	61, // [61:61] is the sub-list for method input_type
-	61, // [61:61] is the sub-list for extension type_name
-	61, // [61:61] is the sub-list for extension extendee
-	0,  // [0:61] is the sub-list for field type_name
+	7,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
+	22, // 19: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	23, // 20: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	24, // 21: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	25, // 22: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	37, // 23: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	30, // 24: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	32, // 25: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	31, // 26: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	25, // 27: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 28: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	25, // 29: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	35, // 30: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	38, // 31: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	37, // 32: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 33: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	39, // 34: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	3,  // 35: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	40, // 36: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 37: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 38: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	17, // 39: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	17, // 40: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	17, // 41: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 42: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	17, // 43: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	38, // 44: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 45: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	29, // 46: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	36, // 47: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	28, // 48: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	27, // 49: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	26, // 50: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	41, // 51: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 52: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 53: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	43, // 54: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	44, // 55: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	33, // 56: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	39, // 57: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	34, // 58: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 59: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	34, // 60: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	40, // 61: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	29, // 62: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	63, // [63:63] is the sub-list for method output_type
+	63, // [63:63] is the sub-list for method input_type
+	63, // [63:63] is the sub-list for extension type_name
+	63, // [63:63] is the sub-list for extension extendee
+	0,  // [0:63] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -3427,6 +3464,7 @@ func file_replica_proto_init() {
 		(*LogCommand_SubmitWithLookups)(nil),
 		(*LogCommand_AddToken)(nil),
 		(*LogCommand_RevokeToken_)(nil),
+		(*LogCommand_SubmitWithFilters)(nil),
 	}
 	file_replica_proto_msgTypes[6].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -3439,6 +3477,7 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_Exchange_)(nil),
 		(*SnapshotRecord_JobWithProgram)(nil),
 		(*SnapshotRecord_Token)(nil),
+		(*SnapshotRecord_JobWithFilters)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
 	type x struct{}

@@ -39,6 +39,9 @@ func StageOf(s *plan.Stage) *Stage {
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
 		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent,
 	}
+	if f := s.Filter; f != nil {
+		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
+	}
 	for _, c := range s.If {
 		m.Conditions = append(m.Conditions, &Condition{Exchange: narrow(c.Exchange), Small: c.Small})
 	}
@@ -70,6 +73,9 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 	c.count("conditions", len(m.GetConditions()), maxNodes)
 	for _, x := range m.GetConditions() {
 		s.If = append(s.If, plan.Condition{Exchange: c.index("the exchange of a condition", x.GetExchange(), maxNodes), Small: x.GetSmall()})
+	}
+	if f := m.GetFilter(); f != nil {
+		s.Filter = &plan.KeyFilter{Exchange: c.index("the exchange of a filter", f.GetExchange(), maxNodes), MaxBytes: c.size("a filter's limit", f.GetMaxBytes())}
 	}
 	for _, n := range m.GetOutputPartitions() {
 		s.OutputPartitions = append(s.OutputPartitions, c.index("an output's partitions", n, maxPartitions+1))
@@ -104,7 +110,7 @@ func (m *Skew) Plan() (*plan.Skew, error) {
 
 // TaskOf returns the message for a task.
 func TaskOf(t *plan.Task) *Task {
-	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight}
+	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight, FiltersJoin: t.FiltersJoin}
 	if t.Split != nil {
 		m.Split = SplitOf(t.Split)
 	}
@@ -123,6 +129,8 @@ func (m *Task) Plan() (*plan.Task, error) {
 		Lo:     c.index("its first partition", m.GetLo(), maxPartitions+1),
 		Hi:     c.index("its last partition", m.GetHi(), maxPartitions+1),
 		Weight: m.GetWeight(),
+
+		FiltersJoin: m.GetFiltersJoin(),
 	}
 	if !(t.Weight >= 0) || math.IsInf(t.Weight, 1) {
 		c.fail("its weight is %v", t.Weight)

@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"fmt"
 	"os"
 	"path/filepath"
 	"testing"
@@ -10,6 +11,8 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/master/state"
 	"fletch/plugins"
 )
 
@@ -100,13 +103,41 @@ func TestPlansOfMixedVersions(t *testing.T) {
 		reply *api.PingReply
 		want  missingFeatures
 	}{
-		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, missingFeatures{outputModes: old, tokens: old}},
-		{&api.PingReply{Id: "a", Protocol: 1}, missingFeatures{lookups: old, outputModes: old, tokens: old}},
-		{&api.PingReply{Id: "a"}, missingFeatures{programs: old, lookups: old, outputModes: old, tokens: old}},
+		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true, Outputs: true, Tokens: true}, missingFeatures{filters: old}},
+		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, missingFeatures{outputModes: old, tokens: old, filters: old}},
+		{&api.PingReply{Id: "a", Protocol: 1}, missingFeatures{lookups: old, outputModes: old, tokens: old, filters: old}},
+		{&api.PingReply{Id: "a"}, missingFeatures{programs: old, lookups: old, outputModes: old, tokens: old, filters: old}},
 	} {
 		leader.upToDate.Store(other, test.reply)
 		if have := leader.negotiateFeatures(t.Context()); have != test.want {
 			t.Errorf("with a master that answers %v: %+v, want %+v", test.reply, have, test.want)
 		}
+	}
+}
+
+// TestFiltersNeedAllMasters submits a join before and after the leader learns of a master before version 1.8.
+func TestFiltersNeedAllMasters(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3)
+	leader := c.leader().master
+	for i, want := range []bool{true, false} {
+		for _, other := range leader.others() {
+			leader.upToDate.Store(other, &api.PingReply{Id: "a", Protocol: 1, Lookups: true, Outputs: true, Tokens: true, Filters: want})
+		}
+		graph := &plan.Graph{Job: "join", RowBytes: true, Nodes: []plan.Node{
+			{ID: 0, Op: "Range", Source: &plan.Input{Items: 1, ItemBytes: 8}},
+			{ID: 1, Op: "left", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
+			{ID: 2, Op: "Range", Source: &plan.Input{Items: 9, ItemBytes: 8}},
+			{ID: 3, Op: "right", Kind: plan.Exchange, Inputs: []int{2}, Exchange: &plan.Shuffle{}},
+			{ID: 4, Op: "AntiJoin", Kind: plan.Join, Inputs: []int{1, 3}, Lookup: []int{1}, Filtered: []int{1}},
+			{ID: 5, Op: "Write", Kind: plan.Sink, Inputs: []int{4}, Sink: &plan.Location{Path: filepath.Join(t.TempDir(), "out")}},
+		}}
+		id := fmt.Sprint("job-", i)
+		c.submit(&api.SubmitRequest{Id: id, Graph: api.GraphOf(graph)})
+		leader.replica.Read(func(s *state.Machine) {
+			if j := s.Job(id); (j.Stages[1].Filter != nil) != want || !j.MadeOf(graph) {
+				t.Errorf("all masters know filters: %v; the stages are %+v", want, j.Plan())
+			}
+		})
 	}
 }

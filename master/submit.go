@@ -55,6 +55,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	lookups := graph.Joins() && graph.RowBytes
 	outputs := slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Sink != nil && (n.Sink.Mode != plan.Create || n.Sink.Lists()) })
 	omitEmpty := graph.OmitEmpty // all masters have to publish the same parts
+	filters := false
 	if code.Program != "" || lookups || outputs || omitEmpty {
 		missing := l.negotiateFeatures(ctx)
 		if code.Program != "" && missing.programs != "" {
@@ -64,6 +65,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.3, which can't replace or extend an output, or write its files by size or into directories: upgrade all masters first", missing.outputModes))
 		}
 		lookups = lookups && missing.lookups == ""
+		filters = lookups && missing.filters == ""
 		omitEmpty = omitEmpty && missing.outputModes == ""
 	}
 	if code.Program != "" {
@@ -86,6 +88,9 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 		return err
 	}
 	found.graph.OmitEmpty = omitEmpty
+	if !filters {
+		dropFilters(found.graph)
+	}
 	settings := r.GetSettings()
 	return l.apply(ctx, state.Submit{
 		ID: r.GetId(), Graph: found.graph, Splits: found.splits, Code: code, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), At: time.Now(),
@@ -96,6 +101,13 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()),
 		},
 	})
+}
+
+// dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.
+func dropFilters(g *plan.Graph) {
+	for i := range g.Nodes {
+		g.Nodes[i].Filtered, g.Nodes[i].Reduces = nil, 0
+	}
 }
 
 // ensureOnQuorum makes sure that a majority of the masters, including this one, has a plugin or program.

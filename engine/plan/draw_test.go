@@ -66,7 +66,8 @@ func (d *drawer) join(t *rapid.T, left, right []int) (id int) {
 	y := x
 	a, b := d.add(t, Node{Kind: Exchange, Exchange: &x}, left), d.add(t, Node{Kind: Exchange, Exchange: &y}, right)
 	lookup := rapid.SampledFrom([][]int{{0, 1}, {0}, {1}, nil}).Draw(t, "lookup")
-	d.graph.Nodes = append(d.graph.Nodes, Node{ID: b + 1, Op: "Op", Kind: Join, Inputs: []int{a, b}, Lookup: lookup})
+	filtered := rapid.SampledFrom([][]int{{0, 1}, {0}, {1}, nil}).Draw(t, "filtered")
+	d.graph.Nodes = append(d.graph.Nodes, Node{ID: b + 1, Op: "Op", Kind: Join, Inputs: []int{a, b}, Lookup: lookup, Filtered: filtered})
 	return b + 1
 }
 
@@ -108,7 +109,7 @@ func (d *drawer) add(t *rapid.T, n Node, inputs []int) (id int) {
 	if n.Kind == Sink {
 		most = 1
 	}
-	n.ID, n.Op = len(d.graph.Nodes), "Op"
+	n.ID, n.Op, n.Reduces = len(d.graph.Nodes), "Op", rapid.Uint8Range(0, 2).Draw(t, "reduces")
 	if n.Inputs = inputs; inputs == nil {
 		n.Inputs = rapid.SliceOfN(rapid.SampledFrom(d.usable), 1, most).Draw(t, "inputs")
 	}

@@ -103,6 +103,9 @@ func (e *explainer) header(s *Stage) string {
 		}
 		words = append(words, fmt.Sprintf("only if %d has "+few, c.Exchange, units.Bytes(lookupBytes), lookupBlocks))
 	}
+	if f := s.Filter; f != nil {
+		words = append(words, fmt.Sprintf("filtered by the keys of %d if that has at most %s", f.Exchange, units.Bytes(f.MaxBytes)))
+	}
 	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
 		words = append(words, units.Plural(e.facts.Tasks[s.ID], "task"))
 	}

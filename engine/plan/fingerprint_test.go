@@ -17,6 +17,7 @@ func TestDiffNamesFirstOperator(t *testing.T) {
 		}, ""},
 		{"what was found", func(g *Graph) { g.Nodes[0].Source.Found = &Found{Files: 1} }, ""},
 		{"how files are cut", func(g *Graph) { g.Nodes[0].Source.Cut = CutBlocks }, ""},
+		{"what masters may drop", func(g *Graph) { g.Nodes[1].Reduces, g.Nodes[1].Filtered = 1, []int{0} }, ""},
 		{"job", func(g *Graph) { g.Job = "other" }, "the job is named other, it was submitted as test"},
 		{"operator", func(g *Graph) { g.Nodes[1].Op = "Filter" }, "operator 1 is Filter (jobs/job.go:1), it was submitted as Map (jobs/job.go:1): another operator"},
 		{"type", func(g *Graph) { g.Nodes[1].Type = "int64" }, "type int64 instead of string"},

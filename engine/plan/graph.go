@@ -45,6 +45,11 @@ func (g *Graph) Joins() bool {
 	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Lookup) > 0 })
 }
 
+// Filters reports whether the graph has a join whose inputs may be filtered. Only then do Node.Filtered and Node.Reduces affect the plan.
+func (g *Graph) Filters() bool {
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Filtered) > 0 })
+}
+
 // Node is one operator of the graph.
 type Node struct {
 	ID     int    `json:"id"`
@@ -59,7 +64,7 @@ type Node struct {
 	// the records of the other input are not shuffled. See Stage.If.
 	Lookup []int `json:"lookup,omitempty"`
 	// Filtered are the inputs of a Join, 0 or 1, whose records without a match are not needed. They may be dropped before the shuffle. See
-	// Task.FiltersJoin.
+	// KeyFilter.
 	Filtered []int `json:"filtered,omitempty"`
 	// Reduces is the number of selective steps in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
 	// of the records.

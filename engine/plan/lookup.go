@@ -8,8 +8,8 @@ import (
 // A join can run in two ways. In the first, both inputs are shuffled, and each task joins some partitions of the two. In the second, one
 // input turns out to be small. Then the large one is not shuffled: each task that would write it reads the whole small input instead, and
 // goes on with the join and the operators downstream of it. The plan therefore has two sets of stages with the same outputs, and the job
-// runs one of them. Which input may be looked up is decided at submission: the one with fewer estimated bytes upstream. It is written
-// first.
+// runs one of them. Which input may be looked up is decided at submission: the one that is estimated to be smaller. It is written
+// first. If the large input is shuffled after all, the keys of the small one may filter it: see KeyFilter.
 //
 // The choice shows in the output if a sink takes the result: the first way writes a part for each partition, and the second one for each
 // task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and on the
@@ -22,12 +22,15 @@ const (
 	maxForks = 200
 )
 
-// forks adds the second way to the joins that can have one. It goes in the order of the nodes, so the result of one join can be looked up
-// by the next. Bytes has the estimated bytes upstream of each exchange. If oneWayToSinks is true, a join whose result a sink takes gets none.
-func forks(g *Graph, stages []Stage, bytes []int64, oneWayToSinks bool) []Stage {
-	f := newForker(g, stages)
-	f.oneWayToSinks = oneWayToSinks
-	f.forkAll(bytes)
+// forks adds the second way and key filters to the joins that can have them. It goes in the order of the nodes, so the result of one join
+// can be looked up by the next. Upstream has the bytes of the sources of each exchange.
+func forks(g *Graph, stages []Stage, upstream []int64, facts *Facts) []Stage {
+	f := newForker(g, stages, upstream)
+	f.oneWayToSinks = facts.Partitions > 0 || facts.OneWayToSinks
+	if g.Filters() {
+		f.sizes, f.sourceTasks = estimates(g, facts)
+	}
+	f.forkAll()
 	return f.order()
 }
 
@@ -39,6 +42,9 @@ type way struct {
 	ordered bool
 }
 
+// alone reports whether the stage has one output, and writes all of its records.
+func (p *way) alone() bool { return len(p.stage.Outputs) == 1 && !p.stage.Sampled }
+
 type forker struct {
 	graph    *Graph
 	forks    int
@@ -46,11 +52,14 @@ type forker struct {
 	examined int // nodes and their inputs, and stages, that were examined; beyond maxExamined no more ways are added
 	ways     []*way
 
-	oneWayToSinks bool
+	upstream      []int64    // by exchange
+	sizes         []estimate // by node; nil if no join has Node.Filtered
+	sourceTasks   []int      // by node; nil in the same case
+	oneWayToSinks bool       // a join whose result a sink takes gets no second way
 }
 
-func newForker(g *Graph, stages []Stage) *forker {
-	f := &forker{graph: g}
+func newForker(g *Graph, stages []Stage, upstream []int64) *forker {
+	f := &forker{graph: g, upstream: upstream}
 	for i := range stages {
 		f.ways = append(f.ways, &way{stage: stages[i], reads: stages[i].Reads(g)})
 		f.fused += len(stages[i].Nodes)
@@ -63,27 +72,53 @@ func newForker(g *Graph, stages []Stage) *forker {
 	return f
 }
 
-func (f *forker) forkAll(bytes []int64) {
+func (f *forker) forkAll() {
 	for i := range f.graph.Nodes {
 		if f.forks == maxForks || f.fused > maxFused || f.examined > maxExamined {
 			return
 		}
 		n := &f.graph.Nodes[i]
-		for _, small := range n.Lookup {
-			large := 1 - small
-			if d := cmp.Compare(bytes[n.Inputs[small]], bytes[n.Inputs[large]]); d < 0 || d == 0 && small == 1 {
-				f.fork(n, n.Inputs[small], n.Inputs[large])
-			}
+		if n.Kind != Join {
+			continue
+		}
+		small := 1
+		if f.upstream[n.Inputs[0]] < f.upstream[n.Inputs[1]] {
+			small = 0
+		}
+		if !f.reverse(n, small) {
+			f.fork(n, small)
+			f.filter(n, small)
 		}
 	}
 }
 
-// fork adds the second way of a join, unless the stages around it rule that out.
-func (f *forker) fork(join *Node, small, large int) {
+// reverse plans a join so that the input with more source bytes is written first, and reports whether it did. That input must be estimated
+// to be the smaller one, and the plan must gain from it. Usual is the other input, 0 or 1.
+func (f *forker) reverse(join *Node, usual int) bool {
+	// Programs before version 1.8 set no Filtered, and keep their plans. An input with tiny sources is almost sure to be looked up.
+	if len(join.Filtered) == 0 || slices.Contains(join.Lookup, usual) && f.upstream[join.Inputs[usual]] <= lookupBytes {
+		return false
+	}
+	small := 1 - usual
+	size, other := f.sizes[join.Inputs[small]].kept, f.sizes[join.Inputs[usual]].kept
+	if size < other && f.fork(join, small) {
+		f.filter(join, small)
+		return true
+	}
+	// A filter alone saves less than the lookup that it may displace, so it needs a clear difference.
+	return size < other/2 && f.filter(join, small)
+}
+
+// fork adds the way of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
+func (f *forker) fork(join *Node, input int) bool {
+	if !slices.Contains(join.Lookup, input) {
+		return false
+	}
+	small, large := join.Inputs[input], join.Inputs[1-input]
 	after := f.rootedAt(join.ID)
 	before, deciders := f.writers(large), f.writers(small)
 	if !f.forkable(before, after) || !f.partsMayDiffer(join, after, deciders) || f.shortcut(before, after) {
-		return
+		return false
 	}
 	f.forks++
 	second := make([][]*way, len(after)) // by stage of after: those with the same outputs
@@ -101,14 +136,14 @@ func (f *forker) fork(join *Node, small, large int) {
 	}
 	f.ways = append(f.ways, slices.Concat(second...)...)
 	f.await(after, second)
+	return true
 }
 
 // forkable reports whether a join may have a second way. It may not if the stages that write the large exchange have other outputs too, as
 // those would be computed twice.
 func (f *forker) forkable(before, after []*way) bool {
-	alone := func(p *way) bool { return len(p.stage.Outputs) == 1 && !p.stage.Sampled }
 	room := len(before)*len(after) <= maxWays && len(f.ways)+maxWays <= maxStages
-	return room && len(after) > 0 && all(before, alone)
+	return room && len(after) > 0 && all(before, (*way).alone)
 }
 
 // partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the way is

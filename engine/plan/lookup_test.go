@@ -11,7 +11,7 @@ import (
 // product, as each record of one input meets all of the other. Whichever joins are looked up, each output gets what the graph says. So each
 // record comes there once.
 func TestEveryWayMovesTheSame(t *testing.T) {
-	forked := 0
+	forked, filtered := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawChains(t)
 		facts := drawFacts(t, g)
@@ -40,6 +40,10 @@ func TestEveryWayMovesTheSame(t *testing.T) {
 				t.Fatalf("stage %d stands at %d, behind its parents %v", s.ID, i, s.Parents)
 			}
 			checkParents(t, g, stages, s)
+			if s.Filter != nil {
+				filtered++
+				checkFilter(t, g, s)
+			}
 			if !slices.ContainsFunc(s.If, func(c Condition) bool { return small[c.Exchange] != c.Small }) {
 				move(g, s, written)
 			}
@@ -55,9 +59,49 @@ func TestEveryWayMovesTheSame(t *testing.T) {
 			}
 		}
 	})
-	if forked == 0 {
-		t.Error("no join had two ways")
+	if forked == 0 || filtered == 0 {
+		t.Errorf("%d plans had a join with two ways, and %d stages had a filter", forked, filtered)
 	}
+}
+
+// checkFilter checks that a filter drops only records that nothing needs, by the keys of the other input of their join.
+func checkFilter(t *rapid.T, g *Graph, s *Stage) {
+	join := g.Nodes[slices.IndexFunc(g.Nodes, func(n Node) bool { return slices.Contains(n.Inputs, s.Filter.Exchange) })]
+	large := 1 - slices.Index(join.Inputs, s.Filter.Exchange)
+	if !slices.Contains(join.Filtered, large) || !slices.Equal(s.Outputs, []int{join.Inputs[large]}) || !slices.Contains(s.Sides, s.Filter.Exchange) {
+		t.Fatalf("stage %+v is filtered by %d, for the join %+v", s, s.Filter.Exchange, join)
+	}
+}
+
+// TestOlderGraphsKeepTheirPlans checks that estimates have no effect unless a join has Filtered. Older masters must plan the same.
+func TestOlderGraphsKeepTheirPlans(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		g := drawChains(t)
+		facts := drawFacts(t, g)
+		for i := range g.Nodes {
+			g.Nodes[i].Filtered = nil
+		}
+		stages, err := Stages(g)
+		if err == nil {
+			stages, err = Settle(g, stages, facts)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		upstream, _ := upstreamBytes(g, stages, &facts)
+		for _, s := range stages {
+			if s.Filter != nil {
+				t.Fatalf("stage %d has a filter", s.ID)
+			}
+			for _, c := range s.If {
+				join := g.Nodes[slices.IndexFunc(g.Nodes, func(n Node) bool { return slices.Contains(n.Inputs, c.Exchange) })]
+				left, right := join.Inputs[0], join.Inputs[1]
+				if (c.Exchange == left) != (upstream[left] < upstream[right]) {
+					t.Fatalf("%d is looked up, of inputs %v with %d and %d bytes", c.Exchange, join.Inputs, upstream[left], upstream[right])
+				}
+			}
+		}
+	})
 }
 
 // number returns the number of a node that is not a stage's root.
@@ -145,14 +189,14 @@ func TestForksLookAtEachStageOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := newForker(g, stages)
-	f.forkAll(make([]int64, len(g.Nodes)))
+	f := newForker(g, stages, make([]int64, len(g.Nodes)))
+	f.forkAll()
 	if f.forks != 1 || f.examined > maxWays*(1000+1000*21)+1000 {
 		t.Errorf("%d joins have a second way, after %d looks", f.forks, f.examined)
 	}
-	f = newForker(g, stages)
+	f = newForker(g, stages, make([]int64, len(g.Nodes)))
 	f.examined = maxExamined - 1000
-	if f.forkAll(make([]int64, len(g.Nodes))); f.forks != 0 || f.examined > maxExamined+1000 {
+	if f.forkAll(); f.forks != 0 || f.examined > maxExamined+1000 {
 		t.Errorf("near the limit, %d joins have a second way, after %d looks", f.forks, f.examined)
 	}
 }

@@ -89,6 +89,11 @@ func Next(g *Graph, stages []Stage, facts Facts) (tasks []Task, skip []int, err 
 		if total += len(more); total > maxTasks {
 			return nil, nil, fmt.Errorf("job %s needs more than %d tasks, the limit: read larger files or set fewer partitions", g.Job, maxTasks)
 		}
+		if s.Filter != nil && sum(facts.Bytes[s.Filter.Exchange]) <= s.Filter.MaxBytes {
+			for k := range more {
+				more[k].FiltersJoin = true
+			}
+		}
 		tasks = append(tasks, more...)
 	}
 	return tasks, skip, nil

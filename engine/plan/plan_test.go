@@ -2,6 +2,7 @@ package plan
 
 import (
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"testing"
@@ -19,6 +20,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //	graph            the job, in the language of parseGraph; the answer is what is wrong with it
 //	facts            lines of "splits NODE SIZE...", "partitions N", "bytes EXCHANGE SIZE..." and "complete STAGE..."
 //	explain          the plan as its author sees it
+//	joins            for each join, the input that may be looked up, and the stages that have a filter
 //	next             the tasks that can be planned; they count as planned from then on
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
@@ -66,6 +68,8 @@ func (s *session) run(cmd, input string) (string, error) {
 		return "ok\n", err
 	case "explain":
 		return Explain(s.graph, s.stages, s.facts), nil
+	case "joins":
+		return s.joins(), nil
 	case "next":
 		tasks, skip, err := Next(s.graph, s.stages, s.facts)
 		var b strings.Builder
@@ -73,6 +77,9 @@ func (s *session) run(cmd, input string) (string, error) {
 			s.facts.Tasks = extend(s.facts.Tasks, t.Stage)
 			s.facts.Tasks[t.Stage]++
 			b.WriteString(show(t))
+			if t.FiltersJoin {
+				b.WriteString("  filters\n")
+			}
 		}
 		for _, stage := range skip {
 			s.complete(stage)
@@ -81,6 +88,28 @@ func (s *session) run(cmd, input string) (string, error) {
 		return b.String(), err
 	}
 	return "", fmt.Errorf("unknown command %s", cmd)
+}
+
+func (s *session) joins() string {
+	var b strings.Builder
+	for _, n := range s.graph.Nodes {
+		if n.Kind != Join {
+			continue
+		}
+		fmt.Fprintf(&b, "%v", &n)
+		for i, side := range []string{"left", "right"} {
+			if slices.ContainsFunc(s.stages, func(s Stage) bool { return slices.Contains(s.If, Condition{n.Inputs[i], true}) }) {
+				fmt.Fprintf(&b, ", may look up the %s input", side)
+			}
+			for _, stage := range s.stages {
+				if stage.Filter != nil && stage.Filter.Exchange == n.Inputs[i] {
+					fmt.Fprintf(&b, ", the %s input filters stage %d", side, stage.ID)
+				}
+			}
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
 }
 
 func (s *session) fact(words []string) error {

@@ -16,6 +16,8 @@ import (
 //	items 1000 8 | ...                 1000 items of 8 bytes
 //	join a b | Map | write c           a join of two shuffles
 //	lookup a b | Map | write c         a join of two shuffles, unless one of them is small
+//	inner a b | write c                the same with estimates and filters; also semi, and left for a left or an anti join
+//	words | Filter | ...               a step that is assumed to keep a quarter, as is a shuffle that combines
 //	cogroup a b | write c              the groups of two shuffles, by key
 //	words | Map with a b | ...         sides, which are shuffles
 //
@@ -59,7 +61,7 @@ func (p *parser) line(number int, l string) error {
 				inputs = []int{id}
 				continue
 			}
-			if slices.Contains([]string{"union", "join", "lookup", "cogroup"}, words[0]) {
+			if slices.Contains([]string{"union", "join", "lookup", "inner", "semi", "left", "cogroup"}, words[0]) {
 				for _, w := range words[1:] {
 					n.Inputs = append(n.Inputs, p.names[w])
 				}
@@ -116,7 +118,7 @@ func describe(n *Node, words []string) (err error) {
 			case "sample":
 				n.Exchange.Thin = true
 			case "combine":
-				n.Order, n.Exchange.Combine = MakesOrder, true
+				n.Order, n.Exchange.Combine, n.Reduces = MakesOrder, true, 1
 			case "folds":
 				n.Order, n.Exchange.Combine = UsesOrder, true
 			case "rounds":
@@ -133,6 +135,14 @@ func describe(n *Node, words []string) (err error) {
 		n.Kind, n.Op, n.Order = Join, "Join", LosesOrder
 	case "lookup":
 		n.Kind, n.Op, n.Order, n.Lookup = Join, "Join", LosesOrder, []int{0, 1}
+	case "inner":
+		n.Kind, n.Op, n.Order, n.Lookup, n.Filtered = Join, "Join", LosesOrder, []int{0, 1}, []int{0, 1}
+	case "semi":
+		n.Kind, n.Op, n.Order, n.Lookup, n.Filtered = Join, "SemiJoin", LosesOrder, []int{1}, []int{0, 1}
+	case "left":
+		n.Kind, n.Op, n.Order, n.Lookup, n.Filtered = Join, "LeftJoin", LosesOrder, []int{1}, []int{1}
+	case "Filter":
+		n.Kind, n.Op, n.Reduces = Narrow, "Filter", 1
 	case "cogroup":
 		n.Kind, n.Op, n.Order = Join, "CoGroup", UsesOrder
 	case "Sample":

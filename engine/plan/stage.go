@@ -16,7 +16,7 @@ type Stage struct {
 	Sampled    bool  `json:"thin,omitempty"`    // it reads a sample of the root, which is enough for all its outputs
 	Nodes      []int `json:"nodes"`             // fused: the root first, inputs before users, and last the exchanges and sinks that it writes
 	Outputs    []int `json:"outputs"`           // the exchanges and sinks among Nodes that this stage writes
-	Sides      []int `json:"sides,omitempty"`   // the exchanges that Nodes read whole, without those of the root
+	Sides      []int `json:"sides,omitempty"`   // the exchanges that Nodes or Filter read whole, without those of the root
 	Parents    []int `json:"parents,omitempty"` // the stages that write what it reads (the root's exchanges and Sides), and those that If needs
 	Partitions int   `json:"partitions"`        // of what the root reads; zero for a source
 	// OutputPartitions has, for each output, the partitions of an exchange or zero for a sink.
@@ -24,6 +24,8 @@ type Stage struct {
 	// If lists the conditions under which the stage runs. A join can be computed in two ways with the same outputs, of which the job runs
 	// one. The stages that decide which are among Parents, whether or not this stage reads what they write.
 	If []Condition `json:"if,omitempty"`
+	// Filter is set if the stage writes only the large input of a join, and may drop records by the keys of the small one.
+	Filter *KeyFilter `json:"filter,omitempty"`
 	// OrderDependent is set if a task of the stage that runs again may write other records to a partition, because the order of its input,
 	// or of what it joins, has changed. All readers of its earlier output then have to run again, too. A task of any other stage writes the
 	// same records to the same partitions, in any order.

@@ -10,8 +10,8 @@ type Task struct {
 	// Weight is, for a task of a sampling stage, the size of the input that it represents divided by the size that it reads. It is zero if
 	// the task reads everything.
 	Weight float64 `json:"weight,omitempty"`
-	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. That
-	// one is among Stage.Sides.
+	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. See
+	// Stage.Filter. All tasks of a stage have the same value.
 	FiltersJoin bool `json:"filters_join,omitempty"`
 }
 

@@ -102,6 +102,9 @@ func (p *problems) node(g *Graph, i int) {
 	for k, in := range n.Lookup {
 		p.check(n.Kind == Join && (in == 0 || in == 1) && (k == 0 || in > n.Lookup[k-1]), "%s: its input %d can't be looked up", name, in)
 	}
+	for k, in := range n.Filtered {
+		p.check(n.Kind == Join && (in == 0 || in == 1) && (k == 0 || in > n.Filtered[k-1]), "%s: its input %d can't be filtered", name, in)
+	}
 	p.check(n.Kind <= Join, "%s: unknown kind %d", name, n.Kind)
 	p.check(n.Order <= Rounds, "%s: unknown order %d", name, n.Order)
 	p.check((n.Kind == Source) == (n.Source != nil), "%s: a source, and only a source, says what it reads", name)

@@ -22,6 +22,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		}
 		m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
 		switch {
+		case c.Lookups && c.Graph.Filters():
+			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
 		case c.Lookups:
 			m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}
 		case c.Code.Program != "":
@@ -100,6 +102,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return submit(c.SubmitWithProgram, at, false)
 	case *api.LogCommand_SubmitWithLookups:
 		return submit(c.SubmitWithLookups, at, true)
+	case *api.LogCommand_SubmitWithFilters:
+		return submit(c.SubmitWithFilters, at, true)
 	case *api.LogCommand_Plan_:
 		tasks := make([]plan.Task, len(c.Plan.GetTasks()))
 		for i, t := range c.Plan.GetTasks() {

@@ -218,3 +218,29 @@ func TestLookupsHaveTheirOwnKind(t *testing.T) {
 		t.Errorf("%v comes back as %+v", m, back)
 	}
 }
+
+// TestFiltersHaveTheirOwnKinds writes a command and a record that earlier versions refuse. They would plan other stages and tasks.
+func TestFiltersHaveTheirOwnKinds(t *testing.T) {
+	submit := state.Submit{ID: "a", Lookups: true, Graph: &plan.Graph{Job: "join", Nodes: []plan.Node{
+		{ID: 0, Op: "Range", Source: &plan.Input{Items: 1, ItemBytes: 8}},
+		{ID: 1, Op: "left", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
+		{ID: 2, Op: "right", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
+		{ID: 3, Op: "Join", Kind: plan.Join, Inputs: []int{1, 2}, Lookup: []int{1}, Filtered: []int{1}},
+		{ID: 4, Op: "Write", Kind: plan.Sink, Inputs: []int{3}, Sink: &plan.Location{Path: "out"}},
+	}}}
+	m, err := commandOf(submit)
+	if err != nil {
+		t.Fatal(err)
+	}
+	back, err := stateCommand(m)
+	if err != nil || m.GetSubmitWithFilters() == nil || !back.(state.Submit).Lookups {
+		t.Fatalf("%v comes back as %+v, %v", m, back, err)
+	}
+	outcome, err := state.New().Apply(back)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if saved := outcome.Job.Save(); jobRecord(&saved).GetJobWithFilters() == nil {
+		t.Errorf("the job's record is %v", jobRecord(&saved))
+	}
+}

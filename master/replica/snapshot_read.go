@@ -69,6 +69,8 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		return l.job(m.Job)
 	case *api.SnapshotRecord_JobWithProgram:
 		return l.job(m.JobWithProgram)
+	case *api.SnapshotRecord_JobWithFilters:
+		return l.job(m.JobWithFilters)
 	case *api.SnapshotRecord_Splits:
 		return l.splits(m.Splits)
 	case *api.SnapshotRecord_Stage_:

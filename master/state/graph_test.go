@@ -24,6 +24,7 @@ type fataler interface {
 //	write IN           a sink
 //	join IN IN         a join of two exchanges
 //	lookup IN IN       a join of two exchanges, unless one of them is small
+//	semi IN IN         a join of two exchanges, whose left input may filter the right one
 //	row N IN           an exchange into N partitions in turn
 //	sample IN          an exchange into one partition, of a sample
 //
@@ -65,6 +66,8 @@ func parseGraph(t fataler, text string) (*plan.Graph, map[int][]plan.Split) {
 			n.Kind, n.Order, n.Inputs = plan.Join, plan.LosesOrder, args
 		case "lookup":
 			n.Kind, n.Order, n.Inputs, n.Lookup = plan.Join, plan.LosesOrder, args, []int{0, 1}
+		case "semi":
+			n.Kind, n.Order, n.Inputs, n.Lookup, n.Filtered = plan.Join, plan.LosesOrder, args, []int{1}, []int{0, 1}
 		case "row":
 			n.Kind, n.Order, n.Inputs = plan.Exchange, plan.UsesOrder, args[1:]
 			n.Exchange = &plan.Shuffle{Partitioning: plan.ByRow, Partitions: args[0]}

@@ -84,11 +84,13 @@ func (j *Job) MadeOf(g *plan.Graph) bool {
 	return reflect.DeepEqual(own, g) || j.summary != nil && reflect.DeepEqual(own, outline(g))
 }
 
-// unlisted returns a graph as it was before its inputs were listed.
+// unlisted returns a graph as it was before its inputs were listed, and without the fields that a leader may remove.
 func unlisted(g *plan.Graph) *plan.Graph {
 	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes)}
 	for i := range out.Nodes {
-		if n := &out.Nodes[i]; n.Source != nil {
+		n := &out.Nodes[i]
+		n.Filtered, n.Reduces = nil, 0
+		if n.Source != nil {
 			source := *n.Source
 			source.Found, n.Source = nil, &source
 		}

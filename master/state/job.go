@@ -188,6 +188,9 @@ func (j *Job) Producers(stage int) map[int][]Producer {
 	s := j.Stages[stage]
 	all := make(map[int][]Producer)
 	for _, x := range s.Reads(j.Graph) {
+		if s.Filter != nil && s.Filter.Exchange == x && s.Len() > 0 && !s.Task(0).FiltersJoin {
+			continue // it is too large, so no task reads it
+		}
 		for _, parent := range s.Parents {
 			if !slices.Contains(j.Stages[parent].Outputs, x) {
 				continue

@@ -29,6 +29,8 @@ var shapes = []string{
 	"read 2\nshuffle 2 0\nread 1\nshuffle 2 2\njoin 1 3\nrow 2 4\nshuffle 2 5\nrow 2 6\nwrite 7\nwrite 5",
 	"read 2\nshuffle 2 0\nread 1\nshuffle 2 2\njoin 1 3\nsample 4\nshuffle 1 5\nshuffle 3 4 +6\nwrite 7\nrow 2 7\nshuffle 2 9\nwrite 10",
 	"read 2\nshuffle 2 0\nread 1\nshuffle 2 2\nlookup 3 1\nrow 2 4\nshuffle 2 5\nread 1\nshuffle 2 7\njoin 6 8\nrow 3 9\nwrite 10",
+	"read 1\nshuffle 2 0\nread 3\nshuffle 2 2\nsemi 1 3\nwrite 4",
+	"read 1\nshuffle 2 0\nread 1\nshuffle 2 2\njoin 1 3\nrow 2 4\nshuffle 2 5\nread 3\nshuffle 2 7\nsemi 6 8\nwrite 9",
 }
 
 // world drives one machine with random commands and checks each step. From some step on a twin, restored from a

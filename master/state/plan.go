@@ -107,6 +107,8 @@ func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
 			return fmt.Errorf("plan of job %s: stage %d has task %d at index %d", j.ID, s.ID, t.Index, i)
 		case source != (t.Split != nil):
 			return fmt.Errorf("plan of job %s: stage %d, task %d: a task has a split if, and only if, it reads a source", j.ID, s.ID, i)
+		case t.FiltersJoin && s.Filter == nil || t.FiltersJoin != tasks[0].FiltersJoin:
+			return fmt.Errorf("plan of job %s: stage %d, task %d: all tasks or none filter a join, and only if the stage has a filter", j.ID, s.ID, i)
 		case !source && (t.Lo < next || t.Lo > next && !s.Sampled || t.Hi <= t.Lo):
 			return fmt.Errorf("plan of job %s: stage %d, task %d reads partitions [%d, %d) after %d", j.ID, s.ID, i, t.Lo, t.Hi, next)
 		}

@@ -167,7 +167,8 @@ func (d *graphGenerator) lookupJoin() {
 func (d *graphGenerator) addJoin(lookup []int) {
 	a := d.add(plan.Node{Kind: plan.Exchange, Inputs: d.inputs(), Exchange: &plan.Shuffle{}}, false)
 	b := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{pick(d.world, d.usable)}, Exchange: &plan.Shuffle{}}, false)
-	d.add(plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Inputs: []int{a, b}, Lookup: lookup}, true)
+	filtered := pick(d.world, [][]int{nil, {1}, {0, 1}})
+	d.add(plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Inputs: []int{a, b}, Lookup: lookup, Filtered: filtered}, true)
 }
 
 // broadcast makes every task read a dataset completely.

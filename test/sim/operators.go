@@ -49,6 +49,9 @@ func (r *run) do() {
 // readSides reads what every task reads completely. Its content must be the right one, unless it is a sample.
 func (r *run) readSides() {
 	for _, side := range r.stage.Sides {
+		if f := r.stage.Filter; f != nil && f.Exchange == side && !r.task.FiltersJoin {
+			continue
+		}
 		all, order := whole(r.reads[side], side)
 		r.bounds[side] = order
 		// If records are quarantined, a later stage may find some that have come this far. Then this one runs again.
