@@ -8,8 +8,8 @@ import "fletch/engine/batch/decimal"
 //	type Money = engine.Decimal[engine.Places2]
 //
 // The methods Add, Sub, Neg and Times (by an integer) are exact, and so is the function MulExact. The methods Mul and Div round each result to
-// the places of their receiver. Compare with Cmp or ==. A result with too many digits panics, which fails the job. For all methods, see
-// go doc fletch/engine/batch/decimal.Decimal.
+// the places of their receiver. Compare with Less, Cmp, Sign or ==. A result with too many digits panics, which fails the job. For all
+// methods, see go doc fletch/engine/batch/decimal.Decimal.
 type Decimal[P Places] = decimal.Decimal[P]
 
 // Places is the number of decimal places of a Decimal, from 0 to 38. For a number that this package lacks, declare a type:
@@ -39,6 +39,15 @@ type (
 func ParseDecimal[D Decimal[P], P Places](text string) (D, error) {
 	d, err := decimal.ParseAs[P](text)
 	return D(d), err
+}
+
+// MustDecimal is ParseDecimal for literals: MustDecimal[Money]("0.05"). It panics if the text is not a valid D.
+func MustDecimal[D Decimal[P], P Places](text string) D {
+	d, err := decimal.ParseAs[P](text)
+	if err != nil {
+		panic(err.Error())
+	}
+	return D(d)
 }
 
 // DecimalOf returns a whole number as a decimal: DecimalOf[Money](3) is 3.00.

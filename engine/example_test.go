@@ -562,8 +562,7 @@ func ExampleMulExact() {
 	type Money = engine.Decimal[engine.Places2]
 	type Rate = engine.Decimal[engine.Places4]
 	type Amount = engine.Decimal[engine.Places6] // 2 + 4 places
-	net, _ := engine.ParseDecimal[Money]("0.99")
-	withTax, _ := engine.ParseDecimal[Rate]("1.1975")
+	net, withTax := engine.MustDecimal[Money]("0.99"), engine.MustDecimal[Rate]("1.1975")
 
 	gross := engine.Map(engine.FromSlice(engine.NewJob("example"), []Money{net, net, net}), func(net Money) engine.KV[string, Amount] {
 		return engine.Pair("total", engine.MulExact[Amount](net, withTax))

@@ -1,7 +1,6 @@
 package decimal
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
@@ -22,13 +21,7 @@ type Number interface {
 func (d Decimal[P]) parts() (units decimal128.Num, places int) { return d.units, placesOf[P]() }
 
 // Of returns a whole number.
-func Of[P Places](whole int64) Decimal[P] {
-	units, err := Rescale(decimal128.FromI64(whole), 0, placesOf[P]())
-	if err != nil {
-		overflow("%d", whole)
-	}
-	return Decimal[P]{units: units}
-}
+func Of[P Places](whole int64) Decimal[P] { return Decimal[P]{units: of(whole, (*Decimal[P])(nil))} }
 
 // ParseAs reads a number such as 12.5, -3 or 1e3. One with more places than P is an error, unless only zeros would be lost.
 func ParseAs[P Places](text string) (Decimal[P], error) {
@@ -41,87 +34,59 @@ func ParseAs[P Places](text string) (Decimal[P], error) {
 }
 
 // Round returns a number with the places of P. A half is rounded away from zero: with two places, 0.125 becomes 0.13 and -0.125 becomes -0.13.
-func Round[P Places](from Number) Decimal[P] {
-	units, places := from.parts()
-	rounded, ok := mulDiv(units, power(placesOf[P]()), power(places))
-	if !ok {
-		overflow("%s with %d places", String(units, places), placesOf[P]())
-	}
-	return Decimal[P]{units: rounded}
-}
+func Round[P Places](from Number) Decimal[P] { return Decimal[P]{units: round(from, (*Decimal[P])(nil))} }
 
 // MulExact returns a * b with the places of P. It never rounds: it panics if the product needs more places. As many as a and b have together
 // are always enough.
 func MulExact[P, A, B Places](a Decimal[A], b Decimal[B]) Decimal[P] {
-	from, to := placesOf[A]()+placesOf[B](), placesOf[P]()
-	units, err := product(a.units, b.units, from, to)
-	if err == nil {
-		return Decimal[P]{units: units}
+	placesA, placesB, to := placesOf[A](), placesOf[B](), placesOf[P]()
+	if placesA+placesB == to && small(a.units) && small(b.units) {
+		return Decimal[P]{units: smallProduct(int64(a.units.LowBits()), int64(b.units.LowBits()))}
 	}
-	if !errors.Is(err, ErrPlaces) {
-		overflow("%v * %v with %d places", a, b, to)
-	}
-	advice := fmt.Sprintf("give MulExact a type with %d places, and round the final result with RoundDecimal", from)
-	if from > MaxDigits {
-		advice = fmt.Sprintf("the factors have %d places together, and a decimal has at most %d, so round a factor first with RoundDecimal", from, MaxDigits)
-	}
-	panic(fmt.Sprintf("%v * %v is not a %s, and would have to be rounded: %s", a, b, Name(to), advice))
+	return Decimal[P]{units: mulExact(a.units, b.units, placesA, placesB, to)}
 }
 
 // Add returns d + e.
 func (d Decimal[P]) Add(e Decimal[P]) Decimal[P] {
-	sum, ok := Add(d.units, e.units)
-	if !ok {
-		overflow("%v + %v", d, e)
-	}
-	return Decimal[P]{units: sum}
+	return Decimal[P]{units: checked(d.units.Add(e.units), d.units, (*Decimal[P])(nil), verifySum)}
 }
 
 // Sub returns d - e.
-func (d Decimal[P]) Sub(e Decimal[P]) Decimal[P] { return d.Add(e.Neg()) }
+func (d Decimal[P]) Sub(e Decimal[P]) Decimal[P] {
+	return Decimal[P]{units: checked(d.units.Sub(e.units), d.units, (*Decimal[P])(nil), verifySum)}
+}
 
 // Neg returns -d.
-func (d Decimal[P]) Neg() Decimal[P] { return Decimal[P]{units: d.units.Negate()} }
+func (d Decimal[P]) Neg() Decimal[P] { return Decimal[P]{units: decimal128.Num{}.Sub(d.units)} }
 
 // Times returns d multiplied by a whole number, such as a quantity. The result is exact.
 func (d Decimal[P]) Times(n int64) Decimal[P] {
-	units, ok := mulDiv(d.units, decimal128.FromI64(n), power(0))
-	if !ok {
-		overflow("%v * %d", d, n)
-	}
-	return Decimal[P]{units: units}
+	return Decimal[P]{units: times(d.units, n, (*Decimal[P])(nil))}
 }
 
 // Mul returns d multiplied by a number with any places, such as a rate. The result is rounded to the places of d, a half away from
 // zero, so a sum of such products drifts from the exact one. MulExact does not round.
 func (d Decimal[P]) Mul(by Number) Decimal[P] {
-	factor, places := by.parts()
-	units, ok := mulDiv(d.units, factor, power(places))
-	if !ok {
-		overflow("%v * %v", d, by)
-	}
-	return Decimal[P]{units: units}
+	return Decimal[P]{units: mul(d.units, by, (*Decimal[P])(nil))}
 }
 
 // Div returns d divided by a number with any places. The result has the places of d. A half is rounded away from zero. Division by zero
 // panics.
 func (d Decimal[P]) Div(by Number) Decimal[P] {
-	divisor, places := by.parts()
-	if divisor.Sign() == 0 {
-		panic(fmt.Sprintf("%v is divided by zero", d))
-	}
-	units, ok := mulDiv(d.units, power(places), divisor)
-	if !ok {
-		overflow("%v / %v", d, by)
-	}
-	return Decimal[P]{units: units}
+	return Decimal[P]{units: div(d.units, by, (*Decimal[P])(nil))}
 }
 
 // Cmp returns -1 if d is less than e, 0 if they are equal, and 1 if d is greater.
 func (d Decimal[P]) Cmp(e Decimal[P]) int { return Compare(d.units, e.units) }
 
+// Less reports whether d is less than e.
+func (d Decimal[P]) Less(e Decimal[P]) bool { return d.units.Less(e.units) }
+
+// Sign returns -1 if d is negative, 0 if it is zero, and 1 if it is positive.
+func (d Decimal[P]) Sign() int { return d.units.Sign() }
+
 // Float64 returns the nearest float64.
-func (d Decimal[P]) Float64() float64 { return Float64(d.units, placesOf[P]()) }
+func (d Decimal[P]) Float64() float64 { return toFloat(d.units, (*Decimal[P])(nil)) }
 
 // String returns the number with all of its places, such as 12.50.
 func (d Decimal[P]) String() string { return String(d.units, placesOf[P]()) }
@@ -147,9 +112,4 @@ func (d *Decimal[P]) UnmarshalJSON(text []byte) error {
 		text = text[1 : n-1]
 	}
 	return d.UnmarshalText(text)
-}
-
-// overflow panics as a result has too many digits.
-func overflow(format string, args ...any) {
-	panic(fmt.Sprintf(format, args...) + fmt.Sprintf(" has more than the %d digits of a decimal", MaxDigits))
 }

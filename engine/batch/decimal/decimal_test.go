@@ -16,6 +16,10 @@ import (
 	"pgregory.net/rapid"
 )
 
+type places18 struct{}
+
+func (places18) Places() int { return 18 }
+
 type places19 struct{}
 
 func (places19) Places() int { return 19 }
@@ -27,12 +31,9 @@ func (places38) Places() int { return 38 }
 // most is the greatest number of units.
 var most = new(big.Int).Sub(limit.BigInt(), big.NewInt(1))
 
-// unitsOf draws units of all sizes, with more weight on those at the edges.
+// unitsOf draws units of all sizes.
 func unitsOf(t *rapid.T, label string) *big.Int {
 	digits := rapid.StringMatching(`[0-9]{1,38}`).Draw(t, label)
-	if rapid.IntRange(0, 9).Draw(t, label+" at an edge") == 0 {
-		digits = rapid.SampledFrom([]string{most.String(), "0", "1", "9223372036854775808", "18446744073709551615", "18446744073709551616"}).Draw(t, label)
-	}
 	v, _ := new(big.Int).SetString(digits, 10)
 	if rapid.Bool().Draw(t, label+" negative") {
 		v.Neg(v)
@@ -51,7 +52,7 @@ func rounded(a, b *big.Int) *big.Int {
 }
 
 // try calls f and reports whether it panics because the result has too many digits.
-func try[P Places](t *rapid.T, f func() Decimal[P]) (d Decimal[P], overflows bool) {
+func try[P Places](t rapid.TB, f func() Decimal[P]) (d Decimal[P], overflows bool) {
 	defer func() {
 		if v := recover(); v != nil {
 			if text, ok := v.(string); !ok || !strings.Contains(text, "38 digits") {
@@ -72,10 +73,35 @@ func TestArithmetic(t *testing.T) {
 }
 
 func arithmetic[P, Q Places](t *rapid.T) {
-	a, b, c := unitsOf(t, "a"), unitsOf(t, "b"), unitsOf(t, "c")
+	compute[P, Q](t, unitsOf(t, "a"), unitsOf(t, "b"), unitsOf(t, "c"), rapid.Int64().Draw(t, "n"))
+}
+
+// Each fast path ends at a power of two, and rounding turns at a half.
+func TestArithmeticAtBorders(t *testing.T) {
+	var borders []*big.Int
+	add := func(v *big.Int) { borders = append(borders, v, new(big.Int).Neg(v)) }
+	for _, v := range []*big.Int{most, big.NewInt(49), big.NewInt(50), big.NewInt(5e17)} {
+		add(v)
+	}
+	for _, bit := range []uint{0, 31, 53, 62, 63, 64, 126} {
+		for step := range int64(3) {
+			v := new(big.Int).Lsh(big.NewInt(1), bit)
+			add(v.Add(v, big.NewInt(step-1)))
+		}
+	}
+	for _, a := range borders {
+		for _, b := range borders {
+			compute[Places2, Places2](t, a, b, b, b.Int64())
+			compute[Places8, Places0](t, a, b, b, b.Int64())
+			compute[places18, places19](t, a, b, b, b.Int64())
+			compute[places19, places18](t, a, b, b, b.Int64())
+		}
+	}
+}
+
+func compute[P, Q Places](t rapid.TB, a, b, c *big.Int, n int64) {
 	d, e, f := Decimal[P]{units: decimal128.FromBigInt(a)}, Decimal[P]{units: decimal128.FromBigInt(b)}, Decimal[Q]{units: decimal128.FromBigInt(c)}
-	n := rapid.Int64().Draw(t, "n")
-	p, q := power(placesOf[P]()).BigInt(), power(placesOf[Q]()).BigInt()
+	p, q := power((*new(P)).Places()).BigInt(), power((*new(Q)).Places()).BigInt()
 	check := func(what string, want *big.Int, f func() Decimal[P]) {
 		t.Helper()
 		got, overflows := try(t, f)
@@ -102,7 +128,14 @@ func arithmetic[P, Q Places](t *rapid.T) {
 	if got := d.Cmp(e); got != a.Cmp(b) || (got == 0) != (d == e) {
 		t.Fatalf("Cmp is %d, want %d", got, a.Cmp(b))
 	}
-	if want, _ := new(big.Rat).SetFrac(a, p).Float64(); d.Float64() != want {
+	if d.Less(e) != (a.Cmp(b) < 0) || d.Sign() != a.Sign() {
+		t.Fatalf("%v: Less than %v is %v, Sign is %d", d, e, d.Less(e), d.Sign())
+	}
+	want := new(big.Int).Add(a, b)
+	if sum, ok := Add(d.units, e.units); ok != (want.CmpAbs(most) <= 0) || ok && sum.BigInt().Cmp(want) != 0 {
+		t.Fatalf("the sum of units is %v, %v, want %v", sum.BigInt(), ok, want)
+	}
+	if want, _ := new(big.Rat).SetFrac(a, p).Float64(); d.Float64() != want || Float64(d.units, placesOf[P]()) != want {
 		t.Fatalf("Float64 is %v, want %v", d.Float64(), want)
 	}
 }
@@ -124,6 +157,26 @@ func TestProduct(t *testing.T) {
 			t.Fatalf("%v * %v from %d to %d places: got %v, %v, want %v and a rest of %v", a, b, from, to, got.BigInt(), err, want, rest)
 		}
 	}
+}
+
+func TestNoAllocation(t *testing.T) {
+	type price struct{ money }
+	d, rate := money{units: decimal128.FromI64(math.MinInt64)}, Of[Places6](3)
+	var f float64
+	if n := testing.AllocsPerRun(10, func() {
+		f = d.Add(d).Sub(d).Mul(rate).Float64() + d.Times(7).Float64() + d.Div(&rate).Float64() + Round[Places0](price{d}).Float64()
+	}); n > 0 {
+		t.Errorf("%v allocations for %v", n, f)
+	}
+}
+
+func TestOverflowMessage(t *testing.T) {
+	defer func() {
+		if got, _ := recover().(string); got != strings.Repeat("9", 36)+".99 + 1.00 has more than the 38 digits of a decimal" {
+			t.Errorf("the panic is %q", got)
+		}
+	}()
+	money{units: decimal128.FromBigInt(most)}.Add(Of[Places2](1))
 }
 
 func TestMulExact(t *testing.T) {
@@ -186,6 +239,7 @@ func text[P Places](t *rapid.T) {
 func TestParse(t *testing.T) {
 	for text, want := range map[string]string{
 		"12.5": "12.50", "-3": "-3.00", "+.5": "0.50", "5.": "5.00", "1e3": "1000.00", "125E-1": "12.50", "1.2300": "1.23", "-0": "0.00",
+		"999999999999999999": "999999999999999999.00", "9999999999999999999": "9999999999999999999.00", "-.05": "-0.05",
 		"0e999999999999999999999": "0.00", "0.001e1": "0.01", "100e-2": "1.00", strings.Repeat("0", 50) + "7": "7.00",
 		strings.Repeat("9", 36) + ".99": strings.Repeat("9", 36) + ".99",
 	} {
@@ -271,43 +325,3 @@ func TestDivisionByZero(t *testing.T) {
 	Of[Places2](1).Div(Of[Places4](0))
 }
 
-func BenchmarkDecimal(b *testing.B) {
-	price, rate := Round[Places2](Of[Places2](1250)), Decimal[Places4]{units: decimal128.FromI64(10750)}
-	b.Run("Add", func(b *testing.B) {
-		var sum Decimal[Places2]
-		for b.Loop() {
-			sum = sum.Add(price)
-		}
-	})
-	b.Run("Mul", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			price.Mul(rate)
-		}
-	})
-	b.Run("MulExact", func(b *testing.B) {
-		b.ReportAllocs()
-		for b.Loop() {
-			MulExact[Places6](price, rate)
-		}
-	})
-	b.Run("Append", func(b *testing.B) {
-		var text []byte
-		for b.Loop() {
-			text = Append(text[:0], price.units, 2)
-		}
-	})
-	b.Run("Parse", func(b *testing.B) {
-		for b.Loop() {
-			if _, err := Parse("1234.56", 2); err != nil {
-				b.Fatal(err)
-			}
-		}
-	})
-	large := Decimal[Places2]{units: decimal128.New(math.MaxInt32, 1)}
-	b.Run("large Mul", func(b *testing.B) {
-		for b.Loop() {
-			large.Mul(rate)
-		}
-	})
-}

@@ -41,11 +41,38 @@ func (Places6) Places() int { return 6 }
 // Places returns 8.
 func (Places8) Places() int { return 8 }
 
-func placesOf[P Places]() int {
+// typed is a nil *Decimal. It tells the places to code that is not generic, and costs nothing to pass.
+type typed interface{ places() int }
+
+func placesOf[P Places]() int { return placesIn((*Decimal[P])(nil)) }
+
+// placesIn returns t.places(). That call takes longer than a multiplication, so the predeclared types are recognised first.
+func placesIn(t typed) int { return usualPlaces(t, typed.places) }
+
+// usualPlaces gets ask as a parameter for the same reason as checked does.
+func usualPlaces(t typed, ask func(typed) int) int {
+	switch t {
+	case (*Decimal[Places2])(nil):
+		return 2
+	case (*Decimal[Places4])(nil):
+		return 4
+	case (*Decimal[Places6])(nil):
+		return 6
+	case (*Decimal[Places0])(nil):
+		return 0
+	case (*Decimal[Places8])(nil):
+		return 8
+	case (*Decimal[Places3])(nil):
+		return 3
+	}
+	return ask(t)
+}
+
+func (*Decimal[P]) places() int {
 	var p P
 	places := p.Places()
-	if err := check(places); err != nil {
-		panic(fmt.Sprintf("%T %v", p, err))
+	if uint(places) > MaxDigits {
+		panic(fmt.Sprintf("%T %v", p, check(places)))
 	}
 	return places
 }

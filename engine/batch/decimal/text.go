@@ -18,6 +18,9 @@ const half = MaxDigits / 2
 // Parse returns the units of a number such as 12.5, -3, .5 or 1e3. It returns strconv.ErrSyntax, strconv.ErrRange or ErrPlaces if the
 // number can't be represented exactly.
 func Parse(text string, places int) (decimal128.Num, error) {
+	if units, ok := parsePlain(text, places); ok {
+		return units, nil
+	}
 	exponent := 0
 	if at := strings.IndexAny(text, "eE"); at >= 0 {
 		const far = 1 << 32 // beyond all digits of a text
@@ -45,6 +48,30 @@ func Parse(text string, places int) (decimal128.Num, error) {
 	}
 	units, _ := signed(hi, lo, negative)
 	return Rescale(units, len(fraction)-exponent, places)
+}
+
+// parsePlain reads the usual form of a number in one pass, as a job's function may parse a literal for each record: few digits, perhaps a
+// minus sign and a point, and no more places than wanted.
+func parsePlain(text string, places int) (_ decimal128.Num, ok bool) {
+	text, negative := strings.CutPrefix(text, "-")
+	n, own := int64(0), -1
+	for i := range len(text) {
+		switch digit := text[i] - '0'; {
+		case digit <= 9:
+			n = n*10 + int64(digit)
+		case text[i] == '.' && own < 0:
+			own = len(text) - 1 - i
+		default:
+			return decimal128.Num{}, false
+		}
+	}
+	if text == "" || text == "." || len(text) > smallPlaces || places > smallPlaces || own > places {
+		return decimal128.Num{}, false
+	}
+	if negative {
+		n = -n
+	}
+	return smallProduct(n, int64(power(places-max(own, 0)).LowBits())), true
 }
 
 // appendDigits returns the number whose digits are those of another one, followed by digits.
@@ -80,11 +107,9 @@ func Rescale(units decimal128.Num, from, to int) (decimal128.Num, error) {
 	case by < -MaxDigits:
 		return units, ErrPlaces
 	case by < 0:
-		quotient, rest := units.Div(power(-by))
-		if rest != (decimal128.Num{}) {
-			return units, ErrPlaces
-		}
-		units = quotient
+		return product(units, power(0), -by, 0)
+	case by <= smallPlaces && small(units):
+		return smallProduct(int64(units.LowBits()), int64(power(by).LowBits())), nil
 	case by > 0:
 		product, ok := mulDiv(units, power(by), power(0))
 		if !ok {

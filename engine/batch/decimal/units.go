@@ -1,6 +1,7 @@
 package decimal
 
 import (
+	"math"
 	"math/big"
 	"math/bits"
 	"strconv"
@@ -14,14 +15,29 @@ const MaxDigits = 38
 // power returns a power of ten, up to that of MaxDigits.
 func power(n int) decimal128.Num { return decimal128.GetScaleMultiplier(n) }
 
-// limit is the first number with too many digits.
-var limit = power(MaxDigits)
+// limit and lowest are the first numbers with too many digits.
+var limit, lowest = power(MaxDigits), power(MaxDigits).Negate()
 
 // fits reports whether units have at most MaxDigits digits. The sum of two that do may not fit in 128 bits, but what is left then has too
 // many digits as well.
-func fits(units decimal128.Num) bool {
-	hi, lo := magnitude(units)
-	return within(hi, lo)
+func fits(units decimal128.Num) bool { return units.Less(limit) && lowest.Less(units) }
+
+// smallPlaces is the greatest power of ten that is small.
+const smallPlaces = 18
+
+// small reports whether units fit in an int64, as those of most amounts do.
+func small(units decimal128.Num) bool { return units.HighBits() == int64(units.LowBits())>>63 }
+
+// smallProduct returns a * b, which is at most 2^126 and so never has too many digits.
+func smallProduct(a, b int64) decimal128.Num {
+	hi, lo := bits.Mul64(uint64(a), uint64(b))
+	return decimal128.New(int64(hi)-a>>63&b-b>>63&a, lo)
+}
+
+// smallQuotient returns a / by, with a half rounded away from zero. by is positive. ok is false if a has more than 62 bits and a sign.
+func smallQuotient(a decimal128.Num, by int64) (_ int64, ok bool) {
+	n := int64(a.LowBits())
+	return (n + (by>>1 ^ n>>63) - n>>63) / by, small(a) && n+1<<62 >= 0
 }
 
 func within(hi, lo uint64) bool {
@@ -56,16 +72,16 @@ func Compare(a, b decimal128.Num) int {
 	switch {
 	case a == b:
 		return 0
-	case a.HighBits() < b.HighBits() || a.HighBits() == b.HighBits() && a.LowBits() < b.LowBits():
+	case a.Less(b):
 		return -1
 	}
 	return 1
 }
 
-// Add returns a + b. ok is false if the sum has too many digits.
+// Add returns a + b. ok is false if the sum has too many digits. It is small enough to be inlined.
 func Add(a, b decimal128.Num) (sum decimal128.Num, ok bool) {
 	sum = a.Add(b)
-	return sum, fits(sum)
+	return sum, sum.Less(limit) && lowest.Less(sum)
 }
 
 // mulDiv returns a * b / c, with a half rounded away from zero. ok is false if the result has too many digits.
@@ -76,8 +92,7 @@ func mulDiv(a, b, c decimal128.Num) (_ decimal128.Num, ok bool) {
 	cHi, cLo := magnitude(c)
 	if aHi|bHi|cHi == 0 { // most amounts; the long way takes ten times as long
 		hi, lo := bits.Mul64(aLo, bLo)
-		high, rest := hi/cLo, hi%cLo
-		low, rest := bits.Div64(rest, lo, cLo)
+		high, low, rest := divide(hi, lo, cLo)
 		if rest >= cLo-rest {
 			var carry uint64
 			low, carry = bits.Add64(low, 1, 0)
@@ -97,6 +112,15 @@ func mulDiv(a, b, c decimal128.Num) (_ decimal128.Num, ok bool) {
 	return signed(uint64(units.HighBits()), units.LowBits(), negative)
 }
 
+// divide divides 128 bits by 64.
+func divide(hi, lo, by uint64) (high, low, rest uint64) {
+	if hi >= by {
+		high, hi = hi/by, hi%by
+	}
+	low, rest = bits.Div64(hi, lo, by)
+	return high, low, rest
+}
+
 // product returns a * b, which has from places, with to places. Its errors are those of Rescale.
 func product(a, b decimal128.Num, from, to int) (decimal128.Num, error) {
 	aHi, aLo := magnitude(a)
@@ -106,12 +130,10 @@ func product(a, b decimal128.Num, from, to int) (decimal128.Num, error) {
 	}
 	hi, lo := bits.Mul64(aLo, bLo)
 	if from > to {
-		divisor := power(from - to).LowBits()
 		var rest uint64
-		if lo, rest = bits.Div64(hi%divisor, lo, divisor); rest != 0 {
+		if hi, lo, rest = divide(hi, lo, power(from-to).LowBits()); rest != 0 {
 			return decimal128.Num{}, ErrPlaces
 		}
-		hi /= divisor
 	}
 	units, ok := signed(hi, lo, (a.HighBits()^b.HighBits()) < 0)
 	switch {
@@ -138,16 +160,26 @@ func largeProduct(a, b decimal128.Num, from, to int) (decimal128.Num, error) {
 
 // Float64 returns the float64 that is nearest to a number of units.
 func Float64(units decimal128.Num, places int) float64 {
-	const exact, exactPower = 1 << 53, 22 // up to these, a float64 holds integers and powers of ten exactly, and a division rounds once
-	if hi, lo := magnitude(units); hi == 0 && lo <= exact && places <= exactPower {
-		v := float64(lo) / float64Powers[places]
-		if units.HighBits() < 0 {
-			return -v
+	if n := int64(units.LowBits()); small(units) && -exactInteger <= n && n <= exactInteger && places < len(exactPowers) {
+		return float64(n) / exactPowers[places]
+	}
+	if places <= half {
+		// The dividend is shifted to 127 bits and the divisor to 64, so the quotient has at least 63. Its last bit records a rest, and the
+		// conversion rounds once.
+		hi, lo := magnitude(units)
+		up, by := bits.LeadingZeros64(hi)-1, power(places).LowBits()
+		if hi == 0 {
+			up += bits.LeadingZeros64(lo)
 		}
-		return v
+		down := bits.LeadingZeros64(by)
+		quotient, rest := bits.Div64(hi<<up|lo>>uint(64-up)|lo<<uint(up-64), lo<<up, by<<down)
+		return math.Copysign(math.Ldexp(float64(quotient|min(rest, 1)), down-up), float64(units.HighBits()))
 	}
 	v, _ := strconv.ParseFloat(String(units, places), 64) //nolint:errcheck // its text is a number
 	return v
 }
 
-var float64Powers = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
+// A float64 holds the integers up to exactInteger and these powers of ten exactly, so their division rounds once.
+const exactInteger = 1 << 53
+
+var exactPowers = [...]float64{1e0, 1e1, 1e2, 1e3, 1e4, 1e5, 1e6, 1e7, 1e8, 1e9, 1e10, 1e11, 1e12, 1e13, 1e14, 1e15, 1e16, 1e17, 1e18, 1e19, 1e20, 1e21, 1e22}
