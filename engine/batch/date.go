@@ -15,9 +15,25 @@ var dateType = reflect.TypeFor[Date]()
 
 const secondsPerDay = 24 * 60 * 60
 
+// Calendar arithmetic counts from a March 1, so that leap days come last, and from a year before the first Date, so that no number is
+// negative. See Neri and Schneider, "Euclidean affine functions and their application to calendar algorithms".
+const (
+	daysPer4Years   = 4*365 + 1
+	daysPer400Years = 400*365 + 97
+	yearsBeforeZero = 14700 * 400
+	daysBefore1970  = yearsBeforeZero/400*daysPer400Years + 719468
+)
+
 // NewDate returns a date. Like time.Date, it normalizes months and days outside their ranges: October 32 is November 1.
 func NewDate(year int, month time.Month, day int) Date {
-	return DateOf(time.Date(year, month, day, 0, 0, 0, 0, time.UTC))
+	if uint(year) > 9999 || uint(month-1) >= 12 || uint(day) > 31 {
+		return DateOf(time.Date(year, month, day, 0, 0, 0, 0, time.UTC))
+	}
+	y, m := uint64(year+yearsBeforeZero), uint64(month)
+	if month < time.March {
+		y, m = y-1, m+12
+	}
+	return Date(y*daysPer4Years/4 - y/100 + y/400 + (153*m-457)/5 + uint64(day) - 1 - daysBefore1970)
 }
 
 // DateOf returns the date of t in t's zone. It panics if that is more than five million years away, where a Date ends.
@@ -47,16 +63,33 @@ func ParseDate(text string) (Date, error) {
 func (d Date) Time() time.Time { return time.Unix(int64(d)*secondsPerDay, 0).UTC() }
 
 // Date returns the year, the month and the day of the month.
-func (d Date) Date() (year int, month time.Month, day int) { return d.Time().Date() }
+func (d Date) Date() (year int, month time.Month, day int) {
+	quarters := 4*uint64(int64(d)+daysBefore1970) + 3 // of days
+	ofCentury := uint32(quarters%daysPer400Years) | 3
+	year = int(quarters/daysPer400Years)*100 + int(ofCentury/daysPer4Years) - yearsBeforeZero
+	fifths := 5*(ofCentury%daysPer4Years/4) + 461 // of days: five months have 153
+	month, day = time.Month(fifths/153), int(fifths%153/5)+1
+	next := (time.December - month) >> 63 // -1 for January and February; a branch would often be mispredicted
+	return year - int(next), month - next&12, day
+}
 
 // Year returns the year.
-func (d Date) Year() int { return d.Time().Year() }
+func (d Date) Year() int {
+	year, _, _ := d.Date()
+	return year
+}
 
 // Month returns the month of the year.
-func (d Date) Month() time.Month { return d.Time().Month() }
+func (d Date) Month() time.Month {
+	_, month, _ := d.Date()
+	return month
+}
 
 // Day returns the day of the month.
-func (d Date) Day() int { return d.Time().Day() }
+func (d Date) Day() int {
+	_, _, day := d.Date()
+	return day
+}
 
 // Weekday returns the day of the week.
 func (d Date) Weekday() time.Weekday { return d.Time().Weekday() }

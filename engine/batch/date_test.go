@@ -21,6 +21,26 @@ func TestDateAgreesWithTime(t *testing.T) {
 	}
 }
 
+// The calendar repeats after 400 years.
+func TestCalendar(t *testing.T) {
+	for _, first := range []Date{math.MinInt32, -719600, -100, math.MaxInt32 - daysPer400Years} {
+		for i := range Date(daysPer400Years + 1) {
+			d := first + i
+			year, month, day := d.Time().Date()
+			if d.Year() != year || d.Month() != month || d.Day() != day || NewDate(year, month, day) != d {
+				t.Fatalf("%v is %d-%d-%d, and made again %v", d, d.Year(), d.Month(), d.Day(), NewDate(year, month, day))
+			}
+		}
+	}
+	for month := range time.Month(14) {
+		for _, day := range []int{-1, 0, 29, 31, 32} {
+			if got, want := NewDate(2026, month, day), DateOf(time.Date(2026, month, day, 0, 0, 0, 0, time.UTC)); got != want {
+				t.Errorf("day %d of month %d is %v, want %v", day, month, got, want)
+			}
+		}
+	}
+}
+
 func TestDateLimits(t *testing.T) {
 	for _, text := range []string{"", "2026-02-30", "2026-5-1", "2026-05-01T00:00:00Z"} {
 		if d, err := ParseDate(text); err == nil {
