@@ -42,6 +42,10 @@ func hashLong(s string) uint64 {
 	last := unsafe.Add(unsafe.Pointer(unsafe.StringData(s)), len(s)-16)
 	x, y, surplus := load64(last), load64(unsafe.Add(last, 8)), uint(16-len(b))*8
 	lo, hi := x>>surplus|y<<(64-surplus)|y>>(surplus-64), y>>surplus^uint64(min(len(b), 15)+1)<<56
+	return hashLast(seed, lo, hi)
+}
+
+func hashLast(seed, lo, hi uint64) uint64 {
 	return fold(fold(lo^secret0^seed, hi^secret1)^hi^seed, secret2)
 }
 
@@ -78,7 +82,6 @@ func wordsOfString(s string) Words {
 //go:norace
 //go:nocheckptr
 func (v *Vector) strings(base unsafe.Pointer, stride uintptr) {
-	const page = 4 << 10
 	for i := range v.Words {
 		s := *(*string)(unsafe.Add(base, uintptr(i)*stride))
 		p, n := unsafe.Pointer(unsafe.StringData(s)), len(s)
@@ -100,6 +103,9 @@ func (v *Vector) strings(base unsafe.Pointer, stride uintptr) {
 		w.Lo, w.Hi, w.Hash = lo, hi, hashWords(lo, hi)
 	}
 }
+
+// page is the least size of a page of memory.
+const page = 4 << 10
 
 // firstBytes has the masks that keep the first bytes of two words, by the number of these bytes.
 var firstBytes = func() (masks [16][2]uint64) {

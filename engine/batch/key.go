@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"math/bits"
 	"reflect"
+	"slices"
 	"unsafe"
 )
 
@@ -24,9 +25,8 @@ type Keyer[K any] struct {
 // RowKeyer is a Keyer for keys of any type: see RowCodec.
 type RowKeyer struct {
 	keyPlan
-	buf  []byte   // of Normalise
-	ends []int    // of the keys in buf
-	keys []string // views of buf
+	buf   []byte // of Normalise
+	spans []span // of the keys in buf
 }
 
 // keyPlan is what the clones of a keyer share.
@@ -36,6 +36,7 @@ type keyPlan struct {
 	offset uintptr // of the key from the addresses that the keyer gets
 	code   keyCode
 	part   keyCode // of a key that others may follow
+	layout layout  // of code
 }
 
 // kind selects the loops that know a key's representation.
@@ -85,6 +86,7 @@ func RowKeyerOfFields(fields []KeyField) (RowKeyer, error) {
 		t := fields[0].Type
 		p.kind, p.offset, p.code, p.part = kindOf(t), fields[0].Offset, compileKey(t, true), compileKey(t, false)
 	}
+	p.layout = layoutOf(p.code)
 	return RowKeyer{keyPlan: p}, nil
 }
 
@@ -153,8 +155,16 @@ func (k *Keyer[K]) Decode(encoded string) K {
 
 // DecodeAll is Decode for several keys. The destinations are at first, first+stride, and so on, and must be zero.
 func (e *RowKeyer) DecodeAll(encoded []string, first unsafe.Pointer, stride uintptr) {
+	if len(encoded) == 0 {
+		return
+	}
+	first = unsafe.Add(first, e.offset)
+	if e.kind != kindString {
+		e.layout.decode(encoded, first, stride)
+		return
+	}
 	for i, key := range encoded {
-		e.decode(key, unsafe.Add(first, e.offset+uintptr(i)*stride))
+		*(*string)(unsafe.Add(first, uintptr(i)*stride)) = key
 	}
 }
 
@@ -243,26 +253,44 @@ func (e *RowKeyer) Normalise(v *Vector, base unsafe.Pointer, stride uintptr, n i
 			v.Words[i] = wordsOfHalf(*(*uint32)(unsafe.Add(base, uintptr(i)*stride)))
 		}
 	default:
-		e.coded(v, base, stride)
+		if e.layout.integerBytes > 0 {
+			e.integers(v, base, stride)
+		} else {
+			e.coded(v, base, stride)
+		}
 	}
 }
 
 // coded encodes all keys into one buffer before it makes views of the buffer, because the buffer moves while it grows.
 func (e *RowKeyer) coded(v *Vector, base unsafe.Pointer, stride uintptr) {
-	e.buf, e.ends = e.buf[:0], e.ends[:0]
-	for i := range v.Words {
-		e.buf = e.code.encode(e.buf, unsafe.Add(base, uintptr(i)*stride))
-		e.ends = append(e.ends, len(e.buf))
+	spans := slices.Grow(e.spans[:0], len(v.Words))[:len(v.Words)]
+	buf, ok := e.layout.encode(e.buf, spans, base, stride)
+	if !ok {
+		buf = buf[:0]
+		for i := range spans {
+			start := len(buf)
+			buf = e.code.encode(buf, unsafe.Add(base, uintptr(i)*stride))
+			spans[i] = span{start, len(buf)}
+		}
+		buf = slices.Grow(buf, slack)
 	}
-	if len(e.keys) < len(e.ends) {
-		e.keys = make([]string, len(e.ends))
+	e.buf, e.spans = buf, spans
+	v.pack(unsafe.Pointer(unsafe.SliceData(buf)), spans)
+}
+
+// pack is like strings for keys in a buffer that has slack after each.
+func (v *Vector) pack(buf unsafe.Pointer, spans []span) {
+	words := v.Words[:len(spans)]
+	for i, s := range spans {
+		p, n := unsafe.Add(buf, s.start), s.end-s.start
+		if n > 15 {
+			v.setLong(i, unsafe.String((*byte)(p), n))
+			continue
+		}
+		keep, w := &firstBytes[n&15], &words[i]
+		lo, hi := load64(p)&keep[0], load64(unsafe.Add(p, 8))&keep[1]|uint64(n+1)<<56
+		w.Lo, w.Hi, w.Hash = lo, hi, hashWords(lo, hi)
 	}
-	start := 0
-	for i, end := range e.ends {
-		e.keys[i] = unsafe.String(unsafe.SliceData(e.buf[start:]), end-start)
-		start = end
-	}
-	v.strings(unsafe.Pointer(unsafe.SliceData(e.keys)), unsafe.Sizeof(""))
 }
 
 func (v *Vector) setLong(i int, key string) {

@@ -54,13 +54,11 @@ func compileKey(t reflect.Type, whole bool) keyCode {
 		return sliceCode{t, compileKey(t.Elem(), false)}
 	case reflect.String:
 		return textCode{whole: whole}
-	case reflect.Bool:
-		return boolCode{}
 	case reflect.Float32, reflect.Float64:
 		return floatCode{int(t.Size())}
 	case reflect.Int, reflect.Int8, reflect.Int16, reflect.Int32, reflect.Int64:
 		return intCode{int(t.Size()), true}
-	default:
+	default: // a bool is a byte that is 0 or 1
 		return intCode{int(t.Size()), false}
 	}
 }
@@ -70,22 +68,6 @@ func isByte(t reflect.Type) bool { return t.Kind() == reflect.Uint8 && !isConver
 func skipped(f reflect.StructField) bool {
 	_, skip := convert.ColumnName(f)
 	return skip
-}
-
-type boolCode struct{}
-
-func (boolCode) size() int { return 1 }
-
-func (boolCode) encode(dst []byte, p unsafe.Pointer) []byte {
-	if *(*bool)(p) {
-		return append(dst, 1)
-	}
-	return append(dst, 0)
-}
-
-func (boolCode) decode(src []byte, p unsafe.Pointer) []byte {
-	*(*bool)(p) = src[0] == 1
-	return src[1:]
 }
 
 // intCode holds integers of a number of bytes, big-endian.
@@ -164,12 +146,17 @@ type floatCode struct{ bytes int }
 func (floatCode) size() int { return 8 }
 
 func (c floatCode) encode(dst []byte, p unsafe.Pointer) []byte {
-	var f float64
+	return binary.BigEndian.AppendUint64(dst, orderedBits(c.load(p)))
+}
+
+func (c floatCode) load(p unsafe.Pointer) float64 {
 	if c.bytes == 4 {
-		f = float64(*(*float32)(p)) // exact, and so is the way back
-	} else {
-		f = *(*float64)(p)
+		return float64(*(*float32)(p)) // exact, and so is the way back
 	}
+	return *(*float64)(p)
+}
+
+func orderedBits(f float64) uint64 {
 	var v uint64
 	switch {
 	case f != f:
@@ -177,12 +164,7 @@ func (c floatCode) encode(dst []byte, p unsafe.Pointer) []byte {
 	case f != 0:
 		v = math.Float64bits(f)
 	}
-	if v>>63 == 1 {
-		v = ^v
-	} else {
-		v ^= 1 << 63
-	}
-	return binary.BigEndian.AppendUint64(dst, v)
+	return v ^ (uint64(int64(v)>>63) | 1<<63)
 }
 
 func (c floatCode) decode(src []byte, p unsafe.Pointer) []byte {

@@ -8,8 +8,8 @@ import (
 	"unsafe"
 )
 
-// structCode holds the fields of a struct, one after the other, and those of structs within it. Its loops work on strings and integers
-// themselves, as a call for each field would take longer than the work.
+// structCode holds the fields of a struct, one after the other, and those of structs and short arrays within it. Its loops work on strings
+// and integers themselves, as a call for each field would take longer than the work.
 type structCode []fieldCode
 
 type fieldCode struct {
@@ -47,6 +47,13 @@ func (c structCode) with(code keyCode, offset uintptr) structCode {
 			c = c.with(inner.code, offset+inner.offset)
 		}
 		return c
+	case arrayCode:
+		if 0 < own.n && own.n <= 16 {
+			for i := range uintptr(own.n) {
+				c = c.with(own.element, offset+i*own.stride)
+			}
+			return c
+		}
 	case textCode:
 		if !own.slice {
 			f.kind = fieldText
