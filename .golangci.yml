@@ -132,7 +132,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         attempt:

@@ -19,11 +19,13 @@ type seenNames struct {
 	records bool // there was a file with rows
 }
 
-func newNames(records *arrow.Schema, conditions []where.Condition) *seenNames {
+func newNames(records *arrow.Schema, conditions where.Tree) *seenNames {
 	wanted := records.Fields()
-	for _, c := range conditions {
-		if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return names.Matches(f.Name, c.Column) }) {
-			wanted = append(wanted, arrow.Field{Name: c.Column, Type: arrow.Null, Nullable: true})
+	for _, c := range conditions.Leaves() {
+		for _, column := range columnsOf(c) {
+			if !slices.ContainsFunc(wanted, func(f arrow.Field) bool { return names.Matches(f.Name, column) }) {
+				wanted = append(wanted, arrow.Field{Name: column, Type: arrow.Null, Nullable: true})
+			}
 		}
 	}
 	return &seenNames{wanted: wanted, fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}

@@ -245,7 +245,7 @@ func (a *assembler) values(f *field, s slots) arrow.ArrayData {
 			values = spread(p, s, f.node.MaxDef, n)
 		}
 	}
-	return dataOf(f.Type, values, n, valid, nulls, p.recycler)
+	return dataOf(f.Type, values, n, valid, nulls)
 }
 
 // reportBadValues reports the rows of values that do not fit.
@@ -319,11 +319,11 @@ func spreadFixed[E any](dst *parquet.Values, p *columnBatch, s slots, most uint8
 	}
 }
 
-// dataOf turns n values into an array. Once that is released, the recycler gets the memory of its numbers or offsets.
-func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int, recycler *recycler) arrow.ArrayData {
+// dataOf turns n values into an array. Once that is released, the memory of its numbers or offsets is recycled.
+func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	switch t := t.(type) {
 	case *arrow.StringType, *arrow.BinaryType:
-		offsets := memory.NewBufferWithAllocator(arrow.Int32Traits.CastToBytes(v.Offsets), recycler)
+		offsets := recycled(parquet.Bytes(v.Offsets))
 		defer offsets.Release()
 		return array.NewData(t, n, []*memory.Buffer{valid, offsets, memory.NewBufferBytes(v.Bytes)}, nil, nulls, 0)
 	case *arrow.BooleanType:
@@ -333,20 +333,22 @@ func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nu
 		}
 		return array.NewData(t, n, []*memory.Buffer{valid, memory.NewBufferBytes(bits)}, nil, nulls, 0)
 	case *arrow.StructType: // a time
-		sec, nano := make([]int64, n), make([]int32, n)
+		sec, nano := borrowValues(8, n), borrowValues(4, n)
+		secs, nanos := parquet.Extend[int64](sec, n), parquet.Extend[int32](nano, n)
 		for i, v := range parquet.Cast[instant](v.Fixed) {
-			sec[i], nano[i] = v.sec, v.nano
+			secs[i], nanos[i] = v.sec, v.nano
 		}
-		return array.NewData(t, n, []*memory.Buffer{valid}, []arrow.ArrayData{
-			array.NewData(t.Field(0).Type, n, []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int64Traits.CastToBytes(sec))}, nil, 0, 0),
-			array.NewData(t.Field(1).Type, n, []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(nano))}, nil, 0, 0),
-		}, nulls, 0)
+		recycleValues(v)
+		parts := []arrow.ArrayData{dataOf(t.Field(0).Type, sec, n, nil, 0), dataOf(t.Field(1).Type, nano, n, nil, 0)}
+		defer parts[0].Release()
+		defer parts[1].Release()
+		return array.NewData(t, n, []*memory.Buffer{valid}, parts, nulls, 0)
 	case *arrow.FixedSizeListType: // an array of bytes
 		return array.NewData(t, n, []*memory.Buffer{valid}, []arrow.ArrayData{
 			array.NewData(t.Elem(), n*int(t.Len()), []*memory.Buffer{nil, memory.NewBufferBytes(v.Fixed)}, nil, 0, 0),
 		}, nulls, 0)
 	}
-	numbers := memory.NewBufferWithAllocator(v.Fixed, recycler)
+	numbers := recycled(v.Fixed)
 	defer numbers.Release()
 	return array.NewData(t, n, []*memory.Buffer{valid, numbers}, nil, nulls, 0)
 }

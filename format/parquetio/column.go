@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
@@ -20,19 +21,23 @@ type column struct {
 	index  []parquet.PagePlace
 	jumped bool
 
-	ahead    *columnBatch    // rows that were read, but had no place in the last batch
-	scratch  *parquet.Values // as stored, before they are converted
-	recycler recycler
-	rowBytes int // the average size of a row in the last batch; at first a guess
+	ahead      *columnBatch // the rows that were read and are not over yet; they end before row
+	valueBytes int          // the size of a value, stored or converted, apart from stored strings
+	rowBytes   int          // the average size of a row in the last batch; at first a guess
+	used       bool         // rows were read in this row group
 }
 
 func newColumn(s *source, d *parquet.Decompressor) *column {
-	return &column{source: s, pages: pages{decompressor: d}, scratch: parquet.NewValues(s.node.Width()), rowBytes: cmp.Or(s.codec.width, 16)}
+	size := max(s.codec.width, s.node.Width())
+	if s.codec.width == 0 && s.codec.convert != nil { // text of a decimal or a UUID
+		size = 3*size + int(max(s.node.Logical.Scale, 0))
+	}
+	return &column{source: s, pages: pages{decompressor: d}, valueBytes: size, rowBytes: cmp.Or(size, 16)}
 }
 
 // open begins a row group.
 func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) error {
-	c.ahead = nil
+	c.ahead, c.used = nil, false
 	if err := chunk.Codec.Check(); err != nil {
 		return err
 	}
@@ -41,17 +46,9 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) erro
 	return nil
 }
 
-// newColumnBatch returns an empty columnBatch with room for n rows.
+// newColumnBatch returns an empty columnBatch for the next n rows.
 func (c *column) newColumnBatch(n int) *columnBatch {
-	p := &columnBatch{Values: parquet.NewValues(c.codec.width), recycler: &c.recycler}
-	switch {
-	case c.node.MaxRep > 0:
-	case c.codec.width > 0:
-		p.Fixed = c.recycler.take(n * c.codec.width)[:0]
-	default:
-		p.Offsets = append(parquet.Cast[int32](c.recycler.take(4 * (n + 1)))[:0], 0)
-	}
-	return p
+	return &columnBatch{Values: parquet.NewValues(c.node.Width()), first: c.row, room: n, most: c.node.MaxDef}
 }
 
 // read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings, or elements of lists that
@@ -135,7 +132,7 @@ func (c *column) entriesOf(n, most int) (entries, rows int) {
 // take adds n entries of the page to p, or fewer if there are more than most bytes of strings.
 func (c *column) take(p *columnBatch, n, most int) (int, error) {
 	if c.rep != nil { // few bytes of a page may stand for any number of elements
-		size := n * (c.codec.width + 4 + 2)
+		size := n * (c.valueBytes + 4 + 2)
 		if err := c.stream.file.memory.take(size, "to read lists"); err != nil {
 			return 0, err
 		}
@@ -158,7 +155,7 @@ func (c *column) take(p *columnBatch, n, most int) (int, error) {
 			def = def[:n]
 		}
 	}
-	p.addLevels(def, n, c.node.MaxDef)
+	p.addLevels(def, n)
 	if c.rep != nil {
 		p.rep = append(p.rep, c.rep[c.at:c.at+n]...)
 	}
@@ -181,28 +178,28 @@ func entriesWith(def []uint8, level uint8, values int) int {
 	return len(def)
 }
 
-// convertAtOnce is how many values are decoded before they are converted, few enough to stay in the L1 cache.
-const convertAtOnce = 512
-
-// valuesOf adds the next n values of the page to p.
+// valuesOf adds the next n values of the page to p, or their dictionary indices if all of its values can be indices.
 func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
-	if c.as == nil {
+	if c.as == nil || n == 0 {
 		return n, nil
 	}
-	if !c.stored {
+	indices, coded := c.values.(*parquet.Entries)
+	coded = coded && c.rep == nil && c.dict.longest <= maxEntryBytes
+	switch {
+	case p.Len() == 0 && coded:
+		p.Values, p.dict = borrowValues(4, p.room), c.dict
+	case p.Len() == 0:
+		p.Values, p.dict = borrowValues(c.node.Width(), p.room), nil
+	case !coded || p.dict != c.dict:
+		p.expand()
+	}
+	if p.dict == nil {
 		return c.values.Decode(p.Values, n, most)
 	}
-	for done < n && len(p.Bytes) <= most {
-		c.scratch.Reset()
-		got, err := c.values.Decode(c.scratch, min(n-done, convertAtOnce), most)
-		if err != nil {
-			return done, err
-		}
-		first := p.Len()
-		c.codec.convert(p.Values, c.scratch, func(i int, why string) { p.bad = append(p.bad, badValue{first + i, why}) })
-		done += got
+	if p.dict.longest > 0 {
+		n = min(n, max(most/p.dict.longest+1-p.Len(), 0))
 	}
-	return done, nil
+	return n, indices.Indices(parquet.Extend[uint32](p.Values, n))
 }
 
 // skipTo leaves out the rows before the given one.
@@ -220,12 +217,17 @@ func (c *column) skipTo(row int64, most int) error {
 			c.left -= skipped.entries
 			continue
 		}
+		if rest := int64(c.len - c.at); c.rep == nil && rest <= row-c.row {
+			c.row, c.left, c.at = c.row+rest, c.left-rest, c.len
+			continue
+		}
 		n := int(min(row-c.row, batchRows, int64(most/c.rowBytes+1)))
 		p := c.newColumnBatch(n)
 		if err := c.read(p, n, most); err != nil {
 			return err
 		}
 		c.stream.file.memory.drop(p.held)
+		p.release()
 	}
 	return nil
 }
@@ -260,14 +262,7 @@ func (c *column) jump(row int64) error {
 }
 
 // count returns how many levels are the given one.
-func count(levels []uint8, level uint8) (n int) {
-	for _, l := range levels {
-		if l == level {
-			n++
-		}
-	}
-	return n
-}
+func count(levels []uint8, level uint8) int { return bytes.Count(levels, []byte{level}) }
 
 // in adds the column's name to an error.
 func (c *column) in(err error) error {

@@ -6,16 +6,25 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list.
+// columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file
+// stores them, or indices of its dictionary, until it is known which rows are needed.
 type columnBatch struct {
 	*parquet.Values
-	def      []uint8 // by entry; nil: each has a value
-	rep      []uint8 // by entry; nil: each is a row
-	entries  int
-	rows     int
-	bad      []badValue
-	held     int       // memory that was taken for it
-	recycler *recycler // of its column
+	dict    *chunkDictionary // if set, the values are indices of it
+	def     []uint8          // by entry; nil: each has a value
+	rep     []uint8          // by entry; nil: each is a row
+	most    uint8            // the definition level of a value
+	entries int
+	rows    int
+	first   int64 // its first row in the row group
+	room    int   // how many rows are expected
+	held    int   // memory that was taken for it
+	bad     []badValue
+
+	// While the reader makes a batch:
+	offset uint32   // the number of the first row in the batch
+	before []uint32 // by row: how many values are before it; nil until it is needed
+	at     []uint32 // the memory for positions
 }
 
 // badValue is a value that does not fit the records. Nulls are not counted in its number.
@@ -28,17 +37,17 @@ type badValue struct {
 func (p *columnBatch) size() int { return p.Size() + len(p.def) + len(p.rep) }
 
 // addLevels adds the levels of n entries. They are nil if each has a value.
-func (p *columnBatch) addLevels(def []uint8, n int, most uint8) {
+func (p *columnBatch) addLevels(def []uint8, n int) {
 	if def == nil && p.def == nil {
 		return
 	}
 	full := func(n int) {
 		for range n {
-			p.def = append(p.def, most)
+			p.def = append(p.def, p.most)
 		}
 	}
 	if p.def == nil {
-		p.def = make([]uint8, 0, p.entries+n)
+		p.def = make([]uint8, 0, max(p.entries+n, p.room))
 		full(p.entries)
 	}
 	if def == nil {
@@ -47,10 +56,25 @@ func (p *columnBatch) addLevels(def []uint8, n int, most uint8) {
 	p.def = append(p.def, def...)
 }
 
-// split divides a columnBatch after n rows. There is no second part if it has no more.
-func (p *columnBatch) split(n int, most uint8) (head, tail *columnBatch) {
-	if p.rows == n {
-		return p, nil
+// expand replaces indices by their values, so that the dictionary can go.
+func (p *columnBatch) expand() {
+	if p != nil && p.dict != nil {
+		p.Values, p.dict = picked(p.dict.stored, parquet.Cast[uint32](p.Fixed)), nil
+	}
+}
+
+// picked returns borrowed copies of the values with the given numbers.
+func picked(v *parquet.Values, at []uint32) *parquet.Values {
+	out := borrowValues(v.Width, len(at))
+	out.Pick(v, at)
+	return out
+}
+
+// from returns a copy of the entries from a row of the row group on, or nil if there are none.
+func (p *columnBatch) from(row int64) *columnBatch {
+	n := int(row - p.first)
+	if n >= p.rows {
+		return nil
 	}
 	entries := n
 	if p.rep != nil {
@@ -63,40 +87,30 @@ func (p *columnBatch) split(n int, most uint8) (head, tail *columnBatch) {
 	}
 	values := entries
 	if p.def != nil {
-		values = count(p.def[:entries], most)
+		values = count(p.def[:entries], p.most)
 	}
 	values = min(values, p.Len()) // there are none if only the levels are read
-	a, b := p.cut(values)
-	head = &columnBatch{Values: a, entries: entries, rows: n, held: p.held, recycler: p.recycler}
-	tail = &columnBatch{Values: b, entries: p.entries - entries, rows: p.rows - n, recycler: p.recycler}
-	if p.def != nil {
-		head.def, tail.def = p.def[:entries], slices.Clone(p.def[entries:])
+	tail := &columnBatch{
+		Values: &parquet.Values{Width: p.Width}, dict: p.dict, most: p.most, entries: p.entries - entries, rows: p.rows - n, first: row, room: p.room,
+		def: slices.Clone(p.def[min(entries, len(p.def)):]), rep: slices.Clone(p.rep[min(entries, len(p.rep)):]),
 	}
-	if p.rep != nil {
-		head.rep, tail.rep = p.rep[:entries], slices.Clone(p.rep[entries:])
-	}
-	for _, w := range p.bad {
-		if w.value < values {
-			head.bad = append(head.bad, w)
-		} else {
-			tail.bad = append(tail.bad, badValue{w.value - values, w.why})
-		}
-	}
-	return head, tail
-}
-
-// cut divides values. The second part does not share the memory of the first one.
-func (p *columnBatch) cut(n int) (head, tail *parquet.Values) {
-	head, tail = &parquet.Values{Width: p.Width}, &parquet.Values{Width: p.Width}
 	if p.Width > 0 {
-		head.Fixed, tail.Fixed = p.Fixed[:n*p.Width], slices.Clone(p.Fixed[n*p.Width:])
-		return head, tail
+		tail.Fixed = slices.Clone(p.Fixed[values*p.Width:])
+		return tail
 	}
-	at := p.Offsets[n]
-	head.Offsets, head.Bytes = p.Offsets[:n+1], p.Bytes[:at]
-	tail.Offsets, tail.Bytes = slices.Clone(p.Offsets[n:]), slices.Clone(p.Bytes[at:])
+	at := p.Offsets[values]
+	tail.Offsets, tail.Bytes = slices.Clone(p.Offsets[values:]), slices.Clone(p.Bytes[at:])
 	for i := range tail.Offsets {
 		tail.Offsets[i] -= at
 	}
-	return head, tail
+	return tail
+}
+
+// release recycles the memory.
+func (p *columnBatch) release() {
+	if p.Values != nil {
+		recycleValues(p.Values)
+	}
+	recycleRows(p.before)
+	recycleRows(p.at)
 }

@@ -1,11 +1,8 @@
 package parquetio
 
 import (
-	"cmp"
 	"fmt"
-	"math"
 	"slices"
-	"strconv"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -14,197 +11,245 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// filter is a condition on a column of a file.
-type filter struct {
-	where.Condition
-	statistics
-	column int   // in table.columns
-	unfit  error // why the column's values can't be compared, so that only its nulls can be; nil if they can
+// filter is a condition on the rows of a file. Rows are numbered from the beginning of a batch, and are in ascending order.
+type filter interface {
+	// reads returns the columns that match needs, as indices in table.columns.
+	reads() []int
+	// prune returns the rows of a row group that may match, and what remains to be checked for them. That is nil if all match.
+	prune(f *file, g *parquet.Group) (spans[int64], filter, error)
+	// match moves the rows that match to the front, and returns them. batches has the columns.
+	match(batches []*columnBatch, rows []uint32) ([]uint32, error)
 }
 
-// filters adds the columns of the conditions. A column that the file lacks may be in the names of its directories.
-func (t *table) filters(root *parquet.Node, path string, records *arrow.Schema, conditions []where.Condition) (out []*filter, err error) {
-	var unfit []*filter // they come last, so that they fail only for rows that no other condition excludes
-	for _, c := range conditions {
-		node := childOf(root, c.Column)
-		if node == nil && dirs.Has(path, c.Column) {
-			t.noMatch = t.noMatch || !dirs.Matches(path, c, records)
-			continue
-		}
-		if node == nil && t.partial {
-			t.noMatch = t.noMatch || !c.Match(where.Value{}) // no row has a value
-			continue
-		}
-		if node == nil {
+// binder finds the columns of conditions in a file, and adds them to its table.
+type binder struct {
+	*table
+	root    *parquet.Node
+	path    string
+	records *arrow.Schema
+	unfit   int // how many conditions were of that type
+}
+
+// bind returns the filter for a condition. A column that the file lacks may be in the names of its directories.
+func (b *binder) bind(c where.Tree) (filter, error) {
+	if c.Is == "" {
+		return b.combine(c)
+	}
+	var nodes []*parquet.Node
+	for _, name := range columnsOf(c) {
+		node := childOf(b.root, name)
+		switch {
+		case node == nil && dirs.Has(b.path, name) && c.Other != "":
+			return nil, fmt.Errorf("the condition on column %q can't be checked, because %q is in the names of directories: filter its records in the job", c.Column, name)
+		case node == nil && dirs.Has(b.path, name):
+			return constant(dirs.Matches(b.path, c.Condition, b.records)), nil
+		case node == nil && b.partial:
+			return constant(c.Match(where.Value{})), nil // no row has a value
+		case node == nil:
 			return nil, fmt.Errorf("the condition on column %q: there is no such column (the columns are %s): correct its name; if only some files have it, "+
-				"give Read the option parquetio.Partial()", c.Column, columnNames(root))
+				"give Read the option parquetio.Partial()", name, columnNames(b.root))
+		case node.IsGroup() || node.MaxRep > 0:
+			return nil, uncheckable(node, name)
 		}
-		if node.IsGroup() || node.MaxRep > 0 {
-			return nil, uncheckable(node, c)
-		}
-		if f, err := t.filter(node, c); err == nil {
-			out = append(out, f)
-		} else { // the column may have no values, and then any type
-			unfit = append(unfit, &filter{Condition: c, statistics: statistics{node: node}, column: t.levelsOf(node), unfit: err})
-		}
+		nodes = append(nodes, node)
 	}
-	return append(out, unfit...), nil
+	f, err := b.compare(nodes, c)
+	if err == nil {
+		return f, nil
+	}
+	u := &unfit{why: err, nulls: c.Match(where.Value{})}
+	for _, n := range nodes {
+		u.columns = append(u.columns, b.levelsOf(n))
+	}
+	b.unfit++
+	return u, nil
 }
 
-func uncheckable(n *parquet.Node, c where.Condition) error {
-	return fmt.Errorf("the condition on column %q can't be checked, because it is %v: filter its records in the job", c.Column, n)
+// columnsOf returns the names in a condition without parts.
+func columnsOf(c where.Tree) []string {
+	if c.Other == "" {
+		return []string{c.Column}
+	}
+	return []string{c.Column, string(c.Other)}
 }
 
-func incomparable(n *parquet.Node, c where.Condition, v where.Value) error {
-	return fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type", c.Column, v.Kind, n)
+func uncheckable(n *parquet.Node, name string) error {
+	return fmt.Errorf("the condition on column %q can't be checked, because it is %v: filter its records in the job", name, n)
 }
 
-// filter returns the filter for a column whose values can be compared with those of a condition. It compares the values that the file has,
-// whether or not they fit the records.
-func (t *table) filter(n *parquet.Node, c where.Condition) (*filter, error) {
-	if n.Logical.Kind == parquet.Decimal && validDecimal(n) {
-		return t.decimalFilter(n, c)
+// compare returns the filter for a condition without parts, or an error if its values can't be compared.
+func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
+	raw := !c.Prefix && slices.ContainsFunc(c.Values, func(v where.Value) bool { return len(v.Text) == 16 })
+	var sides []*statistics
+	for i, n := range nodes {
+		as := arrow.NULL
+		if c.Other != "" {
+			raw = nodes[1-i].Type == parquet.FixedLenByteArray
+		} else if at := slices.IndexFunc(b.fields, func(f *field) bool { return f.node == n && f.kind == ofValues }); at >= 0 {
+			as = b.fields[at].Type.ID()
+		}
+		o := orderingOf(n, as, raw)
+		if o == nil {
+			return nil, uncheckable(n, columnsOf(c)[i])
+		}
+		sides = append(sides, &statistics{ordering: o, node: n})
 	}
-	column := t.comparedColumn(n, c)
-	if column < 0 {
-		return nil, uncheckable(n, c)
+	if c.Other != "" && sides[0].kind != sides[1].kind {
+		return nil, fmt.Errorf("the condition on column %q compares it with column %q, but one is %v and the other %v: compare numbers with numbers, "+
+			"times with times and strings with strings", c.Column, c.Other, nodes[0], nodes[1])
 	}
-	kind, value := valuesOf(t.columns[column].as)
 	for _, v := range c.Values {
-		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: kind}) {
-			return nil, incomparable(n, c, v)
+		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: sides[0].kind}) {
+			return nil, fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type", c.Column, v.Kind, nodes[0])
 		}
 	}
-	if s, _ := sourceOf(n); s.float && s.bits <= 32 && !t.widens(n) {
-		c.Values = singles(c.Values)
+	for _, s := range sides {
+		s.column = b.columnOf(s.node)
 	}
-	return &filter{Condition: c, statistics: statistics{node: n, codec: t.columns[column].codec, value: value}, column: column}, nil
+	if c.Other != "" {
+		return newPair(sides[0], sides[1], c.Is), nil
+	}
+	return newMember(sides[0], c.Condition), nil
 }
 
-// comparedColumn returns a column of the table that has all values of a node in a form that can be compared. It adds one if necessary, and
-// returns -1 if there can be none.
-func (t *table) comparedColumn(n *parquet.Node, c where.Condition) int {
-	for i, s := range t.columns {
-		if _, value := valuesOf(s.as); s.node.Column == n.Column && value != nil && !s.codec.partial {
-			return i
-		}
+// columnOf returns the column of the table that has the values of a node. It adds one if necessary.
+func (t *table) columnOf(n *parquet.Node) int {
+	if i := slices.IndexFunc(t.columns, func(s *source) bool { return s.node.Column == n.Column && s.as != nil }); i >= 0 {
+		return i
 	}
-	as := comparedAs(n, c)
-	codec, ok := conversionOf(n, as, t.arrow)
-	if !ok {
-		return -1
-	}
-	t.columns = append(t.columns, &source{node: n, path: n.Name, as: as, codec: codec})
+	t.columns = append(t.columns, &source{node: n, path: n.Name, as: arrow.Null, codec: conversion{width: n.Width()}})
 	return len(t.columns) - 1
 }
 
-// widens reports whether the records have a column as a float64, in which the FLOAT 19.99 is 19.98999977.
-func (t *table) widens(n *parquet.Node) bool {
-	return slices.ContainsFunc(t.fields, func(f *field) bool { return f.node == n && f.Type.ID() == arrow.FLOAT64 })
-}
-
-// singles returns values that compare with each float32 as the given ones do with the decimal that it is printed as.
-func singles(values []where.Value) []where.Value {
-	values = slices.Clone(values)
-	for i, v := range values {
-		nearest := float64(float32(v.Float))
-		printed, err := strconv.ParseFloat(strconv.FormatFloat(nearest, 'e', -1, 32), 64)
-		if err == nil && nearest != v.Float && nearest != math.Trunc(nearest) { // as in package exact, a whole number stands for itself
-			values[i].Float = math.Nextafter(nearest, nearest+float64(cmp.Compare(v.Float, printed)))
+// combine returns the filter for a condition with parts. It merges those that compare one column with values.
+func (b *binder) combine(c where.Tree) (filter, error) {
+	all := &combination{any: c.Any}
+	var last []filter // so that they fail only for rows that no other part decides
+	for _, part := range c.Parts {
+		before := b.unfit
+		f, err := b.bind(part)
+		if err != nil {
+			return nil, err
+		}
+		if b.unfit > before {
+			last = append(last, f)
+		} else {
+			all.add(f)
 		}
 	}
-	return values
+	if all.parts = append(all.parts, last...); len(all.parts) == 1 {
+		return all.parts[0], nil
+	}
+	return all, nil
 }
 
-// comparedAs returns a type that holds all values of a column, if they can be compared.
-func comparedAs(n *parquet.Node, c where.Condition) arrow.DataType {
-	s, isNumber := sourceOf(n)
-	switch _, isTime := timesOf(n); {
-	case isTime:
-		return timeType
-	case isNumber && s.float:
-		return arrow.PrimitiveTypes.Float64
-	case isNumber && s.signed:
-		return arrow.PrimitiveTypes.Int64
-	case isNumber:
-		return arrow.PrimitiveTypes.Uint64
-	case n.Type == parquet.Boolean:
-		return arrow.FixedWidthTypes.Boolean
-	case n.Logical.Kind == parquet.UUID && !slices.ContainsFunc(c.Values, func(v where.Value) bool { return len(v.Text) == 16 }):
-		return arrow.BinaryTypes.String
-	}
-	return arrow.BinaryTypes.Binary
+// combination matches the rows that all of its parts match, or any of them.
+type combination struct {
+	any   bool
+	parts []filter
 }
 
-// valuesOf returns how values of a type are compared. The function is nil if they are not.
-func valuesOf(t arrow.DataType) (where.Kind, func(v *parquet.Values, i int) where.Value) {
-	if t == nil {
-		return where.Null, nil
-	}
-	switch t.ID() {
-	case arrow.INT8:
-		return where.Int, integer[int8]
-	case arrow.INT16:
-		return where.Int, integer[int16]
-	case arrow.INT32:
-		return where.Int, integer[int32]
-	case arrow.INT64:
-		return where.Int, integer[int64]
-	case arrow.UINT8:
-		return where.Uint, natural[uint8]
-	case arrow.UINT16:
-		return where.Uint, natural[uint16]
-	case arrow.UINT32:
-		return where.Uint, natural[uint32]
-	case arrow.UINT64:
-		return where.Uint, natural[uint64]
-	case arrow.FLOAT32:
-		return where.Float, float[float32]
-	case arrow.FLOAT64:
-		return where.Float, float[float64]
-	case arrow.BOOL:
-		return where.Bool, func(v *parquet.Values, i int) where.Value { return where.BoolValue(v.Fixed[i] != 0) }
-	case arrow.STRING, arrow.BINARY:
-		return where.Text, func(v *parquet.Values, i int) where.Value { return where.Value{Kind: where.Text, Text: v.String(i)} }
-	case arrow.DATE32:
-		return where.Time, func(v *parquet.Values, i int) where.Value {
-			return where.Value{Kind: where.Time, Int: int64(parquet.Cast[int32](v.Fixed)[i]) * daySeconds}
+func constant(matches bool) filter { return &combination{any: !matches} }
+
+func (c *combination) add(f filter) {
+	if inner, ok := f.(*combination); ok && inner.any == c.any {
+		for _, part := range inner.parts {
+			c.add(part)
 		}
-	case arrow.STRUCT:
-		return where.Time, func(v *parquet.Values, i int) where.Value {
-			t := parquet.Cast[instant](v.Fixed)[i]
-			return where.Value{Kind: where.Time, Int: t.sec, Nano: t.nano}
-		}
+	} else if !slices.ContainsFunc(c.parts, func(part filter) bool { m, ok := part.(*member); return ok && m.merge(f, c.any) }) {
+		c.parts = append(c.parts, f)
 	}
-	return where.Null, nil
 }
 
-func integer[E number](v *parquet.Values, i int) where.Value {
-	return where.Value{Kind: where.Int, Int: int64(parquet.Cast[E](v.Fixed)[i])}
+func (c *combination) reads() (columns []int) {
+	for _, part := range c.parts {
+		columns = append(columns, part.reads()...)
+	}
+	return columns
 }
 
-func natural[E number](v *parquet.Values, i int) where.Value {
-	return where.Value{Kind: where.Uint, Uint: uint64(parquet.Cast[E](v.Fixed)[i])}
-}
-
-func float[E number](v *parquet.Values, i int) where.Value {
-	return where.Value{Kind: where.Float, Float: float64(parquet.Cast[E](v.Fixed)[i])}
-}
-
-// matches unmarks the rows of a columnBatch that do not match.
-func (f *filter) matches(p *columnBatch, most uint8, keep []bool) error {
-	at := 0
-	for row := range keep {
-		v := where.Value{}
+func (c *combination) prune(f *file, g *parquet.Group) (spans[int64], filter, error) {
+	rows, rest := spans[int64]{first: !c.any}, &combination{any: c.any}
+	for _, part := range c.parts {
+		some, open, err := part.prune(f, g)
 		switch {
-		case p.def != nil && p.def[row] != most:
-		case f.unfit == nil:
-			v = f.value(p.Values, at)
-			at++
-		case keep[row]:
-			return f.unfit
+		case err != nil, c.any && open == nil, !c.any && some.empty():
+			return some, open, err
+		case open == nil || some.empty():
+			continue
+		case c.any:
+			rows = rows.or(some)
+		default:
+			rows = rows.and(some)
 		}
-		keep[row] = keep[row] && f.Match(v)
+		rest.parts = append(rest.parts, open)
 	}
-	return nil
+	if !c.any && len(rest.parts) == 0 {
+		return rows, nil, nil
+	}
+	return rows, rest, nil
+}
+
+func (c *combination) match(batches []*columnBatch, rows []uint32) (_ []uint32, err error) {
+	if c.any {
+		return matchAny(rows, len(c.parts), func(i int, rows []uint32) ([]uint32, error) { return c.parts[i].match(batches, rows) })
+	}
+	for i := 0; i < len(c.parts) && len(rows) > 0 && err == nil; i++ {
+		rows, err = c.parts[i].match(batches, rows)
+	}
+	return rows, err
+}
+
+// matchAny is filter.match for n alternatives. Each one gets the rows that no earlier one has matched.
+func matchAny(rows []uint32, n int, match func(i int, rows []uint32) ([]uint32, error)) ([]uint32, error) {
+	matched, open := borrow(int(rows[len(rows)-1])+1), borrowRows(len(rows))
+	defer recycle(matched)
+	defer recycleRows(open)
+	clear(matched)
+	for i := range n {
+		left := 0
+		for _, row := range rows {
+			open[left] = row
+			left += int(1 - matched[row])
+		}
+		if left == 0 {
+			break
+		}
+		found, err := match(i, open[:left])
+		if err != nil {
+			return nil, err
+		}
+		for _, row := range found {
+			matched[row] = 1
+		}
+	}
+	kept := 0
+	for _, row := range rows {
+		rows[kept] = row
+		kept += int(matched[row])
+	}
+	return rows[:kept], nil
+}
+
+// unfit is a condition on columns whose values can't be compared. That is an error only if there are any, because programs that infer types
+// give a column without values an arbitrary one.
+type unfit struct {
+	columns []int
+	nulls   bool // match
+	why     error
+}
+
+func (u *unfit) reads() []int { return u.columns }
+
+func (u *unfit) prune(*file, *parquet.Group) (spans[int64], filter, error) { return everything, u, nil }
+
+func (u *unfit) match(batches []*columnBatch, rows []uint32) ([]uint32, error) {
+	present := slices.Clone(rows)
+	for _, column := range u.columns {
+		present = batches[column].having(present, true)
+	}
+	if len(present) > 0 {
+		return nil, u.why
+	}
+	return rows[:len(rows)*one(u.nulls)], nil
 }

@@ -19,7 +19,16 @@ type conversion struct {
 	// convert appends all of src to dst. It calls bad with the number of each value that can't be represented, and appends a placeholder
 	// for it. It is nil if the values stay as they are.
 	convert func(dst, src *parquet.Values, bad func(i int, why string))
-	partial bool // convert may call bad
+}
+
+// apply returns the converted values: the given ones if they stay as they are, and otherwise borrowed ones.
+func (c conversion) apply(stored *parquet.Values, bad func(i int, why string)) *parquet.Values {
+	if c.convert == nil {
+		return stored
+	}
+	out := borrowValues(c.width, stored.Len())
+	c.convert(out, stored, bad)
+	return out
 }
 
 // instant is a time.Time as package batch has it, in one value.
@@ -135,15 +144,17 @@ func durationsOf(n *parquet.Node) conversion {
 
 const daySeconds = 24 * 60 * 60
 
+func int96(v [12]byte) instant {
+	const epoch = 2440588 // the Julian day of 1 January 1970
+	nanos, day := int64(binary.LittleEndian.Uint64(v[:])), int64(int32(binary.LittleEndian.Uint32(v[8:])))
+	t := time.Unix((day-epoch)*daySeconds, nanos)
+	return instant{sec: t.Unix(), nano: int32(t.Nanosecond())}
+}
+
 func timesOf(n *parquet.Node) (conversion, bool) {
 	switch {
 	case n.Type == parquet.Int96:
-		return each(instantBytes, func(v [12]byte) instant {
-			const epoch = 2440588 // the Julian day of 1 January 1970
-			nanos, day := int64(binary.LittleEndian.Uint64(v[:])), int64(int32(binary.LittleEndian.Uint32(v[8:])))
-			t := time.Unix((day-epoch)*daySeconds, nanos)
-			return instant{sec: t.Unix(), nano: int32(t.Nanosecond())}
-		}), true
+		return each(instantBytes, int96), true
 	case n.Logical.Kind == parquet.Date && n.Type == parquet.Int32:
 		return each(instantBytes, func(v int32) instant { return instant{sec: int64(v) * daySeconds} }), true
 	case n.Logical.Kind == parquet.Timestamp && n.Type == parquet.Int64:
@@ -166,7 +177,7 @@ func datesOf(n *parquet.Node) (conversion, bool) {
 	case parquet.Date:
 		return conversion{width: 4}, n.Type == parquet.Int32
 	case parquet.String:
-		return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+		return conversion{width: 4, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 			out := parquet.Extend[int32](dst, src.Len())
 			var err error
 			for i := range out {
@@ -177,7 +188,7 @@ func datesOf(n *parquet.Node) (conversion, bool) {
 		}}, n.Type == parquet.ByteArray
 	}
 	times, ok := timesOf(n)
-	return conversion{width: 4, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+	return conversion{width: 4, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		instants := parquet.NewValues(instantBytes)
 		times.convert(instants, src, nil)
 		out := parquet.Extend[int32](dst, src.Len())

@@ -14,17 +14,13 @@ import (
 
 // unscaled sets dst to the number that a stored decimal is without its point, and returns it.
 func unscaled(dst *big.Int, n *parquet.Node, src *parquet.Values, i int) *big.Int {
-	var stored []byte
 	switch n.Type {
 	case parquet.Int32:
 		return dst.SetInt64(int64(parquet.Cast[int32](src.Fixed)[i]))
 	case parquet.Int64:
 		return dst.SetInt64(parquet.Cast[int64](src.Fixed)[i])
-	case parquet.ByteArray:
-		stored = src.String(i)
-	default:
-		stored = src.Fixed[i*src.Width : (i+1)*src.Width]
 	}
+	stored := src.At(i)
 	if len(stored) <= 16 {
 		return exact.Unscaled(dst, small(stored))
 	}
@@ -90,19 +86,62 @@ func decimalsOf(n *parquet.Node, t arrow.DataType) (conversion, bool) {
 
 // rescaled converts decimals to those of the records.
 func rescaled(n *parquet.Node, t *arrow.Decimal128Type) conversion {
-	from := n.Logical.Scale
-	asIs := t.Scale == from && n.Type == parquet.FixedLenByteArray && n.Length <= 16 && n.Logical.Precision <= exact.Digits
-	return conversion{width: 16, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+	from, more := n.Logical.Scale, t.Scale-n.Logical.Scale
+	widen, digits := widenBytes, max(n.Logical.Precision, min(n.Length, 16)*5/2+1)
+	switch {
+	case n.Type == parquet.Int32:
+		widen, digits = widenIntegers[int32], 10
+	case n.Type == parquet.Int64:
+		widen, digits = widenIntegers[int64], 19
+	case n.Type == parquet.ByteArray || n.Length > 16:
+		digits = exact.Digits + 1
+	case more == 0:
+		digits = n.Logical.Precision
+	}
+	if more >= 0 && digits <= exact.Digits-more { // all values fit
+		factor := decimal128.GetScaleMultiplier(int(min(more, exact.Digits)))
+		return conversion{width: 16, convert: func(dst, src *parquet.Values, _ func(int, string)) {
+			before := dst.Len()
+			widen(dst, src, nil)
+			for out := parquet.Cast[decimal128.Num](dst.Fixed)[before:]; more > 0 && len(out) > 0; out = out[1:] {
+				out[0] = out[0].Mul(factor)
+			}
+		}}
+	}
+	return conversion{width: 16, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		out, v := parquet.Extend[decimal128.Num](dst, src.Len()), new(big.Int)
 		var ok bool
 		for i := range out {
-			if asIs {
-				out[i] = small(src.Fixed[i*src.Width : (i+1)*src.Width])
-			} else if out[i], ok = exact.Rescale(unscaled(v, n, src, i), from, t.Scale); !ok {
+			if out[i], ok = exact.Rescale(unscaled(v, n, src, i), from, t.Scale); !ok {
 				bad(i, unfitValue(n, string(decimalText(v, int(from))), t))
 			}
 		}
 	}}
+}
+
+func widenIntegers[S int32 | int64](dst, src *parquet.Values, _ func(int, string)) {
+	in := parquet.Cast[S](src.Fixed)
+	out := parquet.Extend[decimal128.Num](dst, len(in))[:len(in)]
+	for i, v := range in {
+		out[i] = decimal128.New(int64(v)>>63, uint64(v))
+	}
+}
+
+// widenBytes converts decimals of a fixed length of up to 16 bytes. It loads each with the bytes after it, and shifts those out.
+func widenBytes(dst, src *parquet.Values, _ func(int, string)) {
+	out, in, width := parquet.Extend[decimal128.Num](dst, src.Len()), src.Fixed, src.Width
+	for i := range out {
+		switch {
+		case len(in) < 8:
+			out[i] = small(in[:width])
+		case width <= 8:
+			v := int64(binary.BigEndian.Uint64(in)) >> ((64 - 8*width) & 63)
+			out[i] = decimal128.New(v>>63, uint64(v))
+		default:
+			out[i] = decimal128.New(int64(binary.BigEndian.Uint64(in))>>((128-8*width)&63), binary.BigEndian.Uint64(in[width-8:]))
+		}
+		in = in[width:]
+	}
 }
 
 // decimalTexts reads decimals as text with all their digits.

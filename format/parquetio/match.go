@@ -43,7 +43,7 @@ type table struct {
 	columns []*source
 	partial bool
 	arrow   bool // see parquet.Footer.ArrowSchema
-	noMatch bool // a condition is on a column that the file lacks, so no row matches
+	needed  int  // the first so many columns are those of the fields; only conditions need the others
 }
 
 // source is a column of a file that is read.
@@ -67,6 +67,7 @@ func match(schema *arrow.Schema, f *parquet.Footer, partial bool) (*table, error
 	if len(t.columns) == 0 && t.levelsOf(f.Root) < 0 { // the pages of a column tell how many rows there really are
 		return nil, errors.New("the file has no columns")
 	}
+	t.needed = len(t.columns)
 	return t, nil
 }
 

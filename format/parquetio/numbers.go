@@ -106,7 +106,7 @@ func into[S number](n *parquet.Node, s numbers, t arrow.DataType) (conversion, b
 	case *arrow.Float64Type:
 		return between[S, float64](n, s, t), true
 	case *arrow.Decimal128Type:
-		return conversion{width: 16, partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+		return conversion{width: 16, convert: func(dst, src *parquet.Values, bad func(int, string)) {
 			out := parquet.Extend[decimal128.Num](dst, src.Len())
 			var ok bool
 			for i, v := range parquet.Cast[S](src.Fixed) {
@@ -133,7 +133,7 @@ func between[S, D number](n *parquet.Node, s numbers, t arrow.FixedWidthDataType
 			}
 		}}
 	}
-	return conversion{width: t.Bytes(), partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+	return conversion{width: t.Bytes(), convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		out := parquet.Extend[D](dst, src.Len())
 		var ok bool
 		for i, v := range parquet.Cast[S](src.Fixed) {
@@ -146,7 +146,7 @@ func between[S, D number](n *parquet.Node, s numbers, t arrow.FixedWidthDataType
 
 // fromDecimals converts decimals to integers or floats.
 func fromDecimals[D number](n *parquet.Node, t arrow.FixedWidthDataType) conversion {
-	return conversion{width: t.Bytes(), partial: true, convert: func(dst, src *parquet.Values, bad func(int, string)) {
+	return conversion{width: t.Bytes(), convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		out, v := parquet.Extend[D](dst, src.Len()), new(big.Int)
 		var ok bool
 		for i := range out {

@@ -23,7 +23,7 @@ type options struct {
 	dirs.Selection
 	natural    bool
 	partial    bool
-	conditions []where.Condition
+	conditions where.Tree // all parts have to match
 }
 
 func newOptions(pattern string, set []Option) *options {
@@ -34,24 +34,66 @@ func newOptions(pattern string, set []Option) *options {
 	return o
 }
 
-// Where reads only the rows that satisfy a comparison: Where("price", ">", 9.5). The comparisons are = != < <= > >=. With several values, =
-// matches any of them and != none of them. A null matches only Where(column, "=", nil). A row must match all Where options. T need not have
-// the column. If a file lacks it, its value comes from the file's directory names.
+// Where reads only the rows that satisfy a comparison: Where("price", ">", 9.5). The comparisons are:
 //
-// Parts of a file that can't match, by their statistics or Bloom filters, are not read. So this is faster than engine.Filter where the rows
-// are sorted or clustered by the column. A value that can't be compared, such as a string with a number, fails the job.
+//	= !=         with one or more values: equal to any of them, or to none
+//	< <= > >=    with one value
+//	between      with the least and the greatest value, which both match
+//	prefix       with one or more strings: the column begins with any of them
+//
+// A null matches only Where(column, "=", nil). A row must match all Where options; AnyOf has alternatives. T need not have the column. If a
+// file lacks it, its value comes from the file's directory names.
+//
+// This is faster than engine.Filter: the other columns are decoded only for the rows that match, and parts of a file that can't match, by
+// their statistics or Bloom filters, are not read. A value that can't be compared, such as a string with a number, fails the job.
 func Where(column, comparison string, values ...any) Option {
 	return func(o *options) {
-		c, err := where.New(column, comparison, values)
-		o.conditions, o.Err = append(o.conditions, c), errors.Join(o.Err, err)
+		c, err := where.Parse(column, comparison, withColumns(values))
+		o.conditions.Parts, o.Err = append(o.conditions.Parts, c), errors.Join(o.Err, err)
+	}
+}
+
+// Column is a value for Where that stands for another column of the row: Where("shipped", ">", Column("due")). Numbers and decimals can be
+// compared with each other, dates with times, and strings with strings. A row in which either column is null does not match.
+type Column string
+
+// withColumns returns values as package where takes them.
+func withColumns(values []any) []any {
+	values = slices.Clone(values)
+	for i, v := range values {
+		if name, ok := v.(Column); ok {
+			values[i] = where.Column(name)
+		}
+	}
+	return values
+}
+
+// AnyOf reads only the rows that match at least one of the conditions, each of which is a Where, an AllOf or an AnyOf.
+func AnyOf(conditions ...Option) Option { return combined("AnyOf", true, conditions) }
+
+// AllOf reads only the rows that match all of the conditions. It makes one alternative of AnyOf out of several conditions.
+func AllOf(conditions ...Option) Option { return combined("AllOf", false, conditions) }
+
+func combined(name string, either bool, conditions []Option) Option {
+	return func(o *options) {
+		inner := &options{conditions: where.Tree{Any: either}}
+		for _, option := range conditions {
+			if option != nil {
+				option(inner)
+			}
+		}
+		if len(conditions) == 0 || len(inner.conditions.Parts) != len(conditions) {
+			inner.Err = fmt.Errorf("parquetio.%s takes one or more of Where, AnyOf and AllOf: give other options to Read itself", name)
+		}
+		o.conditions.Parts, o.Err = append(o.conditions.Parts, inner.conditions), errors.Join(o.Err, inner.Err)
 	}
 }
 
 // InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. It takes
-// the same arguments as Where. The other directories are not even listed. Empty strings and missing values have the same name, which is read
-// if either matches.
+// the same arguments as Where, but only one prefix and no Column. The other directories are not even listed. Empty strings and missing
+// values have the same name, which is read if either matches.
 func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) { o.InDirectories(column, comparison, values) }
+	return func(o *options) { o.InDirectories(column, comparison, withColumns(values)) }
 }
 
 // Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those fields then have no
@@ -93,13 +135,15 @@ func timeNanos(options []sink.Option) int64 {
 func Natural() Option { return func(o *options) { o.natural = true } }
 
 // checkTextOrder refuses to compare the order of texts that stand for other values, because "10" is less than "9".
-func checkTextOrder(records *arrow.Schema, conditions []where.Condition) error {
-	for _, c := range conditions {
-		encoded := func(f arrow.Field) bool {
-			return names.Matches(f.Name, c.Column) && jsontext.Marked(f, convert.Encoded)
+func checkTextOrder(records *arrow.Schema, conditions where.Tree) error {
+	for _, c := range conditions.Leaves() {
+		if c.Is == where.Equal || c.Is == where.NotEqual || c.Prefix || c.Other == "" && (len(c.Values) == 0 || c.Values[0].Kind != where.Text) {
+			continue
 		}
-		if c.Is != where.Equal && c.Is != where.NotEqual && len(c.Values) > 0 && c.Values[0].Kind == where.Text && slices.ContainsFunc(records.Fields(), encoded) {
-			return fmt.Errorf("the condition on column %q would compare texts, which need not sort as the field's values do: use engine.Filter", c.Column)
+		for _, column := range columnsOf(c) {
+			if slices.ContainsFunc(records.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, column) && jsontext.Marked(f, convert.Encoded) }) {
+				return fmt.Errorf("the condition on column %q would compare texts, which need not sort as the field's values do: use engine.Filter", column)
+			}
 		}
 	}
 	return nil

@@ -16,22 +16,19 @@ type pages struct {
 	chunk        *parquet.Chunk
 	decompressor *parquet.Decompressor
 
-	dict     *parquet.Values // as the page needs it; nil while it is not needed
-	dictAt   int64           // where its page is in the file; zero if none was found
+	dict     *chunkDictionary // nil while it is not needed
+	dictAt   int64            // where its page is in the file; zero if none was found
 	dictHeld int
 
 	// The data page that is being read:
 	pageAt  int64 // where it is in the file
 	values  parquet.Decoder
-	stored  bool    // the values are not converted yet
 	def     []uint8 // by entry; nil: each has a value
 	rep     []uint8 // by entry; nil: each is a row
 	at, len int     // entries
 	held    int
 	// unpacked is the memory for decompressed pages. Nothing refers to a page once the next one begins.
 	unpacked []byte
-	// storedDict says that the entries of the dictionary are not converted, because some can't be.
-	storedDict bool
 }
 
 // close ends the chunk.
@@ -41,7 +38,10 @@ func (p *pages) close() {
 	}
 	p.stream.file.memory.drop(p.held + p.dictHeld)
 	p.stream.close()
-	*p = pages{decompressor: p.decompressor, unpacked: p.unpacked}
+	if recycle(p.unpacked); p.dict != nil {
+		recycle(p.dict.stored.Fixed)
+	}
+	*p = pages{decompressor: p.decompressor}
 }
 
 // suspend gives up all memory. The position stays.
@@ -74,13 +74,10 @@ func (p *pages) resume(c *source) error {
 	if p.def != nil {
 		at = count(p.def[:at], c.node.MaxDef)
 	}
-	used := parquet.NewValues(c.codec.width)
-	if p.stored {
-		used = parquet.NewValues(c.node.Width())
-	}
+	used := parquet.NewValues(c.node.Width())
 	for at > 0 {
 		used.Reset()
-		n, err := p.values.Decode(used, min(at, convertAtOnce), minPiece)
+		n, err := p.values.Decode(used, min(at, 512), minPiece)
 		if err != nil {
 			return err
 		}
@@ -189,7 +186,8 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 		return nil, errCut
 	}
 	if cap(p.unpacked) < h.Size {
-		p.unpacked = input.Unzeroed(h.Size)
+		recycle(p.unpacked)
+		p.unpacked = borrow(h.Size)
 	}
 	data := p.unpacked[:h.Size]
 	copy(data, packed[:plain])
@@ -201,31 +199,25 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	return data, nil
 }
 
-// dictionary reads the dictionary page that begins at a place of the file. Each entry is converted once, however often it occurs.
+// dictionary reads the dictionary page that begins at a place of the file.
 func (p *pages) dictionary(c *source, h *parquet.PageHeader, at int64) error {
 	p.dropDictionary()
 	p.dictAt = at
-	defer func(unpacked []byte) { p.unpacked = unpacked }(p.unpacked) // data pages may be much smaller
+	defer func(unpacked []byte) { recycle(p.unpacked); p.unpacked = unpacked }(p.unpacked) // data pages may be much smaller
+	p.unpacked = nil
 	data, err := p.body(h, 0, &p.dictHeld)
 	if err != nil || c.as == nil {
 		return err
 	}
-	decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil)
-	if err != nil {
+	stored := parquet.NewValues(c.node.Width())
+	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean {
+		stored.Fixed, p.unpacked = data[:size], nil // the page has the values as they are needed
+	} else if decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil); err != nil {
 		return err
-	}
-	p.dict, p.storedDict = parquet.NewValues(c.node.Width()), false
-	if n, err := decoder.Decode(p.dict, h.Values, math.MaxInt32); err != nil || n < h.Values {
+	} else if n, err := decoder.Decode(stored, h.Values, math.MaxInt32); err != nil || n < h.Values {
 		return errors.Join(errCut, err)
 	}
-	if c.codec.convert != nil {
-		converted := parquet.NewValues(c.codec.width)
-		c.codec.convert(converted, p.dict, func(int, string) { p.storedDict = true })
-		if !p.storedDict {
-			p.dict = converted
-		}
-	}
-	p.dict.Pad()
+	p.dict = newChunkDictionary(stored)
 	return nil
 }
 
@@ -282,8 +274,11 @@ func (p *pages) data(c *source, h *parquet.PageHeader) error {
 	if c.as == nil {
 		return nil
 	}
-	p.stored = c.codec.convert != nil && (!isDict || p.storedDict)
-	p.values, err = parquet.NewDecoder(c.node, h.Encoding, data, present, p.dict)
+	var dict *parquet.Values
+	if p.dict != nil {
+		dict = p.dict.stored
+	}
+	p.values, err = parquet.NewDecoder(c.node, h.Encoding, data, present, dict)
 	return err
 }
 

@@ -20,7 +20,7 @@ import (
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
 	o := newOptions(pattern, options)
 	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
-	source.Input.TablesAsFiles, source.Conditions = o.TablesAsFiles, len(o.conditions)
+	source.Input.TablesAsFiles, source.Conditions = o.TablesAsFiles, len(o.conditions.Parts)
 	codec, err := form.Read(&source, o.natural, "parquetio.Natural()")
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)

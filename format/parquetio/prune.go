@@ -3,105 +3,116 @@ package parquetio
 import (
 	"encoding/binary"
 	"math"
+	"slices"
 
-	"fletch/engine/plan/where"
 	"fletch/format/internal/parquet"
 )
-
-// inBloom reports whether a Bloom filter may have one of the values that the condition wants.
-func (f *filter) inBloom(bloom []byte) bool {
-	for _, v := range f.Values {
-		stored, ok := storedAs(f.node, v)
-		if !ok || parquet.InBloom(bloom, stored) {
-			return true
-		}
-	}
-	return false
-}
-
-// storedAs returns a value as a column stores it. It returns false if the column can have it in several forms, or not at all.
-func storedAs(n *parquet.Node, v where.Value) ([]byte, bool) {
-	i := v.Int
-	if v.Kind == where.Uint {
-		i = int64(v.Uint)
-	}
-	whole := v.Kind == where.Int || v.Kind == where.Uint && v.Uint <= math.MaxInt64
-	switch {
-	case v.Kind == where.Text && n.Type == parquet.ByteArray && n.Logical.Kind != parquet.Decimal:
-		return v.Text, true
-	case whole && n.Type == parquet.Int64 && i >= 0:
-		return binary.LittleEndian.AppendUint64(nil, uint64(i)), true
-	case whole && n.Type == parquet.Int32 && i >= 0 && i <= math.MaxInt32:
-		return binary.LittleEndian.AppendUint32(nil, uint32(i)), true
-	}
-	return nil, false
-}
 
 // rows is a range of rows of a row group.
 type rows struct{ from, to int64 }
 
-// prune returns the rows of a group that may match all conditions, within the given ones.
-func (f *file) prune(filters []*filter, g *parquet.Group, within rows) ([]rows, error) {
-	out := []rows{within}
-	for _, c := range filters {
-		if c.value == nil {
-			continue
-		}
-		chunk := &g.Columns[c.column]
-		if r, _ := c.rangeOf(chunk.Stats, g.Rows); !c.MayMatch(r) {
-			return nil, nil
-		}
-		if c.Is == where.Equal && chunk.Bloom.Start > 0 {
-			bloom, err := f.bloom(chunk)
-			if err != nil {
-				return nil, err
-			}
-			if bloom != nil && !c.inBloom(bloom) {
-				return nil, nil
-			}
-		}
-		match, err := f.prunePages(c, chunk, g.Rows)
-		if err != nil {
-			return nil, err
-		}
-		out = intersect(out, match)
+// rangesOf returns the ranges that a set of rows consists of.
+func rangesOf(set spans[int64]) (out []rows) {
+	edges := set.and(spans[int64]{edges: []int64{0, math.MaxInt64}}).edges
+	for ; len(edges) > 0; edges = edges[2:] {
+		out = append(out, rows{edges[0], edges[1]})
 	}
-	return out, nil
+	return out
 }
 
-// prunePages returns the rows of the pages that may match a condition. These are all n rows if the index is missing or contradicts itself.
-func (f *file) prunePages(c *filter, chunk *parquet.Chunk, n int64) (match []rows, err error) {
-	all := []rows{{0, n}}
-	if chunk.ColumnIndex.Bytes == 0 || !c.trust.Nulls {
-		return all, nil
+func (m *member) prune(f *file, g *parquet.Group) (spans[int64], filter, error) {
+	chunk := &g.Columns[m.column]
+	if some, all := m.overlap(m.extentOf(f, g)); all {
+		return everything, nil, nil
+	} else if !some {
+		return spans[int64]{}, m, nil
+	}
+	if wanted := m.wanted(); wanted != nil && chunk.Bloom.Start > 0 {
+		bloom, err := f.bloom(chunk)
+		if err != nil || bloom != nil && !slices.ContainsFunc(wanted, func(stored []byte) bool { return parquet.InBloom(bloom, stored) }) {
+			return spans[int64]{}, m, err
+		}
+	}
+	match, err := m.prunePages(f, chunk, g.Rows)
+	return match, m, err
+}
+
+// overlap reports whether some of the rows with an extent may match, and whether all of them do.
+func (m *member) overlap(e extent) (some, all bool) {
+	switch {
+	case e.allNull:
+		return m.nulls, m.nulls
+	case e.keys == nil:
+		some = true
+	case e.keys.Width == 0:
+		some, all = m.texts.overlap(textAt(e.keys, 0), textAt(e.keys, 1))
+	default:
+		some, all = m.numbers.overlap(keyAt(e.keys, 0), keyAt(e.keys, 1))
+	}
+	if m.float { // the bounds say nothing of NaN
+		nan := m.numbers.has(infinity + 1)
+		some, all = some || nan, all && nan
+	}
+	return some || e.nulls && m.nulls, all && (!e.nulls || m.nulls) && m.joined == nil
+}
+
+// wanted returns the values that match, as the column stores them. It returns nil unless they are single ones, each with only one form.
+func (m *member) wanted() (stored [][]byte) {
+	s, isNumber := sourceOf(m.node)
+	if m.nulls || m.texts.first || m.numbers.first || m.keys.width == 0 && m.keys.convert != nil || m.keys.width > 0 && (!isNumber || s.float) {
+		return nil
+	}
+	for edges := m.texts.edges; len(edges) > 0; edges = edges[2:] {
+		if len(edges) == 1 || edges[1] != edges[0]+"\x00" {
+			return nil
+		}
+		stored = append(stored, []byte(edges[0]))
+	}
+	const neighbours = 16 // consecutive values are one range
+	for edges := m.numbers.edges; len(edges) > 0; edges = edges[2:] {
+		if len(edges) == 1 || edges[0] < 0 || edges[1]-edges[0] > neighbours || m.node.Type == parquet.Int32 && edges[1] > 1<<31 {
+			return nil
+		}
+		for key := edges[0]; key < edges[1]; key++ {
+			stored = append(stored, binary.LittleEndian.AppendUint64(nil, uint64(key))[:m.node.Width()])
+		}
+	}
+	return stored
+}
+
+// prunePages returns the rows of the pages that may match. These are all n rows if the index is missing or contradicts itself.
+func (m *member) prunePages(f *file, chunk *parquet.Chunk, n int64) (match spans[int64], err error) {
+	if chunk.ColumnIndex.Bytes == 0 || !m.trust.Nulls {
+		return everything, nil
 	}
 	pages, err := f.pagePlaces(chunk, n)
 	if pages == nil {
-		return all, err
+		return everything, err
 	}
 	stats, err := readIndex(f, chunk.ColumnIndex, func(data []byte) ([]parquet.Statistics, error) { return parquet.ReadColumnIndex(data, len(pages)) })
 	if stats == nil {
-		return all, err
+		return everything, err
 	}
+	var matching []spans[int64]
 	nulls, counted := int64(0), chunk.Stats.Nulls >= 0
 	for i, p := range pages {
 		end := n
 		if i+1 < len(pages) {
 			end = pages[i+1].Row
 		}
-		r, ok := c.rangeOf(stats[i], end-p.Row)
+		e, ok := m.extent(stats[i], end-p.Row)
 		if !ok {
-			return all, nil
+			return everything, nil
 		}
-		if c.MayMatch(r) {
-			match = append(match, rows{p.Row, end})
+		if some, _ := m.overlap(e); some {
+			matching = append(matching, from(p.Row).and(from(end).not()))
 		}
 		nulls, counted = nulls+stats[i].Nulls, counted && stats[i].Nulls >= 0
 	}
 	if counted && nulls != chunk.Stats.Nulls {
-		return all, nil
+		return everything, nil
 	}
-	return match, nil
+	return union(matching), nil
 }
 
 // intersect returns the rows that are in both lists, which are in order. Adjacent ranges are merged.

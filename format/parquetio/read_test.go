@@ -13,6 +13,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/parquetio"
+	"fletch/format/sink"
 	"fletch/local"
 )
 
@@ -151,6 +152,50 @@ func TestErrors(t *testing.T) {
 	}
 	if _, err = collect[common](t, file, parquetio.Where("name", "~", "x")); err == nil || !strings.Contains(err.Error(), `compares with "~": use one of = != < <= > >=`) {
 		t.Error(err)
+	}
+}
+
+// TestWrongConditions are refused before or when the file is read.
+func TestWrongConditions(t *testing.T) {
+	small := parquetio.Where("small", ">", 0)
+	for words, option := range map[string]parquetio.Option{
+		"between takes the least and the greatest":   parquetio.Where("small", "between", 1),
+		"has the prefix 1 of type int":               parquetio.Where("name", "prefix", 1),
+		"prefix takes one or more strings":           parquetio.Where("name", "prefix"),
+		"can compare it with one named column":       parquetio.Where("small", "=", 1, parquetio.Column("large")),
+		`compares it with column "name", but one is`: parquetio.Where("small", "<", parquetio.Column("name")),
+		`column "nom": there is no such column`:      parquetio.AnyOf(small, parquetio.Where("name", "=", parquetio.Column("nom"))),
+		"parquetio.AnyOf takes one or more of Where": parquetio.AnyOf(small, parquetio.Partial()),
+		"parquetio.AllOf takes one or more of Where": parquetio.AnyOf(small, parquetio.AllOf()),
+		`compares with "~"`:                          parquetio.AllOf(parquetio.Where("small", "~", 1)),
+		"takes neither several prefixes nor another": parquetio.InDirectories("day", "prefix", "a", "b"),
+	} {
+		if _, err := collect[common](t, "testdata/common-arrow.parquet", option); err == nil || !strings.Contains(err.Error(), words) {
+			t.Errorf("%v, want %s", err, words)
+		}
+	}
+}
+
+// TestRangesOfDirectories has conditions on directories alone, and as alternatives of those on rows.
+func TestRangesOfDirectories(t *testing.T) {
+	type row struct {
+		Month string
+		N     int
+	}
+	dir, job := filepath.Join(t.TempDir(), "out"), engine.NewJob("test")
+	all := []row{{"2025-12", 1}, {"2026-01", 2}, {"2026-02", 3}, {"2027-01", 4}}
+	parquetio.WriteWith(engine.FromSlice(job, all), dir, sink.By("Month"))
+	if err := run(t, job); err != nil {
+		t.Fatal(err)
+	}
+	for _, option := range []parquetio.Option{
+		parquetio.InDirectories("Month", "prefix", "2026-"),
+		parquetio.InDirectories("Month", "between", "2026-01", "2026-02"),
+		parquetio.AnyOf(parquetio.Where("Month", "prefix", "2026-01", "2030"), parquetio.Where("N", "between", 3, 3.5)),
+	} {
+		if got, err := collect[row](t, dir, option); err != nil || !slices.Equal(got, all[1:3]) {
+			t.Error(got, err)
+		}
 	}
 }
 

@@ -42,11 +42,14 @@ type reader struct {
 	sample  *sampler
 	names   *seenNames // nil without the option Partial
 
+	restrictions []restriction
+
 	file         *file         // nil: the next one has to be opened
 	schema       *arrow.Schema // of records, those that the file has
 	dirColumns   *dirs.Columns // the others; nil if there are none
 	table        *table
-	filters      []*filter
+	filter       *combination // of all conditions and restrictions
+	open         []filter     // those of its parts that the statistics of the row group do not decide
 	columns      []*column
 	decompressor parquet.Decompressor
 	group        int    // the current row group
@@ -60,6 +63,8 @@ type reader struct {
 	rowBytes int     // the sum of the columns' rowBytes when the batch began
 	limit    int     // of the batch's size
 
+	all, selection []uint32 // each row of a batch, and memory for those that match
+
 	last batchPlace
 	held int // for the last batch
 }
@@ -68,7 +73,7 @@ type reader struct {
 type batchPlace struct {
 	path string
 	row  int64    // the first one, in the file
-	kept []uint32 // which ones of those that follow; nil: all
+	kept []uint32 // which ones of those that follow
 }
 
 func newReader(a *taskEnv, schema *arrow.Schema, o *options, split plan.Split) *reader {
@@ -92,6 +97,9 @@ func (r *reader) Next() (arrow.Record, error) {
 		rec, err := r.batch()
 		if err != nil {
 			return nil, r.file.wrong(err)
+		}
+		if rec == nil {
+			continue
 		}
 		if r.dirColumns != nil {
 			rec = r.dirColumns.Complete(rec)
@@ -161,9 +169,6 @@ func (r *reader) openNext() error {
 	if r.names != nil {
 		r.names.add(in.Path, file.footer.Root, r.table)
 	}
-	for _, f := range r.filters {
-		f.review(file.footer, f.column)
-	}
 	for _, c := range r.table.columns {
 		r.columns = append(r.columns, newColumn(c, &r.decompressor))
 	}
@@ -178,8 +183,18 @@ func (r *reader) match(f *parquet.Footer, path string) (err error) {
 	if r.table, err = match(r.schema, f, r.options.partial); err != nil {
 		return err
 	}
-	r.filters, err = r.table.filters(f.Root, path, r.records, r.options.conditions)
-	return err
+	conditions, err := (&binder{table: r.table, root: f.Root, path: path, records: r.records}).bind(r.options.conditions)
+	if err != nil {
+		return err
+	}
+	r.filter = &combination{parts: []filter{conditions}}
+	if all, ok := conditions.(*combination); ok && !all.any {
+		r.filter = all
+	}
+	for _, restriction := range r.restrictions {
+		r.filter.parts = append(r.filter.parts, r.table.restrict(restriction))
+	}
+	return nil
 }
 
 // setSchema divides the columns of the records into those that a file has and those that the names of its directories have.
@@ -199,26 +214,27 @@ func (r *reader) openGroup() error {
 	}
 	g := &r.file.footer.Groups[r.group]
 	within := rowsIn(g, r.file.in)
-	if within.from == within.to || r.table.noMatch {
+	if within.from == within.to {
 		return nil
 	}
 	runs := r.sample.choose(g, within)
-	if len(r.filters) > 0 && len(runs) > 0 {
-		match, err := r.file.prune(r.filters, g, within)
-		if err != nil {
-			return err
-		}
-		runs = intersect(runs, match)
-	}
 	if len(runs) == 0 {
 		return nil
 	}
+	match, open, err := r.filter.prune(r.file, g)
+	if runs = intersect(runs, rangesOf(match)); err != nil || len(runs) == 0 {
+		return err
+	}
+	if r.open = nil; open != nil { // a single part would mean that no row matches
+		r.open = open.(*combination).parts
+	}
 	piece := min(max(aheadBytes/len(r.columns)/2, minPiece), maxPiece, max(r.memory.share()/8/len(r.columns)/2, tinyPiece))
 	for i, c := range r.columns {
+		likely := len(r.open) == 0 || c.used // to be needed
 		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, piece)); err != nil {
 			return err
 		}
-		if len(r.filters) == 0 && runs[0].from == 0 && !r.crowded { // otherwise not all columns may be needed, or not from here on
+		if likely && runs[0].from == 0 && !r.crowded {
 			if err := c.in(c.resume(c.source)); err != nil {
 				return err
 			}
@@ -234,6 +250,7 @@ func (r *reader) suspendColumn() bool {
 	for i := range r.columns {
 		c := r.columns[(r.recent%len(r.columns)+len(r.columns)-i)%len(r.columns)]
 		if c != r.active && c.stream.held > 0 {
+			c.ahead.expand()
 			c.suspend()
 			r.crowded = true
 			return true
@@ -254,90 +271,105 @@ func (r *reader) batchRows() int {
 	return min(r.limit/r.rowBytes+1, batchRows)
 }
 
-// batch reads the next rows.
-func (r *reader) batch() (arrow.Record, error) {
+// batch reads the next rows. It returns nil if none of them matches.
+func (r *reader) batch() (rec arrow.Record, err error) {
 	run := &r.runs[0]
-	n := int(min(run.to-run.from, int64(r.batchRows())))
-	batches := make([]*columnBatch, len(r.columns))
-	for _, f := range r.filters { // first, as the other columns may not have to be read
-		if err := r.fill(batches, f.column, run.from, &n); err != nil {
+	w := &window{first: run.from, n: int(min(run.to-run.from, int64(r.batchRows()))), batches: make([]*columnBatch, len(r.columns))}
+	if len(r.all) < w.n {
+		r.all, r.selection = ascending(make([]uint32, w.n)), make([]uint32, w.n)
+	}
+	if w.rows = r.all[:w.n]; len(r.open) > 0 {
+		w.rows = append(r.selection[:0], w.rows...)
+	}
+	for _, f := range r.open {
+		if err := r.fill(w, f.reads()...); err != nil {
+			return nil, err
+		}
+		if w.rows, err = f.match(w.batches, w.rows); err != nil {
+			return nil, err
+		} else if len(w.rows) == 0 {
+			break
+		}
+	}
+	for i := 0; i < r.table.needed && len(w.rows) > 0; i++ {
+		if err := r.fill(w, i); err != nil {
 			return nil, err
 		}
 	}
-	keep, err := r.matching(batches, n)
-	if err != nil {
-		return nil, err
-	}
-	wanted := keep == nil || slices.Contains(keep, true)
-	for i := 0; i < len(r.columns) && wanted; i++ {
-		if err := r.fill(batches, i, run.from, &n); err != nil {
-			return nil, err
-		}
-	}
-	for i, c := range r.columns {
-		if p := batches[i]; p != nil {
-			batches[i], c.ahead = p.split(n, c.node.MaxDef)
-		} else if c.ahead != nil { // no row matches, so the column did not have to be read, but these rows are over, too
-			_, c.ahead = c.ahead.split(min(n, c.ahead.rows), c.node.MaxDef)
-		}
-	}
-	r.last = batchPlace{path: r.file.in.Path, row: r.first + run.from}
-	if run.from += int64(n); run.from == run.to {
+	r.last = batchPlace{path: r.file.in.Path, row: r.first + run.from, kept: w.rows}
+	if run.from += int64(w.n); run.from == run.to {
 		r.runs = r.runs[1:]
 	}
-	for _, p := range batches {
-		if p != nil {
-			r.held += p.held
-		}
+	if err := r.finish(w); err != nil || len(w.rows) == 0 {
+		return nil, err
 	}
-	if !wanted {
-		return array.NewRecord(r.schema, r.nothing(), 0), nil
-	}
-	return r.assemble(batches, n, keep[:min(n, len(keep))])
+	return r.assemble(w.batches, len(w.rows))
 }
 
-// fill reads the next rows of a column, n or fewer if they are long. The other columns then need no more of them.
-func (r *reader) fill(batches []*columnBatch, column int, row int64, n *int) error {
-	if batches[column] != nil {
-		return nil
+// window is the rows from which a batch is made.
+type window struct {
+	first   int64          // in the row group
+	n       int            // it shrinks if the rows of a column are long
+	rows    []uint32       // those that have matched so far
+	batches []*columnBatch // by column; nil until it is needed
+}
+
+// fill reads columns from the first to the last row that has matched. So pages without such rows are not decompressed.
+func (r *reader) fill(w *window, columns ...int) error {
+	for _, i := range columns {
+		if w.batches[i] != nil {
+			continue
+		}
+		first, n := w.rows[0], int(w.rows[len(w.rows)-1]-w.rows[0])+1
+		r.active, r.recent = r.columns[i], i
+		p, err := r.readColumn(r.active, w.first+int64(first), n)
+		if r.active = nil; err != nil {
+			return err
+		}
+		w.batches[i], p.offset = p, first
+		if p.rows < n {
+			w.n = int(first) + p.rows
+			end, _ := slices.BinarySearch(w.rows, uint32(w.n))
+			w.rows = w.rows[:end]
+		}
 	}
-	r.active, r.recent = r.columns[column], column
-	p, err := r.readColumn(r.active, row, *n)
-	r.active = nil
-	if err != nil {
-		return err
-	}
-	batches[column], *n = p, min(*n, p.rows)
 	return nil
 }
 
-// matching returns which of n rows match all conditions. It is nil if there are none.
-func (r *reader) matching(batches []*columnBatch, n int) (keep []bool, err error) {
-	if len(r.filters) > 0 {
-		keep = slices.Repeat([]bool{true}, n)
-	}
-	for _, f := range r.filters {
-		if err := f.matches(batches[f.column], r.columns[f.column].node.MaxDef, keep); err != nil {
-			return nil, err
+// finish converts the rows of a window that match. The columns keep what they have read of later rows.
+func (r *reader) finish(w *window) error {
+	size := 0
+	for i, p := range w.batches {
+		if p != nil {
+			size, r.held = size+p.rows*r.columns[i].rowBytes, r.held+p.held
 		}
 	}
-	return keep, nil
-}
-
-// nothing returns columns without rows.
-func (r *reader) nothing() []arrow.Array {
-	out := make([]arrow.Array, r.schema.NumFields())
-	for i, f := range r.schema.Fields() {
-		out[i] = noneOf(f.Type, 0)
+	if more := size - r.held; more > 0 {
+		if err := r.memory.take(more, "to decode records"); err != nil {
+			return err
+		}
+		r.held = size
 	}
-	return out
+	for i, p := range w.batches {
+		if p == nil {
+			continue
+		}
+		c := r.columns[i]
+		if c.ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
+			w.batches[i] = p.finish(w.rows, c.source)
+		}
+		p.release()
+	}
+	return nil
 }
 
-// readColumn reads n rows of a column from the given one on, or fewer if they are long.
+// readColumn reads n rows of a column from the given one on, or fewer if they are long. There may be more if they were read earlier.
 func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
+	if c.ahead != nil && c.ahead.first < row {
+		c.ahead = c.ahead.from(row)
+	}
 	p := c.ahead
-	c.ahead = nil
-	if p != nil && p.rows >= n {
+	if c.used = true; p != nil && p.rows >= n {
 		return p, nil
 	}
 	if c.stream.held == 0 {
@@ -361,25 +393,19 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 	if p.rows == 0 {
 		return nil, c.in(errCut)
 	}
-	c.rowBytes = max(p.size(), p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows + 1
+	valueBytes := c.valueBytes
+	if p.dict != nil {
+		valueBytes += p.dict.longest
+	}
+	c.ahead, c.rowBytes = p, max(p.size(), p.Len()*valueBytes, p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows+1
 	return p, nil
 }
 
 const slowWarning = "parquetio.Read has read some pages several times, because a task's memory does not hold a page of each column: " +
 	"if that is slow, give more with --memory, or read fewer columns"
 
-// assemble makes a batch of n rows. It leaves out those that are not to be kept, and those that are quarantined.
-func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Record, error) {
-	size := 0
-	for _, p := range batches {
-		size += p.size()
-	}
-	if more := size - r.held; more > 0 {
-		if err := r.memory.take(more, "to decode records"); err != nil {
-			return nil, err
-		}
-		r.held = size
-	}
+// assemble makes a batch of n rows. It leaves out those that are quarantined.
+func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
 	a := &assembler{batches: batches}
 	arrays := make([]arrow.Array, len(r.table.fields))
 	for i, f := range r.table.fields {
@@ -394,47 +420,35 @@ func (r *reader) assemble(batches []*columnBatch, n int, keep []bool) (arrow.Rec
 	for _, column := range arrays {
 		column.Release()
 	}
-	for _, w := range a.firstPerRow() {
-		if len(keep) > 0 && !keep[w.row] {
-			continue
-		}
-		if err := r.quarantine(w); err != nil {
-			return nil, err
-		}
-		if len(keep) == 0 {
-			keep = slices.Repeat([]bool{true}, n)
-		}
-		keep[w.row] = false
-	}
-	if !slices.Contains(keep, false) {
+	if len(a.wrong) == 0 {
 		return rec, nil
 	}
-	return r.only(rec, keep)
+	var good, kept []uint32
+	bad := a.firstPerRow()
+	for i, row := range r.last.kept {
+		if len(bad) == 0 || bad[0].row != i {
+			good, kept = append(good, uint32(i)), append(kept, row)
+		} else if err := r.quarantine(bad[0]); err != nil {
+			return nil, err
+		} else {
+			bad = bad[1:]
+		}
+	}
+	r.last.kept = kept
+	return gather.Rows(rec, good)
 }
 
 var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
 
 // quarantine returns an error if a row can't be quarantined.
 func (r *reader) quarantine(w badRow) error {
-	row := r.last.row + int64(w.row)
+	_, row := r.Place(w.row)
 	why := errors.New(w.why)
 	quarantined, err := r.reject(r.last.path, row, nil, why)
 	if quarantined || err != nil {
 		return err
 	}
 	return fault.WithClass(fault.User, fmt.Errorf("row %d: %w (--max-failed-records quarantines such records)", row+1, why))
-}
-
-// only returns a batch of the rows that are to be kept.
-func (r *reader) only(rec arrow.Record, keep []bool) (arrow.Record, error) {
-	kept := make([]uint32, 0, len(keep))
-	for row, is := range keep {
-		if is {
-			kept = append(kept, uint32(row))
-		}
-	}
-	r.last.kept = kept
-	return gather.Rows(rec, kept)
 }
 
 // BytesRead returns how much was read from the files.
@@ -453,10 +467,7 @@ func (r *reader) Position(row int) string {
 
 // Place returns the file of a row, and its number in the file, counted from 0.
 func (r *reader) Place(row int) (file string, number int64) {
-	if r.last.kept != nil {
-		row = int(r.last.kept[row])
-	}
-	return r.last.path, r.last.row + int64(row)
+	return r.last.path, r.last.row + int64(r.last.kept[row])
 }
 
 func (r *reader) closeFile() error {

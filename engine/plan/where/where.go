@@ -73,11 +73,11 @@ func New(column, comparison string, values []any) (Condition, error) {
 		return c, fmt.Errorf("the condition on column %q %s", column, fmt.Sprintf(format, args...))
 	}
 	if !slices.Contains(comparisons, c.Is) {
-		return fail("compares with %q: use one of %s", comparison, strings.Join(words(comparisons), " "))
+		return fail("compares with %q: use one of %s %s %s", comparison, strings.Join(words(comparisons), " "), between, prefix)
 	}
 	many := c.Is == Equal || c.Is == NotEqual
 	if len(values) == 0 || len(values) > 1 && !many {
-		return fail("has %d values: only = and != take more than one", len(values))
+		return fail("has %d values: only =, !=, between and prefix take more than one", len(values))
 	}
 	for _, v := range values {
 		value, ok := valueOf(v)
@@ -290,34 +290,5 @@ func (c *Condition) holds(compared int) bool {
 		return compared > 0
 	default:
 		return compared >= 0
-	}
-}
-
-// Range holds the statistics of a column over many rows.
-type Range struct {
-	Min, Max Value // Null: unknown
-	Nulls    bool  // there may be rows without a value
-	AllNull  bool  // there are no other rows
-}
-
-// MayMatch reports whether one of the rows may match. NaN is not in the range of floats, and matches NotEqual alone.
-func (c *Condition) MayMatch(r Range) bool {
-	if r.AllNull {
-		return c.Match(Value{})
-	}
-	if r.Nulls && c.Match(Value{}) || r.Min.Kind == Null || r.Max.Kind == Null {
-		return true
-	}
-	within := func(v Value) bool { return v.Kind != Null && r.Min.Compare(v) <= 0 && r.Max.Compare(v) >= 0 }
-	switch c.Is {
-	case Equal:
-		return slices.ContainsFunc(c.Values, within)
-	case NotEqual:
-		only := r.Min.Kind != Float && r.Min.Compare(r.Max) == 0
-		return !only || c.Match(r.Min)
-	case Less, LessEqual:
-		return c.holds(r.Min.Compare(c.Values[0]))
-	default:
-		return c.holds(r.Max.Compare(c.Values[0]))
 	}
 }

@@ -66,6 +66,12 @@ type Selection struct {
 
 // InDirectories adds a condition on directories.
 func (s *Selection) InDirectories(column, comparison string, values []any) {
-	c, err := where.New(column, comparison, values)
-	s.Directories, s.Err = append(s.Directories, c), errors.Join(s.Err, err)
+	t, err := where.Parse(column, comparison, values)
+	for _, c := range t.Leaves() {
+		s.Directories = append(s.Directories, c.Condition)
+		if err == nil && (t.Any || c.Other != "") { // masters know only conditions that all have to match
+			err = fmt.Errorf("the condition on column %q: InDirectories takes neither several prefixes nor another column", column)
+		}
+	}
+	s.Err = errors.Join(s.Err, err)
 }

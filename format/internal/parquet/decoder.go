@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 )
 
 // Decoder decodes the values of one page.
@@ -22,12 +23,12 @@ func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *V
 			return nil, errors.New("a page needs a dictionary that is not there: the file is damaged")
 		}
 		if count == 0 { // there may be no width then
-			return &entries{dict: dict}, nil
+			return &Entries{dict: dict}, nil
 		}
 		if len(data) == 0 || data[0] > 32 {
 			return nil, errPage
 		}
-		return &entries{hybrid: hybrid{data: data[1:], width: int(data[0])}, dict: dict}, nil
+		return &Entries{hybrid: hybrid{data: data[1:], width: int(data[0])}, dict: dict}, nil
 	case encoding == PlainEncoding && column.Type == Boolean:
 		return &packedBools{data: data}, nil
 	case encoding == PlainEncoding && column.Type == ByteArray:
@@ -54,15 +55,16 @@ func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *V
 	return nil, fmt.Errorf("the encoding %d of a %v column is not known", encoding, column.Type)
 }
 
-// entries decodes dictionary indices.
-type entries struct {
+// Entries is the Decoder of a page of dictionary indices.
+type Entries struct {
 	hybrid hybrid
 	dict   *Values
 	ahead  []uint32 // decoded, but not used yet
 	buffer [1024]uint32
 }
 
-func (d *entries) Decode(dst *Values, n, most int) (done int, err error) {
+// Decode adds the entries that the indices stand for.
+func (d *Entries) Decode(dst *Values, n, most int) (done int, err error) {
 	dst.reserve(n, len(d.dict.Bytes)/max(d.dict.Len(), 1))
 	for done < n && len(dst.Bytes) <= most {
 		if len(d.ahead) == 0 {
@@ -79,6 +81,19 @@ func (d *entries) Decode(dst *Values, n, most int) (done int, err error) {
 		done += used
 	}
 	return done, nil
+}
+
+// Indices fills dst with the next indices, and checks that the dictionary has them.
+func (d *Entries) Indices(dst []uint32) error {
+	n := copy(dst, d.ahead)
+	d.ahead = d.ahead[n:]
+	if err := unpack(&d.hybrid, dst[n:]); err != nil || len(dst) == 0 {
+		return err
+	}
+	if last := slices.Max(dst); int(last) >= d.dict.Len() {
+		return noEntry(last, d.dict)
+	}
+	return nil
 }
 
 type plainFixed struct{ data []byte }
@@ -167,6 +182,3 @@ func (d *split) Decode(dst *Values, n, _ int) (int, error) {
 	d.at += n
 	return n, nil
 }
-
-// Pad adds what gather may read after the last string. The values can only be a dictionary then.
-func (v *Values) Pad() { v.Bytes = append(v.Bytes, make([]byte, spareBytes)...) }

@@ -106,7 +106,6 @@ func FuzzValues(f *testing.F) {
 		n := &parquet.Node{Type: parquet.Type(typ % 8), Length: int32(length%20) + 1}
 		dict := parquet.NewValues(n.Width())
 		dict.Zeros(3)
-		dict.Pad()
 		d, err := parquet.NewDecoder(n, parquet.Encoding(encoding%10), data, int(count), dict)
 		if err != nil {
 			return

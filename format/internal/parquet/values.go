@@ -3,6 +3,7 @@ package parquet
 import (
 	"encoding/binary"
 	"fmt"
+	"math"
 	"slices"
 	"unsafe"
 
@@ -49,6 +50,14 @@ func (v *Values) Reset() {
 // String returns a string of the values. It is valid until Reset.
 func (v *Values) String(i int) []byte { return v.Bytes[v.Offsets[i]:v.Offsets[i+1]] }
 
+// At returns the bytes of a value of any width.
+func (v *Values) At(i int) []byte {
+	if v.Width == 0 {
+		return v.String(i)
+	}
+	return v.Fixed[i*v.Width : (i+1)*v.Width]
+}
+
 // maxReserved is the most room that is made for strings before they are there.
 const maxReserved = 1 << 20
 
@@ -93,13 +102,28 @@ func Extend[E any](v *Values, n int) []E {
 	return Cast[E](v.Extend(n))
 }
 
-// Cast views bytes as values. The bytes must have the alignment of E.
+// Cast views bytes as values, with their capacity. The bytes must have the alignment of E.
 func Cast[E any](b []byte) []E {
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), len(b)/int(unsafe.Sizeof(*new(E))))
+	size := int(unsafe.Sizeof(*new(E)))
+	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:len(b)/size]
+}
+
+// Bytes is the reverse of Cast.
+func Bytes[E any](values []E) []byte {
+	size := int(unsafe.Sizeof(*new(E)))
+	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), cap(values)*size)[:len(values)*size]
 }
 
 // spareBytes are after the strings of a dictionary and may be read with the last one.
 const spareBytes = 16
+
+// Pick adds the values of src that have the given numbers, all of which exist.
+func (v *Values) Pick(src *Values, at []uint32) {
+	v.reserve(len(at), len(src.Bytes)/max(src.Len(), 1))
+	if _, err := v.gather(src, at, math.MaxInt32); err != nil {
+		panic(err)
+	}
+}
 
 // gather adds the entries of a dictionary that have the given numbers. Strings end once there are more than most bytes of them.
 func (v *Values) gather(dict *Values, entries []uint32, most int) (n int, err error) {
@@ -120,9 +144,13 @@ func (v *Values) gather(dict *Values, entries []uint32, most int) (n int, err er
 		}
 	}
 	if n < len(entries) {
-		return 0, fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", entries[n], dict.Len())
+		return 0, noEntry(entries[n], dict)
 	}
 	return n, nil
+}
+
+func noEntry(entry uint32, dict *Values) error {
+	return fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", entry, dict.Len())
 }
 
 // pick copies entries, and returns their number. It stops at one that the dictionary lacks.
@@ -139,7 +167,7 @@ func pick[E any](dst, dict []E, entries []uint32) int {
 
 // gatherStrings is pick for strings. It also stops once there are more than most bytes.
 func (v *Values) gatherStrings(dict *Values, entries []uint32, most int) (n int) {
-	v.Offsets = slices.Grow(v.Offsets, len(entries))
+	v.Offsets, dict.Bytes = slices.Grow(v.Offsets, len(entries)), slices.Grow(dict.Bytes, spareBytes)
 	for n < len(entries) && len(v.Bytes) <= most {
 		if n += v.gatherShort(dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most || int(entries[n]) >= dict.Len() {
 			break

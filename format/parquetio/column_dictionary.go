@@ -1,0 +1,69 @@
+package parquetio
+
+import (
+	"fletch/format/internal/parquet"
+)
+
+// maxEntryBytes is how long the strings of a dictionary may be if batches keep their indices. The size of a batch follows from the longest.
+const maxEntryBytes = 256
+
+// chunkDictionary is the dictionary of a column chunk. Work that is the same for equal values is done once for each entry, as soon as more rows
+// than there are entries have needed it. So a large dictionary of which few entries are used costs little.
+type chunkDictionary struct {
+	stored  *parquet.Values
+	longest int // of the strings
+
+	used     int             // rows that were converted
+	fields   *parquet.Values // the entries as the records have them; nil before that, or if some can't be converted
+	verdicts map[*member]*verdicts
+}
+
+// verdicts has 1 for each entry that a filter matches.
+type verdicts struct {
+	asked int // for rows
+	of    []uint8
+}
+
+func newChunkDictionary(stored *parquet.Values) *chunkDictionary {
+	d := &chunkDictionary{stored: stored, verdicts: map[*member]*verdicts{}}
+	for i := 1; i < len(stored.Offsets); i++ {
+		d.longest = max(d.longest, int(stored.Offsets[i]-stored.Offsets[i-1]))
+	}
+	return d
+}
+
+// verdictsOf returns the verdicts of a filter for n more rows, or nil if it is cheaper to look at the rows.
+func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
+	v := d.verdicts[m]
+	if v == nil {
+		v = &verdicts{}
+		d.verdicts[m] = v
+	}
+	if v.asked += n; v.of == nil && v.asked > 2*d.stored.Len() {
+		v.of = make([]uint8, d.stored.Len())
+		for _, entry := range m.matchKeys(m.keys.apply(d.stored, nil), ascending(make([]uint32, len(v.of)))) {
+			v.of[entry] = 1
+		}
+	}
+	return v.of
+}
+
+// fieldsOf returns the converted entries for n more rows, or nil if the rows have to be converted. The conversion is always the same.
+func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
+	worth := 2 * d.stored.Len()
+	if d.used += n; d.used > worth && d.used-n <= worth {
+		fit := true
+		if fields := c.apply(d.stored, func(int, string) { fit = false }); fit {
+			d.fields = fields
+		}
+	}
+	return d.fields
+}
+
+// ascending fills rows with 0, 1 and so on.
+func ascending(rows []uint32) []uint32 {
+	for i := range rows {
+		rows[i] = uint32(i)
+	}
+	return rows
+}

@@ -1,0 +1,229 @@
+package parquetio
+
+import (
+	"cmp"
+	"encoding/binary"
+	"math"
+	"math/big"
+	"strconv"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/engine/plan/where"
+	"fletch/format/internal/exact"
+	"fletch/format/internal/parquet"
+)
+
+// ordering turns the stored values of a column into keys that compare as the values do: int32, int64 or strings. Conditions compare keys,
+// so they see the values that the file has, whether or not these fit the records.
+type ordering struct {
+	kind where.Kind // of the values; Int for all numbers
+	keys conversion
+	// unit is what the key 1 stands for, in seconds if it is a time. It is nil for floats and strings.
+	unit    *big.Rat
+	decimal bool
+	float   bool
+	single  bool // a float counts as the decimal that it is printed as with 32 bits
+	// digits is set if values may need more than 64 bits. Their keys are then the limits of an int64. It returns the number of units, with the
+	// highest byte first, and may use buf for it.
+	digits func(buf *[16]byte, stored *parquet.Values, i int) []byte
+}
+
+// orderingOf returns the ordering of a column, or nil if it has none. field is the type that the records have for it, if any. A UUID that
+// has no field is compared as text, unless raw is set.
+func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
+	o := &ordering{kind: where.Int, keys: conversion{width: n.Width()}, unit: big.NewRat(1, 1)}
+	s, isNumber := sourceOf(n)
+	_, isTime := timesOf(n)
+	switch {
+	case n.Logical.Kind == parquet.Null:
+		return nil
+	case n.Logical.Kind == parquet.Decimal && validDecimal(n):
+		o.decimal, o.unit = true, exact.Power(-n.Logical.Scale)
+		if n.Type != parquet.Int32 && n.Type != parquet.Int64 {
+			o.digits = func(_ *[16]byte, stored *parquet.Values, i int) []byte { return stored.At(i) }
+			o.keys = conversion{width: 8, convert: decimalKeys}
+		}
+	case n.Type == parquet.Int96:
+		o.kind, o.unit = where.Time, exact.Power(-9)
+		o.wide(func(stored *parquet.Values, i int) decimal128.Num {
+			t := int96(parquet.Cast[[12]byte](stored.Fixed)[i])
+			return decimal128.FromI64(t.sec).Mul(decimal128.FromI64(1e9)).Add(decimal128.FromI64(int64(t.nano)))
+		})
+	case isTime && n.Logical.Kind == parquet.Date:
+		o.kind, o.unit = where.Time, big.NewRat(daySeconds, 1)
+	case isTime:
+		o.kind, o.unit = where.Time, big.NewRat(n.Logical.Nanos, 1e9)
+	case s.float && field != arrow.BINARY:
+		o.float, o.single, o.unit, o.keys = true, s.bits <= 32 && field != arrow.FLOAT64, nil, floatKeys(n)
+	case isNumber && !s.signed && n.Type == parquet.Int32:
+		o.keys = each(8, func(v uint32) int64 { return int64(v) })
+	case isNumber && !s.signed:
+		o.wide(func(stored *parquet.Values, i int) decimal128.Num {
+			return decimal128.FromU64(parquet.Cast[uint64](stored.Fixed)[i])
+		})
+	case isNumber && !s.float:
+	case n.Type == parquet.Boolean:
+		o.kind, o.keys = where.Bool, each(8, func(v uint8) int64 { return int64(v) })
+	default:
+		var as arrow.DataType = arrow.BinaryTypes.Binary
+		if n.Logical.Kind == parquet.UUID && (field == arrow.STRING || field != arrow.BINARY && !raw) {
+			as = arrow.BinaryTypes.String
+		}
+		keys, ok := conversionOf(n, as, false)
+		if !ok {
+			return nil
+		}
+		return &ordering{kind: where.Text, keys: keys}
+	}
+	return o
+}
+
+// wide sets the keys and digits of a column whose numbers of units have up to 128 bits.
+func (o *ordering) wide(units func(stored *parquet.Values, i int) decimal128.Num) {
+	o.keys = conversion{width: 8, convert: func(dst, src *parquet.Values, _ func(int, string)) {
+		out := parquet.Extend[int64](dst, src.Len())
+		for i := range out {
+			out[i] = saturated(units(src, i))
+		}
+	}}
+	o.digits = func(buf *[16]byte, stored *parquet.Values, i int) []byte {
+		v := units(stored, i)
+		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(buf[:0], uint64(v.HighBits())), v.LowBits())
+	}
+}
+
+// saturated returns the nearest int64.
+func saturated(v decimal128.Num) int64 {
+	if low := int64(v.LowBits()); v.HighBits() == low>>63 {
+		return low
+	}
+	return math.MaxInt64 ^ v.HighBits()>>63
+}
+
+// decimalKeys converts decimals that are stored as bytes.
+func decimalKeys(dst, src *parquet.Values, _ func(int, string)) {
+	out := parquet.Extend[int64](dst, src.Len())
+	if src.Width > 0 && src.Width <= 16 {
+		wide := borrowValues(16, len(out))
+		defer recycleValues(wide)
+		widenBytes(wide, src, nil)
+		for i, v := range parquet.Cast[decimal128.Num](wide.Fixed) {
+			out[i] = saturated(v)
+		}
+		return
+	}
+	for i := range out {
+		if sign, digits := trimmed(src.At(i)); len(digits) > 8 {
+			out[i] = math.MaxInt64 ^ int64(int8(sign))
+		} else {
+			out[i] = saturated(small(src.At(i)[max(len(src.At(i))-16, 0):]))
+		}
+	}
+}
+
+// trimmed returns the byte that extends the sign of a number, and the number without such bytes at its beginning.
+func trimmed(number []byte) (sign byte, digits []byte) {
+	if len(number) > 0 && number[0] >= 0x80 {
+		sign = 0xff
+	}
+	for len(number) > 0 && number[0] == sign {
+		number = number[1:]
+	}
+	return sign, number
+}
+
+// appendOrdered appends bytes that compare as whole numbers do: the number's length with its sign, and its digits.
+func appendOrdered(dst, number []byte) []byte {
+	sign, digits := trimmed(number)
+	return append(binary.BigEndian.AppendUint32(dst, uint32(int32(len(digits))^int32(int8(sign)))^1<<31), digits...)
+}
+
+// asStrings returns an ordering with digits whose keys are strings, which are exact for all values.
+func (o ordering) asStrings() *ordering {
+	var buf [16]byte
+	o.keys = conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
+		for i := range src.Len() {
+			dst.Bytes = appendOrdered(dst.Bytes, o.digits(&buf, src, i))
+			dst.Append(nil)
+		}
+	}}
+	return &o
+}
+
+// infinity is the key of the greatest float. Those of NaN are beyond it, or below its negative.
+const infinity = 0x7ff << 52
+
+// floatKey is the same for both zeros.
+func floatKey(f float64) int64 {
+	bits := int64(math.Float64bits(f))
+	return bits&math.MaxInt64 ^ bits>>63 - bits>>63
+}
+
+func floatOf(key int64) float64 {
+	return math.Copysign(math.Float64frombits(uint64(max(key, -key))), float64(key))
+}
+
+func floatKeys(n *parquet.Node) conversion {
+	doubles, _ := numbersOf(n, arrow.PrimitiveTypes.Float64)
+	return conversion{width: 8, convert: func(dst, src *parquet.Values, _ func(int, string)) {
+		out := parquet.Extend[int64](dst, src.Len())
+		if doubles.convert != nil {
+			wide := &parquet.Values{Width: 8, Fixed: parquet.Bytes(out)[:0]}
+			doubles.convert(wide, src, nil)
+			src = wide
+		}
+		for i, f := range parquet.Cast[float64](src.Fixed) {
+			out[i] = floatKey(f)
+		}
+	}}
+}
+
+// isNaN reports whether a key is that of NaN.
+func (o *ordering) isNaN(key int64) bool { return o.float && (key > infinity || key < -infinity) }
+
+// keysAround returns the first key that is not less than a value, and the first one that is greater. The value is not a string.
+func (o *ordering) keysAround(v where.Value) (least, above *big.Int) {
+	if o.float {
+		if o.single {
+			v = single(v)
+		}
+		nearest := where.Value{Kind: where.Float, Float: v.Float + float64(v.Int) + float64(v.Uint)}
+		key, order := floatKey(nearest.Float), nearest.Compare(v)
+		return big.NewInt(key + int64(one(order < 0))), big.NewInt(key + int64(one(order <= 0)))
+	}
+	number := new(big.Rat)
+	switch {
+	case v.Kind == where.Time || v.Kind == where.Bool:
+		number.SetInt64(v.Int).Add(number, big.NewRat(int64(v.Nano), 1e9))
+	case v.Kind == where.Float && v.Text == nil && !o.decimal:
+		number.SetFloat64(v.Float)
+	default: // a float counts as the number that it is written as: 9.99 equals the decimal 9.99
+		number.SetString(v.String())
+	}
+	number.Quo(number, o.unit)
+	above = new(big.Int).Div(number.Num(), number.Denom()) // rounded down
+	if above.Add(above, big.NewInt(1)); number.IsInt() {
+		return number.Num(), above
+	}
+	return above, above
+}
+
+// single returns a value that compares with each float32 as the given one does with the decimal that the float32 is printed as.
+func single(v where.Value) where.Value {
+	nearest := float64(float32(v.Float))
+	printed, err := strconv.ParseFloat(strconv.FormatFloat(nearest, 'e', -1, 32), 64)
+	if err == nil && nearest != v.Float && nearest != math.Trunc(nearest) { // as in package exact, a whole number stands for itself
+		v.Float = math.Nextafter(nearest, nearest+float64(cmp.Compare(v.Float, printed)))
+	}
+	return v
+}
+
+// keyAt returns a key that is a number.
+func keyAt(keys *parquet.Values, i int) int64 {
+	if keys.Width == 4 {
+		return int64(parquet.Cast[int32](keys.Fixed)[i])
+	}
+	return parquet.Cast[int64](keys.Fixed)[i]
+}

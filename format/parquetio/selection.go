@@ -1,0 +1,140 @@
+package parquetio
+
+import (
+	"fletch/format/internal/parquet"
+)
+
+// The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.
+
+// having keeps the rows that have a value, or those that have none. The column is not in a list.
+func (p *columnBatch) having(rows []uint32, value bool) []uint32 {
+	if p.def == nil {
+		return rows[:len(rows)*one(value)]
+	}
+	kept, def, offset, most := 0, p.def, p.offset, p.most
+	for _, row := range rows {
+		rows[kept] = row
+		kept += one(def[row-offset] == most == value)
+	}
+	return rows[:kept]
+}
+
+// positions returns the numbers of the values of those rows that have one. They are valid until the next call, and may be the rows
+// themselves. The column is not in a list.
+func (p *columnBatch) positions(rows []uint32) []uint32 {
+	if p.def == nil && p.offset == 0 {
+		return rows
+	}
+	if p.at == nil {
+		p.at = borrowRows(p.rows)
+	}
+	at, offset := p.at[:len(rows)], p.offset
+	if p.def == nil {
+		for i, row := range rows {
+			at[i] = row - offset
+		}
+		return at
+	}
+	if p.before == nil {
+		p.before = borrowRows(p.rows + 1)
+		p.before[0] = 0
+		values, after, most := 0, p.before[1:], p.most
+		for i, def := range p.def {
+			values += one(def == most)
+			after[i] = uint32(values)
+		}
+	}
+	n, before := 0, p.before
+	for _, row := range rows {
+		at[n] = before[row-offset]
+		n += int(before[row-offset+1] - at[n])
+	}
+	return at[:n]
+}
+
+// only returns the levels of some rows, and the numbers of their values.
+func (p *columnBatch) only(rows []uint32) (out *columnBatch, at []uint32) {
+	out = &columnBatch{most: p.most, rows: len(rows), entries: len(rows)}
+	if len(rows) == p.rows {
+		out.def, out.rep, out.entries = p.def, p.rep, p.entries
+		return out, nil
+	}
+	if p.rep == nil {
+		if p.def != nil {
+			out.def = make([]uint8, len(rows))
+			for i, row := range rows {
+				out.def[i] = p.def[row-p.offset]
+			}
+		}
+		return out, p.positions(rows)
+	}
+	at = []uint32{}
+	row, values, wanted := p.offset, uint32(0), false
+	for i, rep := range p.rep {
+		if rep == 0 {
+			if wanted = len(rows) > 0 && rows[0] == row; wanted {
+				rows = rows[1:]
+			}
+			row++
+		}
+		present := p.def == nil || p.def[i] == p.most
+		if wanted && p.def != nil {
+			out.def = append(out.def, p.def[i])
+		}
+		if wanted {
+			if out.rep = append(out.rep, rep); present {
+				at = append(at, values)
+			}
+		}
+		values += uint32(one(present))
+	}
+	out.entries = len(out.rep)
+	return out, at
+}
+
+// converted returns the values with the given numbers, or all if at is nil, after a conversion. They are borrowed, unless they are those of p.
+func (p *columnBatch) converted(at []uint32, c conversion, bad func(i int, why string)) *parquet.Values {
+	v := p.pick(at)
+	if p.dict != nil {
+		defer p.recycle(v)
+		if bad != nil && c.convert != nil { // for the records, which always have the same conversion
+			if fields := p.dict.fieldsOf(c, v.Len()); fields != nil {
+				return picked(fields, parquet.Cast[uint32](v.Fixed))
+			}
+		}
+		v = picked(p.dict.stored, parquet.Cast[uint32](v.Fixed))
+	}
+	if c.convert != nil {
+		defer p.recycle(v)
+	}
+	return c.apply(v, bad)
+}
+
+// pick is converted without a conversion, and leaves indices as they are.
+func (p *columnBatch) pick(at []uint32) *parquet.Values {
+	if at == nil || len(at) == p.Len() {
+		return p.Values
+	}
+	return picked(p.Values, at)
+}
+
+// recycle takes back what converted has returned.
+func (p *columnBatch) recycle(v *parquet.Values) {
+	if v != p.Values {
+		recycleValues(v)
+	}
+}
+
+// finish returns some rows as the records need them. p may lose its values.
+func (p *columnBatch) finish(rows []uint32, c *source) *columnBatch {
+	out, at := p.only(rows)
+	if c.as == nil {
+		out.Values = parquet.NewValues(0)
+		return out
+	}
+	out.Values = p.converted(at, c.codec, func(i int, why string) { out.bad = append(out.bad, badValue{i, why}) })
+	if out.Values == p.Values {
+		p.Values = nil
+	}
+	return out
+}

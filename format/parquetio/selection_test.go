@@ -1,0 +1,387 @@
+package parquetio
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"math/big"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"strconv"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/engine/plan"
+	"fletch/format/internal/input/inputtest"
+	"fletch/internal/keyset"
+	"fletch/storage/storagetest"
+	"fletch/test/seed"
+)
+
+// cell is a value as plain Go compares it.
+type cell struct {
+	value  any      // for Where; nil is null
+	number *big.Rat // of a number, a time or a bool; nil for NaN
+	text   string
+}
+
+func cellOf(v reflect.Value) cell {
+	if v.Kind() == reflect.Struct && v.FieldByName("Valid").IsValid() {
+		if !v.FieldByName("Valid").Bool() {
+			return cell{}
+		}
+		v = v.FieldByName("Value")
+	}
+	c := cell{value: v.Interface()}
+	text := fmt.Sprint(c.value)
+	switch v := c.value.(type) {
+	case string:
+		return cell{value: v, text: v}
+	case engine.Date:
+		text = fmt.Sprint(v.Time().Unix())
+	case time.Time:
+		text = fmt.Sprint(v.UnixMicro(), "e-6")
+	case bool:
+		text = strconv.Itoa(one(v))
+	}
+	c.number, _ = new(big.Rat).SetString(text)
+	return c
+}
+
+func (c cell) isNaN() bool {
+	_, text := c.value.(string)
+	return c.value != nil && !text && c.number == nil
+}
+
+// is compares cells.
+func (c cell) is(comparison string, o cell) bool {
+	if c.value == nil || o.value == nil || c.isNaN() || o.isNaN() {
+		return c.value != nil && o.value != nil && comparison == "!="
+	}
+	order := strings.Compare(c.text, o.text)
+	if c.number != nil {
+		order = c.number.Cmp(o.number)
+	}
+	return slices.Contains(map[string][]int{"=": {0}, "!=": {-1, 1}, "<": {-1}, "<=": {-1, 0}, ">": {1}, ">=": {0, 1}}[comparison], order)
+}
+
+// oracle draws conditions on the records of a file, and knows which rows match them.
+type oracle struct {
+	*rand.Rand
+	cells map[string][]cell // by column and row
+	kinds [][]string        // columns that can be compared with each other
+	rows  int
+}
+
+// drawn is a condition.
+type drawn struct {
+	option  Option
+	matches func(row int) bool
+	text    string
+}
+
+func oneOf[E any](random *rand.Rand, of ...E) E { return of[random.IntN(len(of))] }
+
+func (o *oracle) condition(depth int) drawn {
+	if depth == 0 || o.IntN(3) > 0 {
+		return o.comparison(oneOf(o.Rand, o.kinds...))
+	}
+	var parts []drawn
+	var options []Option
+	text := ""
+	for range 1 + o.IntN(3) {
+		d := o.condition(depth - 1)
+		parts, options, text = append(parts, d), append(options, d.option), text+d.text+"; "
+	}
+	if o.IntN(3) > 0 {
+		return drawn{AnyOf(options...), func(row int) bool { return slices.ContainsFunc(parts, func(d drawn) bool { return d.matches(row) }) }, "any(" + text + ")"}
+	}
+	return drawn{AllOf(options...), func(row int) bool { return !slices.ContainsFunc(parts, func(d drawn) bool { return !d.matches(row) }) }, "all(" + text + ")"}
+}
+
+func (o *oracle) comparison(kind []string) drawn {
+	column := oneOf(o.Rand, kind...)
+	is, cells := oneOf(o.Rand, "=", "!=", "<", "<=", ">", ">=", "between", "prefix"), o.cells[column]
+	if other := oneOf(o.Rand, kind...); len(is) <= 2 && o.IntN(4) == 0 {
+		return drawn{Where(column, is, Column(other)), func(row int) bool { return cells[row].is(is, o.cells[other][row]) }, column + is + other}
+	}
+	n := map[string]int{"=": 1 + o.IntN(5), "!=": 1 + o.IntN(3), "prefix": 1 + o.IntN(2), "between": 2}[is]
+	var with []cell
+	var values []any
+	for len(with) < max(n, 1) {
+		c := o.cells[oneOf(o.Rand, column, oneOf(o.Rand, kind...))][o.IntN(o.rows)]
+		if _, text := c.value.(string); is == "prefix" && text {
+			c.text = c.text[:o.IntN(min(len(c.text), 8)+1)]
+			c.value = c.text
+		} else if is == "prefix" {
+			return o.comparison(kind)
+		}
+		if _, double := cells[0].value.(float64); c.isNaN() || c.value == nil && is != "=" && is != "!=" || double && c.number != nil && c.number.Num().BitLen() > 50 {
+			return o.comparison(kind)
+		}
+		with, values = append(with, c), append(values, c.value)
+	}
+	return drawn{Where(column, is, values...), func(row int) bool {
+		c := cells[row]
+		switch is {
+		case "between":
+			return c.is(">=", with[0]) && c.is("<=", with[1])
+		case "prefix":
+			return c.value != nil && slices.ContainsFunc(with, func(w cell) bool { return strings.HasPrefix(c.text, w.text) })
+		case "=":
+			return slices.ContainsFunc(with, func(w cell) bool { return c.is(is, w) || c.value == nil && w.value == nil })
+		case "!=":
+			return c.value != nil && !slices.ContainsFunc(with, func(w cell) bool { return c.is("=", w) })
+		}
+		return c.is(is, with[0])
+	}, fmt.Sprintf("%s %s %.40v", column, is, values)}
+}
+
+// checkSelection reads a file of records with random conditions, restrictions of the first field, and memory.
+func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, all []T, rounds int, kinds ...[]string) {
+	o := &oracle{Rand: random, cells: map[string][]cell{}, kinds: kinds, rows: len(all)}
+	for _, column := range slices.Concat(kinds...) {
+		for _, record := range all {
+			o.cells[column] = append(o.cells[column], cellOf(reflect.ValueOf(record).FieldByName(column)))
+		}
+	}
+	for range rounds {
+		var conditions []drawn
+		var options []Option
+		for range random.IntN(4) {
+			d := o.condition(2)
+			conditions, options = append(conditions, d), append(options, d.option)
+		}
+		share, suspend := oneOf[int64](random, 1<<30, 1<<30, 1<<17, 1<<13), random.IntN(4) == 0
+		account := newMemoryAccount(inputtest.Ample(), func() int64 { return share })
+		set := newOptions("", options)
+		if set.Err != nil {
+			t.Fatal(set.Err)
+		}
+		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: account, warn: func(string) {}}, schemaFor[T](t), set, plan.Split{Files: []plan.FileRange{in}})
+		needed := func(int) bool { return true }
+		if keys, key := keyset.New(8), o.cells[kinds[0][0]]; random.IntN(3) == 0 {
+			added := map[any]bool{}
+			for range oneOf(random, 0, 2, 20, 1000) {
+				if c := key[random.IntN(len(all))]; c.value != nil {
+					keys.Add(c.number.Num().Int64())
+					added[c.value] = true
+				}
+			}
+			r.Restrict(0, keys)
+			needed = func(row int) bool { return added[key[row].value] }
+		}
+		got := readRows(t, r, all, suspend)
+		for row := range all {
+			_, has := slices.BinarySearch(got, row)
+			if matches := !slices.ContainsFunc(conditions, func(d drawn) bool { return !d.matches(row) }); has != matches && (has || needed(row)) {
+				t.Fatalf("%s with %d bytes: row %d is read: %t\n%.100v\n%v", in.Path, share, row, has, all[row], conditions)
+			}
+		}
+		if account.used != 0 {
+			t.Fatalf("%d bytes are still counted", account.used)
+		}
+	}
+}
+
+// readRows returns the numbers of the rows that a reader returns, and checks their records.
+func readRows[T any](t *testing.T, r *reader, all []T, suspend bool) (rows []int) {
+	var records []T // their strings must outlive the batches
+	rec, err := r.Next()
+	for ; err == nil; rec, err = r.Next() {
+		records = append(records, decode[T](t, rec)...)
+		for i := range int(rec.NumRows()) {
+			_, row := r.Place(i)
+			if len(rows) > 0 && int(row) <= rows[len(rows)-1] {
+				t.Fatalf("row %d comes after %d", row, rows[len(rows)-1])
+			}
+			rows = append(rows, int(row))
+		}
+		rec.Release()
+		for more := suspend; more; {
+			more = r.suspendColumn()
+		}
+	}
+	if closed := r.Close(); !errors.Is(err, io.EOF) || closed != nil {
+		t.Fatal(err, closed)
+	}
+	for i, row := range rows {
+		if !reflect.DeepEqual(records[i], all[row]) && fmt.Sprint(records[i]) != fmt.Sprint(all[row]) { // NaN differs from itself
+			t.Fatalf("row %d is\n%.100v, want\n%.100v", row, records[i], all[row])
+		}
+	}
+	return rows
+}
+
+type places18 struct{}
+
+func (places18) Places() int { return 18 }
+
+type mixed struct {
+	Key      engine.Optional[int64]
+	Sorted   int32
+	Unsigned uint64
+	Ratio    float64
+	Price    engine.Optional[cents]
+	Fine     engine.Decimal[places18]
+	Day      engine.Date
+	Due      engine.Optional[engine.Date]
+	At       time.Time
+	Word     string
+	Note     engine.Optional[string]
+	Long     string
+	Flag     engine.Optional[bool]
+	List     []engine.Optional[string]
+}
+
+func sometimes[V any](random *rand.Rand, v V) engine.Optional[V] {
+	if random.IntN(4) == 0 {
+		return engine.Optional[V]{}
+	}
+	return engine.Some(v)
+}
+
+func mixedRecord(random *rand.Rand, row int) mixed {
+	small := func() int64 { return random.Int64N(30) - 10 }
+	word := func() string {
+		return oneOf(random, "", "a", "ab", "ab\x00", "a\xff", "a\xff\xff", "b", "\xff", "a longer word than sixteen bytes")
+	}
+	m := mixed{
+		Key: sometimes(random, oneOf(random, small(), small(), int64(row), math.MinInt64, math.MaxInt64)), Sorted: int32(row/16 - 10),
+		Unsigned: oneOf(random, uint64(small()+10), uint64(small()), math.MaxInt64), Ratio: oneOf(random, float64(small())/4, float64(small()), math.NaN()),
+		Price: sometimes(random, engine.DecimalOf[cents](small()).Div(engine.DecimalOf[cents](4))),
+		Fine:  engine.DecimalOf[engine.Decimal[places18]](small()),
+		Day:   engine.Date(row/100 - 3), Due: sometimes(random, engine.Date(small())), At: time.Unix(small()*daySeconds, 1000*random.Int64N(2)).UTC(),
+		Word: word(), Note: sometimes(random, word()+strconv.Itoa(row/50)), Long: strings.Repeat(word(), oneOf(random, 1, 1, 1, 1, 100)),
+		Flag: sometimes(random, small() > 0),
+	}
+	for range random.IntN(3) {
+		m.List = append(m.List, sometimes(random, word()))
+	}
+	return m
+}
+
+// TestSelection has pages that end in different rows in each column, and dictionaries that are given up at any page.
+func TestSelection(t *testing.T) {
+	random := seed.Rand(t)
+	codec, err := batch.CodecOf[mixed]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for range 8 {
+		var out buffer
+		var all []mixed
+		w, err := newWriter(codec.Schema(), 1000, &out, inputtest.Ample())
+		if err != nil {
+			t.Fatal(err)
+		}
+		b := codec.NewBuilder(memory.DefaultAllocator)
+		for range 20 {
+			before := len(all)
+			for range 1 + random.IntN(80) {
+				all = append(all, mixedRecord(random, len(all)))
+			}
+			err = errors.Join(err, b.Append(all[before:]), w.Write(b.Record()))
+			for _, c := range w.shred.columns {
+				if c.closed = c.closed || random.IntN(20) == 0; random.IntN(3) == 0 {
+					c.endPage(w.rows)
+				}
+			}
+			if random.IntN(8) == 0 {
+				err = errors.Join(err, w.endGroup())
+			}
+		}
+		if err := errors.Join(err, w.Close()); err != nil {
+			t.Fatal(err)
+		}
+		checkSelection(t, random, storagetest.Put("mixed", out), all, 60,
+			[]string{"Key", "Sorted", "Unsigned", "Ratio", "Price", "Fine"}, []string{"Day", "Due", "At"}, []string{"Word", "Note", "Long"}, []string{"Flag"})
+	}
+}
+
+// TestSelectionOfOtherWriters has all encodings and versions of pages.
+func TestSelectionOfOtherWriters(t *testing.T) {
+	type row struct {
+		Small engine.Optional[int32]
+		Flag  engine.Optional[bool]
+		Large int64
+		Ratio engine.Optional[float64]
+		Name  string
+		Note  engine.Optional[string]
+		Day   engine.Date
+		At    engine.Optional[time.Time]
+		Price engine.Optional[cents]
+		Lists [][]int64
+	}
+	random := seed.Rand(t)
+	for _, in := range testdata(t, "common") {
+		records, _, err := readSplit(t, inputtest.Ample(), schemaFor[row](t), plan.Split{Files: []plan.FileRange{in}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		var all []row
+		for _, rec := range records {
+			all = append(all, decode[row](t, rec)...)
+		}
+		checkSelection(t, random, in, all, 40, []string{"Small", "Large", "Ratio", "Price"}, []string{"Day", "At"}, []string{"Name", "Note"}, []string{"Flag"})
+	}
+}
+
+// TestRestrict leaves out rows and row groups, but not a null that has to be reported. It stops looking at rows if it keeps nearly all.
+func TestRestrict(t *testing.T) {
+	groups := make([][][]keyed[engine.Optional[int64]], 4)
+	for g := range groups {
+		page := make([]keyed[engine.Optional[int64]], 2*batchRows)
+		for i := range page {
+			row := int64(g*len(page) + i)
+			page[i] = keyed[engine.Optional[int64]]{row, engine.Optional[int64]{Value: row, Valid: row != 7}}
+		}
+		groups[g] = append(groups[g], page)
+	}
+	_, content := fileOf(t, groups, nil)
+	read := func(name string, schema *arrow.Schema, keys ...int64) (rows, quarantined []int64, bytes int64) {
+		set := keyset.New(20)
+		for _, key := range keys {
+			set.Add(key)
+		}
+		r := newReader(&taskEnv{
+			ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()),
+			reject: func(_ string, row int64, _ []byte, _ error) (bool, error) {
+				quarantined = append(quarantined, row)
+				return true, nil
+			},
+		}, schema, newOptions("", []Option{Where("Row", ">", 2)}), plan.Split{Files: []plan.FileRange{storagetest.Put(name, content)}})
+		r.Restrict(1, set)
+		rec, err := r.Next()
+		for ; err == nil; rec, err = r.Next() {
+			rows = append(rows, rec.Column(0).(*array.Int64).Int64Values()...)
+		}
+		if closed := r.Close(); !errors.Is(err, io.EOF) || closed != nil {
+			t.Fatal(err, closed)
+		}
+		return rows, quarantined, r.BytesRead()
+	}
+	optional := schemaFor[keyed[engine.Optional[int64]]](t)
+	if rows, _, bytes := read("few", optional, 1, 5, 900); !slices.Equal(rows, []int64{5, 900}) || bytes > tailBytes+int64(len(content))/3 {
+		t.Errorf("the rows %v from %d of %d bytes", rows, bytes, len(content))
+	}
+	if rows, quarantined, _ := read("null", schemaFor[keyed[int64]](t), 5, 900); !slices.Equal(rows, []int64{5, 900}) || !slices.Equal(quarantined, []int64{7}) {
+		t.Errorf("the rows %v, and %v are quarantined", rows, quarantined)
+	}
+	keys := []int64{8 * batchRows}
+	for key := range int64(batchRows) {
+		keys = append(keys, key)
+	}
+	if rows, _, _ := read("most", optional, keys...); len(rows) < 2*batchRows {
+		t.Errorf("%d rows", len(rows))
+	}
+}
