@@ -5,10 +5,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"path/filepath"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -223,19 +221,4 @@ func describe(s *arrow.Schema) string {
 		return fmt.Sprintf("%s... (%x)", strings.ToValidUTF8(text[:kept], ""), sha256.Sum256([]byte(text)))
 	}
 	return b.String()
-}
-
-// caller returns the file and line of the nearest caller that is not part of the engine or of its formats.
-func caller() string {
-	pcs := make([]uintptr, 32)
-	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
-	for {
-		f, more := frames.Next()
-		if !strings.HasPrefix(f.Function, "fletch/engine.") && !strings.HasPrefix(f.Function, "fletch/format/") && !strings.HasPrefix(f.Function, "fletch/local.") {
-			return filepath.Join(filepath.Base(filepath.Dir(f.File)), filepath.Base(f.File)) + ":" + strconv.Itoa(f.Line)
-		}
-		if !more {
-			return "unknown"
-		}
-	}
 }

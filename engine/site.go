@@ -1,0 +1,56 @@
+package engine
+
+import (
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+)
+
+// helpers holds the line at which each function has first called Helper, by the function's name. All instances of a generic function
+// have one name.
+var helpers sync.Map
+
+// Helper marks the function that calls it as a helper, as testing.T.Helper does. Errors, plans and profiles then name the operators that
+// the function adds by the file and line of its caller. Call it first in the function, and not under a condition.
+func Helper() {
+	var pc [1]uintptr
+	f, _ := runtime.CallersFrames(pc[:runtime.Callers(2, pc[:])]).Next()
+	helpers.LoadOrStore(f.Function, f.Line)
+}
+
+// caller returns the file and line of the nearest caller that is neither a helper nor part of Fletch. If the job's function is a helper
+// itself, it returns the line in that function.
+func caller() string {
+	pcs := make([]uintptr, 256)
+	frames := runtime.CallersFrames(pcs[:runtime.Callers(2, pcs)])
+	site := "unknown"
+	for more := true; more; {
+		var f runtime.Frame
+		f, more = frames.Next()
+		if hasPrefix(f.Function, "runtime.", "testing.", "fletch/plugins/host.") { // they call the job's function, and differ between processes
+			break
+		}
+		if inFletch(&f) {
+			continue
+		}
+		site = filepath.Join(filepath.Base(filepath.Dir(f.File)), filepath.Base(f.File)) + ":" + strconv.Itoa(f.Line)
+		// An operator above the call of Helper must have the same site when the function runs for the first time and later.
+		if line, marked := helpers.Load(f.Function); !marked || f.Line < line.(int) {
+			break
+		}
+	}
+	return site
+}
+
+// inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
+func inFletch(f *runtime.Frame) bool {
+	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||
+		strings.HasPrefix(f.Function, "fletch/engine/") && !strings.HasSuffix(f.File, "_test.go")
+}
+
+func hasPrefix(s string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(s, p) })
+}
