@@ -1,8 +1,10 @@
 package coro
 
 import (
+	"cmp"
 	"context"
 	"iter"
+	"runtime/pprof"
 	"sync/atomic"
 )
 
@@ -26,6 +28,8 @@ type Spec struct {
 	Name  string // for reports
 	Job   string // jobs share the runners equally
 	Stage int    // later stages of a job go before earlier ones
+	// Labels holds the profiler's labels (see runtime/pprof) for the coroutine and its calls of Go and Do. It may be nil.
+	Labels context.Context //nolint:containedctx // only its values are used
 }
 
 // Coroutine is a function that releases its runner when it calls Yield, Await, Join or Do. Only that function may call these. The other
@@ -33,6 +37,7 @@ type Spec struct {
 type Coroutine struct {
 	scheduler *Scheduler
 	name      string
+	labels    context.Context //nolint:containedctx // see Spec
 	queue     *stageQueue
 	entry     func(*Coroutine) error
 	flag      atomic.Bool
@@ -57,7 +62,7 @@ type Coroutine struct {
 // Spawn creates a coroutine and makes it ready. It may be called from any goroutine, at any time. If the context of Run has ended, the
 // coroutine is done at once, with the error ErrStopped.
 func (s *Scheduler) Spawn(spec Spec, entry func(*Coroutine) error) *Coroutine {
-	c := &Coroutine{scheduler: s, name: spec.Name, entry: entry, done: make(chan struct{})}
+	c := &Coroutine{scheduler: s, name: spec.Name, labels: cmp.Or(spec.Labels, context.Background()), entry: entry, done: make(chan struct{})}
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.phase >= draining {
@@ -184,6 +189,7 @@ func (c *Coroutine) resume() bool {
 // body is the iterator on which the coroutine runs.
 func (c *Coroutine) body(yield func(struct{}) bool) {
 	c.yield = yield
+	pprof.SetGoroutineLabels(c.labels)
 	returned := false
 	defer recoverInto(&returned, &c.err)
 	c.err = c.entry(c)

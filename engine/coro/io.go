@@ -1,9 +1,17 @@
 package coro
 
+import (
+	"context"
+	"runtime/pprof"
+)
+
 // call is a function that runs concurrently with the coroutine that made it.
 type call struct {
 	name string             // of that coroutine
 	run  func(refuse error) // runs the function, or fails it with refuse
+	// labels are those of Spec. A call that starts at once inherits the current ones of its coroutine instead, which may say more.
+	labels context.Context //nolint:containedctx // only its values are used
+	waited bool            // submit has returned; guarded by the scheduler's lock
 }
 
 // callQueue holds the calls that have not returned. Each runs on a new goroutine, so a call that ends its goroutine does no harm to others.
@@ -24,6 +32,7 @@ func (s *Scheduler) submit(c *call) {
 	}
 	s.mu.calls.waiting.push(c)
 	s.launchLocked()
+	c.waited = true
 	s.mu.Unlock()
 }
 
@@ -37,7 +46,13 @@ func (s *Scheduler) launchLocked() {
 	for s.mu.phase != created && calls.waiting.count > 0 && len(calls.running) < s.config.IO {
 		c := calls.waiting.pop(nil)
 		calls.running[c] = struct{}{}
-		s.wg.Go(func() { s.serve(c) })
+		waited := c.waited
+		s.wg.Go(func() {
+			if waited {
+				pprof.SetGoroutineLabels(c.labels)
+			}
+			s.serve(c)
+		})
 	}
 }
 
