@@ -200,16 +200,13 @@ func (e *explainer) describe(s *Stage, n *Node) []string {
 	root := n.ID == s.Root
 	switch {
 	case n.Kind == Source && len(n.Source.Patterns) > 0:
-		note := "read " + n.Source.Patterns[0]
-		if more := len(n.Source.Patterns) - 1; more > 0 {
-			note += fmt.Sprintf(" and %d more", more)
-		}
+		note := "read " + n.Source.Name()
 		if cut := e.cut(n); cut != "" {
 			return []string{note, cut}
 		}
 		return []string{note}
 	case n.Kind == Source:
-		return []string{"make " + units.Plural(n.Source.Items, "item")}
+		return []string{"make " + n.Source.Name()}
 	case n.WritesStdout():
 		return []string{"write to standard output"}
 	case n.Kind == Sink:

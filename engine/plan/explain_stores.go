@@ -8,6 +8,31 @@ import (
 	"fletch/internal/units"
 )
 
+// Name says what a source reads: its first pattern and how many more it has, or its number of items. It leaves out the parts of a URL that
+// may hold credentials.
+func (in *Input) Name() string {
+	if len(in.Patterns) == 0 {
+		return units.Plural(in.Items, "item")
+	}
+	name := in.Patterns[0]
+	if scheme, rest, isURL := strings.Cut(name, "://"); isURL {
+		if query := strings.IndexAny(rest, "?#"); query >= 0 && strings.HasPrefix(strings.ToLower(scheme), "http") { // elsewhere ? is a wildcard
+			rest = rest[:query]
+		}
+		name = scheme + "://" + withoutUser(rest)
+	}
+	if more := len(in.Patterns) - 1; more > 0 {
+		name += fmt.Sprintf(" and %d more", more)
+	}
+	return name
+}
+
+// withoutUser removes the user and password from what follows the scheme of a URL.
+func withoutUser(address string) string {
+	host, _, _ := strings.Cut(address, "/")
+	return address[strings.LastIndexByte(host, '@')+1:]
+}
+
 // stored is what a stage reads from one object store.
 type stored struct {
 	store   string // such as s3://bucket
@@ -24,7 +49,8 @@ func placesOf(files int, splits []Split) string {
 			if !isURL || f.Offset > 0 { // a large file has several ranges
 				continue
 			}
-			bucket, _, _ := strings.Cut(rest, "/")
+			bucket, _, _ := strings.Cut(withoutUser(rest), "/")
+			bucket, _, _ = strings.Cut(bucket, "?")
 			name := scheme + "://" + bucket
 			at := slices.IndexFunc(stores, func(s stored) bool { return s.store == name })
 			if at < 0 {

@@ -21,3 +21,22 @@ func TestPlacesOf(t *testing.T) {
 		}
 	}
 }
+
+func TestInputName(t *testing.T) {
+	for want, in := range map[string]Input{
+		"3 items":                  {Items: 3},
+		"a@b/c?.csv and 1 more":    {Patterns: []string{"a@b/c?.csv", "d"}},
+		"https://host/a@b.csv":     {Patterns: []string{"https://ann:p@ss@host/a@b.csv?signature=secret"}},
+		"HTTP://host":              {Patterns: []string{"HTTP://token@host?to=a@b/secret"}},
+		"http://host/a and 1 more": {Patterns: []string{"http://host/a#secret", "http://secret@host/b"}},
+		"s3://bucket/day=?/*":      {Patterns: []string{"s3://key:secret@bucket/day=?/*"}},
+	} {
+		if got := in.Name(); got != want {
+			t.Errorf("%q, want %q", got, want)
+		}
+	}
+	splits := []Split{{Files: []FileRange{{Path: "https://ann:secret@host?secret", Size: 3}}}}
+	if got := placesOf(1, splits); got != "1 object of https://host with 3 B" {
+		t.Errorf("placesOf returns %q", got)
+	}
+}
