@@ -1106,6 +1106,7 @@ type Settings struct {
 	DeadlineMillis   int64                  `protobuf:"varint,4,opt,name=deadline_millis,json=deadlineMillis,proto3" json:"deadline_millis,omitempty"`         // after the submission: the job fails if it has not ended by then
 	SingleAttempts   bool                   `protobuf:"varint,5,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`         // no second attempt at a slow task
 	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
+	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles; since 1.8
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1180,6 +1181,13 @@ func (x *Settings) GetMaxFailedRecords() int32 {
 		return x.MaxFailedRecords
 	}
 	return 0
+}
+
+func (x *Settings) GetProfile() bool {
+	if x != nil {
+		return x.Profile
+	}
+	return false
 }
 
 type SubmitReply struct {
@@ -1661,6 +1669,9 @@ type JobStage struct {
 	ExpectedBytes int64                  `protobuf:"varint,9,opt,name=expected_bytes,json=expectedBytes,proto3" json:"expected_bytes,omitempty"`
 	Skew          *Skew                  `protobuf:"bytes,10,opt,name=skew,proto3" json:"skew,omitempty"`
 	FailedRecords int64                  `protobuf:"varint,11,opt,name=failed_records,json=failedRecords,proto3" json:"failed_records,omitempty"`
+	Input         string                 `protobuf:"bytes,12,opt,name=input,proto3" json:"input,omitempty"` // as in report.Stage; these three since 1.8
+	Reads         []int32                `protobuf:"varint,13,rep,packed,name=reads,proto3" json:"reads,omitempty"`
+	Lookups       []int32                `protobuf:"varint,14,rep,packed,name=lookups,proto3" json:"lookups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1770,6 +1781,27 @@ func (x *JobStage) GetFailedRecords() int64 {
 		return x.FailedRecords
 	}
 	return 0
+}
+
+func (x *JobStage) GetInput() string {
+	if x != nil {
+		return x.Input
+	}
+	return ""
+}
+
+func (x *JobStage) GetReads() []int32 {
+	if x != nil {
+		return x.Reads
+	}
+	return nil
+}
+
+func (x *JobStage) GetLookups() []int32 {
+	if x != nil {
+		return x.Lookups
+	}
+	return nil
 }
 
 type JobOutput struct {
@@ -1939,7 +1971,8 @@ func (x *ExplainReply) GetText() string {
 type JobLogsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"` // continue until the job has ended
+	Follow        bool                   `protobuf:"varint,2,opt,name=follow,proto3" json:"follow,omitempty"`   // continue until the job has ended
+	Profile       bool                   `protobuf:"varint,3,opt,name=profile,proto3" json:"profile,omitempty"` // the log of its CPU profiles instead: see docs/format/executor.md
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1984,6 +2017,13 @@ func (x *JobLogsRequest) GetId() string {
 func (x *JobLogsRequest) GetFollow() bool {
 	if x != nil {
 		return x.Follow
+	}
+	return false
+}
+
+func (x *JobLogsRequest) GetProfile() bool {
+	if x != nil {
+		return x.Profile
 	}
 	return false
 }
@@ -2859,7 +2899,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\bsettings\x18\x05 \x01(\v2\x13.fletch.v1.SettingsR\bsettings\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\a \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\b \x01(\rR\bprotocol\"\xeb\x01\n" +
+	"\bprotocol\x18\b \x01(\rR\bprotocol\"\x85\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -2868,7 +2908,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\bmax_user\x18\x03 \x01(\x05R\amaxUser\x12'\n" +
 	"\x0fdeadline_millis\x18\x04 \x01(\x03R\x0edeadlineMillis\x12'\n" +
 	"\x0fsingle_attempts\x18\x05 \x01(\bR\x0esingleAttempts\x12,\n" +
-	"\x12max_failed_records\x18\x06 \x01(\x05R\x10maxFailedRecords\"9\n" +
+	"\x12max_failed_records\x18\x06 \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
+	"\aprofile\x18\a \x01(\bR\aprofile\"9\n" +
 	"\vSubmitReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"?\n" +
@@ -2915,7 +2956,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"F\n" +
 	"\bJobEvent\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x01 \x01(\x03R\rtimeUnixNanos\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\xd3\x02\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\x99\x03\n" +
 	"\bJobStage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2928,7 +2969,10 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0eexpected_bytes\x18\t \x01(\x03R\rexpectedBytes\x12#\n" +
 	"\x04skew\x18\n" +
 	" \x01(\v2\x0f.fletch.v1.SkewR\x04skew\x12%\n" +
-	"\x0efailed_records\x18\v \x01(\x03R\rfailedRecords\"_\n" +
+	"\x0efailed_records\x18\v \x01(\x03R\rfailedRecords\x12\x14\n" +
+	"\x05input\x18\f \x01(\tR\x05input\x12\x14\n" +
+	"\x05reads\x18\r \x03(\x05R\x05reads\x12\x18\n" +
+	"\alookups\x18\x0e \x03(\x05R\alookups\"_\n" +
 	"\tJobOutput\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +
@@ -2938,10 +2982,11 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04user\x18\x02 \x01(\tR\x04user\"\"\n" +
 	"\fExplainReply\x12\x12\n" +
-	"\x04text\x18\x01 \x01(\tR\x04text\"8\n" +
+	"\x04text\x18\x01 \x01(\tR\x04text\"R\n" +
 	"\x0eJobLogsRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
-	"\x06follow\x18\x02 \x01(\bR\x06follow\"9\n" +
+	"\x06follow\x18\x02 \x01(\bR\x06follow\x12\x18\n" +
+	"\aprofile\x18\x03 \x01(\bR\aprofile\"9\n" +
 	"\x11JobJournalRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"\"\n" +

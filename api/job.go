@@ -118,6 +118,9 @@ func jobStageOf(s *report.Stage) *JobStage {
 		ExpectedBytes: s.ExpectedBytes,
 		Skew:          SkewOf(s.Skew),
 		FailedRecords: s.FailedRecords,
+		Input:         Text(s.Input),
+		Reads:         narrowAll(s.Reads),
+		Lookups:       narrowAll(s.Lookups),
 	}
 }
 
@@ -137,6 +140,9 @@ func (c *checker) jobStage(m *JobStage) report.Stage {
 		Seconds:       c.seconds(m.GetSeconds()),
 		ExpectedBytes: c.size("its input", m.GetExpectedBytes()),
 		Skew:          skew,
+		Input:         m.GetInput(),
+		Reads:         c.nodes("stages that it reads", m.GetReads()),
+		Lookups:       c.nodes("stages that it looks up", m.GetLookups()),
 		FailedRecords: c.size("its failed records", m.GetFailedRecords()),
 	}
 }

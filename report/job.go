@@ -71,6 +71,9 @@ type Stage struct {
 	ExpectedBytes int64        `json:"expected_bytes,omitempty"` // of its input files; zero if it reads none
 	FailedRecords int64        `json:"failed_records"`           // records that it has quarantined
 	Skew          *plan.Skew   `json:"skew,omitempty"`           // a partition that it reads and that is much larger than the others
+	Input         string       `json:"input,omitempty"`          // the files or items that it reads, if it begins with a source
+	Reads         []int        `json:"reads,omitempty"`          // the stages whose shuffled records its tasks divide among them
+	Lookups       []int        `json:"lookups,omitempty"`        // the stages that have written its side inputs
 }
 
 // Output describes what one sink has published.

@@ -15,7 +15,7 @@ import (
 
 // The summary shortens stage names so that its lines fit into summaryColumns, but never below minName.
 const (
-	summaryColumns = 120
+	summaryColumns = 140
 	minName        = 24
 )
 
@@ -126,7 +126,7 @@ func stageTable(stages []Stage) []*column {
 	for _, c := range stageColumns {
 		table = append(table, &column{title: c.title, right: true})
 	}
-	table = append(table, &column{title: "OPERATORS"})
+	table = append(table, &column{title: "INPUT"}, &column{title: "OPERATORS"})
 	for i := range stages {
 		s := &stages[i]
 		add := func(column int, cell string) { table[column].cells = append(table[column].cells, cell) }
@@ -138,6 +138,7 @@ func stageTable(stages []Stage) []*column {
 			}
 			add(k+1, cell)
 		}
+		add(len(table)-2, inputCell(s, stages))
 		add(len(table)-1, terminal.Line(s.Name))
 	}
 	names := table[len(table)-1]
