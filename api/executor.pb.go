@@ -570,6 +570,7 @@ type Load struct {
 	// one of each counts, also after the secret has changed. Both are empty if the cluster has no secret.
 	Tickets       []string `protobuf:"bytes,13,rep,name=tickets,proto3" json:"tickets,omitempty"`
 	Servers       []string `protobuf:"bytes,14,rep,name=servers,proto3" json:"servers,omitempty"`
+	Profile       bool     `protobuf:"varint,15,opt,name=profile,proto3" json:"profile,omitempty"` // record a CPU profile; programs before version 1.8 ignore it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -700,6 +701,13 @@ func (x *Load) GetServers() []string {
 		return x.Servers
 	}
 	return nil
+}
+
+func (x *Load) GetProfile() bool {
+	if x != nil {
+		return x.Profile
+	}
+	return false
 }
 
 type SetLimits struct {
@@ -1142,6 +1150,86 @@ func (x *OpenOutputReply) GetFound() bool {
 	return false
 }
 
+type PutProfileRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"` // as runtime/pprof writes it; at most api.MaxProfileBytes
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutProfileRequest) Reset() {
+	*x = PutProfileRequest{}
+	mi := &file_executor_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutProfileRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutProfileRequest) ProtoMessage() {}
+
+func (x *PutProfileRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutProfileRequest.ProtoReflect.Descriptor instead.
+func (*PutProfileRequest) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *PutProfileRequest) GetData() []byte {
+	if x != nil {
+		return x.Data
+	}
+	return nil
+}
+
+type PutProfileReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *PutProfileReply) Reset() {
+	*x = PutProfileReply{}
+	mi := &file_executor_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *PutProfileReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*PutProfileReply) ProtoMessage() {}
+
+func (x *PutProfileReply) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use PutProfileReply.ProtoReflect.Descriptor instead.
+func (*PutProfileReply) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{17}
+}
+
 var File_executor_proto protoreflect.FileDescriptor
 
 const file_executor_proto_rawDesc = "" +
@@ -1175,7 +1263,7 @@ const file_executor_proto_rawDesc = "" +
 	"\x05start\x18\x04 \x01(\v2\x17.fletch.v1.StartAttemptH\x00R\x05start\x12,\n" +
 	"\x04stop\x18\x05 \x01(\v2\x16.fletch.v1.StopAttemptH\x00R\x04stop\x12+\n" +
 	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochsB\t\n" +
-	"\amessage\"\xae\x03\n" +
+	"\amessage\"\xc8\x03\n" +
 	"\x04Load\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x16\n" +
@@ -1191,7 +1279,8 @@ const file_executor_proto_rawDesc = "" +
 	"\x06limits\x18\v \x01(\v2\x14.fletch.v1.SetLimitsR\x06limits\x12,\n" +
 	"\x12max_failed_records\x18\f \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\atickets\x18\r \x03(\tR\atickets\x12\x18\n" +
-	"\aservers\x18\x0e \x03(\tR\aservers\".\n" +
+	"\aservers\x18\x0e \x03(\tR\aservers\x12\x18\n" +
+	"\aprofile\x18\x0f \x01(\bR\aprofile\".\n" +
 	"\tSetLimits\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\"\xdf\x01\n" +
 	"\tProducers\x12\x14\n" +
@@ -1218,12 +1307,17 @@ const file_executor_proto_rawDesc = "" +
 	"\x11OpenOutputRequest\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\"'\n" +
 	"\x0fOpenOutputReply\x12\x14\n" +
-	"\x05found\x18\x01 \x01(\bR\x05found2\xd6\x01\n" +
+	"\x05found\x18\x01 \x01(\bR\x05found\"'\n" +
+	"\x11PutProfileRequest\x12\x12\n" +
+	"\x04data\x18\x01 \x01(\fR\x04data\"\x11\n" +
+	"\x0fPutProfileReply2\x9e\x02\n" +
 	"\tExecutors\x12B\n" +
 	"\aConnect\x12\x1a.fletch.v1.ExecutorMessage\x1a\x17.fletch.v1.AgentMessage(\x010\x01\x12=\n" +
 	"\aReserve\x12\x19.fletch.v1.ReserveRequest\x1a\x17.fletch.v1.ReserveReply\x12F\n" +
 	"\n" +
-	"OpenOutput\x12\x1c.fletch.v1.OpenOutputRequest\x1a\x1a.fletch.v1.OpenOutputReplyB\fZ\n" +
+	"OpenOutput\x12\x1c.fletch.v1.OpenOutputRequest\x1a\x1a.fletch.v1.OpenOutputReply\x12F\n" +
+	"\n" +
+	"PutProfile\x12\x1c.fletch.v1.PutProfileRequest\x1a\x1a.fletch.v1.PutProfileReplyB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -1238,7 +1332,7 @@ func file_executor_proto_rawDescGZIP() []byte {
 	return file_executor_proto_rawDescData
 }
 
-var file_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 16)
+var file_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_executor_proto_goTypes = []any{
 	(*ExecutorMessage)(nil),   // 0: fletch.v1.ExecutorMessage
 	(*ExecutorHello)(nil),     // 1: fletch.v1.ExecutorHello
@@ -1256,42 +1350,46 @@ var file_executor_proto_goTypes = []any{
 	(*ReserveReply)(nil),      // 13: fletch.v1.ReserveReply
 	(*OpenOutputRequest)(nil), // 14: fletch.v1.OpenOutputRequest
 	(*OpenOutputReply)(nil),   // 15: fletch.v1.OpenOutputReply
-	(*AttemptEnded)(nil),      // 16: fletch.v1.AttemptEnded
-	(*Error)(nil),             // 17: fletch.v1.Error
-	(*AttemptProgress)(nil),   // 18: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 19: fletch.v1.Epochs
-	(*Graph)(nil),             // 20: fletch.v1.Graph
-	(*Stage)(nil),             // 21: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 22: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 23: fletch.v1.Task
+	(*PutProfileRequest)(nil), // 16: fletch.v1.PutProfileRequest
+	(*PutProfileReply)(nil),   // 17: fletch.v1.PutProfileReply
+	(*AttemptEnded)(nil),      // 18: fletch.v1.AttemptEnded
+	(*Error)(nil),             // 19: fletch.v1.Error
+	(*AttemptProgress)(nil),   // 20: fletch.v1.AttemptProgress
+	(*Epochs)(nil),            // 21: fletch.v1.Epochs
+	(*Graph)(nil),             // 22: fletch.v1.Graph
+	(*Stage)(nil),             // 23: fletch.v1.Stage
+	(*ExchangeProducers)(nil), // 24: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 25: fletch.v1.Task
 }
 var file_executor_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.ExecutorMessage.hello:type_name -> fletch.v1.ExecutorHello
 	3,  // 1: fletch.v1.ExecutorMessage.loaded:type_name -> fletch.v1.Loaded
-	16, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
+	18, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
 	4,  // 3: fletch.v1.ExecutorMessage.progress:type_name -> fletch.v1.ProgressReport
 	5,  // 4: fletch.v1.ExecutorMessage.log:type_name -> fletch.v1.LogRecord
-	17, // 5: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
-	18, // 6: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
+	19, // 5: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
+	20, // 6: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
 	7,  // 7: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
 	8,  // 8: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
 	9,  // 9: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
 	10, // 10: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
 	11, // 11: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
-	19, // 12: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
-	20, // 13: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
-	21, // 14: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
+	21, // 12: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
+	22, // 13: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
+	23, // 14: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
 	8,  // 15: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
-	22, // 16: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
-	23, // 17: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
+	24, // 16: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
+	25, // 17: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
 	0,  // 18: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
 	12, // 19: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
 	14, // 20: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
-	6,  // 21: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
-	13, // 22: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
-	15, // 23: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
-	21, // [21:24] is the sub-list for method output_type
-	18, // [18:21] is the sub-list for method input_type
+	16, // 21: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
+	6,  // 22: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
+	13, // 23: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
+	15, // 24: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
+	17, // 25: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
+	22, // [22:26] is the sub-list for method output_type
+	18, // [18:22] is the sub-list for method input_type
 	18, // [18:18] is the sub-list for extension type_name
 	18, // [18:18] is the sub-list for extension extendee
 	0,  // [0:18] is the sub-list for field type_name
@@ -1326,7 +1424,7 @@ func file_executor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_executor_proto_rawDesc), len(file_executor_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   16,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

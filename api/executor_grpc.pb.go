@@ -22,6 +22,7 @@ const (
 	Executors_Connect_FullMethodName    = "/fletch.v1.Executors/Connect"
 	Executors_Reserve_FullMethodName    = "/fletch.v1.Executors/Reserve"
 	Executors_OpenOutput_FullMethodName = "/fletch.v1.Executors/OpenOutput"
+	Executors_PutProfile_FullMethodName = "/fletch.v1.Executors/PutProfile"
 )
 
 // ExecutorsClient is the client API for Executors service.
@@ -37,6 +38,8 @@ type ExecutorsClient interface {
 	Reserve(ctx context.Context, in *ReserveRequest, opts ...grpc.CallOption) (*ReserveReply, error)
 	// OpenOutput asks for the file descriptor of an output on this worker that this executor did not write itself.
 	OpenOutput(ctx context.Context, in *OpenOutputRequest, opts ...grpc.CallOption) (*OpenOutputReply, error)
+	// PutProfile hands over the executor's CPU profile, after its stream has ended.
+	PutProfile(ctx context.Context, in *PutProfileRequest, opts ...grpc.CallOption) (*PutProfileReply, error)
 }
 
 type executorsClient struct {
@@ -80,6 +83,16 @@ func (c *executorsClient) OpenOutput(ctx context.Context, in *OpenOutputRequest,
 	return out, nil
 }
 
+func (c *executorsClient) PutProfile(ctx context.Context, in *PutProfileRequest, opts ...grpc.CallOption) (*PutProfileReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(PutProfileReply)
+	err := c.cc.Invoke(ctx, Executors_PutProfile_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ExecutorsServer is the server API for Executors service.
 // All implementations must embed UnimplementedExecutorsServer
 // for forward compatibility.
@@ -93,6 +106,8 @@ type ExecutorsServer interface {
 	Reserve(context.Context, *ReserveRequest) (*ReserveReply, error)
 	// OpenOutput asks for the file descriptor of an output on this worker that this executor did not write itself.
 	OpenOutput(context.Context, *OpenOutputRequest) (*OpenOutputReply, error)
+	// PutProfile hands over the executor's CPU profile, after its stream has ended.
+	PutProfile(context.Context, *PutProfileRequest) (*PutProfileReply, error)
 	mustEmbedUnimplementedExecutorsServer()
 }
 
@@ -111,6 +126,9 @@ func (UnimplementedExecutorsServer) Reserve(context.Context, *ReserveRequest) (*
 }
 func (UnimplementedExecutorsServer) OpenOutput(context.Context, *OpenOutputRequest) (*OpenOutputReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method OpenOutput not implemented")
+}
+func (UnimplementedExecutorsServer) PutProfile(context.Context, *PutProfileRequest) (*PutProfileReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method PutProfile not implemented")
 }
 func (UnimplementedExecutorsServer) mustEmbedUnimplementedExecutorsServer() {}
 func (UnimplementedExecutorsServer) testEmbeddedByValue()                   {}
@@ -176,6 +194,24 @@ func _Executors_OpenOutput_Handler(srv interface{}, ctx context.Context, dec fun
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Executors_PutProfile_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(PutProfileRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ExecutorsServer).PutProfile(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Executors_PutProfile_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ExecutorsServer).PutProfile(ctx, req.(*PutProfileRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Executors_ServiceDesc is the grpc.ServiceDesc for Executors service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -190,6 +226,10 @@ var Executors_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "OpenOutput",
 			Handler:    _Executors_OpenOutput_Handler,
+		},
+		{
+			MethodName: "PutProfile",
+			Handler:    _Executors_PutProfile_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

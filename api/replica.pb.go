@@ -607,6 +607,7 @@ type ReplicatedSettings struct {
 	DeadlineNanos    int64                  `protobuf:"varint,6,opt,name=deadline_nanos,json=deadlineNanos,proto3" json:"deadline_nanos,omitempty"`
 	SingleAttempts   bool                   `protobuf:"varint,7,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,8,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"` // since 1.8
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -695,6 +696,13 @@ func (x *ReplicatedSettings) GetMaxFailedRecords() int32 {
 		return x.MaxFailedRecords
 	}
 	return 0
+}
+
+func (x *ReplicatedSettings) GetProfile() bool {
+	if x != nil {
+		return x.Profile
+	}
+	return false
 }
 
 // SnapshotMeta is what Raft knows about a snapshot.
@@ -3180,7 +3188,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rstage_attempt\x18\x03 \x01(\x05R\fstageAttempt\x12\x12\n" +
 	"\x04task\x18\x04 \x01(\x05R\x04task\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06number\x18\x06 \x01(\x04R\x06number\"\xb3\x02\n" +
+	"\x06number\x18\x06 \x01(\x04R\x06number\"\xcd\x02\n" +
 	"\x12ReplicatedSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -3191,7 +3199,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x0emax_line_bytes\x18\x05 \x01(\x03R\fmaxLineBytes\x12%\n" +
 	"\x0edeadline_nanos\x18\x06 \x01(\x03R\rdeadlineNanos\x12'\n" +
 	"\x0fsingle_attempts\x18\a \x01(\bR\x0esingleAttempts\x12,\n" +
-	"\x12max_failed_records\x18\b \x01(\x05R\x10maxFailedRecords\"w\n" +
+	"\x12max_failed_records\x18\b \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
+	"\aprofile\x18\t \x01(\bR\aprofile\"w\n" +
 	"\fSnapshotMeta\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +

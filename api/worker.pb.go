@@ -691,7 +691,8 @@ type JobOrder struct {
 	Stages           []*Stage               `protobuf:"bytes,5,rep,name=stages,proto3" json:"stages,omitempty"`
 	MaxLineBytes     int64                  `protobuf:"varint,6,opt,name=max_line_bytes,json=maxLineBytes,proto3" json:"max_line_bytes,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,7,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"` // SHA-256 of the program that opens the plugin; empty: the worker's own
+	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`  // SHA-256 of the program that opens the plugin; empty: the worker's own
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"` // as in Load
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -780,6 +781,13 @@ func (x *JobOrder) GetProgram() string {
 		return x.Program
 	}
 	return ""
+}
+
+func (x *JobOrder) GetProfile() bool {
+	if x != nil {
+		return x.Profile
+	}
+	return false
 }
 
 // StagingOrder tells every worker where a job has staged outputs, so that it hides them from other jobs. It holds until EndJob or the next Welcome.
@@ -1303,7 +1311,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
-	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\x88\x02\n" +
+	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\xa2\x02\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1312,7 +1320,8 @@ const file_worker_proto_rawDesc = "" +
 	"\x06stages\x18\x05 \x03(\v2\x10.fletch.v1.StageR\x06stages\x12$\n" +
 	"\x0emax_line_bytes\x18\x06 \x01(\x03R\fmaxLineBytes\x12,\n" +
 	"\x12max_failed_records\x18\a \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
-	"\aprogram\x18\b \x01(\tR\aprogram\"\x9c\x01\n" +
+	"\aprogram\x18\b \x01(\tR\aprogram\x12\x18\n" +
+	"\aprofile\x18\t \x01(\bR\aprofile\"\x9c\x01\n" +
 	"\fStagingOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\aoutputs\x18\x02 \x03(\v2$.fletch.v1.StagingOrder.OutputsEntryR\aoutputs\x1a:\n" +

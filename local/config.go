@@ -46,6 +46,9 @@ type Config struct {
 	// Journal is the path of a file that gets one line for each event of the job and each log message. It is replaced if it exists. fletch
 	// job report turns it into an HTML page. Default: none.
 	Journal string
+	// Profile is the path of a file that gets a CPU profile of the whole process while the job runs, for go tool pprof. Its samples have the
+	// labels stage and operator. The file is replaced if it exists. A process can record only one profile at a time. Default: none.
+	Profile string
 	// Explain prints the plan instead of running the job. Only Main uses it.
 	Explain bool
 	// JSON prints the result as JSON on standard output. What the job itself prints there goes to standard error. Only
@@ -81,6 +84,14 @@ var Settings = []Setting{
 		on(func(c *Config) *bool { return &c.Check })},
 	{"FLETCH_JOURNAL", "journal", false, "write what happens to the job to `FILE`, which fletch job report reads",
 		func(c *Config, value string) error { c.Journal = value; return nil }},
+	{"FLETCH_PROFILE", "profile", false, "write a CPU profile of the job to `FILE`, which go tool pprof reads",
+		func(c *Config, value string) error {
+			if value == plan.Stdio {
+				return errors.New("want the name of a file")
+			}
+			c.Profile = value
+			return nil
+		}},
 	{"FLETCH_EXPLAIN", "explain", true, "print the plan instead of running the job",
 		on(func(c *Config) *bool { return &c.Explain })},
 	{"FLETCH_JSON", "json", true, "print the result as JSON on standard output",

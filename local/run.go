@@ -46,6 +46,11 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	if err != nil {
 		return report.Job{}, fault.WithClass(fault.Permanent, err)
 	}
+	writeProfile, err := startProfile(config)
+	if err != nil {
+		return report.Job{}, err
+	}
+	defer writeProfile()
 	ctx, stop := untilPipeCloses(ctx, job, config)
 	defer stop()
 	p, err := prepare(ctx, job, config)

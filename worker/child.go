@@ -31,6 +31,7 @@ type child struct {
 	ending    chan struct{} // closed by end
 	endOnce   sync.Once
 	outputs   atomic.Pointer[jobOutputs] // of its job; nil for a spare
+	profile   atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected
 	hiding    *queue.Queue[[]string]     // directories to hide from it
 	hidden    chan struct{}              // closed when the first of these lists is hidden
 

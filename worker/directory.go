@@ -21,6 +21,7 @@ import (
 //	worker.json   identity: format, the worker's ID, its cluster's ID
 //	plugins/      of jobs, by their SHA-256
 //	logs/         of jobs
+//	profiles/     CPU profiles of jobs, in the form of logs
 //	work/         intermediate data and scratch directories; deleted when a worker starts and ends, except after a graceful shutdown
 type directory struct {
 	path       string
@@ -85,7 +86,7 @@ func (d *directory) open(id, cluster string) error {
 		return err
 	}
 	d.claimed = true
-	for _, dir := range []string{d.logs(), d.plugins()} {
+	for _, dir := range []string{d.logs(), d.profiles(), d.plugins()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
@@ -106,10 +107,11 @@ func (d *directory) forget() error {
 	return os.MkdirAll(d.work(), 0o700)
 }
 
-func (d *directory) plugins() string { return filepath.Join(d.path, "plugins") }
-func (d *directory) logs() string    { return filepath.Join(d.path, "logs") }
-func (d *directory) work() string    { return filepath.Join(d.path, "work") }
-func (d *directory) file() string    { return filepath.Join(d.path, "worker.json") }
+func (d *directory) plugins() string  { return filepath.Join(d.path, "plugins") }
+func (d *directory) logs() string     { return filepath.Join(d.path, "logs") }
+func (d *directory) profiles() string { return filepath.Join(d.path, "profiles") }
+func (d *directory) work() string     { return filepath.Join(d.path, "work") }
+func (d *directory) file() string     { return filepath.Join(d.path, "worker.json") }
 
 // readIdentity reads the identity. It stays empty in a new directory.
 func (d *directory) readIdentity() error {

@@ -5,6 +5,7 @@ import (
 	"net/http"
 	"slices"
 
+	"fletch/api"
 	"fletch/internal/trust"
 	"fletch/serve"
 	"fletch/shuffle/transfer"
@@ -75,9 +76,15 @@ func (a *agent) ofJob(next http.Handler) http.Handler {
 	})
 }
 
-// serveLogs sends a job's log, one logLine per line. With follow=1 it continues until the job has ended.
+// serveLogs sends a job's log, one logLine per line. With follow=1 it continues until the job has ended. With profile=1 it sends the
+// log of the job's profiles.
 func (a *agent) serveLogs(w http.ResponseWriter, r *http.Request) {
-	log := a.logs.get(r.PathValue("job"))
+	logs := a.logs
+	if r.FormValue("profile") == "1" {
+		logs = a.profiles
+		w.Header().Set(api.ProfileHeader, "1")
+	}
+	log := logs.get(r.PathValue("job"))
 	if log == nil {
 		http.Error(w, "this worker has no log of the job", http.StatusNotFound)
 		return

@@ -161,6 +161,7 @@ func (a *agent) giveExecutor(j *job, path string) {
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: o.GetStages(), Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
 		Limits: &api.SetLimits{MemoryBytes: c.limit}, MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
+		Profile: o.GetProfile(),
 	}}})
 	a.share()
 }
@@ -177,6 +178,9 @@ func (a *agent) loaded(c *child, m *api.Loaded) {
 		return
 	}
 	c.loaded = true
+	if j.order.GetProfile() {
+		a.expectProfile(c)
+	}
 	a.hideFromOthers(j.order.GetJob()) // if the leader lacks the file system, another master has staged here later
 	if a.epochs != nil {
 		c.send(epochsMessage(a.epochs))
@@ -217,6 +221,9 @@ func (a *agent) endJob(id string) {
 func (a *agent) clear(j *job) {
 	if a.jobs[j.order.GetJob()] == nil { // the job may have started again
 		a.warn("close a job's log", j.log.end())
+		if profiles := a.profiles.get(j.order.GetJob()); profiles != nil {
+			a.warn("close the log of a job's profiles", profiles.end())
+		}
 	}
 	needed := map[string]bool{}
 	for _, other := range a.jobs {

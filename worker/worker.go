@@ -27,6 +27,7 @@ type Worker struct {
 	spawner          *spawner
 	plugins          *plugins.Store // and programs
 	logs             *logs
+	profiles         *logs // a second log for each job that is profiled
 	outputs          *outputs
 	shutdownWithin   chan time.Duration // the argument of Shutdown; capacity 1, never closed
 	hidden           []string           // the paths that jobs must not see; nil if jobs are unconfined
@@ -58,6 +59,9 @@ func (w *Worker) prepare() (err error) {
 	}
 	if w.logs, err = openLogs(w.dir.logs()); err != nil {
 		return fmt.Errorf("open the jobs' logs: %w", err)
+	}
+	if w.profiles, err = openLogs(w.dir.profiles()); err != nil {
+		return fmt.Errorf("open the jobs' profiles: %w", err)
 	}
 	if w.outputs, err = newOutputs(w.config.blockBytes()); err != nil {
 		return err

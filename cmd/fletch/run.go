@@ -59,6 +59,13 @@ func runJob(c *cli.Context) error {
 	if err := settings(c, &config); err != nil {
 		return err
 	}
+	checkWritten := func() {}
+	if path := config.Local.Profile; path != "" && !config.Local.Explain && !slices.ContainsFunc(config.Args, help.MatchString) {
+		if err := checkProfile(path); err != nil {
+			return err
+		}
+		checkWritten = watchProfile(path, c.App.ErrWriter)
+	}
 	remove := func() error { return nil }
 	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && slices.ContainsFunc(config.Args, remoteURL.MatchString) {
 		var file string
@@ -72,6 +79,7 @@ func runJob(c *cli.Context) error {
 		}
 	}
 	code, err := runWithReport(c, config)
+	checkWritten()
 	err = errors.Join(err, remove())
 	if err == nil && code != local.ExitDone {
 		return exitCode(code)

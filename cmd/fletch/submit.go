@@ -29,6 +29,7 @@ type submitSettings struct {
 	single     bool
 	maxFailed  int
 	overwrite  bool
+	profile    bool
 }
 
 func (s *submitSettings) section() config.Section {
@@ -62,6 +63,14 @@ Example:
 			if !c.Args().Present() {
 				return usagef("the job is missing: name its directory, as in fletch submit ./examples/wordcount\n\nsee fletch submit --help")
 			}
+			if s.profile = v.profile != ""; s.profile {
+				if detach {
+					return usagef("--profile is written when the job has ended, and --detach does not wait for that: leave out one of them")
+				}
+				if err := checkProfile(v.profile); err != nil {
+					return err
+				}
+			}
 			id, err := s.submit(ctx, c, cluster)
 			switch {
 			case err != nil:
@@ -76,6 +85,7 @@ Example:
 			}
 			return v.follow(ctx, c, cluster, id)
 		}, s.section(), v.section(), config.Section{Settings: []config.Setting{
+			{Name: "profile", Usage: "write a CPU profile of the job to `FILE`, which go tool pprof reads", Value: config.Text(&v.profile)},
 			{Name: "detach", Usage: "print the job's ID and do not wait for the job", Value: config.Switch(&detach), FlagOnly: true},
 		}})
 }

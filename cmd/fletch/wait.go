@@ -43,7 +43,10 @@ func jobWaitCommand() *cli.Command {
 }
 
 // viewer shows a job while it runs and after it has ended.
-type viewer struct{ json, quiet bool }
+type viewer struct {
+	json, quiet bool
+	profile     string // the file for the job's CPU profile; empty if there is none
+}
 
 func (v *viewer) section() config.Section {
 	return config.Section{Settings: []config.Setting{
@@ -70,6 +73,9 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 	}
 	if err != nil {
 		return err
+	}
+	if v.profile != "" {
+		defer saveProfile(ctx, cluster, id, v.profile, c.App.ErrWriter)
 	}
 	if v.json {
 		if err := printJSON(c.App.Writer, j); err != nil {

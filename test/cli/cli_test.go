@@ -57,6 +57,7 @@ func TestScripts(t *testing.T) {
 			"compress": compress,
 			"damage":   damage,
 			"signal":   signalFletch,
+			"samples":  printSamples,
 
 			"until":     fletchUntil,
 			"latest":    latestJob,

@@ -37,6 +37,7 @@ type run struct {
 }
 
 func (r *run) execute() (plan.Result, error) {
+	r.task.Profile = profiling.Load()
 	if err := r.join(); err != nil {
 		return plan.Result{}, err
 	}

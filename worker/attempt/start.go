@@ -21,12 +21,12 @@ type Running struct {
 // Start starts an attempt of the job called id, and returns at once. When the attempt has ended, ended is called once with
 // its outcome, in another goroutine. Start sets spec.Progress and spec.Ordered. A function that never returns leaves that goroutine behind.
 func (j *Job) Start(ctx context.Context, scheduler *coro.Scheduler, id string, spec Spec, ended func(plan.Result, error)) *Running {
-	ctx, cancel := context.WithCancelCause(ctx)
+	ctx, cancel := context.WithCancelCause(labelled(ctx, spec.Task.Stage))
 	r := &Running{Ordered: time.Now(), cancel: cancel}
 	spec.Progress, spec.Ordered = &r.Progress, r.Ordered
 	var result plan.Result
 	var failure error
-	r.Coroutine = scheduler.Spawn(coro.Spec{Name: spec.Name, Job: id, Stage: spec.Task.Stage}, func(c *coro.Coroutine) error {
+	r.Coroutine = scheduler.Spawn(coro.Spec{Name: spec.Name, Job: id, Stage: spec.Task.Stage, Labels: ctx}, func(c *coro.Coroutine) error {
 		j.Run(ctx, c, spec, func(out plan.Result, err error) { result, failure = out, err })
 		return nil
 	})

@@ -12,6 +12,7 @@
 //	  |  <-------- Reserve, OpenOutput (calls) --------------    |
 //	  |  --- descriptors, on socket 4, then the reply ------>    |
 //	  |  --- closes the connection ------------------------->    |  cancels what runs, ends
+//	  |  <-------- PutProfile (a call, if Load asked) -------    |
 //
 // Descriptor 3 is a stream socket with gRPC on it. The agent is the server, and the stream Connect carries the messages
 // (see api/executor.proto). Descriptor 4 is a socket of sequenced packets. Each packet passes one descriptor from the

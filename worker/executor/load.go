@@ -29,6 +29,7 @@ type description struct {
 	tickets      []string // for other workers; empty if the cluster has no secret
 	servers      []string // the authorities of the cluster's certificates
 	parallelism  int
+	profile      bool // record a CPU profile
 }
 
 // loaded is the result of loading.
@@ -58,6 +59,9 @@ func (x *executor) begin(l loaded) {
 	if l.err == nil {
 		x.job, x.ticks = l.job, time.Tick(reportEvery)
 		l.job.limit(x.limits) // they may have changed during loading
+		if l.job.profile {
+			x.startProfile()
+		}
 		l.job.serve()
 	}
 	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Loaded{Loaded: &api.Loaded{Error: api.ErrorOf(l.err)}}})
@@ -82,7 +86,7 @@ func descriptionOf(m *api.Load) (*description, error) {
 	d := &description{
 		id: m.GetJob(), dir: m.GetDir(), graph: graph, slots: int(m.GetSlots()), plugin: m.GetPlugin(),
 		args: m.GetArgs(), stages: stages, maxLineBytes: int(m.GetMaxLineBytes()), parallelism: int(m.GetParallelism()),
-		maxFailed: int(m.GetMaxFailedRecords()), tickets: m.GetTickets(), servers: m.GetServers(),
+		maxFailed: int(m.GetMaxFailedRecords()), tickets: m.GetTickets(), servers: m.GetServers(), profile: m.GetProfile(),
 	}
 	if d.id == "" || d.dir == "" || d.slots < 1 || d.parallelism < 1 || d.maxLineBytes < 1 {
 		return nil, fmt.Errorf("one of these is missing: job %q, directory %q, %d slots, %d cores, %d bytes a line",

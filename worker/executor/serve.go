@@ -53,6 +53,8 @@ type executor struct {
 	job     *job             // nil until it is loaded
 	ticks   <-chan time.Time // nil until there is something to report
 	limits  limits
+
+	stopProfile func() []byte // nil unless a profile is recorded
 }
 
 // maxStackBytes ends an endless recursion. It has room for a million calls. By default the runtime would first allocate
@@ -75,6 +77,7 @@ func Serve(ctx context.Context, config Config) (err error) {
 	var g errgroup.Group
 	defer func() {
 		end(errEnded)
+		x.putProfile()
 		err = errors.Join(err, conn.Close(), config.Files.Close(), g.Wait(), x.unwind())
 	}()
 	stream, err := x.agent.Connect(serving)

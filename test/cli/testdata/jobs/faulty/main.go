@@ -9,6 +9,8 @@ import (
 	"os"
 	"runtime"
 	"strings"
+	"syscall"
+	"time"
 
 	"fletch/engine"
 	"fletch/format/textio"
@@ -77,6 +79,8 @@ func act(what, line string, emit func(string)) error {
 		deep([128]int{})
 	case "block":
 		select {}
+	case "burn":
+		burn()
 	case "spin":
 		for {
 		}
@@ -88,6 +92,17 @@ func act(what, line string, emit func(string)) error {
 		return fmt.Errorf("there is no way %q to go wrong", what)
 	}
 	return nil
+}
+
+// burn uses enough processor time for many samples of a profile, however busy the machine is.
+func burn() {
+	used := func() time.Duration {
+		var u syscall.Rusage
+		syscall.Getrusage(syscall.RUSAGE_SELF, &u)
+		return time.Duration(u.Utime.Nano() + u.Stime.Nano())
+	}
+	for end := used() + 300*time.Millisecond; used() < end; {
+	}
 }
 
 // race writes to a map from several goroutines, which the runtime detects as a fatal error.

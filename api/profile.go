@@ -1,0 +1,13 @@
+package api
+
+// CPU profiles travel as the lines of a second log of their job: see docs/format/executor.md.
+const (
+	// MaxProfileBytes is the maximum size of an executor's profile, which is compressed.
+	MaxProfileBytes = 8 << 20
+	// ProfileBegun is the level of a line that says that an executor was asked for a profile.
+	ProfileBegun = "begun"
+	// ProfilePiece is the level of a line whose text is the next piece of a profile, in base64.
+	ProfilePiece = "piece"
+	// ProfileHeader is set in a worker's response with these lines. A worker before version 1.8 sends the ordinary log instead.
+	ProfileHeader = "Fletch-Profile"
+)

@@ -1,0 +1,63 @@
+package client
+
+import (
+	"context"
+	"encoding/base64"
+	"errors"
+	"fmt"
+	"io"
+
+	"fletch/api"
+)
+
+// maxProfilesBytes limits the profiles of all workers together.
+const maxProfilesBytes = 256 << 20
+
+// Profiles are the CPU profiles that one worker has of a job.
+type Profiles struct {
+	Executors int    // how many were asked for a profile
+	Data      []byte // the profiles that they have sent, each a gzip member in the format of pprof; job code can write anything here
+	Problem   string // why some are missing, if the cluster knows
+}
+
+// Profiles returns the profiles of a job that was submitted with Profile, by worker. It waits until the job's executors have ended, so
+// ctx should have a deadline. With an error, it returns what it has received.
+func (c *Client) Profiles(ctx context.Context, id string) (map[string]Profiles, error) {
+	var err error
+	workers := map[string]Profiles{}
+	for again := true; again && err == nil; { // with a new leader
+		err = c.stream(ctx, func(ctx context.Context, master api.ClusterClient) (receive, error) {
+			clear(workers)
+			total := 0
+			stream, err := master.JobLogs(ctx, &api.JobLogsRequest{Id: id, Follow: true, Profile: true})
+			return func() error {
+				l, err := stream.Recv()
+				if again = !errors.Is(err, io.EOF); err != nil {
+					return err
+				}
+				if total += len(l.GetText()); total > maxProfilesBytes {
+					return fmt.Errorf("the job's profiles have more than %d MiB", maxProfilesBytes>>20)
+				}
+				workers[l.GetWorker()] = workers[l.GetWorker()].with(l)
+				return nil
+			}, err
+		})
+	}
+	return workers, err
+}
+
+// with adds a line. It ignores the lines of the ordinary log, which a master before version 1.8 sends.
+func (p Profiles) with(l *api.LogLine) Profiles {
+	switch level := l.GetLevel(); {
+	case level == api.ProfileBegun:
+		p.Executors++
+	case level == api.ProfilePiece:
+		var err error
+		if p.Data, err = base64.StdEncoding.AppendDecode(p.Data, []byte(l.GetText())); err != nil {
+			p.Problem = err.Error()
+		}
+	case level == "WARN" && l.GetAttempt() == "":
+		p.Problem = l.GetText()
+	}
+	return p
+}
