@@ -2,7 +2,6 @@ package csvio
 
 import (
 	"bytes"
-	"unsafe"
 
 	"fletch/storage/content"
 )
@@ -77,6 +76,10 @@ func (s *scanner) takeFields(lines []byte, start uint32, marks []uint16, column 
 	if cell >= 0 {
 		spans = s.spans[cell][s.rows:]
 	}
+	if cell >= 0 && !isQuoted && (!isLast || bytes.IndexByte(lines, '\r') < 0) {
+		takeWhole(spans[:len(marks)/columns], start, marks[column:], columns)
+		return 0, true
+	}
 	row := 0
 	for at := column; at+1 < len(marks); at += columns {
 		from, to := marks[at]+1, marks[at+1]
@@ -100,6 +103,16 @@ func (s *scanner) takeFields(lines []byte, start uint32, marks []uint16, column 
 	return quotes, true
 }
 
+// takeWhole stores fields that reach from one mark to the next. Inlined, its loop would lack registers.
+//
+//go:noinline
+func takeWhole(spans []span, start uint32, marks []uint16, columns int) {
+	for row := range spans {
+		at := row * columns
+		spans[row] = span{start + uint32(marks[at]+1), start + uint32(marks[at+1])}
+	}
+}
+
 // findMarks returns the offsets of all delimiters and newlines in lines that are not within quotes. They follow an
 // offset of -1, as a mark before the first field.
 func (s *scanner) findMarks(lines []byte, isQuoted bool) []uint16 {
@@ -107,65 +120,9 @@ func (s *scanner) findMarks(lines []byte, isQuoted bool) []uint16 {
 		s.marks = make([]uint16, 1+fastPathBytes+8)
 		s.marks[0] = 1<<16 - 1
 	}
-	p, marks := unsafe.Pointer(unsafe.SliceData(lines)), unsafe.Pointer(unsafe.SliceData(s.marks))
-	delimiters := uint64(s.delimiter) * ones
-	n, base, within := 1, uint64(0), uint64(0)
-	for at := 0; at < len(lines); at += 8 {
-		word := wordAt(p, at)
-		low := word &^ tops
-		// The top bit of each byte that is not a mark is set.
-		others := firstBits((low^delimiters+^uint64(tops))&(low^'\n'*ones+^uint64(tops)) | word)
-		if isQuoted {
-			// Each bit becomes the parity of the quotes up to its byte.
-			quoted := ^firstBits(low^'"'*ones+^uint64(tops)|word) & 0xff
-			quoted ^= quoted << 1
-			quoted ^= quoted << 2
-			quoted ^= quoted<<4 ^ within
-			within = -(quoted >> 7 & 1)
-			others |= quoted & 0xff
-		}
-		found := &marksIn[others]
-		to := (*[2]uint64)(unsafe.Add(marks, 2*n))
-		to[0] = found.first + base
-		if found.count > 4 {
-			to[1] = found.last + base
-		}
-		n += found.count
-		base += 8 * fours
-	}
+	n := 1 + storeMarks(s.marks[1:], lines, s.delimiter, isQuoted, &marksIn)
 	for n > 1 && int(s.marks[n-1]) >= len(lines) {
 		n-- // in the padding
 	}
 	return s.marks[:n]
 }
-
-// firstBits returns the top bits of a word's bytes. That of the first byte becomes bit 0.
-func firstBits(word uint64) uint64 { return word & tops * 0x0002040810204081 >> 56 }
-
-// fours has a one in each of four numbers of 16 bits.
-const fours = 0x0001000100010001
-
-// wordMarks are the marks in a word: how many there are, and their offsets as eight numbers of 16 bits.
-type wordMarks struct {
-	first, last uint64
-	count       int
-}
-
-// marksIn is indexed by the bitmask of a word's bytes that are not marks: bit 0 stands for the first byte.
-var marksIn = func() (table [256]wordMarks) {
-	for others := range table {
-		f := &table[others]
-		for i := range uint64(8) {
-			if others>>i&1 != 0 {
-				continue
-			}
-			if f.count < 4 {
-				f.first |= i << (16 * f.count)
-			} else {
-				f.last |= i << (16 * (f.count - 4))
-			}
-			f.count++
-		}
-	}
-	return table
-}()

@@ -18,10 +18,10 @@ func parseUint(p unsafe.Pointer, from, to int) (uint64, bool) {
 	case n <= 0:
 		return 0, false
 	case n <= 8:
-		return eightDigits(firstBytes(wordAt(p, from), n))
+		return firstDigits(wordAt(p, from), n)
 	case n <= 16:
-		high, ok := eightDigits(firstBytes(wordAt(p, from), n-8))
-		low, lowOK := eightDigits(wordAt(p, to-8))
+		high, ok := firstDigits(wordAt(p, from), n-8)
+		low, lowOK := firstDigits(wordAt(p, to-8), 8)
 		return high*1e8 + low, ok && lowOK
 	}
 	v, err := strconv.ParseUint(stringAt(p, from, to), 10, 64)
@@ -36,7 +36,7 @@ func shortIntegers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | ui
 		if n-1 >= 8 {
 			return row
 		}
-		v, ok := eightDigits(firstBytes(wordAt(p, int(s.from)), int(n)))
+		v, ok := firstDigits(wordAt(p, int(s.from)), int(n))
 		e := E(v)
 		if !ok || uint64(e) != v {
 			return row
@@ -46,22 +46,12 @@ func shortIntegers[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | ui
 	return len(fields)
 }
 
-// firstBytes returns the first n bytes of a word, with zeros as digits before them. n is 1 to 8.
-func firstBytes(word uint64, n int) uint64 {
-	const zeros = '0' * ones
-	return word<<(64-8*n) | zeros>>(8*n)
-}
-
-// eightDigits returns the value of eight digits.
-func eightDigits(word uint64) (uint64, bool) {
-	// The upper half of a digit is 3, also after adding 6.
-	const upper = 0xf0 * ones
-	if word&upper|(word+6*ones)&upper>>4 != 0x33*ones {
-		return 0, false
-	}
-	word = word&(0x0f*ones)*10 + word&(0x0f*ones)>>8 // every second byte is now a number of two digits
-	const mask = 0x000000ff000000ff
-	return (word&mask*(100+1e6<<32) + word>>16&mask*(1+1e4<<32)) >> 32, true
+// firstDigits returns the value of the first n bytes of a word, if these are digits. n is 1 to 8.
+func firstDigits(word uint64, n int) (uint64, bool) {
+	word = (word ^ '0'*ones) << (-8 * n & 63) // digits become their values, after leading zeros
+	pairs := word * (1 + 10<<8) >> 8 & 0x00ff00ff00ff00ff
+	quads := pairs * (1 + 100<<16) >> 16 & 0x0000ffff0000ffff
+	return quads * (1 + 1e4<<32) >> 32, (word+(0x80-10)*ones|word)&tops == 0
 }
 
 // parseInt parses an integer with or without a sign.
@@ -114,8 +104,8 @@ func shortFloats(p unsafe.Pointer, fields []span, values []float64) int {
 		if point >= 8*min(int(n), 8) {
 			return row
 		}
-		whole := uint64(1)<<point - 1
-		digits, ok := eightDigits(firstBytes(word&whole|wordAt(p, int(s.from)+1)&^whole, int(n)-1))
+		whole := uint64(1)<<(point&63) - 1
+		digits, ok := firstDigits(word&whole|wordAt(p, int(s.from)+1)&^whole, int(n)-1)
 		if !ok {
 			return row
 		}
