@@ -5,6 +5,7 @@ import (
 	"math/rand/v2"
 	"reflect"
 	"strconv"
+	"strings"
 	"testing"
 	"time"
 	"unsafe"
@@ -88,6 +89,17 @@ func TestVectorsOfKeys(t *testing.T) {
 			rows := reflect.New(reflect.ArrayOf(1+r.IntN(20), record))
 			randomKey(r, rows.Elem(), zeroes)
 			checkVector(t, &k, &v, fields, rows)
+		}
+	}
+}
+
+// One zero byte is found at any place of a string.
+func TestZeroInAVectorOfKeys(t *testing.T) {
+	fields := []batch.KeyField{{Type: reflect.TypeFor[[1]string]()}}
+	for n := range 20 {
+		for at := range n {
+			key := strings.Repeat("a", at) + "\x00" + strings.Repeat("b", n-at-1)
+			checkVector(t, keyer[[1]string](t).Rows(), new(batch.Vector), fields, reflect.ValueOf(&[1][1]string{{key}}))
 		}
 	}
 }
