@@ -34,7 +34,9 @@ func ParseAs[P Places](text string) (Decimal[P], error) {
 }
 
 // Round returns a number with the places of P. A half is rounded away from zero: with two places, 0.125 becomes 0.13 and -0.125 becomes -0.13.
-func Round[P Places](from Number) Decimal[P] { return Decimal[P]{units: round(from, (*Decimal[P])(nil))} }
+func Round[P Places](from Number) Decimal[P] {
+	return Decimal[P]{units: round(from, (*Decimal[P])(nil))}
+}
 
 // MulExact returns a * b with the places of P. It never rounds: it panics if the product needs more places. As many as a and b have together
 // are always enough.

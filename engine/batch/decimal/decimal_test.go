@@ -324,4 +324,3 @@ func TestDivisionByZero(t *testing.T) {
 	}()
 	Of[Places2](1).Div(Of[Places4](0))
 }
-
