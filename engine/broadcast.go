@@ -2,6 +2,8 @@ package engine
 
 import (
 	"iter"
+	"reflect"
+	"unsafe"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
@@ -11,28 +13,87 @@ import (
 // yields. It is for lookup tables: every task keeps all of small in memory, so in is not shuffled. All calls in a task get the same slice.
 // f must not change it, and may keep its records. Small may be computed from in, which is then read twice.
 func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small []B) iter.Seq[U]) Dataset[U] {
-	moved := exchange[B](in.job, small.node, "Broadcast.small", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
-	side := in.job.ops[moved.node]
-	side.Moved = schemaOf(moved.codec)
-	side.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.RoundRobin(t, side.ID, port, moved.codec, partitions)
+	expander := func(all func() exec.Records) exec.Expander {
+		return exec.Sequences(func(rec T) iter.Seq[U] {
+			small := all()
+			return f(rec, unsafe.Slice((*B)(small.First), small.Len))
+		})
 	}
-	out := narrow[T, U](in, "Broadcast", plan.KeepsOrder, f != nil, func(t *exec.Task, node int, to exec.Stream) exec.Stream {
-		var all []B
-		known := false
-		whole := func() []B {
-			if !known {
-				all, known = exec.ReadSideInput(t, side.ID, moved.codec), true
+	return Dataset[U]{d: in.d.broadcast(reflect.TypeFor[U](), small.d, reflect.TypeFor[B](), f != nil, expander)}
+}
+
+func (in dataset) broadcast(typ reflect.Type, small dataset, smallType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Expander) dataset {
+	return in.with("Broadcast", typ, small, smallType, isGiven, exec.ReadSideInput,
+		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
+			return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f(all), to)
+		})
+}
+
+// MapWith is Map for a function that also needs a single value, such as a total. That is the only record of value, which is usually the
+// result of a Summarize without keys. The job fails if it has more records or none. If value is computed from in, in is read twice.
+func MapWith[T, S, U any](in Dataset[T], value Dataset[S], f func(rec T, value S) U) Dataset[U] {
+	mapper := func(all func() exec.Records) exec.Mapper {
+		return exec.Mapping(func(rec T) U { return f(rec, *(*S)(all().First)) })
+	}
+	return Dataset[U]{d: in.d.mapWith(reflect.TypeFor[U](), value.d, reflect.TypeFor[S](), f != nil, mapper)}
+}
+
+func (in dataset) mapWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Mapper) dataset {
+	return in.with("MapWith", typ, value, valueType, isGiven, exec.ReadSingle,
+		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
+			return exec.Map(t, out.node, in.typ, out.typ, f(all), to)
+		})
+}
+
+// FilterWith is Filter for a function that also needs a single value: see MapWith.
+func FilterWith[T, S any](in Dataset[T], value Dataset[S], keep func(rec T, value S) bool) Dataset[T] {
+	selector := func(all func() exec.Records) exec.Selector {
+		return exec.Selecting(func(rec T) bool { return keep(rec, *(*S)(all().First)) })
+	}
+	return Dataset[T]{d: in.d.filterWith(reflect.TypeFor[T](), value.d, reflect.TypeFor[S](), keep != nil, selector)}
+}
+
+func (in dataset) filterWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Selector) dataset {
+	out := in.with("FilterWith", typ, value, valueType, isGiven, exec.ReadSingle,
+		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
+			return exec.Filter(t, out.node, out.typ, f(all), to)
+		})
+	out.op().Reduces = 1
+	return out
+}
+
+// with adds a narrow operator that reads all of a small dataset when it first needs it.
+func (in dataset) with(
+	name string, typ reflect.Type, small dataset, smallType reflect.Type, isGiven bool, read func(*exec.Task, int, *exec.Type) exec.Records,
+	link func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream,
+) dataset {
+	side := dataset{job: in.job, node: small.node}.gather(name+".small", smallType, plan.KeepsOrder)
+	out := in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		var records exec.Records
+		all := func() exec.Records {
+			if records.First == nil {
+				records = read(t, side.node, side.typ)
 			}
-			return all
+			return records
 		}
-		stream := exec.FlatMap(t, node, func(rec T) iter.Seq[U] { return f(rec, whole()) }, to)
+		stream := link(t, out, all, to)
 		if t.Check {
-			return exec.CheckSideInput[T](t, node, stream, whole)
+			return exec.CheckSideInput(t, out.node, stream, side.typ, all)
 		}
 		return stream
 	})
-	in.job.ops[out.node].Sides = []int{side.ID}
-	in.job.require(out.node, small.job == in.job, "the small dataset belongs to another job")
+	out.op().Sides = []int{side.node}
+	out.require(small.job == in.job, "the small dataset belongs to another job")
+	return out
+}
+
+// gather adds an exchange that moves all records into one partition, in their order.
+func (in dataset) gather(name string, typ reflect.Type, order plan.Order) dataset {
+	out := in.exchange(name, typ, order, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
+	op := out.op()
+	op.Moved = out.typ.Schema()
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.RoundRobin(t, out.node, port, out.typ, 1)
+	}
 	return out
 }

@@ -3,7 +3,7 @@
 //
 //	job := engine.NewJob("wordcount")
 //	lines := textio.Read(job, "*.txt")
-//	words := engine.FlatMap(lines, strings.FieldsSeq)
+//	words := engine.FlatMap(lines, textio.Words)
 //	csvio.Write(engine.Count(words), "counts")
 //
 // # Records

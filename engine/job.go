@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"reflect"
 	"runtime"
 	"slices"
 	"strings"
@@ -13,7 +14,6 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -117,29 +117,31 @@ func (j *Job) Program() exec.Program { return j.ops }
 // Dataset is a collection of records of type T. It is computed once when the job runs, however many operators read it. Exceptions are the
 // sample of a SortBy, a Broadcast to itself, and tasks that run again.
 type Dataset[T any] struct {
-	job   *Job
-	node  int
-	codec *batch.Codec[T] // nil if T is not supported; the job then has an error
+	_ [0]*T // datasets of different types must not be convertible
+	d dataset
 }
 
 // Job returns the job that the dataset belongs to.
-func (d Dataset[T]) Job() *Job { return d.job }
+func (d Dataset[T]) Job() *Job { return d.d.job }
 
-// add appends an operator whose records are of type T, and fills in what every node has. The first error in wrong is the operator's
-// mistake. An error about its type counts only if there is no other, because it often follows from one.
-func add[T any](j *Job, op *exec.Operator, wrong ...error) Dataset[T] {
-	codec, err := batch.CodecOf[T]()
-	var schema *arrow.Schema
-	if err == nil {
-		schema = codec.Schema()
-	}
-	op.Tee, op.FilterQuarantined, op.CheckSlices = exec.Tee[T], exec.FilterQuarantined[T], exec.CheckSlices[T]
-	j.add(op, schema, append(wrong, err))
-	return Dataset[T]{job: j, node: op.ID, codec: codec}
+// dataset is a Dataset of any type. Go compiles generic code again for each type of a job, whenever the job changes, so the operators' generic
+// functions do little more than to call methods of this type.
+type dataset struct {
+	job  *Job
+	node int
+	typ  *exec.Type // nil if the type is not supported; the job then has an error
 }
 
-// add is the function add for records of any type. The last error in wrong is that of the type, which has a schema if it is nil.
-func (j *Job) add(op *exec.Operator, schema *arrow.Schema, wrong []error) {
+func (d dataset) op() *exec.Operator { return d.job.ops[d.node] }
+
+// require records a mistake of the dataset's operator unless ok.
+func (d dataset) require(ok bool, format string, args ...any) {
+	d.job.require(d.node, ok, format, args...)
+}
+
+// add appends an operator with records of a type, and fills in what every node has. The first error in wrong is the operator's
+// mistake. An error about its type counts only if there is no other, because it often follows from one.
+func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	if j == nil {
 		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset or a job", op.Op, caller()))
 	}
@@ -148,13 +150,15 @@ func (j *Job) add(op *exec.Operator, schema *arrow.Schema, wrong []error) {
 			"not in those that the job runs", op.Op, caller()))
 	}
 	op.ID, op.Site, op.Running = len(j.ops), caller(), &j.running
-	if schema != nil {
-		op.Type = describe(schema)
+	var err error
+	if op.Out, err = exec.TypeOf(out); err == nil {
+		op.Type = describe(op.Out.Schema())
 	}
-	if err := cmp.Or(wrong...); err != nil {
+	if err = cmp.Or(cmp.Or(wrong...), err); err != nil {
 		j.mistype(op, err)
 	}
 	j.ops = append(j.ops, op)
+	return dataset{j, op.ID, op.Out}
 }
 
 // inTask reports whether a task called the function that calls inTask. Another goroutine may add operators at the same time.
@@ -198,12 +202,12 @@ func (j *Job) require(node int, ok bool, format string, args ...any) {
 
 var errNilFunction = errors.New("the function is nil")
 
-// schemaOf returns the schema of a codec, or nil if the type is not supported.
-func schemaOf[T any](c *batch.Codec[T]) *arrow.Schema {
-	if c == nil {
+// given returns the mistake of a function that is nil.
+func given(ok bool) error {
+	if ok {
 		return nil
 	}
-	return c.Schema()
+	return errNilFunction
 }
 
 // describe writes a schema on one line.

@@ -1,7 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"iter"
+	"reflect"
+	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
@@ -28,87 +31,121 @@ type Option func(*plan.Shuffle)
 func Unordered() Option { return func(x *plan.Shuffle) { x.Ordered = false } }
 
 // exchange adds an operator that moves records between tasks. For the order, see narrow.
-func exchange[U any](j *Job, input int, name string, order plan.Order, x plan.Shuffle, opts []Option, wrong ...error) Dataset[U] {
+func (in dataset) exchange(name string, out reflect.Type, order plan.Order, x plan.Shuffle, opts []Option, wrong ...error) dataset {
 	for _, o := range opts {
 		o(&x)
 	}
-	return add[U](j, &exec.Operator{Node: plan.Node{Kind: plan.Exchange, Op: name, Order: order, Inputs: []int{input}, Exchange: &x}}, wrong...)
+	return in.job.add(&exec.Operator{Node: plan.Node{Kind: plan.Exchange, Op: name, Order: order, Inputs: []int{in.node}, Exchange: &x}}, out, wrong...)
 }
 
-// keyedTypes compiles what is moved and how keys are compared. Each task needs its own keyer.
-func keyedTypes[K, V any]() (*batch.Codec[KV[K, V]], func() *batch.Keyer[K], error) {
-	keyer, err := batch.KeyerOf[K]()
+// byKey returns records of a type with a key. The error says why they can't be shuffled by it.
+func byKey(typ reflect.Type, key []batch.KeyField, valid []uintptr) (*exec.Side, error) {
+	if _, err := batch.RowKeyerOfFields(key); err != nil { // it explains more than an error about the records
+		return nil, err
+	}
+	records, err := exec.TypeOf(typ)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
-	codec, err := batch.CodecOf[KV[K, V]]()
-	return codec, keyer.Clone, err
+	return exec.NewSide(records, key, valid)
 }
 
-// normalised is keyedTypes for an exchange whose keys are normalised before they are moved.
-func normalised[K, V any]() (*batch.Codec[KV[string, V]], func() *batch.Keyer[K], error) {
-	keyer, err := batch.KeyerOf[K]()
-	if err != nil {
-		return nil, nil, err
-	}
-	codec, err := batch.Normalised[K, V]()
-	return codec, keyer.Clone, err
-}
+// keyOf returns the key of a KV.
+func keyOf(kv reflect.Type) []batch.KeyField { return []batch.KeyField{{Type: kv.Field(0).Type}} }
 
-// feed feeds the elements of a user's sequence to out. A nil sequence is empty.
-func feed[U any](t *exec.Task, node int, elements iter.Seq[U], out func(U) bool) (more bool) {
-	if elements == nil {
-		return true
+// scatter adds an exchange that brings the records of a key together.
+func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side *exec.Side, opts []Option, wrong ...error) dataset {
+	d := in.exchange(name, out, order, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, opts, wrong...)
+	if side != nil {
+		d.op().Moved = side.Type.Schema()
 	}
-	for u := range elements {
-		if !out(u) {
-			return false
-		}
-		t.Enter(node)
+	d.op().Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		return exec.Scatter(t, d.node, port, partitions, side)
 	}
-	return true
+	return d
 }
 
 // GroupByKey calls f with each key and its values, in the order of the input, and returns everything that f yields. The values stream and
 // can be ranged over once.
 func GroupByKey[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
-	return groupByKey(in, "GroupByKey", f, opts)
+	return Dataset[U]{d: in.d.group("GroupByKey", reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), given(f != nil), opts)}
 }
 
-func groupByKey[K, V, U any](in Dataset[KV[K, V]], name string, f func(K, iter.Seq[V]) iter.Seq[U], opts []Option) Dataset[U] {
-	codec, keyer, err := keyedTypes[K, V]()
-	op := exchange[U](in.job, in.node, name, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, opts, err)
-	j, node := in.job, op.node
-	j.require(node, f != nil, "the function is nil")
-	j.ops[node].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.Scatter(t, node, port, partitions, codec, keyer())
+// GroupSorted is GroupByKey with each key's values in the given order: GroupSorted(clicks, sessions, Asc(click.time)). Equal values keep the
+// order of the input. The values are sorted on disk if necessary, and stream, so a group may be larger than the memory. Use it for ranks,
+// running totals, differences from the previous value, and sessions.
+func GroupSorted[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.Seq[U], orders ...Order[V]) Dataset[U] {
+	return Dataset[U]{d: in.d.groupSorted(reflect.TypeFor[KV[K, V]](), reflect.TypeFor[U](), grouper(f), f != nil, criteriaOf(orders))}
+}
+
+//go:noinline
+func grouper[K, V, U any](f func(K, iter.Seq[V]) iter.Seq[U]) exec.Grouper {
+	return func(feed *exec.Feed) func(unsafe.Pointer, exec.Values, exec.Values) {
+		yield := exec.Yielding[U](feed)
+		return func(key unsafe.Pointer, values, _ exec.Values) {
+			if elements := f(*(*K)(key), exec.Seq[V](values)); elements != nil {
+				elements(yield)
+			}
+		}
 	}
-	ordered := j.ops[node].Exchange.Ordered
-	j.ops[node].Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		out := to.Consume.(func(U) bool)
-		return exec.Group(t, node, src, codec, keyer(), ordered, func(k K, values iter.Seq[V]) bool {
-			t.Enter(node)
-			return feed(t, node, f(k, values), out)
-		})
+}
+
+func (in dataset) group(name string, kv, typ reflect.Type, f exec.Grouper, wrong error, opts []Option) dataset {
+	out, g := in.grouping(name, kv, typ, f, wrong, opts)
+	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
+	return out
+}
+
+func (in dataset) groupSorted(kv, typ reflect.Type, f exec.Grouper, isGiven bool, by criteria) dataset {
+	out, g := in.grouping("GroupSorted", kv, typ, f, cmp.Or(given(isGiven), by.check()), nil)
+	offset := kv.Field(1).Offset
+	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		key := by.key(t, out.node)
+		return g.RunSorted(t, to, src, func(dst []byte, rec unsafe.Pointer) []byte { return key(dst, unsafe.Add(rec, offset)) })
 	}
-	j.ops[node].Moved = schemaOf(codec)
-	return op
+	return out
+}
+
+// grouping adds the exchange of a grouping, without its reading side.
+func (in dataset) grouping(name string, kv, typ reflect.Type, f exec.Grouper, wrong error, opts []Option) (dataset, *exec.Group) {
+	side, err := byKey(kv, keyOf(kv), nil)
+	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
+	return out, &exec.Group{Node: out.node, In: []*exec.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
+}
+
+// CoGroup calls f with each key that is in either input, together with its values in both, and returns everything that f yields. Values are
+// in the order of the input. An input without the key has no values. The values stream and can be ranged over once.
+func CoGroup[K, V, W, U any](
+	left Dataset[KV[K, V]], right Dataset[KV[K, W]], f func(K, iter.Seq[V], iter.Seq[W]) iter.Seq[U], opts ...Option,
+) Dataset[U] {
+	call := func(feed *exec.Feed) func(unsafe.Pointer, exec.Values, exec.Values) {
+		yield := exec.Yielding[U](feed)
+		return func(key unsafe.Pointer, vs, ws exec.Values) {
+			if elements := f(*(*K)(key), exec.Seq[V](vs), exec.Seq[W](ws)); elements != nil {
+				elements(yield)
+			}
+		}
+	}
+	return Dataset[U]{d: pairs(left, right).coGroup(reflect.TypeFor[U](), call, f != nil, opts)}
+}
+
+func (in inputs) coGroup(typ reflect.Type, f exec.Grouper, isGiven bool, opts []Option) dataset {
+	out, sides := in.meet("CoGroup", typ, plan.UsesOrder, opts)
+	out.require(isGiven, "the function is nil")
+	g := &exec.Group{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
+	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
+	return out
 }
 
 // MapReduce has the form of the MapReduce paper (Dean and Ghemawat, OSDI 2004): mapper gives keys and values for each record, and reducer
 // is called with each key and its values.
 func MapReduce[T, K, V, U any](in Dataset[T], mapper func(T) iter.Seq2[K, V], reducer func(K, iter.Seq[V]) iter.Seq[U], opts ...Option) Dataset[U] {
-	var pairs func(T) iter.Seq[KV[K, V]]
-	if mapper != nil {
-		pairs = func(rec T) iter.Seq[KV[K, V]] {
-			return func(yield func(KV[K, V]) bool) {
-				for k, v := range mapper(rec) {
-					if !yield(Pair(k, v)) {
-						return
-					}
-				}
-			}
-		}
+	expand := func(feed *exec.Feed) func(unsafe.Pointer) {
+		yield := exec.Yielding[KV[K, V]](feed)
+		each := func(k K, v V) bool { return yield(KV[K, V]{Key: k, Value: v}) }
+		return func(rec unsafe.Pointer) { mapper(*(*T)(rec))(each) }
 	}
-	return groupByKey(flatMap(in, "MapReduce.map", pairs), "MapReduce.reduce", reducer, opts)
+	kv := reflect.TypeFor[KV[K, V]]()
+	mapped := in.d.flatMap("MapReduce.map", kv, expand, mapper != nil)
+	return Dataset[U]{d: mapped.group("MapReduce.reduce", kv, reflect.TypeFor[U](), grouper(reducer), given(reducer != nil), opts)}
 }

@@ -3,6 +3,8 @@ package engine
 import (
 	"iter"
 	"math"
+	"reflect"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -12,57 +14,92 @@ import (
 
 // narrow adds an operator that works on each record separately. Order says what it does about the order of records. A wrong value can lose
 // records when a task runs again.
-func narrow[T, U any](in Dataset[T], name string, order plan.Order, given bool, link func(t *exec.Task, node int, out exec.Stream) exec.Stream) Dataset[U] {
+func (in dataset) narrow(name string, out reflect.Type, order plan.Order, wrong error, link func(t *exec.Task, out dataset, to exec.Stream) exec.Stream) dataset {
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: name, Order: order, Inputs: []int{in.node}}}
-	out := add[U](in.job, op)
-	in.job.require(op.ID, given, "the function is nil")
-	op.Link = func(t *exec.Task, to exec.Stream) exec.Stream { return link(t, op.ID, to) }
-	return out
+	d := in.job.add(op, out)
+	if wrong != nil {
+		in.job.mistake(op, wrong)
+	}
+	op.Link = func(t *exec.Task, to exec.Stream) exec.Stream { return link(t, d, to) }
+	return d
 }
 
 // Map applies f to each record and returns the results.
-func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] { return mapTo(in, "Map", f) }
+func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
+	return Dataset[U]{d: in.d.mapTo("Map", reflect.TypeFor[U](), exec.Mapping(f), f != nil)}
+}
 
-func mapTo[T, U any](in Dataset[T], name string, f func(T) U) Dataset[U] {
-	return narrow[T, U](in, name, plan.KeepsOrder, f != nil, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		return exec.Map(t, node, exec.CheckRepeatable(t, node, f), out)
+func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
+	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return exec.Map(t, out.node, in.typ, out.typ, f, to)
 	})
 }
 
 // Filter returns the records for which keep is true.
 func Filter[T any](in Dataset[T], keep func(T) bool) Dataset[T] {
-	return narrow[T, T](in, "Filter", plan.KeepsOrder, keep != nil, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		return exec.Filter(t, node, exec.CheckRepeatable(t, node, keep), out)
+	return Dataset[T]{d: in.d.filter("Filter", reflect.TypeFor[T](), exec.Selecting(keep), keep != nil)}
+}
+
+func (in dataset) filter(name string, typ reflect.Type, keep exec.Selector, isGiven bool) dataset {
+	out := in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return exec.Filter(t, out.node, out.typ, keep, to)
 	})
+	out.op().Reduces = 1
+	return out
 }
 
-// FlatMap calls f with each record and returns everything that f yields. Functions of the standard library such as strings.FieldsSeq and
-// slices.Values can be passed directly. strings.FieldsSeq itself is a special case: it is recognised and replaced by a faster splitter.
+// FlatMap calls f with each record and returns everything that f yields. Functions such as textio.Words, strings.FieldsSeq and
+// slices.Values can be passed directly.
 func FlatMap[T, U any](in Dataset[T], f func(T) iter.Seq[U]) Dataset[U] {
-	return flatMap(in, "FlatMap", f)
+	return Dataset[U]{d: in.d.flatMap("FlatMap", reflect.TypeFor[U](), exec.Sequences(f), f != nil)}
 }
 
-func flatMap[T, U any](in Dataset[T], name string, f func(T) iter.Seq[U]) Dataset[U] {
-	return narrow[T, U](in, name, plan.KeepsOrder, f != nil, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		return exec.FlatMap(t, node, exec.CheckRepeatableSeq(t, node, f), out)
+func (in dataset) flatMap(name string, typ reflect.Type, f exec.Expander, isGiven bool) dataset {
+	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f, to)
 	})
 }
 
 // KeyBy pairs each record with its key.
 func KeyBy[K, T any](in Dataset[T], key func(T) K) Dataset[KV[K, T]] {
-	if key == nil {
-		return mapTo[T, KV[K, T]](in, "KeyBy", nil)
-	}
-	return mapTo(in, "KeyBy", func(rec T) KV[K, T] { return KV[K, T]{Key: key(rec), Value: rec} })
+	return Dataset[KV[K, T]]{d: in.d.mapTo("KeyBy", reflect.TypeFor[KV[K, T]](), exec.Keying(key), key != nil)}
+}
+
+// Keys returns the key of each record.
+func Keys[K, V any](in Dataset[KV[K, V]]) Dataset[K] {
+	return Dataset[K]{d: in.d.mapTo("Keys", reflect.TypeFor[K](), exec.Mapping(func(kv KV[K, V]) K { return kv.Key }), true)}
+}
+
+// Values returns the value of each record.
+func Values[K, V any](in Dataset[KV[K, V]]) Dataset[V] {
+	return Dataset[V]{d: in.d.mapTo("Values", reflect.TypeFor[V](), exec.Mapping(func(kv KV[K, V]) V { return kv.Value }), true)}
+}
+
+// MapValues applies f to the value of each record, and keeps its key.
+func MapValues[K, V, W any](in Dataset[KV[K, V]], f func(V) W) Dataset[KV[K, W]] {
+	each := exec.Mapping(func(kv KV[K, V]) KV[K, W] { return KV[K, W]{Key: kv.Key, Value: f(kv.Value)} })
+	return Dataset[KV[K, W]]{d: in.d.mapTo("MapValues", reflect.TypeFor[KV[K, W]](), each, f != nil)}
 }
 
 // Process calls f for each record, together with the task that runs it. Use it for everything that can fail, count or log. It returns what
 // f emits. An error fails the job, with the operator and the record in its message. Only f itself may call emit: if f starts goroutines, it
 // collects their results and emits them before it returns.
 func Process[T, U any](in Dataset[T], f func(t *Task, rec T, emit func(U)) error) Dataset[U] {
-	return narrow[T, U](in, "Process", plan.KeepsOrder, f != nil, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		task := taskOf(t, in.job.ops[node])
-		return exec.Stream{Consume: exec.Process(t, node, func(rec T, emit func(U)) error { return f(task, rec, emit) }, out.Consume.(func(U) bool))}
+	return Dataset[U]{d: in.d.process(reflect.TypeFor[U](), f != nil, func(t *Task, feed *exec.Feed) func(unsafe.Pointer) {
+		yield := exec.Yielding[U](feed)
+		emit := func(u U) { yield(u) }
+		return func(rec unsafe.Pointer) {
+			if err := f(t, *(*T)(rec), emit); err != nil {
+				feed.Fail(err)
+			}
+		}
+	})}
+}
+
+func (in dataset) process(typ reflect.Type, isGiven bool, f func(t *Task, feed *exec.Feed) func(unsafe.Pointer)) dataset {
+	return in.narrow("Process", typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		expand := func(feed *exec.Feed) func(unsafe.Pointer) { return f(taskOf(t, out.op()), feed) }
+		return exec.FlatMap(t, out.node, "emit", in.typ, out.typ, expand, to)
 	})
 }
 
@@ -70,37 +107,50 @@ func Process[T, U any](in Dataset[T], f func(t *Task, rec T, emit func(U)) error
 // batches have the schemas that batch.CodecOf gives for T and U. The batch that f gets is valid during the call. The engine releases the
 // batch that f returns, so f must retain its argument if it returns that. A nil batch is empty.
 func MapBatches[T, U any](in Dataset[T], f func(t *Task, rec arrow.Record) (arrow.Record, error)) Dataset[U] {
-	var mapped Dataset[U]
+	return Dataset[U]{d: in.d.mapBatches(reflect.TypeFor[U](), f)}
+}
+
+func (in dataset) mapBatches(typ reflect.Type, f func(t *Task, rec arrow.Record) (arrow.Record, error)) dataset {
 	// A batch has several records, so the result of f may depend on their order.
-	mapped = narrow[T, U](in, "MapBatches", plan.UsesOrder, f != nil, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		task := taskOf(t, in.job.ops[node])
-		apply := func(rec arrow.Record) (arrow.Record, error) { return f(task, rec) }
-		return exec.MapBatches(t, node, in.codec, mapped.codec, apply, out.Consume.(func(U) bool))
+	return in.narrow("MapBatches", typ, plan.UsesOrder, given(f != nil), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		task := taskOf(t, out.op())
+		return exec.MapBatches(t, out.node, in.typ, out.typ, func(rec arrow.Record) (arrow.Record, error) { return f(task, rec) }, to)
 	})
-	return mapped
 }
 
 // Sample returns each record with the given probability, from 0 to 1. The choice depends on the position of a record in the input. The same
 // seed and input therefore give the same sample, unless the order of the input is undefined, as after a join.
 func Sample[T any](in Dataset[T], fraction float64, seed uint64) Dataset[T] {
-	out := narrow[T, T](in, "Sample", plan.UsesOrder, true, func(t *exec.Task, node int, out exec.Stream) exec.Stream {
-		given := in.job.ops[node].Given // those of the submission
-		return exec.Stream{Consume: exec.Sample(t, math.Float64frombits(given[0]), given[1], out.Consume.(func(T) bool))}
+	return Dataset[T]{d: in.d.sample(reflect.TypeFor[T](), fraction, seed)}
+}
+
+func (in dataset) sample(typ reflect.Type, fraction float64, seed uint64) dataset {
+	out := in.narrow("Sample", typ, plan.UsesOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		given := out.op().Given // those of the submission
+		return exec.Sample(t, out.typ, math.Float64frombits(given[0]), given[1], to)
 	})
-	in.job.ops[out.node].Given = []uint64{math.Float64bits(fraction), seed}
-	in.job.require(out.node, fraction >= 0 && fraction <= 1, "the probability is %v: it must be from 0 to 1", fraction)
+	out.op().Given = []uint64{math.Float64bits(fraction), seed}
+	out.require(fraction >= 0 && fraction <= 1, "the probability is %v: it must be from 0 to 1", fraction)
 	return out
 }
 
 // Union returns the records of all its datasets.
 func Union[T any](first Dataset[T], more ...Dataset[T]) Dataset[T] {
-	op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: "Union", Inputs: []int{first.node}}}
+	all := []dataset{first.d}
 	for _, d := range more {
+		all = append(all, d.d)
+	}
+	return Dataset[T]{d: union("Union", reflect.TypeFor[T](), all)}
+}
+
+func union(name string, typ reflect.Type, all []dataset) dataset {
+	op := &exec.Operator{Node: plan.Node{Kind: plan.Narrow, Op: name}}
+	for _, d := range all {
 		op.Inputs = append(op.Inputs, d.node)
 	}
-	out := add[T](first.job, op)
-	for i, d := range more {
-		first.job.require(op.ID, d.job == first.job, "dataset %d belongs to another job", i+2)
+	out := all[0].job.add(op, typ)
+	for i, d := range all {
+		out.require(d.job == out.job, "dataset %d belongs to another job", i+1)
 	}
 	op.Link = func(_ *exec.Task, to exec.Stream) exec.Stream { return to }
 	return out

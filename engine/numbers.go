@@ -4,8 +4,10 @@ import (
 	"cmp"
 	"reflect"
 	"time"
+	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/fold"
 )
 
 // Number is the constraint for Go's integer and floating-point types.
@@ -27,48 +29,39 @@ type Orderable interface {
 // Sum returns the sum of each key's values. It fails the job if V overflows, even in a partial sum. Map small integers to int64 first, and
 // large ones to Decimal[Places0].
 func Sum[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
-	f := foldsOf(reflect.TypeFor[V]())
-	return foldValues(in, "Sum", f.sum, !f.rounds, opts)
+	return Dataset[KV[K, V]]{d: in.d.foldValues("Sum", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
 // Min returns the smallest of each key's values.
 func Min[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
-	return foldValues(in, "Min", foldsOf(reflect.TypeFor[V]()).min, true, opts)
+	return Dataset[KV[K, V]]{d: in.d.foldValues("Min", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
 // Max returns the greatest of each key's values. NaN is greater than any number.
 func Max[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, V]] {
-	return foldValues(in, "Max", foldsOf(reflect.TypeFor[V]()).max, true, opts)
+	return Dataset[KV[K, V]]{d: in.d.foldValues("Max", reflect.TypeFor[KV[K, V]](), opts)}
 }
 
 // foldValues folds the values of each key to one of them, or to one like them.
-func foldValues[K, V any](in Dataset[KV[K, V]], op string, fold exec.Folder, exact bool, opts []Option) Dataset[KV[K, V]] {
-	return aggregatePairs(in, aggregation[K, V, V, KV[K, V]]{
-		op: op, given: true, exact: exact, fold: exec.Fold[V, V]{Add: fold, Merge: fold},
-		finish: asValue[K, V],
-	}, opts)
+func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset {
+	value := kv.Field(1).Type
+	all := fold.Of(value)
+	f := map[string]exec.Folder{"Sum": all.Sum, "Min": all.Min, "Max": all.Max}[op]
+	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Rounds, fold: exec.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.
 func Mean[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K, float64]] {
-	f := foldsOf(reflect.TypeFor[V]())
-	return aggregatePairs(in, aggregation[K, V, meanSum, KV[K, float64]]{
-		op: "Mean", given: true,
-		fold:   exec.Fold[V, meanSum]{Add: f.mean, Merge: mergeMeans},
-		finish: func(result *KV[K, float64], acc *meanSum) { result.Value = acc.Sum / (float64(acc.Count) * f.units) },
+	return Dataset[KV[K, float64]]{d: in.d.mean(reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, float64]](), opts)}
+}
+
+func (in dataset) mean(kv, out reflect.Type, opts []Option) dataset {
+	f := fold.Of(kv.Field(1).Type)
+	return in.aggregatePairs(kv, aggregation{
+		op: "Mean", fold: exec.Fold{Add: f.Mean, Merge: fold.MergeMeans}, acc: reflect.TypeFor[fold.MeanSum](), out: out,
+		value: func(value, p unsafe.Pointer) {
+			acc := (*fold.MeanSum)(p)
+			*(*float64)(value) = acc.Sum / (float64(acc.Count) * f.Units)
+		},
 	}, opts)
-}
-
-// meanSum is the accumulator of Mean.
-type meanSum struct {
-	Sum   float64
-	Count int64
-}
-
-func mergeMeans(f exec.Folding) {
-	for i := range f.Fresh {
-		acc, other := (*meanSum)(f.Acc(i)), (*meanSum)(f.Value(i))
-		acc.Sum += other.Sum
-		acc.Count += other.Count
-	}
 }

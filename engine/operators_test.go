@@ -18,28 +18,28 @@ func TestOrderOfOperators(t *testing.T) {
 	values := func(_ int64, in iter.Seq[int64]) iter.Seq[int64] { return in }
 	key := Asc(func(kv KV[int64, int64]) int64 { return kv.Key })
 	want := map[int]plan.Order{
-		ints.node: plan.KeepsOrder, floats.node: plan.KeepsOrder,
-		Filter(ints, func(KV[int64, int64]) bool { return true }).node: plan.KeepsOrder,
-		Union(ints, ints).node:        plan.KeepsOrder,
-		SortBy(ints, key).node:        plan.KeepsOrder,
-		Sample(ints, 0.5, 1).node:     plan.UsesOrder,
-		Repartition(ints, 2).node:     plan.UsesOrder,
-		TopN(ints, 2, key).node:       plan.UsesOrder,
-		GroupByKey(ints, values).node: plan.UsesOrder,
-		Join(ints, ints).node:         plan.LosesOrder,
-		FullJoin(ints, ints).node:     plan.LosesOrder,
-		AntiJoin(ints, ints).node:     plan.LosesOrder,
-		Count(ints).node:              plan.MakesOrder,
-		Distinct(floats).node:         plan.MakesOrder,
-		Max(floats).node:              plan.MakesOrder,
-		Sum(ints).node:                plan.MakesOrder,
-		Sum(floats).node:              plan.Rounds,
-		Mean(ints).node:               plan.Rounds,
-		Reduce(ints, func(a, _ int64) int64 { return a }).node:                     plan.UsesOrder,
-		Reduce(points, func(a, b []point) []point { return append(a, b...) }).node: plan.Rounds,
+		ints.d.node: plan.KeepsOrder, floats.d.node: plan.KeepsOrder,
+		Filter(ints, func(KV[int64, int64]) bool { return true }).d.node: plan.KeepsOrder,
+		Union(ints, ints).d.node:        plan.KeepsOrder,
+		SortBy(ints, key).d.node:        plan.KeepsOrder,
+		Sample(ints, 0.5, 1).d.node:     plan.UsesOrder,
+		Repartition(ints, 2).d.node:     plan.UsesOrder,
+		TopN(ints, 2, key).d.node:       plan.UsesOrder,
+		GroupByKey(ints, values).d.node: plan.UsesOrder,
+		Join(ints, ints).d.node:         plan.LosesOrder,
+		FullJoin(ints, ints).d.node:     plan.LosesOrder,
+		AntiJoin(ints, ints).d.node:     plan.LosesOrder,
+		Count(ints).d.node:              plan.MakesOrder,
+		Distinct(floats).d.node:         plan.MakesOrder,
+		Max(floats).d.node:              plan.MakesOrder,
+		Sum(ints).d.node:                plan.MakesOrder,
+		Sum(floats).d.node:              plan.Rounds,
+		Mean(ints).d.node:               plan.Rounds,
+		Reduce(ints, func(a, _ int64) int64 { return a }).d.node:                     plan.UsesOrder,
+		Reduce(points, func(a, b []point) []point { return append(a, b...) }).d.node: plan.Rounds,
 		CoGroup(ints, ints, func(int64, iter.Seq[int64], iter.Seq[int64]) iter.Seq[int64] {
 			return slices.Values([]int64(nil))
-		}).node: plan.UsesOrder,
+		}).d.node: plan.UsesOrder,
 	}
 	for node, order := range want {
 		if op := job.ops[node]; op.Order != order {

@@ -1,7 +1,10 @@
 package engine
 
 import (
+	"cmp"
 	"errors"
+	"reflect"
+	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
@@ -10,62 +13,76 @@ import (
 
 // Order is one of the criteria by which records are sorted: see Asc and Desc.
 type Order[T any] struct {
-	column func() exec.OrderKey[T] // returns a new key for each task
-	err    error                   // why there is no column
+	_ [0]*T
+	c criterion
 }
 
 // Asc orders records by key, the smallest first.
-func Asc[T, K any](key func(T) K) Order[T] { return orderBy(key, 0) }
+func Asc[T, K any](key func(T) K) Order[T] { return Order[T]{c: criterionOf(key, 0)} }
 
 // Desc orders records by key, the greatest first.
-func Desc[T, K any](key func(T) K) Order[T] { return orderBy(key, 0xff) }
+func Desc[T, K any](key func(T) K) Order[T] { return Order[T]{c: criterionOf(key, 0xff)} }
 
-// orderBy encodes keys so that comparing their bytes compares the keys. It changes each byte by flip.
-func orderBy[T, K any](key func(T) K, flip byte) Order[T] {
-	if key == nil {
-		return Order[T]{err: errNilFunction}
-	}
-	k, err := batch.KeyerOf[K]()
-	return Order[T]{err: err, column: func() exec.OrderKey[T] {
-		var v K // one for all records, as its address is taken
-		return func(dst []byte, rec *T) []byte {
-			v = key(*rec)
-			start := len(dst)
-			dst = k.AppendPart(dst, &v)
-			for i := start; i < len(dst); i++ {
-				dst[i] ^= flip
-			}
-			return dst
-		}
-	}}
+// criterion is an Order of any type.
+type criterion struct {
+	key   reflect.Type // nil for the zero value
+	get   func(key, rec unsafe.Pointer)
+	given bool
+	flip  byte // changes each byte of the encoded key
 }
 
-// checkOrder returns what is wrong with an order.
-func checkOrder[T any](orders []Order[T]) error {
-	if len(orders) == 0 {
+//go:noinline
+func criterionOf[T, K any](key func(T) K, flip byte) criterion {
+	return criterion{reflect.TypeFor[K](), func(k, rec unsafe.Pointer) { *(*K)(k) = key(*(*T)(rec)) }, key != nil, flip}
+}
+
+type criteria []criterion
+
+func criteriaOf[T any](orders []Order[T]) criteria {
+	all := make(criteria, len(orders))
+	for i := range orders {
+		all[i] = orders[i].c
+	}
+	return all
+}
+
+// check returns what is wrong with an order.
+func (all criteria) check() error {
+	if len(all) == 0 {
 		return errors.New("no order is given; use Asc or Desc")
 	}
-	for _, o := range orders {
-		if o.err != nil {
-			return o.err
-		}
-		if o.column == nil {
+	for _, c := range all {
+		if c.key == nil {
 			return errors.New("an order is the zero value; use Asc or Desc")
+		}
+		if _, err := batch.RowKeyerOf(c.key); err != nil || !c.given {
+			return cmp.Or(given(c.given), err)
 		}
 	}
 	return nil
 }
 
-// orderKey joins the columns of an order, for one task.
-func orderKey[T any](t *exec.Task, node int, orders []Order[T]) exec.OrderKey[T] {
-	columns := make([]exec.OrderKey[T], len(orders))
-	for i, o := range orders {
-		columns[i] = o.column()
+// key returns the sort key of one task. Comparing its bytes compares the records.
+func (all criteria) key(t *exec.Task, node int) exec.SortKey {
+	type column struct {
+		criterion
+		keyer batch.RowKeyer
+		value unsafe.Pointer
 	}
-	return func(dst []byte, rec *T) []byte {
+	columns := make([]column, len(all))
+	for i, c := range all {
+		keyer, _ := batch.RowKeyerOf(c.key) //nolint:errcheck // see check
+		columns[i] = column{c, keyer, reflect.New(c.key).UnsafePointer()}
+	}
+	return func(dst []byte, rec unsafe.Pointer) []byte {
 		t.Enter(node)
-		for _, c := range columns {
-			dst = c(dst, rec)
+		for i := range columns {
+			c, start := &columns[i], len(dst)
+			c.get(c.value, rec)
+			dst = c.keyer.AppendPart(dst, c.value)
+			for k := start; c.flip != 0 && k < len(dst); k++ {
+				dst[k] ^= c.flip
+			}
 		}
 		return dst
 	}
@@ -74,34 +91,57 @@ func orderKey[T any](t *exec.Task, node int, orders []Order[T]) exec.OrderKey[T]
 // TopN returns the first n records in the given order, in that order: TopN(counts, 10, Desc(count), Asc(word)). Equal records are taken in
 // the order of the input.
 func TopN[T any](in Dataset[T], n int, orders ...Order[T]) Dataset[T] {
-	x := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Combine: true, Ordered: true}
-	op := exchange[T](in.job, in.node, "TopN", plan.UsesOrder, x, nil, checkOrder(orders))
-	j, node := in.job, op.node
-	j.ops[node].Given = []uint64{uint64(n)}
-	first := func() int { return int(j.ops[node].Given[0]) } // the number that was submitted
-	j.require(node, n >= 0, "the number of records, %d, is negative", n)
-	j.ops[node].Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteTop(t, node, port, in.codec, first(), orderKey(t, node, orders))
+	return Dataset[T]{d: in.d.topN(reflect.TypeFor[T](), n, criteriaOf(orders))}
+}
+
+func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
+	out := in.exchange("TopN", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Combine: true, Ordered: true}, nil, by.check())
+	op := out.op()
+	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n)} // the number that was submitted takes its place
+	out.require(n >= 0, "the number of records, %d, is negative", n)
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.WriteTop(t, out.node, port, out.typ, int(op.Given[0]), by.key(t, out.node))
 	}
-	j.ops[node].Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.PullTop(t, node, src, in.codec, first(), orderKey(t, node, orders), to.Consume.(func(T) bool))
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.PullTop(t, out.node, src, out.typ, int(op.Given[0]), by.key(t, out.node), to)
 	}
-	j.ops[node].Moved = schemaOf(in.codec)
-	return op
+	return out
+}
+
+// Limit returns the first n records, in the order of the input. Each task stops reading once it has n records.
+func Limit[T any](in Dataset[T], n int) Dataset[T] {
+	return Dataset[T]{d: in.d.limit(reflect.TypeFor[T](), n)}
+}
+
+func (in dataset) limit(typ reflect.Type, n int) dataset {
+	out := in.gather("Limit", typ, plan.UsesOrder)
+	op := out.op()
+	write := op.Write
+	op.Given, op.Exchange.Combine = []uint64{uint64(n)}, true
+	out.require(n >= 0, "the number of records, %d, is negative", n)
+	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		return exec.Limit(t, int64(op.Given[0]), write(t, port, partitions))
+	}
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.Pull(t, src, out.typ, exec.Limit(t, int64(op.Given[0]), to))
+	}
+	return out
 }
 
 // Repartition distributes the records over n partitions, round-robin. Each partition is a separate task downstream, however small it is.
 // Use this if single records take long to process. An output written from these partitions has n parts.
 func Repartition[T any](in Dataset[T], n int) Dataset[T] {
-	op := exchange[T](in.job, in.node, "Repartition", plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRow, Partitions: n}, nil)
-	j, node := in.job, op.node
-	j.require(node, n >= 1, "the number of partitions, %d, is below 1", n)
-	j.ops[node].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.RoundRobin(t, node, port, in.codec, partitions)
+	return Dataset[T]{d: in.d.repartition(reflect.TypeFor[T](), n)}
+}
+
+func (in dataset) repartition(typ reflect.Type, n int) dataset {
+	out := in.exchange("Repartition", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByRow, Partitions: n}, nil)
+	out.require(n >= 1, "the number of partitions, %d, is below 1", n)
+	op := out.op()
+	op.Moved = out.typ.Schema()
+	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		return exec.RoundRobin(t, out.node, port, out.typ, partitions)
 	}
-	j.ops[node].Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Pull(t, src, in.codec, to)
-	}
-	j.ops[node].Moved = schemaOf(in.codec)
-	return op
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, out.typ, to) }
+	return out
 }

@@ -1,8 +1,8 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
+	"reflect"
 	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -19,37 +19,32 @@ import (
 //
 // It first shuffles the records by directory. So a task has one file open at a time, whatever the number of directories, and a directory
 // gets its files from one task, not one from each. The price is a shuffle of all records. They stay in columns from there on.
-func toDirectories[T any](in Dataset[T], sink Sink[T]) {
+func (in dataset) toDirectories(typ reflect.Type, sink anySink) {
 	by := sink.Location.By
 	x := &exec.Operator{Node: plan.Node{
 		Kind: plan.Exchange, Op: sink.Op + ".directories", Order: plan.UsesOrder, Inputs: []int{in.node},
 		Exchange: &plan.Shuffle{Partitioning: plan.ByHash, Ordered: true},
 	}}
-	together := add[T](in.job, x)
-	codec := cmp.Or(sink.Codec, together.codec)
-	if codec != nil {
-		sink.Err = errors.Join(sink.Err, codec.Rows().CheckDirectories(by))
-		files := FileColumns(codec.Schema(), by)
+	together := in.job.add(x, typ)
+	records := together.columns(sink.Codec)
+	if records != nil {
+		sink.Err = errors.Join(sink.Err, records.Codec().CheckDirectories(by))
+		files := FileColumns(records.Schema(), by)
 		x.Moved = arrow.NewSchema(append([]arrow.Field{{Name: "directory", Type: arrow.BinaryTypes.String}}, files.Fields()...), nil)
 	}
 	x.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		out := &directoryPort{Port: port, partitions: uint32(partitions), schema: x.Moved, directories: batch.NewDirectories(by)}
-		return exec.Sink(t, x.ID, out, codec)
+		return exec.Sink(t, x.ID, out, records)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.GroupByDirectory(t, x.ID, src, x.Moved, codec.Rows(), to.Consume.(func(arrow.Record) error))
+		return exec.GroupByDirectory(t, x.ID, src, x.Moved, records.Codec(), to.Batches)
 	}
-	toBatches(together, sink)
+	together.toBatches(typ, sink)
 }
 
 // toBatches writes the output of an exchange that emits batches instead of records, and returns the sink's node.
-func toBatches[T any](in Dataset[T], sink Sink[T]) int {
-	// No user function sees the batches, so there is nothing to check or to quarantine.
-	x := in.job.ops[in.node]
-	x.CheckSlices = func(_ *exec.Task, _, _ int, out any) any { return out }
-	x.FilterQuarantined = func(_ *exec.Task, out any) any { return out }
-
-	write := to(in, sink)
+func (in dataset) toBatches(typ reflect.Type, sink anySink) int {
+	write := in.toParts(typ, sink)
 	write.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.WriteBatches(t, write.ID, port) }
 	return write.ID
 }

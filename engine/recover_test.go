@@ -12,6 +12,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
+	"fletch/engine/exec"
 	"fletch/local"
 )
 
@@ -85,7 +86,7 @@ func TestRecoverHidesNothing(t *testing.T) {
 func TestFunctionsThatIgnoreStop(t *testing.T) {
 	first := func(in engine.Dataset[int64]) []int64 {
 		return collect(t, engine.TopN(in, 0, engine.Asc(func(n int64) int64 {
-			if n > 0 {
+			if n >= exec.MaxVector {
 				panic("a record is fed to who wants no more")
 			}
 			return n
@@ -94,7 +95,7 @@ func TestFunctionsThatIgnoreStop(t *testing.T) {
 	job := engine.NewJob("test")
 	got := first(engine.FlatMap(engine.Range(job, 0, 1), func(int64) iter.Seq[int64] {
 		return func(yield func(int64) bool) {
-			for n := range int64(10) {
+			for n := range int64(1000) {
 				yield(n)
 			}
 		}
@@ -103,7 +104,7 @@ func TestFunctionsThatIgnoreStop(t *testing.T) {
 		t.Errorf("got %v, want nothing", got)
 	}
 	got = first(engine.Process(engine.Range(job, 0, 1), func(_ *engine.Task, _ int64, emit func(int64)) error {
-		for n := range int64(10) {
+		for n := range int64(1000) {
 			emit(n)
 		}
 		return nil
@@ -116,7 +117,7 @@ func TestFunctionsThatIgnoreStop(t *testing.T) {
 // TestRecoverAndGoOn has a function emit more after it has recovered from a panic of a later operator, which is what it is told of.
 func TestRecoverAndGoOn(t *testing.T) {
 	emitted := engine.Process(engine.Range(engine.NewJob("test"), 0, 10), func(_ *engine.Task, n int64, emit func(int64)) error {
-		for i := range int64(3) {
+		for i := range int64(2 * exec.MaxVector) {
 			func() {
 				defer func() { _ = recover() }()
 				emit(n + i)

@@ -1,11 +1,11 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
 	"maps"
+	"reflect"
 	"slices"
 
 	"fletch/engine/batch"
@@ -25,7 +25,7 @@ type Sink[T any] struct {
 	// Open begins a part, whose bytes go to w. The batches have the schema of Codec, without the columns of Location.By: see FileColumns.
 	Open func(t *Task, w io.Writer) (Writer, error)
 	// Codec makes the batches. If it is nil, that of batch.CodecOf does.
-	Codec *batch.Codec[T]
+	Codec *batch.RowCodec
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. To reports a type
 	// without a codec.
 	Err error
@@ -34,21 +34,34 @@ type Sink[T any] struct {
 // To writes a dataset to a sink. A job can have several sinks. They are published one after another when all of the job's work is done,
 // each atomically. If one can't be published, because another file has taken its name, the job fails, and the sinks that were published
 // before it stay. The path - is standard output, which gets all records as one file, after the other sinks are published.
-func To[T any](in Dataset[T], sink Sink[T]) {
+func To[T any](in Dataset[T], sink Sink[T]) { in.d.to(reflect.TypeFor[T](), anySink(sink)) }
+
+// anySink is a Sink for records of any type.
+type anySink = Sink[struct{}]
+
+// columns returns the type of the records with the columns of a codec, which may be nil.
+func (in dataset) columns(codec *batch.RowCodec) *exec.Type {
+	if codec == nil {
+		return in.typ
+	}
+	return exec.TypeWith(codec)
+}
+
+func (in dataset) to(typ reflect.Type, sink anySink) {
 	switch {
 	case sink.Location.Path == plan.Stdio:
-		toStdout(in, sink)
+		in.toStdout(typ, sink)
 	case len(sink.Location.By) > 0:
-		toDirectories(in, sink)
+		in.toDirectories(typ, sink)
 	default:
-		to(in, sink)
+		in.toParts(typ, sink)
 	}
 }
 
-func to[T any](in Dataset[T], sink Sink[T]) *exec.Operator {
+func (in dataset) toParts(typ reflect.Type, sink anySink) *exec.Operator {
 	location := sink.Location
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Sink, Op: sink.Op, Inputs: []int{in.node}, Sink: &location}}
-	out := add[T](in.job, op)
+	records := in.job.add(op, typ).columns(sink.Codec)
 	if sink.Err != nil {
 		in.job.mistake(op, sink.Err)
 	}
@@ -62,7 +75,7 @@ func to[T any](in Dataset[T], sink Sink[T]) *exec.Operator {
 		return encoder, err
 	}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.Sink(t, op.ID, port, cmp.Or(sink.Codec, out.codec))
+		return exec.Sink(t, op.ID, port, records)
 	}
 	return op
 }
@@ -70,6 +83,10 @@ func to[T any](in Dataset[T], sink Sink[T]) *exec.Operator {
 // Only returns a job that computes one dataset and writes it to sink. The new job omits the other sinks of the dataset's job, which is not
 // modified.
 func Only[T any](in Dataset[T], sink Sink[T]) *Job {
+	return in.d.only(reflect.TypeFor[T](), anySink(sink))
+}
+
+func (in dataset) only(typ reflect.Type, sink anySink) *Job {
 	if in.job == nil {
 		panic(fmt.Sprintf("engine: %s (%s) is given the zero value of a dataset", sink.Op, caller()))
 	}
@@ -83,6 +100,6 @@ func Only[T any](in Dataset[T], sink Sink[T]) *Job {
 		job.ops = append(job.ops, op)
 	}
 	in.job = job
-	To(in, sink)
+	in.to(typ, sink)
 	return job
 }

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"reflect"
+
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 )
@@ -12,36 +14,31 @@ import (
 // second time. That part is a few percent of a large file. Of shuffled input it is everything, unless the input has many partitions. A long
 // run of equal records may span several partitions.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
-	wrong := checkOrder(orders)
-	samples := exchange[exec.Sampled](in.job, in.node, "SortBy.sample", plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}, nil)
-	bounds := exchange[exec.Bound](in.job, samples.node, "SortBy.bounds", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
-	sorted := exchange[T](in.job, in.node, "SortBy", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, wrong)
-	j := in.job
+	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}
+}
 
-	op := j.ops[samples.node]
-	op.CheckSlices = exec.CheckSlices[exec.Bound] // the operator emits bounds, not samples
-	op.Moved = schemaOf(samples.codec)
+func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
+	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
+	samples := in.exchange("SortBy.sample", reflect.TypeFor[exec.Sampled](), plan.UsesOrder, thin, nil)
+	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[exec.Bound](), plan.KeepsOrder)
+	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
+
+	op := samples.op()
+	op.Moved, op.Out = samples.typ.Schema(), bounds.typ // the operator emits bounds, not samples
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteSample(t, samples.node, sorted.node, port, samples.codec, orderKey(t, samples.node, orders))
+		return exec.WriteSample(t, samples.node, sorted.node, port, sorted.typ, samples.typ, by.key(t, samples.node))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Bounds(t, samples.node, src, samples.codec, t.Partitions(sorted.node), to.Consume.(func(exec.Bound) bool))
+		return exec.Bounds(t, samples.node, src, samples.typ, t.Partitions(sorted.node), to)
 	}
 
-	op = j.ops[bounds.node]
-	op.Moved = schemaOf(bounds.codec)
+	op = sorted.op()
+	op.Moved, op.Sides = sorted.typ.Schema(), []int{bounds.node}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.RoundRobin(t, bounds.node, port, bounds.codec, 1)
-	}
-
-	op = j.ops[sorted.node]
-	op.Sides = []int{bounds.node}
-	op.Moved = schemaOf(in.codec)
-	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteRanges(t, sorted.node, port, in.codec, orderKey(t, sorted.node, orders), exec.ReadSideInput(t, bounds.node, bounds.codec))
+		return exec.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), exec.ReadSideInput(t, bounds.node, bounds.typ))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Sort(t, sorted.node, src, in.codec, orderKey(t, sorted.node, orders), to.Consume.(func(T) bool))
+		return exec.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)
 	}
 	return sorted
 }

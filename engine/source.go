@@ -1,17 +1,17 @@
 package engine
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
-	"slices"
+	"reflect"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/layout"
 	"fletch/engine/plan"
 	"fletch/fault"
 )
@@ -28,7 +28,7 @@ type Source[T any] struct {
 	// Open opens one split. The batches have the schema of Codec.
 	Open func(t *Task, split plan.Split) (Reader, error)
 	// Codec decodes the batches. If it is nil, that of batch.CodecOf does.
-	Codec *batch.Codec[T]
+	Codec *batch.RowCodec
 	// Conditions is the number of conditions by which the reader selects records. The planner estimates sizes from it.
 	Conditions int
 	// Advice, if not empty, is added to the reader's errors about the input's content.
@@ -40,13 +40,21 @@ type Source[T any] struct {
 
 // From returns the dataset of a source's records.
 func From[T any](job *Job, src Source[T]) Dataset[T] {
+	return Dataset[T]{d: job.from(reflect.TypeFor[T](), anySource(src))}
+}
+
+// anySource is a Source of records of any type.
+type anySource = Source[struct{}]
+
+func (j *Job) from(typ reflect.Type, src anySource) dataset {
 	input := src.Input
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}}
-	out := add[T](job, op)
+	out := j.add(op, typ)
+	records := out.columns(src.Codec)
 	if src.Err != nil {
-		job.mistake(op, src.Err)
+		j.mistake(op, src.Err)
 	}
-	job.require(op.ID, src.Open != nil, "the source has no Open function")
+	out.require(src.Open != nil, "the source has no Open function")
 	op.Open = func(t *exec.Task, split plan.Split) (exec.Source, error) {
 		r, err := src.Open(taskOf(t, op), split)
 		if err == nil && r == nil {
@@ -58,7 +66,7 @@ func From[T any](job *Job, src Source[T]) Dataset[T] {
 		if src.Advice != "" {
 			s = advised{s, src.Advice}
 		}
-		return exec.Pull(t, s, cmp.Or(src.Codec, out.codec), to)
+		return exec.Pull(t, s, records, to)
 	}
 	return out
 }
@@ -81,22 +89,26 @@ func (r advised) Next() (arrow.Record, error) {
 // the slice again. It must be the same each time, so sort what comes from a Go map. The job fails if the slice has other records than the
 // submitted one. Another order is accepted only if the slice is so small that one task reads it.
 func FromSlice[T any](job *Job, records []T) Dataset[T] {
-	size := int64(unsafe.Sizeof(*new(T)))
-	out := generated(job, "FromSlice", int64(len(records)), max(size, 1), func(dst []T, first int64) { copy(dst, records[first:]) })
-	job.sums = append(job.sums, func() { job.ops[out.node].Given = hashRecords(records) })
+	return Dataset[T]{d: job.fromSlice(reflect.TypeFor[T](), unsafe.Pointer(unsafe.SliceData(records)), len(records))}
+}
+
+func (j *Job) fromSlice(typ reflect.Type, first unsafe.Pointer, n int) dataset {
+	all := layout.Values{First: first, Stride: typ.Size()}
+	out := j.generated("FromSlice", typ, int64(n), func() itemsAt { return func(from int64, _ int) unsafe.Pointer { return all.At(int(from)) } })
+	j.sums = append(j.sums, func() { out.op().Given = hashRecords(typ, all, n) })
 	return out
 }
 
-// hashRecords returns two hashes of records. The first one does not depend on their order, the second one does.
-func hashRecords[T any](records []T) []uint64 {
-	keyer, err := batch.KeyerOf[T]()
+// hashRecords returns two hashes of n records. The first one does not depend on their order, the second one does.
+func hashRecords(typ reflect.Type, records layout.Values, n int) []uint64 {
+	keyer, err := batch.RowKeyerOf(typ)
 	if err != nil {
 		return nil // the job reports an error
 	}
 	var v batch.Vector
 	var all, ordered uint64
-	for some := range slices.Chunk(records, vectorItems) {
-		if batch.Catch(func() { keyer.Normalise(&v, &some[0], unsafe.Sizeof(some[0]), len(some)) }) != nil {
+	for from := 0; from < n; from += vectorItems {
+		if batch.Catch(func() { keyer.Normalise(&v, records.At(from), records.Stride, min(vectorItems, n-from)) }) != nil {
 			return nil // the task that reads the record reports it
 		}
 		for _, w := range v.Words {
@@ -109,21 +121,28 @@ func hashRecords[T any](records []T) []uint64 {
 
 // Range returns the integers from the first argument up to the second, which is not included: Range(job, 0, 3) has 0, 1 and 2.
 func Range(job *Job, from, to int64) Dataset[int64] {
-	out := generated(job, "Range", max(to-from, 0), 8, func(dst []int64, first int64) {
-		for i := range dst {
-			dst[i] = from + first + int64(i)
+	out := job.generated("Range", reflect.TypeFor[int64](), max(to-from, 0), func() itemsAt {
+		numbers := new([vectorItems]int64)
+		return func(first int64, n int) unsafe.Pointer {
+			for i := range n {
+				numbers[i] = from + first + int64(i)
+			}
+			return unsafe.Pointer(numbers)
 		}
 	})
-	job.ops[out.node].Given = []uint64{uint64(from), uint64(from)}
-	job.require(out.node, to >= from && to-from >= 0, "the range from %d to %d is not one", from, to)
-	return out
+	out.op().Given = []uint64{uint64(from), uint64(from)}
+	out.require(to >= from && to-from >= 0, "the range from %d to %d is not one", from, to)
+	return Dataset[int64]{d: out}
 }
 
-// generated returns a dataset of n records of about size bytes. The function fill makes them from their numbers.
-func generated[T any](job *Job, op string, n, size int64, fill func(dst []T, first int64)) Dataset[T] {
-	var out Dataset[T]
-	out = From(job, Source[T]{Op: op, Input: plan.Input{Items: n, ItemBytes: size}, Open: func(t *Task, split plan.Split) (Reader, error) {
-		return &items[T]{builder: out.codec.NewBuilder(t.Allocator()), next: split.First, end: split.First + split.Count, fill: fill}, nil
+// itemsAt returns n adjacent records, from the one with a number on. They are valid until the next call.
+type itemsAt func(first int64, n int) unsafe.Pointer
+
+// generated returns a dataset of n records. Each task calls open, whose result makes them from their numbers.
+func (j *Job) generated(op string, typ reflect.Type, n int64, open func() itemsAt) (out dataset) {
+	input := plan.Input{Items: n, ItemBytes: max(int64(typ.Size()), 1)}
+	out = j.from(typ, anySource{Op: op, Input: input, Open: func(t *Task, split plan.Split) (Reader, error) {
+		return &items{builder: out.typ.Codec().NewBuilder(t.Allocator()), next: split.First, end: split.First + split.Count, at: open()}, nil
 	}})
 	return out
 }
@@ -136,36 +155,31 @@ const (
 )
 
 // items is a Reader of records that are made from their numbers.
-type items[T any] struct {
-	builder   *batch.Builder[T]
-	fill      func(dst []T, from int64)
+type items struct {
+	builder   *batch.RowBuilder
+	at        itemsAt
 	next, end int64
 	first     int64 // of the batch that Next returned most recently
-	rows      []T
 }
 
-func (r *items[T]) Next() (arrow.Record, error) {
+func (r *items) Next() (arrow.Record, error) {
 	if r.next == r.end {
 		return nil, io.EOF
 	}
-	if r.rows == nil {
-		r.rows = make([]T, vectorItems)
-	}
 	r.first = r.next
 	for r.next < r.end && r.builder.Len() < batchItems && r.builder.Bytes() < batchBytes {
-		rows := r.rows[:min(vectorItems, r.end-r.next)]
-		r.fill(rows, r.next)
-		if err := r.builder.Append(rows); err != nil {
+		n := int(min(vectorItems, r.end-r.next))
+		if err := r.builder.Append(r.at(r.next, n), n); err != nil {
 			return nil, err
 		}
-		r.next += int64(len(rows))
+		r.next += int64(n)
 	}
 	return r.builder.Record(), nil
 }
 
-func (r *items[T]) Position(row int) string { return fmt.Sprintf("item %d", r.first+int64(row)) }
+func (r *items) Position(row int) string { return fmt.Sprintf("item %d", r.first+int64(row)) }
 
-func (r *items[T]) Close() error {
+func (r *items) Close() error {
 	r.builder.Release()
 	return nil
 }

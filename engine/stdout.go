@@ -1,9 +1,7 @@
 package engine
 
 import (
-	"cmp"
-
-	"github.com/apache/arrow/go/v15/arrow"
+	"reflect"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
@@ -12,18 +10,15 @@ import (
 // toStdout writes a dataset as a single part, which package local prints. Parts can't be printed one after another: each CSV part has a
 // header, and each Parquet part a footer. So one task gathers the batches of all others, in their order, and encodes them. That works for
 // every format, including those of users.
-func toStdout[T any](in Dataset[T], sink Sink[T]) {
-	gathered := exchange[T](in.job, in.node, sink.Op+".gather", plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, nil)
-	x := in.job.ops[gathered.node]
-	codec := cmp.Or(sink.Codec, gathered.codec)
-	x.Moved = schemaOf(codec)
+func (in dataset) toStdout(typ reflect.Type, sink anySink) {
+	gathered := in.gather(sink.Op+".gather", typ, plan.KeepsOrder)
+	x, records := gathered.op(), gathered.columns(sink.Codec)
+	x.Moved = records.Schema()
 	x.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.RoundRobin(t, x.ID, port, codec, 1)
+		return exec.RoundRobin(t, x.ID, port, records, 1)
 	}
-	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.PullBatches(t, src, to.Consume.(func(arrow.Record) error))
-	}
-	id := toBatches(gathered, sink)
+	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.PullBatches(t, src, to.Batches) }
+	id := gathered.toBatches(typ, sink)
 
 	const advice = "standard output (-) is one stream, not a directory of files: leave out sink.%s, or name a directory"
 	in.job.require(id, len(sink.Location.By) == 0, advice, "By")

@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unsafe"
 
 	"fletch/engine"
 	"fletch/engine/exec"
@@ -35,7 +36,7 @@ func joined(t *testing.T, left, right engine.Dataset[engine.KV[string, int64]]) 
 			return err
 		}
 		m, err := rows(right)
-		to.Consume.(func(engine.KV[string, int64]) bool)(engine.Pair(fmt.Sprint("partition ", t.Ordinal), 1000*n+m))
+		to.Consume(exec.Vector{First: unsafe.Pointer(new(engine.Pair(fmt.Sprint("partition ", t.Ordinal), 1000*n+m))), Rows: []int32{-1}})
 		return err
 	}
 	return out

@@ -339,10 +339,11 @@ func (d *RowDecoder) readFields(first unsafe.Pointer, stride uintptr, from, n in
 // ReadField decodes one field of one row into that field of row, and leaves the other fields unchanged. It is for readers that need a
 // single field, in any order of rows.
 func (d *Decoder[T]) ReadField(field int, row *T, from int) {
-	d.rows.readField(field, unsafe.Pointer(row), from)
+	d.rows.ReadField(field, unsafe.Pointer(row), from)
 }
 
-func (d *RowDecoder) readField(field int, row unsafe.Pointer, from int) {
+// ReadField is like Decoder.ReadField.
+func (d *RowDecoder) ReadField(field int, row unsafe.Pointer, from int) {
 	if d.codec.whole != nil { // the columns are not the record's fields
 		d.Read(row, from, 1)
 		return

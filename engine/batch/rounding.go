@@ -76,9 +76,7 @@ func isOpaque(v reflect.Value) bool {
 // from which they were computed. If some floats differ by rounding, other differences are ignored, because they may result from it. The
 // order of slice elements is ignored.
 func Apart[T any](a, b *T, magnitude float64) bool {
-	d := difference{magnitude: magnitude}
-	d.compare(reflect.ValueOf(a).Elem(), reflect.ValueOf(b).Elem())
-	return d.apart()
+	return RowsApart(reflect.TypeFor[T](), unsafe.Pointer(a), unsafe.Pointer(b), magnitude)
 }
 
 // difference says how two values differ.

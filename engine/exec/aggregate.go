@@ -1,28 +1,35 @@
 package exec
 
 import (
+	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/layout"
 )
 
-// Aggregate merges the accumulators of one partition and feeds the groups to out, until that returns false.
+// Aggregate merges the accumulators of one partition and feeds their results to a stream, until that wants no more.
 // If ordered is true, keys come in increasing order. Otherwise they come in the order of their ranks in the table, which is
 // cheaper and the same in every run, or in no order if nothing downstream depends on it. What the task's share does not grant is
 // spilled.
-func Aggregate[V, A any](t *Task, src Source, x Keyed[V, A], ordered bool, out func(Groups) bool) error {
+func Aggregate(t *Task, src Source, x *Keyed, ordered bool, to Stream) error {
 	g := newAggregator(t, x, ordered && !t.anyOrder)
 	defer g.table.Release()
 	if err := g.collect(src); err != nil {
 		return err
 	}
+	out := newResults(t, x, to)
+	if x.Total && g.table.Len() == 0 && len(g.runs.all) == 0 {
+		out.add([]string{""}, g.acc.Make(1))
+	}
 	if err := g.feed(out); err != nil {
 		return err
 	}
+	out.flush()
 	if len(g.runs.all) == 0 { // keys that are merged with runs are views of the table
-		g.table.Recycle(&x.Spares.aggregating)
+		g.table.Recycle(&x.aggregating)
 	}
 	g.runs.drop()
 	return nil
@@ -30,68 +37,64 @@ func Aggregate[V, A any](t *Task, src Source, x Keyed[V, A], ordered bool, out f
 
 // aggregator holds one accumulator per key, in a table and in spilled runs. If a key is in several of them, their accumulators
 // are merged in the order of the runs, with the table's last. That is the order in which the values came.
-type aggregator[V, A any] struct {
+type aggregator struct {
 	task    *Task
-	keyed   Keyed[V, A]
-	keyer   *batch.Keyer[string] // changes nothing, as keys are normalised
-	table   *hashtable.Table[A]
+	keyed   *Keyed
+	acc     *layout.Layout
+	keyer   batch.RowKeyer // changes nothing, as keys are normalised
+	table   *hashtable.Table
 	ordered bool
 	runs    runs
 	// pointed returns the bytes that an accumulator points to. Some of them may be in the batches that were read. It is nil if
 	// accumulators point to nothing.
-	pointed func(*A) int64
+	pointed func(acc unsafe.Pointer) int64
 	keys    [vectorRows]string // that are being fed
 }
 
-func newAggregator[V, A any](t *Task, x Keyed[V, A], ordered bool) *aggregator[V, A] {
-	keyer, err := batch.KeyerOf[string]()
+func newAggregator(t *Task, x *Keyed, ordered bool) *aggregator {
+	keyer, err := batch.RowKeyerOf(reflect.TypeFor[string]())
 	t.check(err) // cannot fail: strings have an order
-	g := &aggregator[V, A]{
-		task: t, keyed: x, keyer: keyer, table: hashtable.Reuse[A](&x.Spares.aggregating, t.Share, hashtable.Of(x.Node)),
-		ordered: ordered, pointed: batch.Pointed[A](),
+	g := &aggregator{
+		task: t, keyed: x, acc: layout.Of(x.Acc), keyer: keyer, table: hashtable.Reuse(x.Acc, &x.aggregating, t.Share, hashtable.Of(x.Node)),
+		ordered: ordered, pointed: batch.RowPointed(x.Acc),
 	}
-	g.runs = newRuns(t, x.Node, typeOf(x.Codec), keyOrder(x.Node, keyer.Rows(), ordered), g.fold)
+	g.runs = newRuns(t, x.Node, x.moved, keyOrder(x.Node, &g.keyer, ordered), g.fold)
 	return g
 }
 
 // fold merges an accumulator into an earlier one of the same key.
-func (g *aggregator[V, A]) fold(into, rec unsafe.Pointer) {
+func (g *aggregator) fold(into, rec unsafe.Pointer) {
 	g.task.Enter(g.keyed.Node)
-	g.keyed.Fold.Merge.one(unsafe.Pointer(&(*batch.KV[string, A])(into).Value), unsafe.Pointer(&(*batch.KV[string, A])(rec).Value), false)
+	g.keyed.Fold.Merge.one(unsafe.Add(into, accOffset), unsafe.Add(rec, accOffset), false)
 }
 
 // collect merges all accumulators of src.
-func (g *aggregator[V, A]) collect(src Source) error {
+func (g *aggregator) collect(src Source) error {
 	var vector batch.Vector
 	at, fresh := make([]uint32, vectorRows), make([]bool, vectorRows)
-	decoded := g.task.decoded
-	return vectors(g.task, src, g.keyed.Codec, func(rows []batch.KV[string, A], _ int) bool {
-		g.task.maybeYield()
+	decoded, typ := g.task.decoded, g.keyed.moved
+	return vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
+		values := typ.values(first).Field(accOffset)
 		if g.pointed != nil {
-			g.table.Hold(g.task.decoded - decoded + g.pointedBy(rows))
+			bytes := g.task.decoded - decoded
+			for i := range n {
+				bytes += g.pointed(values.At(i))
+			}
+			g.table.Hold(bytes)
 			decoded = g.task.decoded
 		}
-		g.keyer.Normalise(&vector, &rows[0].Key, unsafe.Sizeof(rows[0]), len(rows))
+		g.keyer.Normalise(&vector, first, typ.Size, n)
 		for !g.table.Reserve(&vector) {
 			g.task.check(g.makeRoom(&vector))
 		}
 		g.table.Locate(&vector, at, fresh)
-		values := strided{unsafe.Pointer(&rows[0].Value), unsafe.Sizeof(rows[0])}
-		g.keyed.Fold.Merge(Folding{Fresh: fresh[:len(rows)], at: at, accs: accsOf(g.table), values: values})
+		g.keyed.Fold.Merge(Folding{Fresh: fresh[:n], at: at, accs: g.table.Accs(), values: values})
 		return true
 	})
 }
 
-// pointedBy returns the bytes that the accumulators of rows point to.
-func (g *aggregator[V, A]) pointedBy(rows []batch.KV[string, A]) (bytes int64) {
-	for i := range rows {
-		bytes += g.pointed(&rows[i].Value)
-	}
-	return bytes
-}
-
 // makeRoom spills the table, or waits for memory if the table is too small to spill.
-func (g *aggregator[V, A]) makeRoom(keys *batch.Vector) error {
+func (g *aggregator) makeRoom(keys *batch.Vector) error {
 	if g.table.Len() == 0 || g.task.small(g.table.Bytes()+g.table.Missing(keys)) {
 		return awaitReserve(g.task, g.table, keys)
 	}
@@ -101,23 +104,23 @@ func (g *aggregator[V, A]) makeRoom(keys *batch.Vector) error {
 }
 
 // spill writes the table as a run. The table must then be cleared or released.
-func (g *aggregator[V, A]) spill() error {
+func (g *aggregator) spill() error {
 	if g.table.Len() == 0 {
 		return nil
 	}
 	return g.runs.spill(func(add func(rec unsafe.Pointer)) {
-		for c := (&entryCursor[A]{entries: g.sorted()}); c.at < c.entries.Len(); c.at++ {
+		for c := g.cursor(); c.step(); {
 			add(c.Record())
 		}
 	})
 }
 
-func (g *aggregator[V, A]) sorted() hashtable.Entries[A] {
+func (g *aggregator) sorted() hashtable.Entries {
 	return g.table.Sort(!g.ordered, g.task.maybeYield)
 }
 
-// feed calls out with each key and its accumulator until out returns false.
-func (g *aggregator[V, A]) feed(out func(Groups) bool) error {
+// feed passes each key and its accumulator to out, until that wants no more.
+func (g *aggregator) feed(out *results) error {
 	switch {
 	case len(g.runs.all) > 0:
 		return g.feedMerged(out)
@@ -130,48 +133,56 @@ func (g *aggregator[V, A]) feed(out func(Groups) bool) error {
 }
 
 // feedMerged feeds the keys of the runs and of the table.
-func (g *aggregator[V, A]) feedMerged(out func(Groups) bool) error {
+func (g *aggregator) feedMerged(out *results) error {
 	open, err := g.runs.openWith(
-		func() mergesort.Cursor { return &entryCursor[A]{entries: g.sorted(), at: -1} },
+		func() mergesort.Cursor { return g.cursor() },
 		func() error { defer g.table.Release(); return g.spill() })
 	if err != nil {
 		return err
 	}
 	return g.runs.mergeFolded(open, func(p unsafe.Pointer, _ []byte) bool {
-		rec := (*batch.KV[string, A])(p)
-		return out(Groups{keys: unsafe.Slice(&rec.Key, 1), accs: strided{first: unsafe.Pointer(&rec.Value)}})
+		return out.add(unsafe.Slice((*string)(p), 1), layout.Values{First: unsafe.Add(p, accOffset)})
 	})
 }
 
 // feedEntries feeds keys that are in memory only.
-func (g *aggregator[V, A]) feedEntries(entries hashtable.Entries[A], out func(Groups) bool) {
+func (g *aggregator) feedEntries(entries hashtable.Entries, out *results) {
 	for entries.Len() > 0 {
-		accs := strided{unsafe.Pointer(entries.Acc(0)), g.table.SlotBytes()}
-		if !out(Groups{keys: entries.Take(g.keys[:]), accs: accs}) {
+		accs := entries.Accs()
+		if !out.add(entries.Take(g.keys[:]), accs) {
 			return
 		}
 	}
 }
 
 // entryCursor is the cursor over sorted entries of the table.
-type entryCursor[A any] struct {
-	entries hashtable.Entries[A]
+type entryCursor struct {
+	entries hashtable.Entries
 	at      int
 	buf     []byte // a hash and a key
-	rec     batch.KV[string, A]
+	acc     *layout.Layout
+	rec     unsafe.Pointer // of Keyed.moved
 }
 
-func (c *entryCursor[A]) Next() (bool, error) {
+func (g *aggregator) cursor() *entryCursor {
+	return &entryCursor{entries: g.sorted(), at: -1, acc: g.acc, rec: g.keyed.moved.Make(1).First}
+}
+
+func (c *entryCursor) Next() (bool, error) { return c.step(), nil }
+
+// step is Next, which cannot fail here.
+func (c *entryCursor) step() bool {
 	c.at++
-	return c.at < c.entries.Len(), nil
+	return c.at < c.entries.Len()
 }
 
-func (c *entryCursor[A]) Key() []byte { return c.entries.SortKey(c.at, &c.buf) }
+func (c *entryCursor) Key() []byte { return c.entries.SortKey(c.at, &c.buf) }
 
-func (c *entryCursor[A]) Record() unsafe.Pointer {
-	c.rec = batch.KV[string, A]{Key: c.entries.Key(c.at), Value: *c.entries.Acc(c.at)}
-	return unsafe.Pointer(&c.rec)
+func (c *entryCursor) Record() unsafe.Pointer {
+	*(*string)(c.rec) = c.entries.Key(c.at)
+	c.acc.Copy(unsafe.Add(c.rec, accOffset), c.entries.Accs().At(c.at))
+	return c.rec
 }
 
 // Close does nothing: the table owns the entries.
-func (c *entryCursor[A]) Close() {}
+func (c *entryCursor) Close() {}

@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
 // A task folds the values of a key that it has, and the results of several tasks are merged. So the result must not depend on how values
@@ -28,19 +29,18 @@ const (
 	checkedTries = 20
 )
 
-// CheckFold returns a stream that finds out whether the results of a fold depend on which task folds which values. Finish is as in Results.
-// The argument must describes the requirement on the fold, for the error message.
-func CheckFold[K, V, A, U any](t *Task, x Keyed[V, A], keyer *batch.Keyer[K], stream Stream, finish func(result *U, acc *A), must string) Stream {
-	c := &foldChecker[K, V, A, U]{
-		task: t, keyed: x, finish: finish, must: must, keyer: keyer, numbers: map[string]int{},
-		own: batch.Owner[V](), leave: batch.Leaver[A](), size: batch.NewSizer(reflect.TypeFor[V]()),
+// CheckFold returns a stream that finds out whether the results of a fold depend on which task folds which values. The argument must
+// describes the requirement on the fold, for the error message.
+func CheckFold(t *Task, x *Keyed, stream Stream, must string) Stream {
+	c := &foldChecker{
+		task: t, keyed: x, must: must, keyer: x.key.Clone(), numbers: map[string]int{}, value: layout.Of(x.Value.Type),
+		own: batch.RowOwner(x.Value.Type), leave: batch.RowLeaver(x.Acc), size: batch.NewSizer(x.Value.Type),
 	}
-	consume := stream.Consume.(func(batch.KV[K, V]) bool)
-	return Stream{Consume: func(rec batch.KV[K, V]) bool {
-		more := consume(rec)
-		c.take(rec) // after consume, so that the fold has not failed on it
+	return Stream{Consume: t.each(x.In, func(one Vector) bool {
+		more := stream.Consume(one)
+		c.take(one.First) // afterwards, so that the fold has not failed on it
 		return more
-	}, Finish: func() error {
+	}), Finish: func() error {
 		for i := range c.keys {
 			c.check(&c.keys[i])
 		}
@@ -48,137 +48,139 @@ func CheckFold[K, V, A, U any](t *Task, x Keyed[V, A], keyer *batch.Keyer[K], st
 	}}
 }
 
-type foldChecker[K, V, A, U any] struct {
-	task   *Task
-	keyed  Keyed[V, A]
-	finish func(result *U, acc *A)
-	must   string
-	keyer  *batch.Keyer[K]
-	own    func(rec, other *V) // nil for values without slices
-	leave  func(*A)            // clears the fields that do not cross a shuffle; nil if there are none
-	size   batch.Sizer
+type foldChecker struct {
+	task  *Task
+	keyed *Keyed
+	must  string
+	keyer *batch.RowKeyer
+	value *layout.Layout
+	own   func(rec, other unsafe.Pointer) // nil for values without slices
+	leave func(acc unsafe.Pointer)        // clears the fields that do not cross a shuffle; nil if there are none
+	size  batch.Sizer
 
-	keys    []valuesOf[K, V]
+	keys    []valuesOf
 	numbers map[string]int // by the bytes of a key: its place in keys
 	scratch []byte
 	bytes   int64 // of all values
 }
 
 // valuesOf are the first values of a key.
-type valuesOf[K, V any] struct {
-	key    K
-	values []V
+type valuesOf struct {
+	key    string // normalised
+	values []unsafe.Pointer
 }
 
 // take keeps a record if there is room. After the first record without room, it keeps no more.
-func (c *foldChecker[K, V, A, U]) take(rec batch.KV[K, V]) {
-	c.scratch = c.keyer.Append(c.scratch[:0], &rec.Key)
+func (c *foldChecker) take(rec unsafe.Pointer) {
+	c.scratch = c.keyer.Append(c.scratch[:0], rec)
 	n, known := c.numbers[string(c.scratch)]
 	if !known {
 		if n = len(c.keys); n == checkedKeys {
 			return
 		}
 		c.numbers[string(c.scratch)] = n
-		c.keys = append(c.keys, valuesOf[K, V]{key: rec.Key})
+		c.keys = append(c.keys, valuesOf{key: string(c.scratch)})
 	}
-	k := &c.keys[n]
+	k, value := &c.keys[n], unsafe.Add(rec, c.keyed.Value.Offset)
 	if len(k.values) == checkedValues {
 		return
 	}
-	if c.bytes += c.size.Of(unsafe.Pointer(&rec.Value)); c.bytes <= checkedBytes {
-		k.values = append(k.values, c.clone(rec.Value))
+	if c.bytes += c.size.Of(value); c.bytes <= checkedBytes {
+		k.values = append(k.values, c.clone(value))
 	}
 }
 
 // clone returns a value that a fold may change.
-func (c *foldChecker[K, V, A, U]) clone(v V) V {
-	if c.own != nil {
-		other := v
-		c.own(&v, &other)
+func (c *foldChecker) clone(v unsafe.Pointer) unsafe.Pointer {
+	clone := c.value.Make(1).First
+	if c.value.Copy(clone, v); c.own != nil {
+		c.own(clone, v)
 	}
-	return v
+	return clone
 }
 
 // check unwinds the run if another grouping of a key's values has another result.
-func (c *foldChecker[K, V, A, U]) check(k *valuesOf[K, V]) {
+func (c *foldChecker) check(k *valuesOf) {
 	c.task.maybeYield()
 	c.task.enterMany(c.keyed.Node)
 	n := len(k.values)
 	if n == 0 {
 		return
 	}
-	whole := func() folded[A, U] { return c.fold(k, n, c.leave) }
+	whole := func() folded { return c.fold(k, n, c.leave) }
 	if c.leave != nil {
-		if one, other, differ := differs(whole, func() folded[A, U] { return c.fold(k, n, nil) }, false); differ {
-			c.fail(&other.result, "before the shuffle, and to %s after it: its accumulator has fields that the result needs and that the tag "+
-				"`fletch:\"-\"` leaves out; export them without it", &one.result)
+		if one, other, differ := c.differs(whole, func() folded { return c.fold(k, n, nil) }, false); differ {
+			c.fail(other.result, "before the shuffle, and to %s after it: its accumulator has fields that the result needs and that the tag "+
+				"`fletch:\"-\"` leaves out; export them without it", one.result)
 		}
 	}
 	for first := 1; first < n; first++ {
-		if one, other, differ := differs(whole, func() folded[A, U] { return c.fold(k, first, c.leave) }, true); differ {
-			c.fail(&one.result, fmt.Sprintf("if one task has its first %d values, and to %%s if another one has the last %d of them: %s", n, n-first, c.must), &other.result)
+		if one, other, differ := c.differs(whole, func() folded { return c.fold(k, first, c.leave) }, true); differ {
+			c.fail(one.result, fmt.Sprintf("if one task has its first %d values, and to %%s if another one has the last %d of them: %s", n, n-first, c.must), other.result)
 		}
 	}
 }
 
 // fail unwinds the run because of two results of one key.
-func (c *foldChecker[K, V, A, U]) fail(one *U, format string, other *U) {
-	c.task.fail(c.keyed.Node, fmt.Errorf("a key comes to %s "+format, beginning(textOf(*one)), beginning(textOf(*other))))
+func (c *foldChecker) fail(one unsafe.Pointer, format string, other unsafe.Pointer) {
+	text := func(result unsafe.Pointer) string { return beginning(textOf(c.keyed.Out.Interface(result))) }
+	c.task.fail(c.keyed.Node, fmt.Errorf("a key comes to %s "+format, text(one), text(other)))
 }
 
 // folded is the result of folding the values of a key.
-type folded[A, U any] struct {
-	acc       A
-	result    U
-	magnitude float64 // the greatest of all floats on the way, which bounds the rounding errors
-	failed    bool    // a function has panicked
+type folded struct {
+	acc, result unsafe.Pointer
+	magnitude   float64 // the greatest of all floats on the way, which bounds the rounding errors
+	failed      bool    // a function has panicked
 }
 
 // fold folds a key's values as two tasks do, of which one has the first values, and merges the results as a third task does. It
 // calls leave, which may be nil, with each accumulator that crosses the shuffle.
-func (c *foldChecker[K, V, A, U]) fold(k *valuesOf[K, V], first int, leave func(*A)) (f folded[A, U]) {
+func (c *foldChecker) fold(k *valuesOf, first int, leave func(acc unsafe.Pointer)) (f folded) {
 	defer func() { f.failed = recover() != nil }()
-	merged := func() (acc A) {
-		for i, values := range [][]V{k.values[:first], k.values[first:]} {
+	x := c.keyed
+	merged := func() unsafe.Pointer {
+		acc := reflect.New(x.Acc).UnsafePointer()
+		for i, values := range [][]unsafe.Pointer{k.values[:first], k.values[first:]} {
 			if len(values) == 0 {
 				break
 			}
-			var part A
+			part := reflect.New(x.Acc).UnsafePointer()
 			for j, v := range values {
-				f.magnitude = max(f.magnitude, batch.Magnitude(&v))
-				v = c.clone(v)
-				c.keyed.Fold.Add.one(unsafe.Pointer(&part), unsafe.Pointer(&v), j == 0)
+				f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Value.Type, v))
+				x.Fold.Add.one(part, c.clone(v), j == 0)
 			}
-			f.magnitude = max(f.magnitude, batch.Magnitude(&part))
+			f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Acc, part))
 			if leave != nil {
-				leave(&part)
+				leave(part)
 			}
-			c.keyed.Fold.Merge.one(unsafe.Pointer(&acc), unsafe.Pointer(&part), i == 0)
+			x.Fold.Merge.one(acc, part, i == 0)
 		}
 		return acc
 	}
-	f.acc = merged()
-	acc := merged() // a second one, as finish may change it
-	*(*K)(unsafe.Pointer(&f.result)) = k.key
-	c.finish(&f.result, &acc)
-	f.magnitude = max(f.magnitude, batch.Magnitude(&f.acc), batch.Magnitude(&f.result))
+	f.acc, f.result = merged(), x.Out.Make(1).First
+	x.outKey.Clone().DecodeAll([]string{k.key}, f.result, 0)
+	x.Finish(f.result, merged()) // a second accumulator, as Finish may change it
+	f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Acc, f.acc), batch.RowMagnitude(x.Out.Type, f.result))
 	return f
 }
 
 // differs reports whether two ways to fold always have different results. If accumulators is true, their accumulators have to
 // differ too.
-func differs[A, U any](one, other func() folded[A, U], accumulators bool) (a, b folded[A, U], differ bool) {
+func (c *foldChecker) differs(one, other func() folded, accumulators bool) (a, b folded, differ bool) {
 	a, b = one(), other()
-	apart := func(a, b *folded[A, U]) bool {
+	out := c.keyed.Out.Type
+	apart := func(a, b folded) bool {
 		magnitude := max(a.magnitude, b.magnitude)
-		return !a.failed && !b.failed && batch.Apart(&a.result, &b.result, magnitude) && (!accumulators || batch.Apart(&a.acc, &b.acc, magnitude))
+		return !a.failed && !b.failed && batch.RowsApart(out, a.result, b.result, magnitude) &&
+			(!accumulators || batch.RowsApart(c.keyed.Acc, a.acc, b.acc, magnitude))
 	}
-	if !apart(&a, &b) {
+	if !apart(a, b) {
 		return a, b, false
 	}
 	for range checkedTries {
-		c, d := one(), other()
-		if !apart(&c, &d) || batch.Apart(&a.result, &c.result, a.magnitude) || batch.Apart(&b.result, &d.result, b.magnitude) {
+		x, y := one(), other()
+		if !apart(x, y) || batch.RowsApart(out, a.result, x.result, a.magnitude) || batch.RowsApart(out, b.result, y.result, b.magnitude) {
 			return a, b, false
 		}
 	}

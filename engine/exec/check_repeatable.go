@@ -2,61 +2,66 @@ package exec
 
 import (
 	"errors"
-	"iter"
-	"reflect"
+	"unsafe"
 )
 
 // errNotRepeatable is a mistake that changes the result if a task runs again, or if a dataset is read twice.
 var errNotRepeatable = errors.New("the function returns something else when it is called again for the same record, as happens when a task runs again: " +
 	"it must not depend on random numbers, the time or variables that change")
 
-// CheckRepeatable returns f. In a checked run, f is called twice for each record and must return the same both times.
-func CheckRepeatable[T, U any](t *Task, node int, f func(T) U) func(T) U {
+// In a checked run, vectors have one record, and functions are called twice for it.
+
+// checkRepeatable returns f. In a checked run, f must return the same both times.
+func checkRepeatable(t *Task, node int, typ *Type, f Mapper) Mapper {
 	if !t.Check {
 		return f
 	}
-	h := newHasher(t, reflect.TypeFor[U]())
-	return func(rec T) U {
-		u := f(rec)
-		sum := sumRecord(h, &u)
+	h, again := newHasher(t, typ.Type), typ.Make(1).First
+	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
+		n, bytes = f(t, in, out, texts)
+		sum := h.sumOf(out)
 		t.checkUnchanged(node) // a changed slice would explain a different result
-		if again := f(rec); sumRecord(h, &again) != sum {
+		if f(t, in, again, texts); h.sumOf(again) != sum {
 			t.fail(node, errNotRepeatable)
 		}
-		return u
+		return n, bytes
 	}
 }
 
-// CheckRepeatableSeq is CheckRepeatable for a function that returns a sequence. The order of its elements may differ.
-func CheckRepeatableSeq[T, U any](t *Task, node int, f func(T) iter.Seq[U]) func(T) iter.Seq[U] {
+// checkRepeatableSelector is checkRepeatable for a filter.
+func checkRepeatableSelector(t *Task, node int, keep Selector) Selector {
 	if !t.Check {
-		return f
+		return keep
 	}
-	h := newHasher(t, reflect.TypeFor[U]())
-	return func(rec T) iter.Seq[U] {
-		return func(yield func(U) bool) {
-			var first, again uint64
-			more := true
-			each := func(u U) bool {
-				first += sumRecord(h, &u)
-				more = yield(u)
-				return more
-			}
-			if elements := f(rec); elements != nil {
-				elements(each)
-			}
-			if !more {
-				return
-			}
-			t.checkUnchanged(node)
-			if elements := f(rec); elements != nil {
-				for u := range elements {
-					again += sumRecord(h, &u)
-				}
-			}
-			if again != first {
-				t.fail(node, errNotRepeatable)
-			}
+	return func(t *Task, in Vector, out unsafe.Pointer, rows []int32) int {
+		n := keep(t, in, out, rows)
+		t.checkUnchanged(node)
+		if keep(t, in, out, rows) != n {
+			t.fail(node, errNotRepeatable)
+		}
+		return n
+	}
+}
+
+// checkRepeatableFeed is checkRepeatable for a function with any number of results. Their order may differ.
+func checkRepeatableFeed(f *Feed, call func(rec unsafe.Pointer)) func(rec unsafe.Pointer) {
+	t, to, h := f.task, f.to, newHasher(f.task, f.typ.Type)
+	var sum uint64
+	var again bool
+	f.to = func(one Vector) bool {
+		sum += h.sumOf(one.First)
+		return again || to(one)
+	}
+	return func(rec unsafe.Pointer) {
+		sum, again = 0, false
+		if call(rec); f.at != inFunction {
+			return
+		}
+		t.checkUnchanged(f.node)
+		first := sum
+		sum, again = 0, true
+		if call(rec); sum != first {
+			t.fail(f.node, errNotRepeatable)
 		}
 	}
 }

@@ -2,11 +2,11 @@ package exec
 
 import (
 	"errors"
-	"iter"
 	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
 // A checked run finds functions that change slices, maps or pointers' targets which others read too: those that the function was given, or
@@ -40,6 +40,7 @@ func (r *trackedRecord) changed() bool { return r.hasher.sumOf(r.rec) != r.sum }
 // hasher hashes records of one type.
 type hasher struct {
 	task    *Task
+	layout  *layout.Layout
 	keyer   *batch.RowKeyer
 	scratch []byte
 }
@@ -47,30 +48,26 @@ type hasher struct {
 func newHasher(t *Task, typ reflect.Type) *hasher {
 	keyer, err := batch.RowKeyerOf(typ)
 	t.check(err) // cannot fail: jobs with types that have no columns do not run
-	return &hasher{task: t, keyer: &keyer}
+	return &hasher{task: t, layout: layout.Of(typ), keyer: &keyer}
 }
 
 // newSliceHasher is newHasher for types with slices, maps or pointers. It returns nil for other types, as their records cannot change.
-func newSliceHasher[T any](t *Task) *hasher {
-	if batch.Owner[T]() == nil {
+func newSliceHasher(t *Task, typ reflect.Type) *hasher {
+	if batch.RowOwner(typ) == nil {
 		return nil
 	}
-	return newHasher(t, reflect.TypeFor[T]())
+	return newHasher(t, typ)
 }
-
-// sumRecord hashes a record of the hasher's type.
-func sumRecord[T any](h *hasher, rec *T) uint64 { return h.sumOf(unsafe.Pointer(rec)) }
 
 func (h *hasher) sumOf(rec unsafe.Pointer) uint64 {
 	h.scratch = h.keyer.Append(h.scratch[:0], rec)
 	return batch.HashBytes(h.scratch)
 }
 
-// track adds a record to the latest ones.
-func track[T any](h *hasher, rec T) trackedRecord { return h.track(unsafe.Pointer(&rec)) }
-
+// track adds a copy of a record to the latest ones.
 func (h *hasher) track(rec unsafe.Pointer) trackedRecord {
-	r := trackedRecord{hasher: h, rec: rec, sum: h.sumOf(rec)}
+	r := trackedRecord{hasher: h, rec: h.layout.Make(1).First, sum: h.sumOf(rec)}
+	h.layout.Copy(r.rec, rec)
 	h.task.tracked.add(r, len(h.scratch))
 	return r
 }
@@ -115,48 +112,44 @@ func (t *Task) fail(node int, err error) {
 	t.check(t.blame(err, nil))
 }
 
-// CheckSlices returns a consumer of the records of node that feeds out, the consumer of the operator reader. It finds out whether one
+// checkSlices returns a stream of the records of node that feeds out, the stream of the operator reader. It finds out whether one
 // of the two changes slices that others read.
-func CheckSlices[T any](t *Task, node, reader int, out any) any {
-	h, f := newSliceHasher[T](t), out.(func(T) bool)
-	return func(rec T) bool {
+func checkSlices(t *Task, node, reader int, typ *Type, out Stream) Stream {
+	h := newSliceHasher(t, typ.Type)
+	return Stream{Consume: t.each(typ, func(one Vector) bool {
 		t.checkUnchanged(node)
 		var current []trackedRecord
 		if h != nil {
-			current = []trackedRecord{track(h, rec)} // downstream operators may push it out of the latest records
+			current = []trackedRecord{h.track(one.First)} // downstream operators may push it out of the latest records
 		}
-		more := f(rec)
+		more := out.Consume(one)
 		t.checkUnchanged(reader, current...)
 		return more
-	}
+	})}
 }
 
-// checkValues returns the values of a group. It finds out whether the function that ranges over them changes them.
-func checkValues[V any](t *Task, values iter.Seq[V]) iter.Seq[V] {
-	h, node := newSliceHasher[V](t), t.root
+// checkValues returns f, which takes the values of a group. It finds out whether f changes them.
+func checkValues(t *Task, typ reflect.Type, f func(value unsafe.Pointer) bool) func(value unsafe.Pointer) bool {
+	h := newSliceHasher(t, typ)
 	if h == nil {
-		return values
+		return f
 	}
-	return func(yield func(V) bool) {
-		for v := range values {
-			r := track(h, v)
-			more := yield(v)
-			t.checkUnchanged(node, r)
-			if !more {
-				return
-			}
-		}
+	return func(value unsafe.Pointer) bool {
+		r := h.track(value)
+		more := f(value)
+		t.checkUnchanged(t.root, r)
+		return more
 	}
 }
 
 // CheckSideInput returns a stream that finds out whether a node's function changes the records that all returns. All calls of the
 // function are given these. There may be many of them, so they are compared only now and then.
-func CheckSideInput[T, B any](t *Task, node int, stream Stream, all func() []B) Stream {
-	h := newHasher(t, reflect.TypeFor[B]())
+func CheckSideInput(t *Task, node int, stream Stream, typ *Type, all func() Records) Stream {
+	h := newHasher(t, typ.Type)
 	sum := func() (sum uint64) {
 		records := all()
-		for i := range records {
-			sum = sum*31 + sumRecord(h, &records[i])
+		for i := range records.Len {
+			sum = sum*31 + h.sumOf(typ.values(records.First).At(i))
 		}
 		return sum
 	}
@@ -172,14 +165,13 @@ func CheckSideInput[T, B any](t *Task, node int, stream Stream, all func() []B) 
 		calls = 0
 		return nil
 	}
-	consume := stream.Consume.(func(T) bool)
-	return Stream{Consume: func(rec T) bool {
+	return Stream{Consume: func(v Vector) bool {
 		if !known {
 			t.Enter(node)
 			t.check(compare())
 		}
-		more := consume(rec)
-		if calls++; calls*comparedRecords >= len(all()) {
+		more := stream.Consume(v)
+		if calls++; calls*comparedRecords >= all().Len {
 			t.check(compare())
 		}
 		return more

@@ -1,98 +1,96 @@
 package exec
 
 import (
-	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
-// collect returns the stream of an operator that works on vectors only. It calls take with each vector of up to most records, until
-// take returns false. The vector is valid during the call. Finish is called after the last one.
-//
-// Vector boundaries depend only on the records, not on how they arrive. Otherwise they would depend on the memory of earlier tasks, and
-// show in the batches of an output.
-func collect[T any](t *Task, most int, take func(recs []T) bool, finish func() error) Stream {
-	c := &collector[T]{task: t, take: take, size: batch.NewSizer(reflect.TypeFor[T]()), most: most, more: true}
-	t.onLoaded(c.flush)
-	one := func(rec T) bool {
-		n := c.n
-		c.recs[n] = rec
-		c.n = n + 1
-		if bytes := c.size.Of(unsafe.Pointer(&c.recs[n])); c.n == c.most || bytes > largeBytes && c.large(bytes) {
-			c.flush()
-		}
-		return c.more
+// boundaries says where the vectors of a collector end.
+type boundaries bool
+
+const (
+	// exactly makes them depend only on the records, not on how these arrive. Otherwise they would depend on the memory of earlier tasks,
+	// and show in the batches of an output.
+	exactly boundaries = true
+	// loosely passes on long vectors as they come, which saves copying them.
+	loosely boundaries = false
+)
+
+// longVector is the length from which the fixed costs of a vector are less than those of copying it.
+const longVector = 32
+
+// collect returns the stream of an operator that ends a stage. It calls take with vectors that are not too short, and not too large. Each is
+// valid during the call. Finish is called after the last one.
+func collect(t *Task, typ *Type, ends boundaries, take func(first unsafe.Pointer, n int), finish func() error) Stream {
+	c := &collector{task: t, typ: typ, take: take, ends: ends, most: vectorRows}
+	if ends == loosely { // a fold is a function of the job
+		c.most = t.blamedRows()
 	}
-	return Stream{Consume: one, Vector: func(recs []T, _ []int) bool {
-		t.advance()
-		if c.size.Bound(unsafe.Pointer(&recs[0]), unsafe.Sizeof(recs[0]), uintptr(len(recs))) <= largeBytes {
-			c.small(recs)
-			return c.more
-		}
-		for i := range recs {
-			one(recs[i])
-		}
-		return c.more
-	}, Finish: func() error {
+	c.recs = typ.Make(c.most)
+	t.onLoaded(c.flush)
+	return Stream{Consume: c.consume, Finish: func() error {
 		c.flush()
 		return finish()
 	}}
 }
 
-// blamedRows is the size of vectors for an operator that calls functions of the job. In a search or a checked run, a failure has to
-// belong to the current record.
-func (t *Task) blamedRows() int {
-	if t.Search != nil || t.Check {
-		return 1
-	}
-	return vectorRows
-}
-
 // collector has the records of the next vector.
-type collector[T any] struct {
+type collector struct {
 	task *Task
-	take func(recs []T) bool
-	size batch.Sizer
+	typ  *Type
+	take func(first unsafe.Pointer, n int)
+	ends boundaries
 	most int
-	more bool // take wants more
 
 	n     int   // records in recs
 	bytes int64 // of the large ones among them
-	recs  [vectorRows]T
+	recs  layout.Values
 }
 
-// large counts a large record. It reports whether the vector should end with it.
-func (c *collector[T]) large(bytes int64) bool {
-	c.bytes += bytes
-	return c.bytes >= vectorBytes
+func (c *collector) consume(v Vector) bool {
+	recs, n := c.typ.values(v.First), len(v.Rows)
+	if n > 1 && c.typ.size.Bound(recs.First, recs.Stride, uintptr(n)) <= largeBytes {
+		c.addSmall(recs, n)
+		return true
+	}
+	for i := range n {
+		c.typ.Copy(c.recs.At(c.n), recs.At(i))
+		if bytes := c.typ.size.Of(recs.At(i)); bytes > largeBytes {
+			c.bytes += bytes
+		}
+		if c.n++; c.n >= c.most || c.bytes >= vectorBytes {
+			c.flush()
+		}
+	}
+	return true
 }
 
-// small adds records of which none is large.
-func (c *collector[T]) small(recs []T) {
-	if c.n == 0 && len(recs) == c.most {
-		c.track(recs)
+// addSmall adds records of which none is large.
+func (c *collector) addSmall(recs layout.Values, n int) {
+	if c.n == 0 && n == c.most || c.ends == loosely && n >= longVector && n <= c.most {
+		c.flush()
+		c.take(recs.First, n)
 		return
 	}
-	for len(recs) > 0 {
-		n := copy(c.recs[c.n:c.most], recs)
-		if c.n, recs = c.n+n, recs[n:]; c.n == c.most {
+	for done := 0; done < n; {
+		some := min(n-done, c.most-c.n)
+		c.typ.CopyAll(c.recs.At(c.n), recs.At(done), some)
+		if c.n, done = c.n+some, done+some; c.n == c.most {
 			c.flush()
 		}
 	}
 }
 
 // flush hands over the collected records.
-func (c *collector[T]) flush() {
-	recs := c.recs[:c.n]
-	c.n, c.bytes = 0, 0
-	if len(recs) > 0 {
-		c.track(recs)
-		dropLarge(recs)
+func (c *collector) flush() {
+	n := c.n
+	if c.n, c.bytes = 0, 0; n == 0 {
+		return
 	}
-}
-
-func (c *collector[T]) track(recs []T) {
 	c.task.maybeYield() // a function may emit records endlessly
-	c.more = c.more && c.take(recs)
+	c.take(c.recs.First, n)
+	if n < vectorRows { // large records may have ended the vector early, and their memory has to be freed
+		c.typ.Clear(c.recs.First, n)
+	}
 }

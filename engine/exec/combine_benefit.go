@@ -8,6 +8,7 @@ package exec
 // is emptied, the next 640,000 records bypass it, and then the combiner tries again.
 type benefit struct {
 	seen      int64 // records that were folded since the table was empty
+	all       int64 // records, folded or not
 	judgeAt   int   // the number of keys at which the table is judged next
 	bypassing int64 // records that still bypass the table
 }
@@ -18,6 +19,14 @@ const (
 	// bypassFactor is how many records bypass the table for each record of a table that was not worth its cost.
 	bypassFactor = 8
 )
+
+// before returns how many of the next n records come before the next decision, and counts all n. Decisions are made after every vectorRows
+// records.
+func (b *benefit) before(n int) int {
+	head := min(n, vectorRows-int(b.all%vectorRows))
+	b.all += int64(n)
+	return head
+}
 
 // bypass reports whether the next n records bypass the table.
 func (b *benefit) bypass(n int) bool {
@@ -32,7 +41,7 @@ func (b *benefit) bypass(n int) bool {
 // small to keep it.
 func (b *benefit) tooSmall(n, keys int) bool {
 	b.seen += int64(n)
-	if keys < b.judgeAt {
+	if keys < b.judgeAt || b.seen%vectorRows != 0 {
 		return false
 	}
 	b.judgeAt = 2 * keys

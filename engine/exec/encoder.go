@@ -6,32 +6,30 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
 // Sink returns the stream that writes records to the port of a node in the order in which they come.
-func Sink[T any](t *Task, node int, port Port, codec *batch.Codec[T]) Stream {
-	b := newBatcher(t, node, port, codec.Rows())
-	return collect(t, vectorRows, func(recs []T) bool {
-		t.check(b.addRows(unsafe.Pointer(unsafe.SliceData(recs)), len(recs)))
-		return true
-	}, b.write)
+func Sink(t *Task, node int, port Port, typ *Type) Stream {
+	b := newBatcher(t, node, port, typ.codec)
+	return collect(t, typ, exactly, func(first unsafe.Pointer, n int) { t.check(b.addRows(first, n)) }, b.write)
 }
 
 // encoder collects records one by one into batches, and writes these to the port of a node.
 type encoder struct {
 	*batcher
-	typ   *recordType
-	recs  strided // has room for a vector
+	typ   *Type
+	recs  layout.Values // has room for a vector
 	n     int
 	bytes int64 // that the records point to
 }
 
-func newEncoder(t *Task, node int, port Port, typ *recordType) *encoder {
-	return &encoder{batcher: newBatcher(t, node, port, typ.codec), typ: typ, recs: typ.make(vectorRows)}
+func newEncoder(t *Task, node int, port Port, typ *Type) *encoder {
+	return &encoder{batcher: newBatcher(t, node, port, typ.codec), typ: typ, recs: typ.Make(vectorRows)}
 }
 
 // newInnerEncoder returns an encoder for batches that stay in the task. They have about the given size in bytes.
-func newInnerEncoder(t *Task, node int, typ *recordType, limit int, write func(arrow.Record) error) *encoder {
+func newInnerEncoder(t *Task, node int, typ *Type, limit int, write func(arrow.Record) error) *encoder {
 	e := newEncoder(t, node, portFunc(func(rec arrow.Record, _ []uint32) error { return write(rec) }), typ)
 	e.inner, e.limit = true, limit
 	return e
@@ -46,20 +44,14 @@ func (e *encoder) flushOnLoaded() {
 	})
 }
 
-// put adds a record of the encoder's type. It unwinds the run if that fails.
-func put[T any](e *encoder, rec T) {
-	unsafe.Slice((*T)(e.recs.first), vectorRows)[e.n] = rec // checked, as a wrong job may emit from several goroutines
-	e.added()
-}
-
-// add is put for a record by its address.
+// add adds a record. It unwinds the run if that fails.
 func (e *encoder) add(rec unsafe.Pointer) {
-	e.typ.copy(e.recs.at(e.n), rec)
+	e.typ.Copy(e.recs.At(e.n), rec)
 	e.added()
 }
 
 func (e *encoder) added() {
-	e.bytes += e.typ.size.Of(e.recs.at(e.n))
+	e.bytes += e.typ.size.Of(e.recs.At(e.n))
 	if e.n++; e.n == vectorRows || e.bytes >= vectorBytes {
 		e.task.maybeYield() // a function may emit records endlessly
 		e.task.check(e.flush())
@@ -70,9 +62,9 @@ func (e *encoder) added() {
 func (e *encoder) flush() error {
 	n := e.n
 	e.n, e.bytes = 0, 0
-	err := e.addRows(e.recs.first, n)
-	if n < vectorRows { // see dropLarge
-		e.typ.clear(e.recs, n)
+	err := e.addRows(e.recs.First, n)
+	if n < vectorRows { // see collector.flush
+		e.typ.Clear(e.recs.First, n)
 	}
 	return err
 }

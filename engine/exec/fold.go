@@ -1,18 +1,20 @@
 package exec
 
 import (
+	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/layout"
 )
 
-// Fold says how values of type V become an accumulator of type A, and how accumulators are merged.
-type Fold[V, A any] struct {
+// Fold says how values become an accumulator, and how accumulators are merged.
+type Fold struct {
 	Add   Folder
 	Merge Folder // its values are accumulators
-	// Count replaces Add for keys without values. It adds a whole vector of keys to a table. It may be nil.
-	Count func(t *hashtable.Table[A], keys *batch.Vector)
+	// Counts is set if the accumulator is an int64 to which Add adds one. The table does that faster.
+	Counts bool
 }
 
 // Folder folds each value of a vector into its accumulator, in their order. It knows the types of both.
@@ -23,20 +25,28 @@ type Folding struct {
 	// Fresh tells for each value that its key is new, so that its accumulator is zero.
 	Fresh  []bool
 	at     []uint32 // the place of each value's accumulator in accs
-	accs   strided
-	values strided
+	accs   layout.Values
+	values layout.Values
 }
 
 // Acc returns the address of a value's accumulator.
-func (f *Folding) Acc(i int) unsafe.Pointer { return f.accs.at(int(f.at[i])) }
+func (f *Folding) Acc(i int) unsafe.Pointer { return f.accs.At(int(f.at[i])) }
+
+// Fields returns the folding of a field of each value into a field of its accumulator.
+func (f *Folding) Fields(acc, value uintptr) Folding {
+	return Folding{Fresh: f.Fresh, at: f.at, accs: f.accs.Field(acc), values: f.values.Field(value)}
+}
+
+// Values returns the values, which must not be changed.
+func (f *Folding) Values() layout.Values { return f.values }
+
+// Cut returns the folding of the values from one up to another.
+func (f *Folding) Cut(from, to int) Folding {
+	return Folding{Fresh: f.Fresh[from:to], at: f.at[from:to], accs: f.accs, values: layout.Values{First: f.values.At(from), Stride: f.values.Stride}}
+}
 
 // Value returns the address of a value, which must not be changed.
-func (f *Folding) Value(i int) unsafe.Pointer { return f.values.at(i) }
-
-// accsOf returns the accumulators of a table, by their places.
-func accsOf[A any](table *hashtable.Table[A]) strided {
-	return strided{unsafe.Pointer(table.Acc(0)), table.SlotBytes()}
-}
+func (f *Folding) Value(i int) unsafe.Pointer { return f.values.At(i) }
 
 // inOrder and allFresh are those of a Folding in which each value has a new accumulator.
 var inOrder, allFresh = func() (at [vectorRows]uint32, fresh [vectorRows]bool) {
@@ -46,11 +56,11 @@ var inOrder, allFresh = func() (at [vectorRows]uint32, fresh [vectorRows]bool) {
 	return at, fresh
 }()
 
-var notFresh = []bool{false}
+var noneFresh [vectorRows]bool
 
 // one folds a single value.
 func (fold Folder) one(acc, value unsafe.Pointer, fresh bool) {
-	f := Folding{Fresh: notFresh, at: inOrder[:1], accs: strided{first: acc}, values: strided{first: value}}
+	f := Folding{Fresh: noneFresh[:1], at: inOrder[:1], accs: layout.Values{First: acc}, values: layout.Values{First: value}}
 	if fresh {
 		f.Fresh = allFresh[:1]
 	}
@@ -68,31 +78,52 @@ func Each[V, A any](add func(acc *A, v V, fresh bool)) Folder {
 	}
 }
 
-// Reducing returns the Folder whose accumulator is the first value, and then reduce of the accumulator and the next value. If own
-// is not nil, it is called with both afterwards.
+// Reducing returns what makes the Folder whose accumulator is the first value, and then reduce of the accumulator and the next value. If
+// own is not nil, it is called with both afterwards.
 //
 //go:noinline
-func Reducing[V any](reduce func(V, V) V, own func(acc, v *V)) Folder {
-	return func(f Folding) {
-		for i, fresh := range f.Fresh {
-			acc, v := (*V)(f.Acc(i)), (*V)(f.Value(i))
-			if fresh {
-				*acc = *v
-			} else {
-				*acc = reduce(*acc, *v)
-			}
-			if own != nil {
-				own(acc, v)
+func Reducing[V any](reduce func(V, V) V) func(own func(acc, v unsafe.Pointer)) Folder {
+	return func(own func(acc, v unsafe.Pointer)) Folder {
+		return func(f Folding) {
+			for i, fresh := range f.Fresh {
+				acc, v := (*V)(f.Acc(i)), (*V)(f.Value(i))
+				if fresh {
+					*acc = *v
+				} else {
+					*acc = reduce(*acc, *v)
+				}
+				if own != nil {
+					own(unsafe.Pointer(acc), unsafe.Pointer(v))
+				}
 			}
 		}
 	}
+}
+
+// Aggregating returns the fold of an aggregator.
+//
+//go:noinline
+func Aggregating[V, A any](agg interface {
+	Add(acc *A, v V)
+	Merge(acc *A, other A)
+},
+) Fold {
+	return Fold{Add: func(f Folding) {
+		for i := range f.Fresh {
+			agg.Add((*A)(f.Acc(i)), *(*V)(f.Value(i)))
+		}
+	}, Merge: func(f Folding) {
+		for i := range f.Fresh {
+			agg.Merge((*A)(f.Acc(i)), *(*A)(f.Value(i)))
+		}
+	}}
 }
 
 // None is the value of a record that is all key.
 type None struct{}
 
 // CountFold counts records.
-var CountFold = Fold[None, int64]{
+var CountFold = Fold{
 	Add: func(f Folding) {
 		for i := range f.Fresh {
 			*(*int64)(f.Acc(i))++
@@ -103,21 +134,52 @@ var CountFold = Fold[None, int64]{
 			*(*int64)(f.Acc(i)) += *(*int64)(f.Value(i))
 		}
 	},
-	Count: hashtable.CountKeys,
+	Counts: true,
 }
 
 // DistinctFold keeps only the keys.
-var DistinctFold = Fold[None, None]{Add: func(Folding) {}, Merge: func(Folding) {}}
+var DistinctFold = Fold{Add: func(Folding) {}, Merge: func(Folding) {}}
 
-// Keyed describes an exchange that folds values by key. Values of type V come in. Normalised keys cross the shuffle with
-// accumulators of type A.
-type Keyed[V, A any] struct {
-	Node  int                               // whose code Fold is
-	Codec *batch.Codec[batch.KV[string, A]] // see batch.Normalised
-	Fold  Fold[V, A]
-	// Spares lets the exchange's tasks in this process reuse the memory of earlier tables.
-	Spares *Spares
+// Keyed describes an exchange that folds records by key. Normalised keys cross the shuffle with their accumulators.
+type Keyed struct {
+	Node int // whose code Fold is
+	Fold Fold
+	// In is the type of the records, Key the keyer of their keys, and Value the field that Fold.Add gets.
+	In    *Type
+	Key   []batch.KeyField
+	Value batch.KeyField
+	// Acc is the type of the accumulators.
+	Acc reflect.Type
+	// Out is the type of the results, and OutKey the fields that get the key. Finish fills in the rest.
+	Out    *Type
+	OutKey []batch.KeyField
+	Finish func(result, acc unsafe.Pointer)
+	// Total makes a result of the zero accumulator if there are no records. There is no key then.
+	Total bool
+
+	key, outKey batch.RowKeyer
+	moved       *Type // a struct of a normalised key and an accumulator
+	// These let the exchange's tasks in this process reuse the memory of earlier tables, before and after the shuffle.
+	combining, aggregating hashtable.Spare
 }
 
-// Spares are those of the tables before and after a shuffle.
-type Spares struct{ combining, aggregating hashtable.Spare }
+// accOffset is where a record of Keyed.moved has its accumulator.
+const accOffset = unsafe.Sizeof("")
+
+// Compile prepares the exchange, and returns the type of the records that it moves. The error says which type is not supported.
+func (x *Keyed) Compile() (moved *Type, err error) {
+	if x.key, err = batch.RowKeyerOfFields(x.Key); err != nil {
+		return nil, err
+	}
+	if x.outKey, err = batch.RowKeyerOfFields(x.OutKey); err != nil {
+		return nil, err
+	}
+	codec, err := batch.NormalisedRows(&x.key, reflect.StructOf([]reflect.StructField{
+		{Name: "Key", Type: reflect.TypeFor[string](), Tag: `fletch:"key"`}, {Name: "Value", Type: x.Acc, Tag: `fletch:"value"`},
+	}))
+	if err != nil {
+		return nil, err
+	}
+	x.moved = TypeWith(codec)
+	return x.moved, nil
+}

@@ -73,14 +73,14 @@ func (f *frequent) top() (key string, share float64) {
 }
 
 // reportFrequent reports the most frequent key that the task has sent to an exchange.
-func reportFrequent[K any](t *Task, exchange int, f *frequent, keyer *batch.Keyer[K]) {
+func reportFrequent(t *Task, exchange int, f *frequent, fields []batch.KeyField) {
 	key, share := f.top()
-	if share == 0 || t.Sampled || t.Search != nil {
+	if share == 0 || len(fields) == 0 || t.Sampled || t.Search != nil {
 		return
 	}
 	text := "a long key"
 	if key != "" {
-		value := reflect.ValueOf(new(keyer.Decode(key))).Elem()
+		value := decodeKey(fields, key)
 		if value.Kind() == reflect.Pointer && !value.IsNil() && value.NumMethod() == 0 { // not its address
 			value = value.Elem()
 		}
@@ -90,4 +90,21 @@ func reportFrequent[K any](t *Task, exchange int, f *frequent, keyer *batch.Keye
 		text = string(runes[:frequentText]) + "…"
 	}
 	t.frequent = append(t.frequent, plan.Frequent{Exchange: exchange, Key: text, Share: share})
+}
+
+// decodeKey returns the value of a normalised key. Several fields make a struct.
+func decodeKey(fields []batch.KeyField, key string) reflect.Value {
+	typ := fields[0].Type
+	if len(fields) > 1 {
+		all := make([]reflect.StructField, len(fields))
+		for i, f := range fields {
+			all[i] = reflect.StructField{Name: fmt.Sprint("F", i), Type: f.Type}
+		}
+		typ = reflect.StructOf(all)
+	}
+	value := reflect.New(typ)
+	if keyer, err := batch.RowKeyerOf(typ); err == nil { // it had a keyer when it was normalised
+		keyer.DecodeAll([]string{key}, value.UnsafePointer(), 0)
+	}
+	return value.Elem()
 }

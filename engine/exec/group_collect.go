@@ -14,35 +14,26 @@ import (
 
 // groupCollector collects the records of one input and returns them by key. It keeps them in a groupTable while the task's share
 // has room, and spills sorted runs otherwise.
-type groupCollector[K, V any] struct {
+type groupCollector struct {
 	task    *Task
-	groups  *groupTable[K, V]
+	groups  *groupTable
 	runs    runs
 	ordered bool             // by key; otherwise by the key's hash and then by key
-	earlier collectedInput   // the other input of a CoGroup, if it was collected before
+	earlier *groupCollector  // the other input of a CoGroup, if it was collected before
 	batches int64            // taken for the batches in memory and their rows
 	last    int64            // the part of it for the last batch
 	read    reading          // reserved
 	records mergesort.Cursor // all records, after open
 }
 
-// collectedInput is a groupCollector of any type that has all of its records.
-type collectedInput interface {
-	held() int64
-	spillRest() error
-	reading() reading
-	reserved(reading)
-}
-
-func newGroupCollector[K, V any](t *Task, node int, codec *batch.Codec[batch.KV[K, V]], keyer *batch.Keyer[K], ordered bool) *groupCollector[K, V] {
-	return &groupCollector[K, V]{
-		task: t, ordered: ordered, groups: newGroupTable(t, codec, keyer, hashtable.New[uint32](t.Share, hashtable.MinSlots, hashtable.Of(node))),
-		runs: newRuns(t, node, typeOf(codec), keyOrder(node, keyer.Rows(), ordered), nil),
+func newGroupCollector(t *Task, node int, in *Side, ordered bool) *groupCollector {
+	return &groupCollector{
+		task: t, ordered: ordered, groups: newGroupTable(t, node, in), runs: newRuns(t, node, in.Type, keyOrder(node, in.keyer.Clone(), ordered), nil),
 	}
 }
 
 // collect adds all records of src.
-func (g *groupCollector[K, V]) collect(src Source) error {
+func (g *groupCollector) collect(src Source) error {
 	for {
 		rec, err := g.task.next(src)
 		g.last = 0
@@ -65,7 +56,7 @@ func (g *groupCollector[K, V]) collect(src Source) error {
 }
 
 // takeBatch takes the memory of the batch that is being added, and of its rows without their keys.
-func (g *groupCollector[K, V]) takeBatch(rec arrow.Record) error {
+func (g *groupCollector) takeBatch(rec arrow.Record) error {
 	bytes := batch.SizeOf(rec) + groupBatchBytes + rec.NumRows()*groupRowBytes
 	for {
 		granted, err := g.task.grant(bytes, g.maxHeld())
@@ -84,7 +75,7 @@ func (g *groupCollector[K, V]) takeBatch(rec arrow.Record) error {
 }
 
 // takeKeys makes room in the table for the next keys of the last batch. The argument from is their first row.
-func (g *groupCollector[K, V]) takeKeys(from int) error {
+func (g *groupCollector) takeKeys(from int) error {
 	table, keys := g.groups.table, &g.groups.vector
 	for !table.Reserve(keys) {
 		var err error
@@ -101,7 +92,7 @@ func (g *groupCollector[K, V]) takeKeys(from int) error {
 }
 
 // held returns the memory that spilling releases.
-func (g *groupCollector[K, V]) held() int64 {
+func (g *groupCollector) held() int64 {
 	if len(g.groups.group) == 0 {
 		return 0
 	}
@@ -109,7 +100,7 @@ func (g *groupCollector[K, V]) held() int64 {
 }
 
 // maxHeld returns the held memory of the larger input.
-func (g *groupCollector[K, V]) maxHeld() int64 {
+func (g *groupCollector) maxHeld() int64 {
 	if g.earlier == nil {
 		return g.held()
 	}
@@ -117,7 +108,7 @@ func (g *groupCollector[K, V]) maxHeld() int64 {
 }
 
 // spillLarger spills the input that holds more memory. Of this input, the last batch is kept from a given row on.
-func (g *groupCollector[K, V]) spillLarger(from int) error {
+func (g *groupCollector) spillLarger(from int) error {
 	if g.earlier != nil && g.earlier.held() > g.held() {
 		return g.earlier.spillRest()
 	}
@@ -126,7 +117,7 @@ func (g *groupCollector[K, V]) spillLarger(from int) error {
 
 // spill writes the rows in memory as a run and releases them. If the last batch is still being added, it is kept from a given row
 // on.
-func (g *groupCollector[K, V]) spill(adding bool, from int) error {
+func (g *groupCollector) spill(adding bool, from int) error {
 	if len(g.groups.group) > 0 {
 		c := g.sorted()
 		err := g.runs.spill(func(add func(rec unsafe.Pointer)) {
@@ -150,22 +141,22 @@ func (g *groupCollector[K, V]) spill(adding bool, from int) error {
 }
 
 // sorted returns the cursor over the records in memory.
-func (g *groupCollector[K, V]) sorted() *groupTableCursor[K, V] {
+func (g *groupCollector) sorted() *groupTableCursor {
 	g.groups.index()
 	return newGroupTableCursor(g.groups, g.groups.table.Sort(!g.ordered, g.task.maybeYield))
 }
 
 // reserveReading takes the memory for reading the runs of several inputs at the same time. If the share refuses, it spills the
 // records in memory too. It does so before any group is fed, as downstream operators may take the rest of the share afterwards.
-func reserveReading(t *Task, inputs ...collectedInput) error {
+func reserveReading(t *Task, inputs ...*groupCollector) error {
 	bytes := int64(0)
 	for _, in := range inputs {
-		r := in.reading()
+		r := in.runs.reading()
 		bytes += r.bytes()
 	}
 	if bytes == 0 || t.Share.Take(bytes) {
 		for _, in := range inputs {
-			in.reserved(in.reading())
+			in.read = in.runs.reading()
 		}
 		return nil
 	}
@@ -174,29 +165,26 @@ func reserveReading(t *Task, inputs ...collectedInput) error {
 		if err := in.spillRest(); err != nil {
 			return err
 		}
-		reads[i] = new(in.reading())
+		reads[i] = new(in.runs.reading())
 	}
 	if err := t.awaitReading(reads...); err != nil {
 		return err
 	}
 	for i, in := range inputs {
-		in.reserved(*reads[i])
+		in.read = *reads[i]
 	}
 	return nil
 }
 
-func (g *groupCollector[K, V]) reading() reading   { return g.runs.reading() }
-func (g *groupCollector[K, V]) reserved(r reading) { g.read = r }
-
 // spillRest spills what is in memory after the last record.
-func (g *groupCollector[K, V]) spillRest() error {
+func (g *groupCollector) spillRest() error {
 	err := g.spill(false, 0)
 	g.groups.table.Release()
 	return err
 }
 
 // open returns the groups of all records. The memory for reading them has been reserved.
-func (g *groupCollector[K, V]) open() (*groupStream[K, V], error) {
+func (g *groupCollector) open() (*groupStream, error) {
 	var held []mergesort.Cursor
 	if len(g.groups.group) > 0 {
 		held = append(held, g.sorted())
@@ -211,23 +199,23 @@ func (g *groupCollector[K, V]) open() (*groupStream[K, V], error) {
 	if g.records = mergesort.NewMerger(open); len(open) == 1 {
 		g.records = open[0]
 	}
-	return newGroupStream[K, V](g.task, g.records)
+	return newGroupStream(g.task, g.groups.typ, g.records, nil)
 }
 
 // drop deletes what was spilled. No more groups are read.
-func (g *groupCollector[K, V]) drop() {
+func (g *groupCollector) drop() {
 	g.close()
 	g.runs.drop()
 }
 
-func (g *groupCollector[K, V]) close() {
+func (g *groupCollector) close() {
 	if g.records != nil {
 		g.records.Close()
 	}
 }
 
 // release gives back all memory.
-func (g *groupCollector[K, V]) release() {
+func (g *groupCollector) release() {
 	g.close()
 	g.groups.release()
 	g.task.Share.Give(g.batches + g.read.bytes())
@@ -235,7 +223,7 @@ func (g *groupCollector[K, V]) release() {
 }
 
 // keyOrder orders records that begin with their key as the table of a node does: by key, or by the key's rank and then by key.
-func keyOrder(node int, keyer *batch.RowKeyer, ordered bool) sortKey {
+func keyOrder(node int, keyer *batch.RowKeyer, ordered bool) SortKey {
 	if ordered {
 		return keyer.Append
 	}
@@ -245,7 +233,7 @@ func keyOrder(node int, keyer *batch.RowKeyer, ordered bool) sortKey {
 // rankBytes is the size of the rank at the beginning of the keys of rankOrder.
 const rankBytes = 8
 
-func rankOrder(use hashtable.Use, keyer *batch.RowKeyer) sortKey {
+func rankOrder(use hashtable.Use, keyer *batch.RowKeyer) SortKey {
 	return func(dst []byte, rec unsafe.Pointer) []byte {
 		start := len(dst)
 		dst = keyer.Append(append(dst, make([]byte, rankBytes)...), rec)

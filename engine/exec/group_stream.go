@@ -3,27 +3,30 @@ package exec
 import (
 	"bytes"
 	"iter"
+	"reflect"
+	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
 )
 
 // groupStream splits records that are sorted by key into groups. It begins at the first group. After the last one, more is false.
-type groupStream[K, V any] struct {
+type groupStream struct {
 	task    *Task
+	value   reflect.StructField // of the records, which are KVs
 	records mergesort.Cursor
+	// prefix makes the group's key if the cursor's keys only begin with it. Otherwise it is nil.
+	prefix  SortKey
 	more    bool
-	encoded []byte          // the group's key
-	number  int             // of the group
-	at      bool            // the current record belongs to the group
-	rec     *batch.KV[K, V] // the current record if it has been asked for
-	ended   bool            // there is no current record
-	ranged  bool            // the group's values have been asked for
+	encoded []byte // the group's key
+	number  int    // of the group
+	at      bool   // the current record belongs to the group
+	ended   bool   // there is no current record
+	ranged  bool   // the group's values have been asked for
 }
 
 // newGroupStream returns the groups of a cursor. The caller closes the cursor.
-func newGroupStream[K, V any](t *Task, records mergesort.Cursor) (*groupStream[K, V], error) {
-	s := &groupStream[K, V]{task: t, records: records}
+func newGroupStream(t *Task, typ *Type, records mergesort.Cursor, prefix SortKey) (*groupStream, error) {
+	s := &groupStream{task: t, value: typ.Type.Field(1), records: records, prefix: prefix}
 	if err := s.step(); err != nil {
 		return nil, err
 	}
@@ -32,24 +35,31 @@ func newGroupStream[K, V any](t *Task, records mergesort.Cursor) (*groupStream[K
 }
 
 // step moves to the next record.
-func (s *groupStream[K, V]) step() error {
+func (s *groupStream) step() error {
 	more, err := s.records.Next()
-	s.rec, s.ended = nil, !more
-	s.at = more && s.number > 0 && bytes.Equal(s.records.Key(), s.encoded)
+	s.ended, s.at = !more, false
+	if more && s.number > 0 {
+		key := s.records.Key()
+		s.at = (len(key) == len(s.encoded) || s.prefix != nil) && bytes.HasPrefix(key, s.encoded)
+	}
 	return err
 }
 
 // begin begins the group of the current record, if there is one.
-func (s *groupStream[K, V]) begin() {
+func (s *groupStream) begin() {
 	s.more, s.at, s.ranged = !s.ended, !s.ended, false
 	s.number++
-	if s.more {
+	switch {
+	case !s.more:
+	case s.prefix != nil:
+		s.encoded = s.prefix(s.encoded[:0], s.records.Record())
+	default:
 		s.encoded = append(s.encoded[:0], s.records.Key()...)
 	}
 }
 
 // next moves to the next group. It skips values of this one that have not been ranged over.
-func (s *groupStream[K, V]) next() error {
+func (s *groupStream) next() error {
 	for s.at {
 		s.task.advance()
 		if err := s.step(); err != nil {
@@ -60,56 +70,50 @@ func (s *groupStream[K, V]) next() error {
 	return nil
 }
 
-func (s *groupStream[K, V]) record() *batch.KV[K, V] {
-	if s.rec == nil {
-		s.rec = (*batch.KV[K, V])(s.records.Record())
-	}
-	return s.rec
+// Values are those of one key in one input.
+type Values struct {
+	stream *groupStream // nil if the input does not have the key
+	number int          // of the group
 }
 
-// key returns the group's key. It must be called before its values are ranged over.
-func (s *groupStream[K, V]) key() K { return s.record().Key }
+// values returns the group's values.
+func (s *groupStream) values() Values { return Values{s, s.number} }
 
-// values returns the group's values in the order in which they came.
-func (s *groupStream[K, V]) values() iter.Seq[V] {
-	number := s.number
-	values := func(yield func(V) bool) {
-		if number != s.number {
-			panic("the values of a group are ranged over after its function has returned; collect them (slices.Collect) to keep them")
-		}
-		if s.ranged {
-			panic(rangedTwice)
-		}
-		s.ranged = true
-		for s.at {
-			s.task.advance()
-			if !yield(s.record().Value) {
-				return
-			}
-			s.task.check(s.step())
-		}
+// Seq returns the values as a sequence, which can be ranged over once.
+//
+//go:noinline
+func Seq[V any](v Values) iter.Seq[V] {
+	if v.stream == nil {
+		v.stream = new(groupStream)
 	}
-	if s.task.Check {
-		return checkValues(s.task, values)
+	return func(yield func(V) bool) {
+		v.each(func(value unsafe.Pointer) bool { return yield(*(*V)(value)) })
 	}
-	return values
 }
 
-const rangedTwice = "the values of a group can be ranged over once; collect them (slices.Collect) to use them again"
-
-// noValues returns the values of a key that an input does not have. They can be ranged over once, like others.
-func noValues[V any]() iter.Seq[V] {
-	ranged := false
-	return func(func(V) bool) {
-		if ranged {
-			panic(rangedTwice)
+// each calls f with the values in the order in which they came.
+func (v Values) each(f func(value unsafe.Pointer) bool) {
+	s := v.stream
+	if v.number != s.number {
+		panic("the values of a group are ranged over after its function has returned; collect them (slices.Collect) to keep them")
+	}
+	if s.ranged {
+		panic("the values of a group can be ranged over once; collect them (slices.Collect) to use them again")
+	}
+	if s.ranged = true; s.at && s.task.Check {
+		f = checkValues(s.task, s.value.Type, f)
+	}
+	for s.at {
+		s.task.advance()
+		if !f(unsafe.Add(s.records.Record(), s.value.Offset)) {
+			return
 		}
-		ranged = true
+		s.task.check(s.step())
 	}
 }
 
 // compareStreams compares the keys of the groups that two streams are at. A stream without another group comes last.
-func compareStreams[K, V, W any](a *groupStream[K, V], b *groupStream[K, W]) int {
+func compareStreams(a *groupStream, b *groupStream) int {
 	switch {
 	case !b.more:
 		return -1

@@ -1,13 +1,14 @@
 package exec
 
 import (
-	"io"
+	"reflect"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/layout"
 )
 
 // rowGroups knows which rows of some batches belong to each key.
@@ -19,7 +20,7 @@ import (
 //	rows    b1 b3 a2 c4   by group
 //	starts  0 2 3 4       of each group in rows, and the end
 type rowGroups struct {
-	table   *hashtable.Table[uint32] // the number of each key's group
+	table   *hashtable.Table // the number of each key's group
 	records []arrow.Record
 	first   int // the first row of records[0] that is held
 	group   []uint32
@@ -44,8 +45,9 @@ const groupBatchBytes = 512
 func (g *rowGroups) number(n int) {
 	known := uint32(g.table.Len())
 	g.table.Locate(&g.vector, g.at[:], g.fresh[:])
+	accs := g.table.Accs()
 	for i := range n {
-		acc := g.table.Acc(g.at[i])
+		acc := (*uint32)(accs.At(int(g.at[i])))
 		if g.fresh[i] {
 			*acc = known
 			known++
@@ -81,82 +83,41 @@ func (g *rowGroups) rowsOf(group uint32) []rowID {
 	return g.rows[g.starts[group]:g.starts[group+1]]
 }
 
-// numbers returns the number of each of rows, in the order in which they came.
-func (g *rowGroups) numbers() []uint32 {
-	starts := make([]uint32, len(g.records)) // the number of the first row of each record
-	for i := 1; i < len(starts); i++ {
-		starts[i] = starts[i-1] + uint32(g.records[i-1].NumRows())
-	}
-	numbers := make([]uint32, len(g.rows))
-	for i, id := range g.rows {
-		numbers[i] = starts[id.record] + id.row
-	}
-	return numbers
-}
-
-// groupsAt gives the groups of the keys at these places of the table, where found is true.
-func (g *rowGroups) groupsAt(places []uint32, found []bool, groups []uint32) {
-	for i, ok := range found {
-		if ok {
-			groups[i] = *g.table.Acc(places[i])
-		}
-	}
-}
-
 // groupTable holds records in memory, as the batches in which they came, with their groups. Its owner takes the memory.
-type groupTable[K, V any] struct {
+type groupTable struct {
 	rowGroups
 	task     *Task
-	codec    *batch.Codec[batch.KV[K, V]]
-	keyer    *batch.Keyer[K]
-	decoders []*batch.Decoder[batch.KV[K, V]] // of records
-	read     [vectorRows]batch.KV[K, V]
+	typ      *Type // a KV
+	key      *layout.Layout
+	keyer    *batch.RowKeyer
+	decoders []*batch.RowDecoder // of records
+	read     layout.Values
 }
 
-func newGroupTable[K, V any](t *Task, codec *batch.Codec[batch.KV[K, V]], keyer *batch.Keyer[K], table *hashtable.Table[uint32]) *groupTable[K, V] {
-	return &groupTable[K, V]{rowGroups: rowGroups{table: table}, task: t, codec: codec, keyer: keyer}
-}
-
-// collect adds all records of src, and calls seen with each vector of them. The table has room for them.
-func (g *groupTable[K, V]) collect(src Source, seen func(rows []batch.KV[K, V])) error {
-	for {
-		rec, err := g.task.next(src)
-		if err == io.EOF { //nolint:errorlint // see vectors
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		if err := g.add(rec, func(from int) { seen(g.read[:min(len(g.read), int(rec.NumRows())-from)]) }); err != nil {
-			return err
-		}
+func newGroupTable(t *Task, node int, in *Side) *groupTable {
+	table := hashtable.New(reflect.TypeFor[uint32](), t.Share, hashtable.MinSlots, hashtable.Of(node))
+	return &groupTable{
+		rowGroups: rowGroups{table: table}, task: t, typ: in.Type, key: layout.Of(in.fields[0].Type), keyer: in.keyer.Clone(), read: in.Type.Make(vectorRows),
 	}
 }
 
 // add adds a batch, and owns it afterwards. Before it adds a vector of rows, it calls reserve with the number of the first one. Their
 // keys are in g.vector.
-func (g *groupTable[K, V]) add(rec arrow.Record, reserve func(from int)) error {
-	d := g.codec.NewDecoder()
+func (g *groupTable) add(rec arrow.Record, reserve func(from int)) error {
+	d := g.typ.codec.NewDecoder()
 	g.records, g.decoders = append(g.records, rec), append(g.decoders, d)
 	rec.Retain()
-	_, err := recordVectors(g.task, d, rec, g.read[:], func(rows []batch.KV[K, V], from int) bool {
-		g.task.maybeYield()
-		g.keyer.Normalise(&g.vector, &rows[0].Key, unsafe.Sizeof(rows[0]), len(rows))
+	_, err := recordVectors(g.task, g.typ, d, rec, g.read.First, func(first unsafe.Pointer, from, n int) bool {
+		g.keyer.Normalise(&g.vector, first, g.typ.Size, n)
 		reserve(from)
-		g.number(len(rows))
+		g.number(n)
 		return true
 	})
 	return err
 }
 
-// value decodes the value of a row into that of kv.
-func (g *groupTable[K, V]) value(id rowID, kv *batch.KV[K, V]) {
-	const value = 1 // the field of batch.KV
-	g.decoders[id.record].ReadField(value, kv, int(id.row))
-}
-
 // clear releases all rows. If the last batch is still being added, it keeps that batch from a given row on.
-func (g *groupTable[K, V]) clear(adding bool, from int) {
+func (g *groupTable) clear(adding bool, from int) {
 	n := len(g.records)
 	if adding {
 		n--
@@ -166,56 +127,50 @@ func (g *groupTable[K, V]) clear(adding bool, from int) {
 	g.first, g.group, g.rows, g.starts = from, g.group[:0], nil, nil
 }
 
-// drop releases the records, of which strings stay valid, and keeps the groups.
-func (g *groupTable[K, V]) drop() {
-	releaseAll(g.records)
-	g.records, g.decoders, g.group = nil, nil, nil
-}
-
-func (g *groupTable[K, V]) release() {
+func (g *groupTable) release() {
 	g.clear(false, 0)
 	g.table.Release()
 }
 
 // groupTableCursor is the cursor over the records of a groupTable, in the order of their keys, after index. It decodes a vector of
 // values at a time. They are scattered over memory, and this way their cache misses overlap.
-type groupTableCursor[K, V any] struct {
-	groups *groupTable[K, V]
-	keys   hashtable.Entries[uint32] // all of them, sorted
-	next   int                       // of keys
-	rest   []rowID                   // of the key before next, which have not been decoded
-	ids    []rowID                   // of recs
-	keyOf  []int                     // the number in keys of each of recs
-	recs   []batch.KV[K, V]
+type groupTableCursor struct {
+	groups *groupTable
+	keys   hashtable.Entries // all of them, sorted
+	next   int               // of keys
+	rest   []rowID           // of the key before next, which have not been decoded
+	ids    []rowID           // of recs
+	keyOf  []int             // the number in keys of each of recs
+	recs   layout.Values
 	at     int    // in recs
 	buf    []byte // a hash and a key
 }
 
-func newGroupTableCursor[K, V any](g *groupTable[K, V], keys hashtable.Entries[uint32]) *groupTableCursor[K, V] {
-	n := cursorRows(g.codec.Rows().Size())
-	return &groupTableCursor[K, V]{groups: g, keys: keys, ids: make([]rowID, 0, n), keyOf: make([]int, 0, n), recs: make([]batch.KV[K, V], 0, n)}
+func newGroupTableCursor(g *groupTable, keys hashtable.Entries) *groupTableCursor {
+	n := cursorRows(int64(g.typ.Size))
+	return &groupTableCursor{groups: g, keys: keys, ids: make([]rowID, 0, n), keyOf: make([]int, 0, n), recs: g.typ.Make(n)}
 }
 
-func (c *groupTableCursor[K, V]) Next() (bool, error) { return c.step(), nil }
+func (c *groupTableCursor) Next() (bool, error) { return c.step(), nil }
 
 // step is Next, which cannot fail here.
-func (c *groupTableCursor[K, V]) step() bool {
-	if c.at++; c.at >= len(c.recs) {
+func (c *groupTableCursor) step() bool {
+	if c.at++; c.at >= len(c.ids) {
 		c.fill()
 	}
-	return c.at < len(c.recs)
+	return c.at < len(c.ids)
 }
 
 // fill decodes the next records.
-func (c *groupTableCursor[K, V]) fill() {
+func (c *groupTableCursor) fill() {
 	g := c.groups
-	c.at, c.ids, c.keyOf, c.recs = 0, c.ids[:0], c.keyOf[:0], c.recs[:0]
+	c.at, c.ids, c.keyOf = 0, c.ids[:0], c.keyOf[:0]
 	for len(c.ids) < cap(c.ids) {
 		if len(c.rest) == 0 {
 			if c.next == c.keys.Len() {
 				break
 			}
-			c.rest = g.rowsOf(*c.keys.Acc(c.next))
+			c.rest = g.rowsOf(*(*uint32)(c.keys.Accs().At(c.next)))
 			c.next++
 		}
 		some := c.rest[:min(len(c.rest), cap(c.ids)-len(c.ids))]
@@ -225,22 +180,23 @@ func (c *groupTableCursor[K, V]) fill() {
 			c.keyOf = append(c.keyOf, c.next-1)
 		}
 	}
-	c.recs = c.recs[:len(c.ids)]
+	const value = 1 // the field of batch.KV
 	for i, id := range c.ids {
-		g.value(id, &c.recs[i])
+		g.decoders[id.record].ReadField(value, c.recs.At(i), int(id.row))
 	}
 	for i, key := range c.keyOf {
 		if i > 0 && c.keyOf[i-1] == key {
-			c.recs[i].Key = c.recs[i-1].Key
+			g.key.Copy(c.recs.At(i), c.recs.At(i-1))
 		} else {
-			c.recs[i].Key = g.keyer.Decode(c.keys.Key(key))
+			g.key.Clear(c.recs.At(i), 1)
+			g.keyer.DecodeAll([]string{c.keys.Key(key)}, c.recs.At(i), 0)
 		}
 	}
 }
 
-func (c *groupTableCursor[K, V]) Key() []byte { return c.keys.SortKey(c.keyOf[c.at], &c.buf) }
+func (c *groupTableCursor) Key() []byte { return c.keys.SortKey(c.keyOf[c.at], &c.buf) }
 
-func (c *groupTableCursor[K, V]) Record() unsafe.Pointer { return unsafe.Pointer(&c.recs[c.at]) }
+func (c *groupTableCursor) Record() unsafe.Pointer { return c.recs.At(c.at) }
 
 // Close does nothing: the groupTable owns the records.
-func (c *groupTableCursor[K, V]) Close() {}
+func (c *groupTableCursor) Close() {}

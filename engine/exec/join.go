@@ -1,77 +1,105 @@
 package exec
 
-import "fletch/engine/batch"
+import "unsafe"
 
-// Join joins two partitions of records with keys. The functions take the results. A function that is nil is not needed, and one that
-// returns false wants no more. They are called in an unspecified order, which depends on which input is in memory.
-type Join[K, V, W any] struct {
-	Node  int
-	Left  *batch.Codec[batch.KV[K, V]]
-	Right *batch.Codec[batch.KV[K, W]]
-	Keyer func() *batch.Keyer[K] // returns a new one
+// The inputs of a join.
+const (
+	leftSide = iota
+	rightSide
+)
 
-	Pair       func(k *K, v *V, w *W) bool // takes each left record with each right record of its key; must not change them
-	Matched    func(k K, v V) bool         // takes each left record whose key is on the right
-	LeftAlone  func(k K, v V) bool         // takes each left record whose key is not on the right
-	RightAlone func(k K, w W) bool         // takes each right record whose key is not on the left
+// Join joins two inputs by their keys, which have the same types. Its results come in an unspecified order, which depends on which input is
+// in memory.
+type Join struct {
+	Node int
+	In   [2]*Side
+	Out  *Type
+	// Result stores the result of two records at out, which may hold an earlier one. A record without a match is paired with nil. If Result
+	// is nil, the results are the left records.
+	Result func(out, left, right unsafe.Pointer)
+	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
+	Keyed bool
+
+	Pairs   bool    // each left record makes a result with each right record of its key
+	Matched bool    // each left record whose key is on the right makes one result
+	Alone   [2]bool // by input: each record whose key is not in the other input makes a result
 }
 
-// joinOutputs are the functions of a Join for an algorithm that has one input in memory, the build side, and streams the other
-// one, the probe side.
-type joinOutputs[K, B, P any] struct {
-	pair                     func(*K, *P, *B) bool
-	probeMatched, probeAlone func(K, P) bool
-	buildMatched, buildAlone func(K, B) bool
-}
-
-// buildRight returns the functions for a join with the right input in memory.
-func (j *Join[K, V, W]) buildRight() joinOutputs[K, W, V] {
-	return joinOutputs[K, W, V]{pair: j.Pair, probeMatched: j.Matched, probeAlone: j.LeftAlone, buildAlone: j.RightAlone}
-}
-
-// buildLeft returns the functions for a join with the left input in memory.
-func (j *Join[K, V, W]) buildLeft() joinOutputs[K, V, W] {
-	o := joinOutputs[K, V, W]{probeAlone: j.RightAlone, buildMatched: j.Matched, buildAlone: j.LeftAlone}
-	if j.Pair != nil {
-		o.pair = func(k *K, w *W, v *V) bool { return j.Pair(k, v, w) }
+// Lookups returns the inputs that each task may read whole. No result may depend on whether another task has a match for them.
+func (j *Join) Lookups() (inputs []int) {
+	for side := range j.In {
+		if !j.marks(side) {
+			inputs = append(inputs, side)
+		}
 	}
-	return o
+	return inputs
 }
+
+// Filtered returns the inputs whose records have no effect without a match.
+func (j *Join) Filtered() (inputs []int) {
+	for side, alone := range j.Alone {
+		if !alone {
+			inputs = append(inputs, side)
+		}
+	}
+	return inputs
+}
+
+// marks reports whether records of an input make results of their own, depending on whether they have a match.
+func (j *Join) marks(side int) bool { return j.Alone[side] || side == leftSide && j.Matched }
 
 // Run joins two sources. It reads both in turn, always from the one that has read less, until one of them ends. That is the
 // smaller one. It stays in memory, and the other one streams past a table of its keys. If the share has no room for that, both
 // are split into buckets that fit.
-func (j *Join[K, V, W]) Run(t *Task, left, right Source) error {
-	_, err := j.run(t, left, right)
-	return err
+func (j *Join) Run(t *Task, left, right Source, to Stream) error {
+	return j.run(t, left, right, newOutput(t, j.Node, j.Out, to))
 }
 
-// run is Run, and returns false if no more results are wanted.
-func (j *Join[K, V, W]) run(t *Task, left, right Source) (more bool, err error) {
+func (j *Join) run(t *Task, left, right Source, out *output) error {
 	l, r := &joinInput{task: t, memory: t.Share, src: left}, &joinInput{task: t, memory: t.Share, src: right}
 	defer l.release()
 	defer r.release()
-	keyer := j.Keyer()
-	hash := func(side int, build *joinInput, probe Source, chunk bool) (bool, error) {
-		if side == leftSide {
-			return joinByHash(t, keyer, build, probe, j.Left, j.Right, j.buildLeft(), chunk)
-		}
-		out := j.buildRight()
-		if chunk {
-			out.pair = nil // the chunks of the left side have made them
-		}
-		return joinByHash(t, keyer, build, probe, j.Right, j.Left, out, chunk)
-	}
 	granted, err := fillBoth(l, r)
 	switch {
 	case err != nil:
-		return false, err
-	case granted && r.ended && r.takeTable():
-		return hash(rightSide, r, l, false)
-	case granted && l.ended && l.takeTable():
-		return hash(leftSide, l, r, false)
+		return err
+	case granted && r.ended && r.take(j.tableBytes(rightSide, r.rows, r.bytes)-r.bytes):
+		return j.hash(t, rightSide, r, l, out)
+	case granted && l.ended && l.take(j.tableBytes(leftSide, l.rows, l.bytes)-l.bytes):
+		return j.hash(t, leftSide, l, r, out)
 	default:
-		types := [2]*recordType{typeOf(j.Left), typeOf(j.Right)}
-		return (&graceJoin{task: t, keyer: keyer.Rows(), types: types, hash: hash, rightAlone: j.RightAlone != nil}).run(l, r)
+		_, err := (&graceJoin{task: t, join: j, out: out}).run(l, r)
+		return err
 	}
+}
+
+// hash joins one input, the build side, which it holds in memory, with the other one, the probe side. The memory has been taken.
+func (j *Join) hash(t *Task, side int, build *joinInput, probe Source, out *output) error {
+	table, err := j.newTable(t, side, build)
+	defer table.release()
+	if err != nil {
+		return err
+	}
+	p, err := j.newProber(t, table, out)
+	if err != nil {
+		return err
+	}
+	err = vectors(t, probe, j.In[1-side].Type, func(first unsafe.Pointer, _, n int) bool {
+		return p.probe(Vector{first, noRows[:n]}) && !p.settled()
+	})
+	if err == nil && out.more {
+		p.finish()
+	}
+	return err
+}
+
+// ofChunk returns the join for a chunk of one input, which meets the whole other input. It can't tell whether a record of that has a
+// match. The chunks of the left input make the pairs.
+func (j *Join) ofChunk(side int) *Join {
+	chunk := *j
+	chunk.Alone[1-side] = false
+	if side == rightSide {
+		chunk.Pairs, chunk.Matched = false, false
+	}
+	return &chunk
 }

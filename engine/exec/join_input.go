@@ -6,19 +6,20 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
-	"fletch/engine/exec/hashtable"
 )
 
 // joinInput is one input of a join. Its first batches are in memory, as they came.
 type joinInput struct {
-	task    *Task
-	memory  inputMemory
-	src     Source
-	batches []arrow.Record
-	rows    int64
-	bytes   int64 // of batches
-	taken   int64 // from memory
-	ended   bool  // src has no more batches
+	task      *Task
+	memory    inputMemory
+	src       Source
+	batches   []arrow.Record
+	rows      int64
+	bytes     int64 // of batches
+	taken     int64 // from memory
+	unused    int64 // the part of taken that its table no longer needs
+	summarise bool  // its table gets a set of its keys
+	ended     bool  // src has no more batches
 }
 
 // inputMemory is where a joinInput takes its memory: the task's share, or what several attempts take in common.
@@ -72,19 +73,6 @@ func (in *joinInput) take(n int64) (granted bool) {
 func (in *joinInput) give(n int64) {
 	in.memory.Give(n)
 	in.taken -= n
-}
-
-// takeTable takes the memory for a table of all rows, if it is granted.
-func (in *joinInput) takeTable() bool { return in.take(hashBytes(in.rows, in.bytes) - in.bytes) }
-
-// slotBytes is the size of a slot in the table of a join.
-const slotBytes = 24
-
-// hashBytes returns the memory of the build side of a hash join, given the size of its batches.
-func hashBytes(rows, bytes int64) int64 {
-	// A row needs its group and its place in the group. A group needs its beginning, and whether it has matched. A long key is copied.
-	const perRow = 4 + 8 + 8 + 1
-	return int64(hashtable.SlotsFor(rows+vectorRows))*slotBytes + perRow*rows + 2*bytes
 }
 
 // Next returns the batches in memory, and then those of src. It keeps none of them.

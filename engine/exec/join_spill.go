@@ -2,14 +2,6 @@ package exec
 
 import (
 	"io"
-
-	"fletch/engine/batch"
-)
-
-// The inputs of a join.
-const (
-	leftSide = iota
-	rightSide
 )
 
 // graceJoin joins two inputs that are too large for the share (Kitsuregawa, Tanaka, Moto-oka: Application of Hash to Data Base
@@ -17,12 +9,9 @@ const (
 // buckets in memory. A pair that is still too large is split again. No split divides the records of one key. If these are too many
 // in both inputs, it joins a chunk of them at a time.
 type graceJoin struct {
-	task  *Task
-	keyer *batch.RowKeyer
-	types [2]*recordType
-	// hash joins the records of one side, which it holds in memory, with those of probe: see joinByHash.
-	hash       func(side int, build *joinInput, probe Source, chunk bool) (more bool, err error)
-	rightAlone bool // right records without a match are wanted
+	task *Task
+	join *Join
+	out  *output
 	// taken is the memory of the join. It keeps that until its end, as downstream operators may take the rest of the share.
 	taken int64
 }
@@ -63,7 +52,7 @@ func (g *graceJoin) run(l, r *joinInput) (more bool, err error) {
 
 // split adds the records of src to the buckets of one side. It spills whenever it holds room bytes.
 func (g *graceJoin) split(sets *[2]joinBucketSet, side int, src Source, by bucketing, room int64) error {
-	s, err := newJoinSplitter(g.task, g.types[side], g.keyer, by, &sets[side])
+	s, err := newJoinSplitter(g.task, g.join.In[side], by, &sets[side])
 	if err != nil {
 		return err
 	}
@@ -102,7 +91,7 @@ func (g *graceJoin) reserve(n int64) error {
 func (g *graceJoin) joinAll(sets *[2]joinBucketSet, level int) (more bool, err error) {
 	for i := range sets[leftSide] {
 		pair := bucketPair{&sets[leftSide][i], &sets[rightSide][i]}
-		if more, err := g.join(pair, level, i == hotBucket); err != nil || !more {
+		if more, err := g.joinPair(pair, level, i == hotBucket); err != nil || !more {
 			return false, err
 		}
 		pair.drop()
@@ -110,14 +99,14 @@ func (g *graceJoin) joinAll(sets *[2]joinBucketSet, level int) (more bool, err e
 	return true, nil
 }
 
-// join joins one pair of buckets. If hot is true, all their keys have the same hash.
-func (g *graceJoin) join(pair bucketPair, level int, hot bool) (more bool, err error) {
+// joinPair joins one pair of buckets. If hot is true, all their keys have the same hash.
+func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) (more bool, err error) {
 	l, r := pair[leftSide], pair[rightSide]
 	if l.rows+r.rows == 0 {
 		return true, nil
 	}
 	side := rightSide
-	if hashBytes(l.rows, l.bytes) < hashBytes(r.rows, r.bytes) {
+	if g.join.tableBytes(leftSide, l.rows, l.bytes) < g.join.tableBytes(rightSide, r.rows, r.bytes) {
 		side = leftSide
 	}
 	build, reading := pair[side], max(l.readBytes, r.readBytes)
@@ -125,7 +114,7 @@ func (g *graceJoin) join(pair bucketPair, level int, hot bool) (more bool, err e
 		return false, err
 	}
 	switch room := g.taken - reading; {
-	case build.rows == 0 || hashBytes(build.rows, build.bytes) <= room:
+	case build.rows == 0 || g.join.tableBytes(side, build.rows, build.bytes) <= room:
 		src := build.open()
 		defer src.Close()
 		return g.probe(side, &joinInput{task: g.task, memory: g.task.Share, src: src, rows: build.rows}, pair, false)
@@ -155,7 +144,12 @@ func (g *graceJoin) probe(side int, build *joinInput, pair bucketPair, chunk boo
 	defer build.release()
 	src := pair[1-side].open()
 	defer src.Close()
-	return g.hash(side, build, src, chunk)
+	j := g.join
+	if chunk {
+		j = j.ofChunk(side)
+	}
+	err = j.hash(g.task, side, build, src, g.out)
+	return err == nil && g.out.more, err
 }
 
 // joinChunks joins a pair of which no side fits into room. Each chunk of the left records meets all right ones. That does not tell
@@ -163,7 +157,7 @@ func (g *graceJoin) probe(side int, build *joinInput, pair bucketPair, chunk boo
 func (g *graceJoin) joinChunks(pair bucketPair, room int64) (more bool, err error) {
 	g.task.countRows(int(pair[leftSide].rows + pair[rightSide].rows))
 	defer g.task.uncountRows()()
-	if more, err = g.chunksOf(leftSide, pair, room); err != nil || !more || !g.rightAlone {
+	if more, err = g.chunksOf(leftSide, pair, room); err != nil || !more || !g.join.Alone[rightSide] {
 		return more, err
 	}
 	return g.chunksOf(rightSide, pair, room)
@@ -174,7 +168,7 @@ func (g *graceJoin) chunksOf(side int, pair bucketPair, room int64) (more bool, 
 	defer src.Close()
 	for ended := false; !ended; {
 		chunk := &joinInput{task: g.task, memory: g.task.Share, ended: true}
-		for !ended && (chunk.rows == 0 || hashBytes(chunk.rows, chunk.bytes) < room/2) { // the next batch may double the table
+		for !ended && (chunk.rows == 0 || g.join.tableBytes(side, chunk.rows, chunk.bytes) < room/2) { // the next batch may double the table
 			rec, err := g.task.next(src)
 			if ended = err == io.EOF; err != nil && !ended { //nolint:errorlint // see vectors
 				chunk.release()

@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/layout"
 )
 
 const (
@@ -68,14 +69,15 @@ type joinSplitter struct {
 
 	keyer   *batch.RowKeyer
 	decoder *batch.RowDecoder
-	recs    strided // each begins with its key
+	recs    layout.Values
 	keys    batch.Vector
 	numbers []uint32 // the bucket of each row of a batch
 }
 
-func newJoinSplitter(t *Task, typ *recordType, keyer *batch.RowKeyer, by bucketing, to *joinBucketSet) (*joinSplitter, error) {
+func newJoinSplitter(t *Task, in *Side, by bucketing, to *joinBucketSet) (*joinSplitter, error) {
+	typ := in.Type
 	held, err := newBuckets(t, typ.codec.Schema(), spillBytes)
-	return &joinSplitter{task: t, to: to, by: by, held: held, keyer: keyer, decoder: typ.codec.NewDecoder(), recs: typ.make(vectorRows)}, err
+	return &joinSplitter{task: t, to: to, by: by, held: held, keyer: in.keyer.Clone(), decoder: typ.codec.NewDecoder(), recs: typ.Make(vectorRows)}, err
 }
 
 // add retains a batch, and spills if it then holds room bytes.
@@ -88,8 +90,8 @@ func (s *joinSplitter) add(rec arrow.Record, room int64) error {
 	for from := 0; from < s.decoder.Len(); from += vectorRows {
 		s.task.advance()
 		n := min(vectorRows, s.decoder.Len()-from)
-		s.decoder.Read(s.recs.first, from, n)
-		s.keyer.Normalise(&s.keys, s.recs.first, s.recs.stride, n)
+		s.decoder.Read(s.recs.First, from, n)
+		s.keyer.Normalise(&s.keys, s.recs.First, s.recs.Stride, n)
 		for i := range s.keys.Words {
 			hash := s.keys.Words[i].Hash
 			number := s.by.of(hash, use)

@@ -33,19 +33,21 @@ func newLinker(p Program, t *Task, stage *plan.Stage, ports map[int]Port) *linke
 
 // consumersOf returns the consumer of a node's output, which feeds all nodes of the stage that read it.
 func (l *linker) consumersOf(node int) Stream {
-	var out Stream
-	var all []any
+	var all []Stream
 	for _, id := range l.users[node] {
-		out = l.consumer(id)
-		if l.task.Check {
-			out = Stream{Consume: l.program[node].CheckSlices(l.task, node, id, out.Consume)}
+		out := l.consumer(id)
+		if l.task.Check && out.Consume != nil {
+			out = checkSlices(l.task, node, id, l.program[node].Out, out)
 		}
-		all = append(all, out.Consume)
+		if l.task.Profile && out.Consume != nil {
+			out.Consume = l.task.labelled(node, id, out.Consume)
+		}
+		all = append(all, out)
 	}
 	if len(all) == 1 {
-		return out
+		return all[0]
 	}
-	return Stream{Consume: l.program[node].Tee(all)}
+	return tee(all)
 }
 
 // consumer returns the consumer of a node's input, without Finish: the linker keeps that.
@@ -70,7 +72,8 @@ func (l *linker) consumer(id int) Stream {
 		panic(fmt.Sprintf("exec: %v cannot read another node of its stage", op))
 	}
 	if s.Finish != nil {
-		l.finish, s.Finish = append(l.finish, s.Finish), nil
+		finish := s.Finish
+		l.finish, s.Finish = append(l.finish, func() error { l.task.label(id); return finish() }), nil
 	}
 	l.built[id] = s
 	return s
@@ -87,24 +90,17 @@ func (l *linker) probe(exchange int) Stream {
 	panic(fmt.Sprintf("exec: %v is neither written nor joined", l.program[exchange]))
 }
 
-// Tee feeds each record to all of outs, until none of them wants more.
-func Tee[T any](outs []any) any {
-	type out struct {
-		f    func(T) bool
-		done bool
-	}
-	all := make([]out, len(outs))
-	for i, o := range outs {
-		all[i].f = o.(func(T) bool)
-	}
-	return func(rec T) bool {
+// tee feeds each vector to all of outs, until none of them wants more.
+func tee(outs []Stream) Stream {
+	return Stream{Consume: func(v Vector) bool {
 		more := false
-		for i := range all {
-			if o := &all[i]; !o.done {
-				o.done = !o.f(rec)
-				more = more || !o.done
+		for i := range outs {
+			if o := &outs[i]; o.Consume != nil && o.Consume(v) {
+				more = true
+			} else {
+				o.Consume = nil
 			}
 		}
 		return more
-	}
+	}}
 }

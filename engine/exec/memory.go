@@ -60,7 +60,7 @@ func (t *Task) await(n int64) error {
 }
 
 // awaitReserve waits until a table has room for keys. The next call of Reserve returns true.
-func awaitReserve[A any](t *Task, table *hashtable.Table[A], keys *batch.Vector) error {
+func awaitReserve(t *Task, table *hashtable.Table, keys *batch.Vector) error {
 	if err := t.await(table.Missing(keys)); err != nil {
 		return err
 	}
@@ -68,18 +68,10 @@ func awaitReserve[A any](t *Task, table *hashtable.Table[A], keys *batch.Vector)
 	return nil
 }
 
-// anyCombiner is a combiner of any type.
-type anyCombiner interface {
-	// held returns the memory that emptying the table may release.
-	held() int64
-	// empty writes the table's accumulators. If others is true, another operator needs the memory.
-	empty(others bool) error
-}
-
 // emptyLargest empties the largest table of the task's combiners. The argument by is the combiner that needs the memory, or nil if
 // another operator does. It returns false if no combiner holds any memory.
-func (t *Task) emptyLargest(by anyCombiner) bool {
-	var largest anyCombiner
+func (t *Task) emptyLargest(by *combiner) bool {
+	var largest *combiner
 	most := int64(0)
 	for _, c := range t.combiners {
 		if n := c.held(); n > most {

@@ -1,9 +1,6 @@
 package exec
 
 import (
-	"iter"
-	"reflect"
-	"strings"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -11,113 +8,135 @@ import (
 	"fletch/engine/batch"
 )
 
-// Map returns the stream that feeds f of each record to another stream.
-func Map[T, U any](t *Task, node int, f func(T) U, to Stream) Stream {
-	out := to.Consume.(func(U) bool)
-	s := Stream{Consume: func(rec T) bool {
-		t.op = node
-		return out(f(rec))
-	}}
-	next, texts := vectorFor[U](to)
-	if next == nil {
-		return s
+// Mapper stores a function's results for the first records of a vector at out, and returns their number. It stops when the strings of the
+// results, which are at the offsets texts, have vectorBytes.
+type Mapper func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int)
+
+// Mapping returns the Mapper of f. If it were inlined, it would be compiled for each call, and nothing would be inlined in its result.
+//
+//go:noinline
+func Mapping[T, U any](f func(T) U) Mapper {
+	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
+		recs, results := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*U)(out), len(in.Rows))
+		for i, row := range in.Rows {
+			t.advance()
+			t.row = int(row)
+			results[i] = f(recs[i])
+			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= vectorBytes {
+				return i + 1, bytes
+			}
+		}
+		return len(in.Rows), bytes
 	}
-	results := new([vectorRows]U)
-	s.Vector = func(recs []T, rows []int) bool {
-		for len(recs) > 0 {
-			n := mapVector(t, node, f, recs, rows, results, texts)
-			if !next(results[:n], rows[:n]) {
+}
+
+// Keying returns the Mapper that pairs each record with its key.
+//
+//go:noinline
+func Keying[K, T any](key func(T) K) Mapper {
+	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
+		recs, results := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*batch.KV[K, T])(out), len(in.Rows))
+		for i, row := range in.Rows {
+			t.advance()
+			t.row = int(row)
+			results[i].Key, results[i].Value = key(recs[i]), recs[i]
+			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= vectorBytes {
+				return i + 1, bytes
+			}
+		}
+		return len(in.Rows), bytes
+	}
+}
+
+// Map returns the stream that feeds a function's result for each record to another stream.
+func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
+	f = checkRepeatable(t, node, typ, f)
+	out := newOutput(t, node, typ, to)
+	return Stream{Consume: func(v Vector) bool {
+		t.op = node
+		for at := 0; at < len(v.Rows); {
+			some := v.cut(from, at, min(at+out.most, len(v.Rows)))
+			out.n, out.bytes = f(t, some, out.recs.First, typ.texts)
+			at += copy(out.rows[:out.n], some.Rows)
+			if !out.flush() {
 				return false
 			}
-			dropLarge(results[:n])
-			recs, rows = recs[n:], rows[n:]
 		}
 		return true
-	}
-	return s
-}
-
-// mapVector stores f of the first records in results, until these are a vector, and returns their number. A result has strings at
-// the offsets texts.
-func mapVector[T, U any](t *Task, node int, f func(T) U, recs []T, rows []int, results *[vectorRows]U, texts []uintptr) int {
-	t.op = node
-	n, bytes := 0, 0
-	for ; n < len(recs) && bytes < vectorBytes; n++ {
-		t.advance()
-		t.row = rows[n]
-		results[n] = f(recs[n])
-		bytes += textBytes(unsafe.Pointer(&results[n]), texts)
-	}
-	return n
-}
-
-// Filter returns the stream that feeds the records for which keep is true to another stream.
-func Filter[T any](t *Task, node int, keep func(T) bool, to Stream) Stream {
-	out := to.Consume.(func(T) bool)
-	s := Stream{Consume: func(rec T) bool {
-		t.op = node
-		return !keep(rec) || out(rec)
 	}}
-	next, _ := vectorFor[T](to)
-	if next == nil {
-		return s
-	}
-	kept, keptRows := new([vectorRows]T), new([vectorRows]int)
-	s.Vector = func(recs []T, rows []int) bool {
-		t.op = node
-		n := 0
-		for i, row := range rows[:len(recs)] {
+}
+
+// Selector copies the records of a vector for which a function is true to out, and their rows to rows. It returns their number.
+type Selector func(t *Task, in Vector, out unsafe.Pointer, rows []int32) int
+
+// Selecting returns the Selector of keep.
+//
+//go:noinline
+func Selecting[T any](keep func(T) bool) Selector {
+	return func(t *Task, in Vector, out unsafe.Pointer, rows []int32) (n int) {
+		recs, kept := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*T)(out), len(in.Rows))
+		for i, row := range in.Rows {
 			t.advance()
-			t.row = row
+			t.row = int(row)
 			if keep(recs[i]) {
-				kept[n], keptRows[n] = recs[i], row
+				kept[n], rows[n] = recs[i], row
 				n++
 			}
 		}
-		more := n == 0 || next(kept[:n], keptRows[:n])
-		dropLarge(kept[:n])
-		return more
+		return n
 	}
-	return s
 }
 
-// FlatMap returns the stream that feeds each element of f's sequences to another stream.
-func FlatMap[T, U any](t *Task, node int, f func(T) iter.Seq[U], to Stream) Stream {
-	if reflect.ValueOf(f).Pointer() == reflect.ValueOf(strings.FieldsSeq).Pointer() {
-		return splitWords(t, to)
-	}
-	next := newFeed(t, node, "yield", to.Consume.(func(U) bool))
-	yield := next.yield
-	return Stream{Consume: func(rec T) bool {
-		next.begin()
-		if elements := f(rec); elements != nil {
-			elements(yield)
+// SelectingAt is Selecting for a function that takes the address of a record.
+func SelectingAt(typ *Type, keep func(rec unsafe.Pointer) bool) Selector {
+	return func(_ *Task, in Vector, out unsafe.Pointer, rows []int32) (n int) {
+		for i, row := range in.Rows {
+			if rec := typ.values(in.First).At(i); keep(rec) {
+				typ.Copy(typ.values(out).At(n), rec)
+				rows[n] = row
+				n++
+			}
 		}
-		return next.end()
+		return n
+	}
+}
+
+// Filter returns the stream that feeds the records that keep selects to another stream.
+func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
+	keep = checkRepeatableSelector(t, node, keep)
+	out := newOutput(t, node, typ, to)
+	return Stream{Wants: to.Wants, Consume: func(v Vector) bool {
+		t.op = node
+		for at := 0; at < len(v.Rows); at += out.most {
+			out.n = keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.recs.First, out.rows[:])
+			n := out.n
+			if !out.flush() {
+				return false
+			}
+			if len(typ.texts) > 0 { // few records are overwritten, and each of the others could keep another batch in memory
+				typ.Clear(out.recs.First, n)
+			}
+		}
+		return true
 	}}
 }
 
-// Process returns the consumer that feeds what f emits for each record to out.
-func Process[T, U any](t *Task, node int, f func(rec T, emit func(U)) error, out func(U) bool) func(T) bool {
-	next := newFeed(t, node, "emit", out)
-	emit := func(u U) { next.yield(u) }
-	return func(rec T) bool {
-		next.begin()
-		if err := f(rec, emit); err != nil {
-			t.check(t.blameFunction(err, nil))
-		}
-		return next.end()
-	}
+// Limit returns the stream that feeds its first n records to another stream, and then wants no more.
+func Limit(t *Task, n int64, to Stream) Stream {
+	restoreOnFailure(t, &n)
+	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
+		v.Rows = v.Rows[:min(int64(len(v.Rows)), n)]
+		n -= int64(len(v.Rows))
+		return len(v.Rows) > 0 && to.Consume(v) && n > 0
+	}}
 }
 
 // MapBatches returns the stream that collects records into batches, calls f with these, and feeds the rows of the batches that f
-// returns to out. It releases both batches. So f may return the batch that it was given, after it has retained it. It may also
+// returns to another stream. It releases both batches. So f may return the batch that it was given, after it has retained it. It may also
 // return nil for no rows.
-func MapBatches[T, U any](t *Task, node int, in *batch.Codec[T], to *batch.Codec[U], f func(arrow.Record) (arrow.Record, error), out func(U) bool) Stream {
-	d := to.NewDecoder()
-	rows := make([]U, vectorRows)
-	more := true
-	e := newInnerEncoder(t, node, typeOf(in), batchBytes, func(rec arrow.Record) error {
+func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.Record, error), to Stream) Stream {
+	d, rows, more := typ.codec.NewDecoder(), typ.Make(vectorRows), true
+	e := newInnerEncoder(t, node, from, batchBytes, func(rec arrow.Record) error {
 		if !more {
 			return nil
 		}
@@ -132,24 +151,21 @@ func MapBatches[T, U any](t *Task, node int, in *batch.Codec[T], to *batch.Codec
 		if err := d.Reset(got); err != nil {
 			return t.blame(err, nil)
 		}
-		for from := 0; from < d.Len() && more; from += len(rows) {
-			some := rows[:min(len(rows), d.Len()-from)]
-			d.Read(some, from)
-			for i := range some {
-				t.advance()
-				if more = out(some[i]); !more {
-					break
-				}
-			}
+		for at := 0; at < d.Len() && more; at += vectorRows {
+			n := min(vectorRows, d.Len()-at)
+			t.advance()
+			t.op = node
+			d.Read(rows.First, at, n)
+			more = to.Consume(Vector{rows.First, noRows[:n]})
 		}
 		return nil
 	})
 	e.flushOnLoaded()
-	return Stream{Consume: func(rec T) bool {
-		put(e, rec)
+	return Stream{Consume: t.each(from, func(one Vector) bool {
+		e.add(one.First)
 		if t.Search != nil { // a failure has to belong to the current record
 			t.check(e.finish())
 		}
 		return more
-	}, Finish: e.finish}
+	}), Finish: e.finish}
 }

@@ -16,7 +16,7 @@ import (
 
 // WriteBatches returns the stream that writes the batches of GroupByDirectory or PullBatches to the port of a node.
 func WriteBatches(t *Task, node int, port Port) Stream {
-	return Stream{Consume: func(rec arrow.Record) error {
+	return Stream{Batches: func(rec arrow.Record) error {
 		t.metrics.RowsOut += rec.NumRows()
 		t.enterMany(node)
 		return t.withOperator(port.Write(rec, nil))

@@ -10,10 +10,11 @@ import (
 	"fletch/engine/plan"
 )
 
-// Operator is a node of the graph with the closures for its types. A consumer of records of type T is a func(T) bool that returns
-// false when it wants no more. Operators of several types are in one program, so a consumer is passed as any.
+// Operator is a node of the graph with the closures that run it.
 type Operator struct {
 	plan.Node
+	// Out is the type of the records that come out.
+	Out *Type
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
 	// time.
 	Running *atomic.Int64
@@ -34,23 +35,6 @@ type Operator struct {
 	Link func(t *Task, out Stream) Stream
 	// Write returns the consumer of a sink's input, or of the writing side of an exchange with the given number of partitions.
 	Write func(t *Task, port Port, partitions int) Stream
-	// Tee returns a consumer of the operator's output that feeds all of outs.
-	Tee func(outs []any) any
-	// CheckSlices is the hook of Task.Check. It wraps out, the consumer of the node reader, and checks that neither operator
-	// modifies shared slices.
-	CheckSlices func(t *Task, node, reader int, out any) any
-	// FilterQuarantined returns a consumer of the operator's output that feeds out, skipping quarantined records.
-	FilterQuarantined func(t *Task, out any) any
-}
-
-// Stream is a consumer of records, with what follows the last one.
-type Stream struct {
-	Consume any
-	// Vector is a Vector[T], which does what Consume does for several records, and faster. It is nil if the consumer has to get
-	// each record before the next one is made.
-	Vector any
-	// Finish passes on what the consumer has collected. It is nil if the consumer collects nothing.
-	Finish func() error
 }
 
 // Program is a job's graph in executable form: Program[i] is node i.
@@ -63,18 +47,20 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	defer p[stage.Root].Running.Add(-1)
 	ended := false
 	t.program = p
-	t.run = run{root: stage.Root, op: stage.Root, source: srcs[0], row: -1, anyOrder: !p.showsOrder(stage)}
+	t.run = run{stage: stage, root: stage.Root, op: stage.Root, source: srcs[0], row: -1, anyOrder: !p.showsOrder(stage)}
 	defer func() {
 		if e := t.recovered(recover(), ended); e != nil {
 			err, t.failure = e, e
 		}
+		t.unlabel()
 		t.end()
 	}()
 	l := newLinker(p, t, stage, ports)
 	root, out := p[stage.Root], l.consumersOf(stage.Root)
-	if t.Search != nil || len(t.Quarantined) > 0 {
-		out = Stream{Consume: root.FilterQuarantined(t, out.Consume)}
+	if out.Consume != nil && (t.Search != nil || len(t.Quarantined) > 0) {
+		out = filterQuarantined(t, root.Out, out)
 	}
+	t.label(stage.Root)
 	if root.Kind == plan.Join {
 		err = root.Join(t, &input{Source: srcs[0], task: t}, &input{Source: srcs[1], task: t}, out)
 	} else {
@@ -85,8 +71,8 @@ func (p Program) Run(t *Task, stage *plan.Stage, ports map[int]Port, srcs ...Sou
 	for i := len(l.finish) - 1; i >= 0 && err == nil; i-- {
 		err = l.finish[i]()
 	}
-	for i := 0; i < len(t.callbacks) && err == nil; i++ {
-		err = t.callbacks[i].close()
+	for i := 0; i < len(t.feeds) && err == nil; i++ {
+		err = t.feeds[i].close()
 	}
 	ended = true
 	return err

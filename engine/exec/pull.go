@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -11,31 +12,33 @@ import (
 	"fletch/engine/batch"
 )
 
-const (
-	// vectorRows is how many rows are moved between columns and Go values at a time, few enough to stay in the L1 cache.
-	vectorRows = 256
-	// vectorBytes limits the size of rows that are collected for that. Large rows end a vector early.
-	vectorBytes = 64 << 10
-	// largeBytes is the size from which a record counts towards vectorBytes, in loops where adding up all sizes would take too
-	// long. A vector of smaller records is never larger than vectorBytes.
-	largeBytes = vectorBytes / vectorRows
-	// batchBytes is the size at which collected rows become a batch.
-	batchBytes = 256 << 10
-)
-
 // Pull decodes the batches of src and feeds their rows to a stream, until the end of src or until the stream wants no more.
-func Pull[T any](t *Task, src Source, codec *batch.Codec[T], to Stream) error {
-	var vector []T
-	var rows [vectorRows]int
-	t.record = func() any { return vector[t.row-rows[0]] }
-	out := vectorOf[T](t, to)
-	return vectors(t, src, codec, func(recs []T, from int) bool {
-		vector = recs
+func Pull(t *Task, src Source, typ *Type, to Stream) error {
+	var current Vector
+	var rows [vectorRows]int32
+	t.restrict(typ, to)
+	t.record = func() any { return typ.Interface(typ.values(current.First).At(t.row - int(rows[0]))) }
+	return vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
 		for i := range rows {
-			rows[i] = from + i
+			rows[i] = int32(from + i)
 		}
-		return out(recs, rows[:len(recs)])
+		current = Vector{first, rows[:n]}
+		return to.Consume(current)
 	})
+}
+
+// restrict lets the source skip the records that a stream does not want. These may be damaged, or make a function fail. Whether they are
+// skipped depends on the memory, so a job that lists such records reads them all.
+func (t *Task) restrict(typ *Type, to Stream) {
+	src, ok := t.source.(Restricted)
+	if !ok || to.Wants == nil || t.MaxFailed > 0 {
+		return
+	}
+	for _, w := range to.Wants() {
+		if column, ok := typ.codec.IntegerColumn(w.offset); ok {
+			src.Restrict(column, w.keys)
+		}
+	}
 }
 
 // PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
@@ -60,9 +63,8 @@ func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {
 
 // vectors decodes the batches of src and calls f with a vector of rows at a time, until the end of src or until f returns false.
 // The argument from is the number of the first row in its batch. The rows are overwritten after the call.
-func vectors[T any](t *Task, src Source, codec *batch.Codec[T], f func(rows []T, from int) bool) error {
-	d := codec.NewDecoder()
-	rows := make([]T, vectorRows)
+func vectors(t *Task, src Source, typ *Type, f func(first unsafe.Pointer, from, n int) bool) error {
+	d, rows := typ.codec.NewDecoder(), typ.Make(vectorRows).First
 	for {
 		rec, err := t.next(src)
 		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
@@ -71,7 +73,7 @@ func vectors[T any](t *Task, src Source, codec *batch.Codec[T], f func(rows []T,
 		if err != nil {
 			return err
 		}
-		if more, err := recordVectors(t, d, rec, rows, f); err != nil || !more {
+		if more, err := recordVectors(t, typ, d, rec, rows, f); err != nil || !more {
 			return err
 		}
 	}
@@ -88,21 +90,24 @@ func (t *Task) next(src Source) (arrow.Record, error) {
 }
 
 // recordVectors is vectors for one batch, which it releases. It returns false if f wants no more.
-func recordVectors[T any](t *Task, d *batch.Decoder[T], rec arrow.Record, rows []T, f func(rows []T, from int) bool) (more bool, err error) {
+func recordVectors(
+	t *Task, typ *Type, d *batch.RowDecoder, rec arrow.Record, rows unsafe.Pointer, f func(first unsafe.Pointer, from, n int) bool,
+) (more bool, err error) {
 	defer rec.Release()
 	if err := d.Reset(rec); err != nil {
 		return false, t.blame(err, nil)
 	}
 	t.decoded += batch.SizeOf(rec)
-	for from := 0; from < d.Len(); from += len(rows) {
-		some := rows[:min(len(rows), d.Len()-from)]
-		if !d.Converts() {
-			d.Read(some, from)
-		} else if t.tryDecode(func() { d.Read(some, from) }) != nil {
-			for row := from; row < from+len(some); row++ {
-				if wrong := t.tryDecode(func() { d.Read(some[:1], row) }); wrong != nil {
+	for from := 0; from < d.Len(); from += vectorRows {
+		t.advance()
+		n := min(vectorRows, d.Len()-from)
+		if !typ.codec.Converts() {
+			d.Read(rows, from, n)
+		} else if t.tryDecode(func() { d.Read(rows, from, n) }) != nil {
+			for row := from; row < from+n; row++ {
+				if wrong := t.tryDecode(func() { d.Read(rows, row, 1) }); wrong != nil {
 					err = t.rejectRow(rec, row, wrong)
-				} else if t.countRows(1); !f(some[:1], row) {
+				} else if t.countRows(1); !f(rows, row, 1) {
 					return false, nil
 				}
 				if err != nil {
@@ -111,8 +116,8 @@ func recordVectors[T any](t *Task, d *batch.Decoder[T], rec arrow.Record, rows [
 			}
 			continue
 		}
-		t.countRows(len(some))
-		if !f(some, from) {
+		t.countRows(n)
+		if !f(rows, from, n) {
 			return false, nil
 		}
 	}

@@ -5,7 +5,6 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"reflect"
 
 	"fletch/engine/batch"
 	"fletch/engine/plan"
@@ -29,35 +28,29 @@ func (s *Search) Full() bool { return s != nil && len(s.Found) > s.Most }
 // another cause.
 const tries = 2
 
-// FilterQuarantined returns the consumer that feeds out with the records of a root, except those in Task.Quarantined. In a search, it survives
+// filterQuarantined returns the stream that feeds out with the records of a root, except those in Task.Quarantined. In a search, it survives
 // failures of out.
-func FilterQuarantined[T any](t *Task, out any) any {
-	feed := out.(func(T) bool)
-	var rec T
-	s := newQuarantineFilter(t, &rec, func() bool { return feed(rec) })
-	if t.Search != nil {
-		return func(current T) bool { rec = current; return s.search() }
-	}
-	return func(current T) bool { rec = current; return s.skips() || feed(current) }
+func filterQuarantined(t *Task, typ *Type, out Stream) Stream {
+	keyer, err := batch.RowKeyerOf(typ.Type)
+	t.check(err) // cannot fail: jobs with types that have no columns do not run
+	s := &quarantineFilter{task: t, typ: typ, keyer: keyer, out: out.Consume}
+	return Stream{Consume: t.each(typ, func(one Vector) bool {
+		if s.current = one; t.Search != nil {
+			return s.search()
+		}
+		return s.skips() || s.out(one)
+	})}
 }
 
-// quarantineFilter is the part of FilterQuarantined that does not depend on the type of the records.
 type quarantineFilter struct {
 	task    *Task
-	current reflect.Value // points to the record
+	typ     *Type
 	keyer   batch.RowKeyer
-	feed    func() bool // feeds the consumer with the record
+	out     func(Vector) bool
+	current Vector // one record
 
 	number  int64 // of records so far
 	scratch []byte
-}
-
-func newQuarantineFilter(t *Task, current any, feed func() bool) *quarantineFilter {
-	s := &quarantineFilter{task: t, current: reflect.ValueOf(current), feed: feed}
-	var err error
-	s.keyer, err = batch.RowKeyerOf(s.current.Type().Elem())
-	t.check(err) // cannot fail: jobs with types that have no columns do not run
-	return s
 }
 
 // skips reports whether the current record is quarantined.
@@ -67,7 +60,7 @@ func (s *quarantineFilter) skips() bool {
 }
 
 func (s *quarantineFilter) id() plan.RecordID {
-	s.scratch = s.keyer.Append(s.scratch[:0], s.current.UnsafePointer())
+	s.scratch = s.keyer.Append(s.scratch[:0], s.current.First)
 	return idOf(s.scratch)
 }
 
@@ -134,7 +127,7 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 			m.restore()
 		}
 	}()
-	more = s.feed()
+	more = s.out(s.current)
 	ended = true
 	return more, nil
 }
@@ -162,7 +155,7 @@ func OfRecord(err error) *OperatorError {
 // found adds the current record to the failing ones.
 func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
-	f := newFailedRecord(s.id(), failure, s.current.Elem().Interface())
+	f := newFailedRecord(s.id(), failure, s.typ.Interface(s.current.First))
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it
 		failure.Position = cmp.Or(t.position(), fmt.Sprintf("%d of partition %d", s.number-1, t.Ordinal))
 	}

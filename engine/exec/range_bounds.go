@@ -5,7 +5,6 @@ import (
 	"math"
 	"unsafe"
 
-	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
 )
 
@@ -17,11 +16,11 @@ type Bound struct {
 // rangeBytes is the smallest size for which a sort makes another partition, and so another file.
 const rangeBytes = 4 << 20
 
-// Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to out. There are fewer bounds if
+// Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
 // the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
-func Bounds(t *Task, node int, src Source, codec *batch.Codec[Sampled], partitions int, out func(Bound) bool) error {
+func Bounds(t *Task, node int, src Source, samples *Type, partitions int, to Stream) error {
 	total, size, collecting := 0.0, 0.0, true // a key is computed once while records are collected, and again when runs are merged
-	s := newSorter(t, node, typeOf(codec), func(dst []byte, p unsafe.Pointer) []byte {
+	s := newSorter(t, node, samples, func(dst []byte, p unsafe.Pointer) []byte {
 		rec := (*Sampled)(p)
 		if collecting {
 			total, size = total+rec.Weight, size+rec.Bytes
@@ -52,24 +51,26 @@ func Bounds(t *Task, node int, src Source, codec *batch.Codec[Sampled], partitio
 			return true
 		}
 		last = append(last[:0], rec.Key...)
-		return out(Bound{Key: bytes.Clone(last)})
+		return to.Consume(Vector{unsafe.Pointer(&Bound{Key: bytes.Clone(last)}), noRows[:1]})
 	})
 }
 
 // WriteRanges returns the stream that writes records to the partitions between bounds, which are in order.
-func WriteRanges[T any](t *Task, node int, port Port, codec *batch.Codec[T], key OrderKey[T], bounds []Bound) Stream {
-	e := newEncoder(t, node, port, typeOf(codec))
-	r := newRanges(bounds)
+func WriteRanges(t *Task, node int, port Port, typ *Type, key SortKey, bounds Records) Stream {
+	out := newBatcher(t, node, port, typ.codec)
+	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
 	place := t.place(node)
 	var scratch []byte
-	var current T // a parameter would be allocated for each record, as key gets its address
-	return Stream{Consume: func(rec T) bool {
-		current = rec
-		scratch = append(key(scratch[:0], &current), place...)
-		e.parts = append(e.parts, r.partition(scratch))
-		put(e, rec)
-		return true
-	}, Finish: e.finish}
+	s := collect(t, typ, loosely, func(first unsafe.Pointer, n int) { t.check(out.addRows(first, n)) }, out.write)
+	return Stream{Finish: s.Finish, Consume: func(v Vector) bool {
+		for i, row := range v.Rows {
+			t.advance()
+			t.row = int(row)
+			scratch = append(key(scratch[:0], typ.values(v.First).At(i)), place...)
+			out.parts = append(out.parts, r.partition(scratch))
+		}
+		return s.Consume(v)
+	}}
 }
 
 // ranges finds the partition of a key.

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"math"
 	"math/rand/v2"
-	"reflect"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -36,33 +35,31 @@ const reservoirBytes = sampleKeys * (sampledBytes + 8 + int64(unsafe.Sizeof([]by
 
 // WriteSample returns the stream that writes a sample of its records' keys to the only partition. The bounds for the exchange of
 // node sorted are computed from it. The choice of the records follows from their places in the input, as in Sample.
-func WriteSample[T any](t *Task, node, sorted int, port Port, codec *batch.Codec[Sampled], key OrderKey[T]) Stream {
+func WriteSample(t *Task, node, sorted int, port Port, typ, samples *Type, key SortKey) Stream {
 	r := &reservoir{source: *rand.NewPCG(uint64(t.Ordinal), uint64(node)), weight: 1}
 	restoreOnFailure(t, r)
 	t.Share.Must(reservoirBytes)
 	t.atEnd = append(t.atEnd, func() { t.Share.Give(reservoirBytes) })
 	place := t.place(sorted)
-	e := newEncoder(t, node, port, typeOf(codec))
+	e := newEncoder(t, node, port, samples)
 	var scratch []byte
-	var chosen T // a parameter would be allocated for each record, as its address is taken
 	// A record's size is that of its encoding. The capacity of its slices would depend on whether it has been spilled.
-	whole, err := batch.RowKeyerOf(reflect.TypeFor[T]())
+	whole, err := batch.RowKeyerOf(typ.Type)
 	t.check(err) // cannot fail: jobs with types that have no columns do not run
 	sizes := make([]int, sampleKeys)
-	return Stream{Consume: func(rec T) bool {
+	return Stream{Consume: t.each(typ, func(one Vector) bool {
 		if at, ok := r.choose(); ok {
-			chosen = rec
-			scratch = key(scratch[:0], &chosen)
+			scratch = key(scratch[:0], one.First)
 			r.keys[at] = append(append(r.keys[at][:0], scratch[:min(len(scratch), sampledBytes)]...), place...)
-			scratch = whole.Append(scratch[:0], unsafe.Pointer(&chosen))
+			scratch = whole.Append(scratch[:0], one.First)
 			sizes[at] = len(scratch)
 		}
 		return true
-	}, Finish: func() error {
+	}), Finish: func() error {
 		for i, key := range r.keys {
 			e.parts = append(e.parts, 0)
 			weight := t.Weight * float64(r.seen) / float64(len(r.keys))
-			put(e, Sampled{Key: key, Weight: weight, Bytes: weight * float64(sizes[i])})
+			e.add(unsafe.Pointer(&Sampled{Key: key, Weight: weight, Bytes: weight * float64(sizes[i])}))
 		}
 		return e.finish()
 	}}

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
 )
 
 // runCursor is the cursor over a spilled run. It decodes a few rows at a time.
@@ -14,15 +15,15 @@ type runCursor struct {
 	task    *Task
 	src     Source // nil after Close
 	taken   int64  // from the share
-	typ     *recordType
-	encode  sortKey
+	typ     *Type
+	encode  SortKey
 	decoder *batch.RowDecoder
 	batch   arrow.Record // that decoder reads
 	from    int          // the first row of batch that has not been decoded
 
-	recs  strided // those that are decoded
-	n, at int     // their number, and the current one
-	buf   []byte  // its key
+	recs  layout.Values // those that are decoded
+	n, at int           // their number, and the current one
+	buf   []byte        // its key
 }
 
 func newRunCursor(r *runs, src Source, taken int64) *runCursor {
@@ -40,8 +41,8 @@ func cursorRows(rowBytes int64) int {
 func (c *runCursor) Next() (more bool, err error) {
 	if c.at++; c.at >= c.n {
 		most := cursorRows(c.typ.codec.Size())
-		if c.recs.first == nil {
-			c.recs = c.typ.make(most)
+		if c.recs.First == nil {
+			c.recs = c.typ.Make(most)
 		}
 		c.at = 0
 		if c.n, err = c.decode(most); err != nil || c.n == 0 {
@@ -53,7 +54,7 @@ func (c *runCursor) Next() (more bool, err error) {
 }
 
 func (c *runCursor) Key() []byte            { return c.buf }
-func (c *runCursor) Record() unsafe.Pointer { return c.recs.at(c.at) }
+func (c *runCursor) Record() unsafe.Pointer { return c.recs.At(c.at) }
 
 // decode decodes the next rows of the run, at most the given number. It returns how many there are; none after the last row.
 func (c *runCursor) decode(most int) (n int, err error) {
@@ -63,7 +64,7 @@ func (c *runCursor) decode(most int) (n int, err error) {
 		}
 	}
 	n = min(most, c.decoder.Len()-c.from)
-	c.decoder.Read(c.recs.first, c.from, n)
+	c.decoder.Read(c.recs.First, c.from, n)
 	c.from += n
 	return n, nil
 }

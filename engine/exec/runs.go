@@ -17,14 +17,14 @@ const spillBytes = 128 << 10
 // cd, and its first d is that of the first run, as it was in the input.
 type runs struct {
 	runList
-	typ *recordType
-	key sortKey
+	typ *Type
+	key SortKey
 	// fold adds rec to an earlier record with an equal key. It is nil if such records stay separate.
 	fold func(into, rec unsafe.Pointer)
 	out  *encoder // for all runs
 }
 
-func newRuns(t *Task, node int, typ *recordType, key sortKey, fold func(into, rec unsafe.Pointer)) runs {
+func newRuns(t *Task, node int, typ *Type, key SortKey, fold func(into, rec unsafe.Pointer)) runs {
 	return runs{runList: runList{task: t, node: node, rows: typ.codec}, typ: typ, key: key, fold: fold}
 }
 
@@ -161,7 +161,7 @@ func (r *runs) mergeFolded(open []mergesort.Cursor, f func(rec unsafe.Pointer, k
 	if r.fold == nil {
 		return merge(r.task, open, f)
 	}
-	folded := r.typ.make(1).first
+	folded := r.typ.Make(1).First
 	var of []byte // the key of folded
 	begun, more := false, true
 	err := merge(r.task, open, func(rec unsafe.Pointer, key []byte) bool {
@@ -172,7 +172,7 @@ func (r *runs) mergeFolded(open []mergesort.Cursor, f func(rec unsafe.Pointer, k
 		if begun {
 			more = f(folded, of)
 		}
-		r.typ.copy(folded, rec)
+		r.typ.Copy(folded, rec)
 		begun, of = true, append(of[:0], key...)
 		return more
 	})

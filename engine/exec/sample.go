@@ -5,21 +5,25 @@ import (
 	"math/rand/v2"
 )
 
-// Sample returns the consumer that passes on each record with the given probability. The choice follows from the seed and the
+// Sample returns the stream that passes on each record with the given probability. The choice follows from the seed and the
 // place of a record in the input. So it is the same in every attempt if the order of the records is, which it is not after a
 // join.
-func Sample[T any](t *Task, fraction float64, seed uint64, out func(T) bool) func(T) bool {
+func Sample(t *Task, typ *Type, fraction float64, seed uint64, to Stream) Stream {
 	s := &skips{source: *rand.NewPCG(seed, uint64(t.Ordinal)), log: math.Log1p(-fraction)}
 	s.skip()
 	restoreOnFailure(t, s)
-	return func(rec T) bool {
-		if s.left > 0 {
-			s.left--
-			return true
+	return Stream{Consume: func(v Vector) bool {
+		at := 0
+		for s.left < int64(len(v.Rows)-at) {
+			at += int(s.left) + 1
+			s.skip()
+			if !to.Consume(v.cut(typ, at-1, at)) {
+				return false
+			}
 		}
-		s.skip()
-		return out(rec)
-	}
+		s.left -= int64(len(v.Rows) - at)
+		return true
+	}}
 }
 
 // skips draws the number of records between two chosen ones, which has a geometric distribution. That takes one random number

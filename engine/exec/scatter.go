@@ -8,33 +8,32 @@ import (
 
 // RoundRobin returns the stream that distributes records over the partitions round-robin. Each split or partition of the input begins at a
 // different one, so that inputs with few records each are spread too.
-func RoundRobin[T any](t *Task, node int, port Port, codec *batch.Codec[T], partitions int) Stream {
-	e := newEncoder(t, node, port, typeOf(codec))
-	e.flushOnLoaded()
+func RoundRobin(t *Task, node int, port Port, typ *Type, partitions int) Stream {
+	out := newBatcher(t, node, port, typ.codec)
 	next := uint32(t.Ordinal % partitions)
-	return Stream{Consume: func(rec T) bool {
-		e.parts = append(e.parts, next)
-		if next++; next == uint32(partitions) {
-			next = 0
+	return collect(t, typ, exactly, func(first unsafe.Pointer, n int) {
+		for range n {
+			out.parts = append(out.parts, next)
+			if next++; next == uint32(partitions) {
+				next = 0
+			}
 		}
-		put(e, rec)
-		return true
-	}, Finish: e.finish}
+		t.check(out.addRows(first, n))
+	}, out.write)
 }
 
 // Scatter returns the stream that sends records to the partitions of their keys' hashes, without combining them.
-func Scatter[K, V any](t *Task, node int, port Port, partitions int, codec *batch.Codec[batch.KV[K, V]], keyer *batch.Keyer[K]) Stream {
-	out := newBatcher(t, node, port, codec.Rows())
+func Scatter(t *Task, node int, port Port, partitions int, in *Side) Stream {
+	out, keyer := newBatcher(t, node, port, in.Type.codec), in.keyer.Clone()
 	var keys batch.Vector
 	var seen frequent
-	return collect(t, vectorRows, func(recs []batch.KV[K, V]) bool {
-		keyer.Normalise(&keys, &recs[0].Key, unsafe.Sizeof(recs[0]), len(recs))
+	return collect(t, in.Type, loosely, func(first unsafe.Pointer, n int) {
+		keyer.Normalise(&keys, first, in.Type.Size, n)
 		seen.add(&keys)
 		out.partition(&keys, partitions)
-		t.check(out.addRows(unsafe.Pointer(&recs[0]), len(recs)))
-		return true
+		t.check(out.addRows(first, n))
 	}, func() error {
-		reportFrequent(t, node, &seen, keyer)
+		reportFrequent(t, node, &seen, in.fields)
 		return out.write()
 	})
 }

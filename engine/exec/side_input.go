@@ -14,15 +14,32 @@ import (
 // ReadSideInput returns all records of a side input, in the order of its partitions and of the attempts that wrote them. The caller must
 // not change them. An attempt reads a side input once, however many partitions it works through, and keeps the records in its
 // share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the share.
-func ReadSideInput[T any](t *Task, exchange int, codec *batch.Codec[T]) []T {
+func ReadSideInput(t *Task, exchange int, typ *Type) Records {
 	if known, ok := t.sideCache[exchange]; ok {
-		return known.([]T)
+		return known.(Records)
 	}
 	row := t.enterMany(t.op) // the current record is not to blame for the side input
-	all, err := readAllRecords(t, exchange, codec)
+	all, err := readAllRecords(t, exchange, typ)
 	t.check(t.withOperator(err))
 	t.row = row
 	t.cacheSide(exchange, all)
+	return all
+}
+
+// Records are any number of adjacent records.
+type Records struct {
+	First unsafe.Pointer
+	Len   int
+}
+
+// ReadSingle is ReadSideInput for a side input that must have exactly one record.
+func ReadSingle(t *Task, exchange int, typ *Type) Records {
+	all := ReadSideInput(t, exchange, typ)
+	if all.Len != 1 {
+		t.enterMany(t.op)
+		t.check(t.blame(fmt.Errorf("the second dataset has %d records, but must have exactly one: "+
+			"make it with Summarize without keys, or use Broadcast for any number of records", all.Len), nil))
+	}
 	return all
 }
 
@@ -34,10 +51,10 @@ func (t *Task) cacheSide(node int, made any) {
 	t.sideCache[node] = made
 }
 
-func readAllRecords[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []T, err error) {
+func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 	src, err := t.SideInput(exchange, 0, t.Partitions(exchange))
 	if err != nil {
-		return nil, err
+		return all, err
 	}
 	defer func() {
 		if e := src.Close(); err == nil {
@@ -53,42 +70,34 @@ func readAllRecords[T any](t *Task, exchange int, codec *batch.Codec[T]) (all []
 			break
 		}
 		if err != nil {
-			return nil, err
+			return all, err
 		}
 		records = append(records, rec)
 		rows += int(rec.NumRows())
-		if err := t.takeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(unsafe.Sizeof(*new(T)))); err != nil {
-			return nil, err
+		if err := t.takeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(typ.Size)); err != nil {
+			return all, err
 		}
 	}
-	all = make([]T, rows)
-	rest := all
-	d := codec.NewDecoder()
+	recs, d, listed := typ.Make(rows), typ.codec.NewDecoder(), batch.RowListed(typ.Type)
+	all.First = recs.First
 	for _, rec := range records {
 		if err := d.Reset(rec); err != nil {
-			return nil, err
+			return all, err
 		}
-		some := rest[:d.Len()]
-		rest = rest[len(some):]
-		d.Read(some, 0)
-		if err := takeLists(t, some); err != nil {
-			return nil, err
+		if d.Len() == 0 {
+			continue
+		}
+		d.Read(recs.At(all.Len), 0, d.Len())
+		bytes := int64(0) // of lists, which are Go values and not views of the batch
+		for i := 0; i < d.Len() && listed != nil; i++ {
+			bytes += listed(recs.At(all.Len + i))
+		}
+		all.Len += d.Len()
+		if err := t.takeForSideInput(bytes); err != nil {
+			return all, err
 		}
 	}
 	return all, nil
-}
-
-// takeLists takes the bytes of the lists in decoded rows. These are Go values, not views of the batch.
-func takeLists[T any](t *Task, rows []T) error {
-	listed := batch.Listed[T]()
-	if listed == nil {
-		return nil
-	}
-	bytes := int64(0)
-	for i := range rows {
-		bytes += listed(&rows[i])
-	}
-	return t.takeForSideInput(bytes)
 }
 
 // takeForSideInput takes n bytes until the attempt ends, and waits for them.

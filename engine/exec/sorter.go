@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/layout"
 )
 
 // sorter sorts the rows of batches. It keeps the batches as they come and sorts only the numbers of their rows: in pieces, each
@@ -25,14 +26,14 @@ type sorter struct {
 
 	counted bool // the batches are from the task's allocator, which has taken their bytes, and not from its source
 
-	vector  strided         // where up to vectorRows records are decoded
+	vector  layout.Values   // where up to vectorRows records are decoded
 	some    []mergesort.Row // their rows
 	scratch []byte          // a key
 	loaded  byte            // see batch.Sizer.Load
 }
 
-func newSorter(t *Task, node int, typ *recordType, key sortKey) *sorter {
-	return &sorter{task: t, runs: newRuns(t, node, typ, key, nil), vector: typ.make(vectorRows), some: make([]mergesort.Row, vectorRows)}
+func newSorter(t *Task, node int, typ *Type, key SortKey) *sorter {
+	return &sorter{task: t, runs: newRuns(t, node, typ, key, nil), vector: typ.Make(vectorRows), some: make([]mergesort.Row, vectorRows)}
 }
 
 // pieceRows is how many rows make a piece. A piece and the copy that sorting needs are 2 MiB.
@@ -92,13 +93,13 @@ func (s *sorter) readKeys(b *heldBatch) {
 	at := uint64(len(s.held)-1) << 32
 	for from := 0; from < n; from += vectorRows {
 		rows := min(vectorRows, n-from)
-		b.decoder.Read(s.vector.first, from, rows)
+		b.decoder.Read(s.vector.First, from, rows)
 		for i := range rows {
 			t.advance()
 			if !s.counted {
 				t.row = from + i
 			}
-			s.scratch = s.runs.key(s.scratch[:0], s.vector.at(i))
+			s.scratch = s.runs.key(s.scratch[:0], s.vector.At(i))
 			s.pending = append(s.pending, mergesort.Row{Prefix: mergesort.Prefix(s.scratch), At: at | uint64(from+i)})
 			b.addTail(s.scratch)
 		}
@@ -147,9 +148,9 @@ func (s *sorter) sorted() *mergesort.Lists {
 func (s *sorter) decode(rows *mergesort.Lists) int {
 	n := rows.Read(s.some)
 	for i, row := range s.some[:n] {
-		s.held[row.At>>32].decoder.Read(s.vector.at(i), int(uint32(row.At)), 1)
+		s.held[row.At>>32].decoder.Read(s.vector.At(i), int(uint32(row.At)), 1)
 	}
-	s.loaded = s.runs.typ.size.Load(s.vector.first, s.vector.stride, uintptr(n))
+	s.loaded = s.runs.typ.size.Load(s.vector.First, s.vector.Stride, uintptr(n))
 	return n
 }
 

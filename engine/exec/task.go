@@ -92,21 +92,23 @@ type Task struct {
 
 // run is the state of one run of a stage. Program.Run begins and ends it.
 type run struct {
-	root        int            // the node that records come from
-	op          int            // the node whose code is running
-	anyOrder    bool           // no result depends on the order in which records leave the root
-	source      Source         // that the current record came from
-	row         int            // of the current record, in the last batch of source; negative if there is no current record
-	record      func() any     // returns the current record; nil if the root does not pass on what it reads
-	key         func() any     // returns the current key of a function of many records; nil if there is none
-	aborted     error          // the error that unwinds the run
-	atEnd       []func()       // release what the run holds, however it ends
-	combiners   []anyCombiner  // of the run, for Task.emptyLargest
-	callbacks   []*callback    // of the run
-	flushes     []func()       // of consumers, for an Indirect source
-	loaded      int64          // bytes of its content since the last flush
-	checkpoints []checkpoint   // of consumers, for Search
-	tracked     trackedRecords // for Check
+	stage       *plan.Stage             // nil in Guard
+	labels      map[int]context.Context // of the nodes, for profiles
+	root        int                     // the node that records come from
+	op          int                     // the node whose code is running
+	anyOrder    bool                    // no result depends on the order in which records leave the root
+	source      Source                  // that the current record came from
+	row         int                     // of the current record, in the last batch of source; negative if there is no current record
+	record      func() any              // returns the current record; nil if the root does not pass on what it reads
+	key         func() any              // returns the current key of a function of many records; nil if there is none
+	aborted     error                   // the error that unwinds the run
+	atEnd       []func()                // release what the run holds, however it ends
+	combiners   []*combiner             // of the run, for Task.emptyLargest
+	feeds       []*Feed                 // of the run
+	flushes     []func()                // of consumers, for an Indirect source
+	loaded      int64                   // bytes of its content since the last flush
+	checkpoints []checkpoint            // of consumers, for Search
+	tracked     trackedRecords          // for Check
 }
 
 // end releases what a run holds.

@@ -5,15 +5,13 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
-
-	"fletch/engine/batch"
 )
 
 // WriteTop returns the stream that writes the first n of its records, in their order, to the only partition.
-func WriteTop[T any](t *Task, node int, port Port, codec *batch.Codec[T], n int, key OrderKey[T]) Stream {
-	top := newTop(t, node, typeOf(codec), n, key.byAddress())
-	e := newEncoder(t, node, port, typeOf(codec))
-	return Stream{Consume: addTo[T](top), Finish: func() error {
+func WriteTop(t *Task, node int, port Port, typ *Type, n int, key SortKey) Stream {
+	top := newTop(t, node, typ, n, key)
+	e := newEncoder(t, node, port, typ)
+	return Stream{Consume: top.consume, Finish: func() error {
 		err := top.feed(func(rec unsafe.Pointer) bool {
 			e.parts = append(e.parts, 0)
 			e.add(rec)
@@ -26,27 +24,13 @@ func WriteTop[T any](t *Task, node int, port Port, codec *batch.Codec[T], n int,
 	}}
 }
 
-// PullTop feeds the first n records of src to out in their order.
-func PullTop[T any](t *Task, node int, src Source, codec *batch.Codec[T], n int, key OrderKey[T], out func(T) bool) error {
-	top := newTop(t, node, typeOf(codec), n, key.byAddress())
-	if err := Pull(t, src, codec, Stream{Consume: addTo[T](top)}); err != nil {
+// PullTop feeds the first n records of src to a stream in their order.
+func PullTop(t *Task, node int, src Source, typ *Type, n int, key SortKey, to Stream) error {
+	top := newTop(t, node, typ, n, key)
+	if err := Pull(t, src, typ, Stream{Consume: top.consume}); err != nil {
 		return err
 	}
-	t.row = -1
-	return top.feed(func(rec unsafe.Pointer) bool {
-		t.advance()
-		return out(*(*T)(rec))
-	})
-}
-
-// addTo returns the consumer that adds records to top.
-func addTo[T any](top *top) func(T) bool {
-	var current T // a parameter would be allocated for each record, as the key's function gets its address
-	return func(rec T) bool {
-		current = rec
-		top.add(unsafe.Pointer(&current))
-		return top.n > 0
-	}
+	return t.feedAll(node, typ, to, top.feed)
 }
 
 // top finds the first n records. Of equal records, the earlier one comes first.
@@ -57,9 +41,9 @@ func addTo[T any](top *top) func(T) bool {
 type top struct {
 	task *Task
 	node int
-	typ  *recordType
+	typ  *Type
 	n    int
-	key  sortKey
+	key  SortKey
 
 	candidates *sorter
 	out        *encoder // to candidates
@@ -78,7 +62,7 @@ const (
 	trimBytes = 256 << 10
 )
 
-func newTop(t *Task, node int, typ *recordType, n int, key sortKey) *top {
+func newTop(t *Task, node int, typ *Type, n int, key SortKey) *top {
 	p := &top{task: t, node: node, typ: typ, n: n, key: key}
 	p.candidates = p.newSorter()
 	p.out = newInnerEncoder(t, node, typ, batchBytes, func(rec arrow.Record) error {
@@ -94,6 +78,15 @@ func (p *top) newSorter() *sorter {
 	s := newSorter(p.task, p.node, p.typ, p.key)
 	s.counted = true
 	return s
+}
+
+func (p *top) consume(v Vector) bool {
+	for i, row := range v.Rows {
+		p.task.advance()
+		p.task.row = int(row)
+		p.add(p.typ.values(v.First).At(i))
+	}
+	return p.n > 0
 }
 
 // add adds a record. It unwinds the run if that fails.

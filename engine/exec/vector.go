@@ -1,39 +1,75 @@
 package exec
 
 import (
-	"reflect"
 	"unsafe"
 
-	"fletch/engine/batch"
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/internal/keyset"
 )
 
-// Vector is a consumer that takes from one to vectorRows records at a time, and returns false when it wants no more. rows has the
-// row of the source's batch that each record came from, for Task.row. Both slices are valid during the call, and must not be
-// changed.
+const (
+	// MaxVector is the most records of a Vector or a Folding.
+	MaxVector = vectorRows
+	// vectorRows is how many rows are moved between columns and Go values at a time, few enough to stay in the L1 cache.
+	vectorRows = 256
+	// vectorBytes limits the size of rows that are collected for that. Large rows end a vector early.
+	vectorBytes = 64 << 10
+	// largeBytes is the size from which a record counts towards vectorBytes, in loops where adding up all sizes would take too
+	// long. A vector of smaller records is never larger than vectorBytes.
+	largeBytes = vectorBytes / vectorRows
+	// batchBytes is the size at which collected rows become a batch.
+	batchBytes = 256 << 10
+)
+
+// Vector is from one to vectorRows adjacent records. It is valid during the call that gets it, and must not be changed.
 //
 // A record that passes through nested calls is copied for each of them, which takes longer than most functions of a job. With
 // vectors, each operator has a loop of its own.
-type Vector[T any] = func(recs []T, rows []int) bool
+type Vector struct {
+	First unsafe.Pointer
+	// Rows has the row of the source's batch that each record came from, for Task.row. Its length is the number of records.
+	Rows []int32
+}
+
+// cut returns the records from one up to another.
+func (v Vector) cut(typ *Type, from, to int) Vector {
+	return Vector{typ.values(v.First).At(from), v.Rows[from:to]}
+}
 
 // noRows are the rows of a vector whose records come from no row of a batch.
-var noRows = func() (rows [vectorRows]int) {
+var noRows = func() (rows [vectorRows]int32) {
 	for i := range rows {
 		rows[i] = -1
 	}
 	return rows
 }()
 
-// vectorOf returns the consumer of vectors that exist already, for any stream.
-func vectorOf[T any](t *Task, to Stream) Vector[T] {
-	if to.Vector != nil {
-		return to.Vector.(Vector[T])
-	}
-	out := to.Consume.(func(T) bool)
-	return func(recs []T, rows []int) bool {
-		for i, row := range rows[:len(recs)] {
+// Stream is a consumer of records, with what follows the last one.
+type Stream struct {
+	// Consume takes a vector. It returns false when it wants no more.
+	Consume func(Vector) bool
+	// Batches replaces Consume for records that stay in columns up to their sink.
+	Batches func(arrow.Record) error
+	// Finish passes on what the consumer has collected. It is nil if the consumer collects nothing.
+	Finish func() error
+	// Wants returns conditions without which a record has no effect on the result, so that a source need not decode it. It may be nil.
+	Wants func() []Wanted
+}
+
+// Wanted is the condition that the signed integer at an offset of a record is one of some keys.
+type Wanted struct {
+	offset uintptr
+	keys   *keyset.Set
+}
+
+// each returns the consumer that calls f with one record at a time.
+func (t *Task) each(typ *Type, f func(one Vector) bool) func(Vector) bool {
+	return func(v Vector) bool {
+		for i, row := range v.Rows {
 			t.advance()
-			t.row = row
-			if !out(recs[i]) {
+			t.row = int(row)
+			if !f(v.cut(typ, i, i+1)) {
 				return false
 			}
 		}
@@ -41,29 +77,19 @@ func vectorOf[T any](t *Task, to Stream) Vector[T] {
 	}
 }
 
-// vectorFor returns the consumer of vectors for an operator that would have to make them, and the offsets of the strings in a
-// record. It returns nil if each record has to be consumed before the next one is made. That is also so if a record may point to
-// memory which the job's function uses again for the next one.
-func vectorFor[T any](to Stream) (out Vector[T], texts []uintptr) {
-	typ := reflect.TypeFor[T]()
-	texts, only := batch.Texts(typ)
-	if to.Vector == nil || !only || typ.Size() > largeBytes {
-		return nil, nil
+// vectorLimit returns how many results of a function may exist before the next operator gets the first one.
+func (t *Task) vectorLimit(typ *Type) int {
+	if !typ.plain {
+		return 1
 	}
-	return to.Vector.(Vector[T]), texts
+	return t.blamedRows()
 }
 
-// textBytes returns the length of the strings that a record has at the offsets texts.
-func textBytes(rec unsafe.Pointer, texts []uintptr) (bytes int) {
-	for _, offset := range texts {
-		bytes += len(*(*string)(unsafe.Add(rec, offset)))
+// blamedRows is the size of vectors for an operator that calls functions of the job. In a search or a checked run, a failure has to
+// belong to the current record.
+func (t *Task) blamedRows() int {
+	if t.Search != nil || t.Check {
+		return 1
 	}
-	return bytes
-}
-
-// dropLarge forgets the records of a vector that large ones may have ended early, so that their memory can be freed.
-func dropLarge[T any](recs []T) {
-	if len(recs) < vectorRows {
-		clear(recs)
-	}
+	return vectorRows
 }

@@ -3,7 +3,6 @@ package main
 
 import (
 	"flag"
-	"strings"
 
 	"fletch/engine"
 	"fletch/format/csvio"
@@ -21,7 +20,7 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	job := engine.NewJob("wordcount")
 	lines := textio.Read(job, *input)
-	words := engine.FlatMap(lines, strings.FieldsSeq)
+	words := engine.FlatMap(lines, textio.Words)
 	csvio.Write(engine.Count(words), *output)
 	return job, nil
 }

@@ -2,6 +2,7 @@ package arrowio
 
 import (
 	"io"
+	"reflect"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -17,7 +18,7 @@ import (
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all
 // files below it) or a glob, in which ** matches any directories. Records come in the order of the files' names.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return read[T](job, &options{Selection: dirs.Selection{Patterns: patterns}})
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), &options{Selection: dirs.Selection{Patterns: patterns}})))
 }
 
 // ReadWith is Read with options.
@@ -26,14 +27,14 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 	for _, option := range set {
 		option(o)
 	}
-	return read[T](job, o)
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), o)))
 }
 
-func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
+func newSource(typ reflect.Type, o *options) form.Source {
 	from := input.Of(o.Patterns, plan.CutBlocks)
 	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
-	source := engine.Source[T]{Op: "arrowio.Read", Input: from, Err: o.Err}
-	codec, err := form.Read(&source, o.natural, "arrowio.Natural()")
+	source := form.Source{Op: "arrowio.Read", Input: from, Err: o.Err}
+	codec, err := form.Read(typ, &source, o.natural, "arrowio.Natural()")
 	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
@@ -47,7 +48,7 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 			ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
 		}), nil
 	}
-	return engine.From(job, source)
+	return source
 }
 
 // Write makes dir a directory of Arrow files, part-00000.arrow and so on.
@@ -55,8 +56,12 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: AsBytes, and those of package sink. The files can't be compressed.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
-	codec, err := form.Write(&out, options)
+	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
+}
+
+func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
+	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
+	codec, err := form.Write(typ, &out, options)
 	newOutput := func() (*strict.Output, error) {
 		if err != nil {
 			return nil, err
@@ -75,5 +80,5 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 		w.check = func(rec arrow.Record) { columns.Check(rec, t.Warn) }
 		return w, err
 	}
-	engine.To(in, sink.ApplyPacked(out, options...))
+	return sink.ApplyPacked(out, options...)
 }

@@ -3,6 +3,7 @@ package csvio
 import (
 	"cmp"
 	"io"
+	"reflect"
 
 	"fletch/engine"
 	"fletch/engine/plan"
@@ -17,11 +18,14 @@ import (
 // read. A field that does not fit its column's type fails the job, and so does a record longer than --max-line, unless
 // --max-failed-records quarantines the record.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
-	o := newOptions(pattern, options)
-	source := engine.Source[T]{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), newOptions(pattern, options))))
+}
+
+func newSource(typ reflect.Type, o *options) form.Source {
+	source := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
 	source.Input.TablesAsFiles = o.TablesAsFiles
 	var l *layout
-	codec, err := form.Read(&source, o.natural, "csvio.Natural()")
+	codec, err := form.Read(typ, &source, o.natural, "csvio.Natural()")
 	if err == nil { // else From says why T is not supported
 		l, err = layoutOf(codec.Schema())
 		source.Err = cmp.Or(source.Err, err)
@@ -39,7 +43,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
 		}), nil
 	}
-	return engine.From(job, source)
+	return source
 }
 
 // Write makes dir a directory of CSV files, part-00000.csv and so on, each with a header. If two columns have the same
@@ -48,8 +52,12 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: see package sink.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".csv"}}
-	codec, err := form.Write(&out, options)
+	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
+}
+
+func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
+	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".csv"}}
+	codec, err := form.Write(typ, &out, options)
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 		if err != nil {
 			return nil, err
@@ -63,5 +71,5 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 	if err == nil {
 		_, out.Err = newRowEncoder(sink.Columns(codec.Schema(), options...))
 	}
-	engine.To(in, sink.Apply(out, options...))
+	return sink.Apply(out, options...)
 }

@@ -22,7 +22,7 @@ import (
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does not
 // fit T fails the job, unless --max-failed-records quarantines it. A record longer than --max-line always fails the job.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return read[T](job, &options{Selection: dirs.Selection{Patterns: patterns}})
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), &options{Selection: dirs.Selection{Patterns: patterns}})))
 }
 
 // ReadWith is Read with options.
@@ -31,23 +31,23 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 	for _, option := range set {
 		option(o)
 	}
-	return read[T](job, o)
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), o)))
 }
 
-func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
+func newSource(typ reflect.Type, o *options) forms.Source {
 	from := input.Of(o.Patterns, plan.CutText)
 	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
-	codec, err := forms.ReadJSON[T](o.natural) // From says what is wrong with T
+	codec, err := forms.ReadJSON(typ, o.natural) // From says what is wrong with T
 	var members []arrow.Field
 	var arrays bool
 	if err == nil {
-		members, arrays = shapeOf(codec.Rows(), reflect.TypeFor[T]())
+		members, arrays = shapeOf(codec, typ)
 	}
 	from.Multiline = err == nil && !arrays
 	if len(o.path) > 0 {
 		from.Cut, from.Multiline = plan.CutNever, false
 	}
-	return engine.From(job, engine.Source[T]{
+	return forms.Source{
 		Op:     "jsonio.Read",
 		Input:  from,
 		Codec:  codec,
@@ -61,12 +61,12 @@ func read[T any](job *engine.Job, o *options) engine.Dataset[T] {
 			if err != nil {
 				return nil, err
 			}
-			return newReader(files, codec.Schema(), codec.Rows().Scalar(), &settings{
+			return newReader(files, codec.Schema(), codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
-	})
+	}
 }
 
 // Write makes dir a directory of JSON Lines files, part-00000.jsonl and so on.
@@ -74,17 +74,21 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: see package sink.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	out := engine.Sink[T]{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
-	codec, err := forms.WriteJSON[T](options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
+	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
+}
+
+func newSink(typ reflect.Type, dir string, options []sink.Option) forms.Sink {
+	out := forms.Sink{Op: "jsonio.Write", Location: plan.Location{Path: dir, Suffix: ".jsonl"}}
+	codec, err := forms.WriteJSON(typ, options, sink.Apply(out, options...).Location.By) // To says what is wrong with T
 	out.Codec = codec
 	out.Open = func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
 		if err != nil {
 			return nil, err
 		}
 		schema := sink.Columns(codec.Schema(), options...)
-		return newWriter(schema, codec.Rows().Scalar() || schema.HasField(forms.Whole), w), nil
+		return newWriter(schema, codec.Scalar() || schema.HasField(forms.Whole), w), nil
 	}
-	engine.To(in, sink.Apply(out, options...))
+	return sink.Apply(out, options...)
 }
 
 // shapeOf returns the members of a struct that a method reads, and whether records may be arrays. An array at the beginning of a file is

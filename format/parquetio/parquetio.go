@@ -3,6 +3,7 @@ package parquetio
 import (
 	"cmp"
 	"io"
+	"reflect"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -18,10 +19,13 @@ import (
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches
 // any directories. Records come in the order of the files' names. Only the columns that T names are read.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
-	o := newOptions(pattern, options)
-	source := engine.Source[T]{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), newOptions(pattern, options))))
+}
+
+func newSource(typ reflect.Type, o *options) form.Source {
+	source := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
 	source.Input.TablesAsFiles, source.Conditions = o.TablesAsFiles, len(o.conditions.Parts)
-	codec, err := form.Read(&source, o.natural, "parquetio.Natural()")
+	codec, err := form.Read(typ, &source, o.natural, "parquetio.Natural()")
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
 	}
@@ -42,7 +46,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject,
 		}, codec.Schema(), o, split), nil
 	}
-	return engine.From(job, source)
+	return source
 }
 
 // Write makes dir a directory of Parquet files, part-00000.parquet and so on.
@@ -50,14 +54,18 @@ func Write[T any](in engine.Dataset[T], dir string) { WriteWith(in, dir) }
 
 // WriteWith is Write with options: Nanoseconds, AsBytes, AsList, and those of package sink except Zstd and Gzip.
 func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) {
-	out := engine.Sink[T]{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
-	codec, err := form.Write(&out, options)
+	engine.To(in, engine.Sink[T](newSink(reflect.TypeFor[T](), dir, options)))
+}
+
+func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
+	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".parquet"}}
+	codec, err := form.Write(typ, &out, options)
 	if err == nil { // otherwise To says why T is not supported
 		out.Open, out.Err = opener(codec.Schema(), dir, options)
 	} else {
 		out.Open = func(*engine.Task, io.Writer) (engine.Writer, error) { return nil, err }
 	}
-	engine.To(in, sink.ApplyPacked(out, options...))
+	return sink.ApplyPacked(out, options...)
 }
 
 // opener returns the function that begins a file, and an error if the records can't be written with these options.

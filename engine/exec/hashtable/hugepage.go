@@ -8,17 +8,17 @@ import (
 
 const hugePage = 2 << 20
 
-// preferHugePages asks the kernel to back a large slice with huge pages. A table that is much larger than the processor's
+// preferHugePages asks the kernel to back large memory with huge pages. A table that is much larger than the processor's
 // caches is read at random, and then address translation takes most of the time. If the kernel refuses, the table is only
 // slower, so the error is ignored.
-func preferHugePages[T any](s []T) {
-	start := uintptr(unsafe.Pointer(unsafe.SliceData(s)))
-	end := start + uintptr(len(s))*unsafe.Sizeof(*new(T))
+func preferHugePages(p unsafe.Pointer, size uintptr) {
+	start := uintptr(p)
+	end := start + size
 	first := (start + hugePage - 1) &^ (hugePage - 1)
 	last := end &^ (hugePage - 1)
 	if first+hugePage > last {
 		return
 	}
-	bytes := unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(s))), end-start)
+	bytes := unsafe.Slice((*byte)(p), size)
 	unix.Madvise(bytes[first-start:last-start], unix.MADV_HUGEPAGE) //nolint:errcheck // see above
 }

@@ -1,7 +1,6 @@
 package hashtable
 
 import (
-	"slices"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -9,22 +8,22 @@ import (
 
 // begin returns the place where the search for a key with this hash begins. The loops over vectors of keys repeat its
 // expression, as the compiler does not keep the table's fields in registers there.
-func (t *Table[A]) begin(hash uint64) uint64 { return hash * t.factor >> (t.shift & 63) }
+func (t *Table) begin(hash uint64) uint64 { return hash * t.factor >> (t.shift & 63) }
 
 // Locate finds the slot of each key and adds the keys that are missing. The caller has called Reserve for them. at[i] is the place
 // of keys.Words[i] and is valid until the next Locate. fresh[i] tells that the key was added, with a zero accumulator.
-func (t *Table[A]) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
+func (t *Table) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	words := keys.Words
 	at, fresh = at[:len(words)], fresh[:len(words)]
 	t.prepare(words)
-	slots, factor, shift := t.slots, t.factor, t.shift&63
+	slots, factor, shift := t.slots.Values, t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
 			t.warm(words, i)
 		}
 		w := &words[i]
 		place := w.Hash * factor >> shift
-		if s := &slots[place]; s.lo == w.Lo && s.hi == w.Hi { // most keys are short, known and in their first slot
+		if s := (*slot)(slots.At(int(place))); s.lo == w.Lo && s.hi == w.Hi { // most keys are short, known and in their first slot
 			at[i], fresh[i] = uint32(place), false
 		} else {
 			at[i], fresh[i] = t.locate(w, keys.Long[i])
@@ -32,27 +31,31 @@ func (t *Table[A]) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	}
 }
 
-// CountKeys adds one to the count of each key. It does what Locate and a loop over the places would do, in one pass.
-func CountKeys(t *Table[int64], keys *batch.Vector) {
+// Count adds one to the accumulator of each key, which is an int64. It does what Locate and a loop over the places would do, in one pass.
+func (t *Table) Count(keys *batch.Vector) {
 	words := keys.Words
 	t.prepare(words)
-	slots, factor, shift := t.slots, t.factor, t.shift&63
+	type counted struct {
+		slot
+		count int64
+	}
+	slots, factor, shift := unsafe.Slice((*counted)(t.slots.First), t.slots.n), t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
 			t.warm(words, i)
 		}
 		w := &words[i]
 		if s := &slots[w.Hash*factor>>shift]; s.lo == w.Lo && s.hi == w.Hi {
-			s.acc++
+			s.count++
 		} else {
 			place, _ := t.locate(w, keys.Long[i])
-			slots[place].acc++
+			slots[place].count++
 		}
 	}
 }
 
 // Find looks for keys and adds none. at[i] is the place of keys.Words[i] if found[i] is true.
-func (t *Table[A]) Find(keys *batch.Vector, at []uint32, found []bool) {
+func (t *Table) Find(keys *batch.Vector, at []uint32, found []bool) {
 	words := keys.Words
 	at, found = at[:len(words)], found[:len(words)]
 	for i := range words {
@@ -64,7 +67,7 @@ func (t *Table[A]) Find(keys *batch.Vector, at []uint32, found []bool) {
 }
 
 // prepare precedes the searches that may add words.
-func (t *Table[A]) prepare(words []batch.Words) {
+func (t *Table) prepare(words []batch.Words) {
 	if t.clustered {
 		t.scatter()
 	}
@@ -82,13 +85,13 @@ const (
 
 // warm precedes the searches for warmKeys words, from the given one on. It loads the slots where those for the next warmKeys begin
 // into the processor's cache, so that their cache misses overlap with each other and with these searches.
-func (t *Table[A]) warm(words []batch.Words, from int) {
-	size := unsafe.Sizeof(slot[A]{})
-	if uintptr(len(t.slots))*size <= cachedBytes {
+func (t *Table) warm(words []batch.Words, from int) {
+	size := t.slots.Stride
+	if uintptr(t.slots.n)*size <= cachedBytes {
 		return
 	}
 	words = toWarm(words, from)
-	prefetch(unsafe.SliceData(words), len(words), (*byte)(unsafe.Pointer(unsafe.SliceData(t.slots))), size, t.factor, t.shift)
+	prefetch(unsafe.SliceData(words), len(words), (*byte)(t.slots.First), size, t.factor, t.shift)
 }
 
 // toWarm returns the keys whose memory is loaded before those from the given one on are used.
@@ -100,13 +103,13 @@ func toWarm[K any](keys []K, from int) []K {
 }
 
 // locate searches for a key and adds it if it is missing. The argument long has the bytes of a long key.
-func (t *Table[A]) locate(w *batch.Words, long string) (place uint32, fresh bool) {
+func (t *Table) locate(w *batch.Words, long string) (place uint32, fresh bool) {
 	if w.Hi == batch.LongTag {
 		return t.locateLong(w, long)
 	}
-	mask := uint64(len(t.slots) - 1)
+	mask := uint64(t.slots.n - 1)
 	for i := t.begin(w.Hash); ; i = (i + 1) & mask {
-		s := &t.slots[i]
+		s := t.slots.at(int(i))
 		if s.lo == w.Lo && s.hi == w.Hi {
 			return uint32(i), false
 		}
@@ -118,10 +121,10 @@ func (t *Table[A]) locate(w *batch.Words, long string) (place uint32, fresh bool
 	}
 }
 
-func (t *Table[A]) locateLong(w *batch.Words, key string) (place uint32, fresh bool) {
-	mask := uint64(len(t.slots) - 1)
+func (t *Table) locateLong(w *batch.Words, key string) (place uint32, fresh bool) {
+	mask := uint64(t.slots.n - 1)
 	for i := t.begin(w.Hash); ; i = (i + 1) & mask {
-		s := &t.slots[i]
+		s := t.slots.at(int(i))
 		if s.hi >= batch.LongTag && s.lo == w.Lo && t.long.at(s.hi) == key {
 			return uint32(i), false
 		}
@@ -138,35 +141,37 @@ func (t *Table[A]) locateLong(w *batch.Words, key string) (place uint32, fresh b
 }
 
 // added counts a key that has been added at a place.
-func (t *Table[A]) added(w *batch.Words, place uint64) {
-	passed := (place - t.begin(w.Hash)) & uint64(len(t.slots)-1)
+func (t *Table) added(w *batch.Words, place uint64) {
+	passed := (place - t.begin(w.Hash)) & uint64(t.slots.n-1)
 	t.used++
 	t.probes += int64(passed) + 1
 	t.clustered = t.clustered || passed > maxProbes
 }
 
 // Probes returns how many slots the searches for all keys that were ever added have looked at.
-func (t *Table[A]) Probes() int64 { return t.probes }
+func (t *Table) Probes() int64 { return t.probes }
 
 // maxProbes is the longest search that chance explains. With three quarters of the slots in use, one key in a billion needs more.
 const maxProbes = 512
 
 // scatter moves the keys to the places that another factor gives them.
-func (t *Table[A]) scatter() {
+func (t *Table) scatter() {
 	copies := t.slotBytes(t.used)
 	t.must(copies)
 	defer t.give(copies)
-	keys := slices.Clone(t.Compact().slots)
-	clear(t.slots)
+	used := t.Compact().slots
+	keys := used.make(used.n)
+	used.layout.CopyAll(keys.First, used.First, used.n)
+	used.clear()
 	t.factor, t.clustered = mix(t.factor), false
 	t.place(keys)
 }
 
 // find searches for a key. The argument long has the bytes of a long key.
-func (t *Table[A]) find(w *batch.Words, long string) (place uint32, found bool) {
-	mask := uint64(len(t.slots) - 1)
+func (t *Table) find(w *batch.Words, long string) (place uint32, found bool) {
+	mask := uint64(t.slots.n - 1)
 	for i := t.begin(w.Hash); ; i = (i + 1) & mask {
-		s := &t.slots[i]
+		s := t.slots.at(int(i))
 		switch {
 		case s.hi == 0:
 			return 0, false

@@ -1,6 +1,7 @@
 package hashtable
 
 import (
+	"reflect"
 	"sync"
 	"weak"
 
@@ -13,32 +14,31 @@ import (
 type Spare struct {
 	mu     sync.Mutex
 	slots  int
-	unused []weak.Pointer[any] // each to a []slot[A]
+	unused []weak.Pointer[slots]
 }
 
 // Reuse is New for a table that has the size of the last one that was recycled, and if possible its memory.
-func Reuse[A any](s *Spare, share *budget.Share, use Use) *Table[A] {
-	t := &Table[A]{factor: uint64(use), use: use, share: share}
-	slots, unused := s.take()
-	old, _ := unused.([]slot[A])
-	t.empty(old, max(slots, MinSlots))
+func Reuse(acc reflect.Type, s *Spare, share *budget.Share, use Use) *Table {
+	t := withoutSlots(acc, share, use)
+	n, old := s.take()
+	t.empty(old, max(n, MinSlots))
 	return t
 }
 
 // Recycle is Release for a table to which no key refers any more.
-func (t *Table[A]) Recycle(s *Spare) {
-	if t.used < len(t.slots)/8 { // it has the size of a much larger task's table
+func (t *Table) Recycle(s *Spare) {
+	if t.used < t.slots.n/8 { // it has the size of a much larger task's table
 		s.leave(SlotsFor(int64(t.used)), nil)
 	} else {
-		s.leave(len(t.slots), t.slots)
+		s.leave(t.slots.n, new(t.slots))
 	}
 	t.Release()
 }
 
-func (s *Spare) take() (slots int, unused any) {
+func (s *Spare) take() (n int, unused slots) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for len(s.unused) > 0 && unused == nil {
+	for len(s.unused) > 0 && unused.n == 0 {
 		last := len(s.unused) - 1
 		if p := s.unused[last].Value(); p != nil {
 			unused = *p
@@ -48,11 +48,11 @@ func (s *Spare) take() (slots int, unused any) {
 	return s.slots, unused
 }
 
-func (s *Spare) leave(slots int, unused any) {
+func (s *Spare) leave(n int, unused *slots) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.slots = slots
+	s.slots = n
 	if unused != nil {
-		s.unused = append(s.unused, weak.Make(&unused))
+		s.unused = append(s.unused, weak.Make(unused))
 	}
 }

@@ -5,13 +5,14 @@ package hashtable
 
 import (
 	"math/bits"
-	"unsafe"
+	"reflect"
 
 	"fletch/engine/batch"
 	"fletch/engine/budget"
+	"fletch/engine/internal/layout"
 )
 
-// Table holds one accumulator of type A per key. It uses open addressing with linear probing: the search for a key begins
+// Table holds one accumulator per key. It uses open addressing with linear probing: the search for a key begins
 // at a slot that follows from its hash, and goes on to the next slot until it finds the key or an empty slot.
 //
 // For example, a table with the counts of four words may look like this. The searches for "bee" and "cat" both begin at slot
@@ -30,10 +31,10 @@ import (
 // still happens if a job reads its own unordered output. A table that notices it changes its factor.
 //
 // The memory of slots and long keys is taken from a share. The table does not see what accumulators point to: see Hold.
-type Table[A any] struct {
-	slots  []slot[A] // a power of two; nil after Release
-	factor uint64    // of a hash, for its place; it is use unless keys have clustered
-	shift  uint      // by which that product becomes a place
+type Table struct {
+	slots  slots  // a power of two; none after Release
+	factor uint64 // of a hash, for its place; it is use unless keys have clustered
+	shift  uint   // by which that product becomes a place
 	use    Use
 	used   int
 	long   longKeys
@@ -43,13 +44,6 @@ type Table[A any] struct {
 
 	probes    int64 // see Probes
 	clustered bool  // a search has passed more than maxProbes slots
-}
-
-// slot is empty if hi is zero, which it is for no key. The other values of lo and hi are those of batch.Words, but for the
-// hi of a long key.
-type slot[A any] struct {
-	lo, hi uint64
-	acc    A
 }
 
 // MinSlots is the size of the smallest table. A vector of keys fits into it. Its memory is taken even if the share refuses.
@@ -77,12 +71,16 @@ func mix(x uint64) uint64 {
 // Rank returns the place of a hash in the order of Table.Sort.
 func (u Use) Rank(hash uint64) uint64 { return hash * uint64(u) }
 
-// New returns an empty table. It has the given number of slots, a power of two, or fewer if the share does not grant them.
+// New returns an empty table of accumulators of a type. It has n slots, a power of two, or fewer if the share does not grant them.
 // A table without a share always has that many, and must not be given more keys than fit: see SlotsFor.
-func New[A any](share *budget.Share, slots int, use Use) *Table[A] {
-	t := &Table[A]{factor: uint64(use), use: use, share: share}
-	t.resize(t.allocate(slots))
+func New(acc reflect.Type, share *budget.Share, n int, use Use) *Table {
+	t := withoutSlots(acc, share, use)
+	t.resize(t.allocate(n))
 	return t
+}
+
+func withoutSlots(acc reflect.Type, share *budget.Share, use Use) *Table {
+	return &Table{slots: slots{layout: slotLayout(acc)}, factor: uint64(use), use: use, share: share}
 }
 
 // SlotsFor returns the number of slots that a table needs for the given number of keys.
@@ -98,7 +96,7 @@ func SlotsFor(keys int64) int {
 func capacity(slots int) int { return slots - slots/4 }
 
 // allocate takes the memory of n slots, or of n/2 and so on, and returns their number.
-func (t *Table[A]) allocate(n int) int {
+func (t *Table) allocate(n int) int {
 	for ; n > MinSlots; n /= 2 {
 		if t.take(t.slotBytes(n)) {
 			return n
@@ -108,9 +106,9 @@ func (t *Table[A]) allocate(n int) int {
 	return MinSlots
 }
 
-func (t *Table[A]) slotBytes(n int) int64 { return int64(n) * int64(unsafe.Sizeof(slot[A]{})) }
+func (t *Table) slotBytes(n int) int64 { return int64(n) * int64(t.slots.layout.Size) }
 
-func (t *Table[A]) take(bytes int64) bool {
+func (t *Table) take(bytes int64) bool {
 	if t.share == nil {
 		return true
 	}
@@ -121,48 +119,48 @@ func (t *Table[A]) take(bytes int64) bool {
 	return true
 }
 
-func (t *Table[A]) must(bytes int64) {
+func (t *Table) must(bytes int64) {
 	if t.share != nil {
 		t.share.Must(bytes)
 		t.taken += bytes
 	}
 }
 
-func (t *Table[A]) give(bytes int64) {
+func (t *Table) give(bytes int64) {
 	if t.share != nil {
 		t.share.Give(bytes)
 		t.taken -= bytes
 	}
 }
 
-func (t *Table[A]) resize(n int) {
-	t.setSlots(make([]slot[A], n))
-	preferHugePages(t.slots)
+func (t *Table) resize(n int) {
+	t.setSlots(t.slots.make(n))
+	preferHugePages(t.slots.First, uintptr(t.slotBytes(n)))
 }
 
-func (t *Table[A]) setSlots(slots []slot[A]) {
-	t.slots, t.shift = slots, uint(64-bits.TrailingZeros(uint(len(slots))))
+func (t *Table) setSlots(s slots) {
+	t.slots, t.shift = s, uint(64-bits.TrailingZeros(uint(s.n)))
 }
 
 // Len returns the number of keys.
-func (t *Table[A]) Len() int { return t.used }
+func (t *Table) Len() int { return t.used }
 
 // Slots returns the number of slots; zero after Release. Places are below it.
-func (t *Table[A]) Slots() int { return len(t.slots) }
+func (t *Table) Slots() int { return t.slots.n }
 
-// SlotBytes returns the distance from one accumulator to the next in memory.
-func (t *Table[A]) SlotBytes() uintptr { return unsafe.Sizeof(slot[A]{}) }
+// Accs returns the accumulators by their places. They are valid until the next Reserve, Locate, Sort or Clear.
+func (t *Table) Accs() layout.Values { return t.slots.accs() }
 
 // Bytes returns what the table has taken from its share.
-func (t *Table[A]) Bytes() int64 { return t.taken }
+func (t *Table) Bytes() int64 { return t.taken }
 
 // Hold adds bytes that accumulators point to. They exist already, so the share cannot refuse them. If they overdraw it, it
 // refuses the next Reserve. Clear and Release give them back.
-func (t *Table[A]) Hold(bytes int64) { t.must(bytes) }
+func (t *Table) Hold(bytes int64) { t.must(bytes) }
 
 // Reserve makes room for keys, all of which may be new. It returns false and changes nothing if the share does not grant the
 // memory, or is overdrawn and the table holds something that it could release.
-func (t *Table[A]) Reserve(keys *batch.Vector) bool {
+func (t *Table) Reserve(keys *batch.Vector) bool {
 	switch {
 	case t.ready:
 		t.ready = false
@@ -174,7 +172,7 @@ func (t *Table[A]) Reserve(keys *batch.Vector) bool {
 		t.give(keys.LongBytes) // longKeys takes it in larger pieces
 	}
 	for !t.fits(len(keys.Words)) {
-		n := 2 * len(t.slots)
+		n := 2 * t.slots.n
 		if !t.take(t.slotBytes(n)) {
 			return false
 		}
@@ -184,8 +182,8 @@ func (t *Table[A]) Reserve(keys *batch.Vector) bool {
 }
 
 // Missing returns how many bytes the share has to grant before Reserve returns true.
-func (t *Table[A]) Missing(keys *batch.Vector) int64 {
-	if n := t.slotsWith(len(keys.Words)); n > len(t.slots) {
+func (t *Table) Missing(keys *batch.Vector) int64 {
+	if n := t.slotsWith(len(keys.Words)); n > t.slots.n {
 		return keys.LongBytes + t.slotBytes(n)
 	}
 	return keys.LongBytes
@@ -193,21 +191,21 @@ func (t *Table[A]) Missing(keys *batch.Vector) int64 {
 
 // Grow makes room for keys after the caller has taken the bytes of Missing from the share, which now belong to the table. The
 // next call of Reserve returns true.
-func (t *Table[A]) Grow(keys *batch.Vector) {
+func (t *Table) Grow(keys *batch.Vector) {
 	t.taken += t.Missing(keys)
 	t.give(keys.LongBytes) // as in Reserve
-	if n := t.slotsWith(len(keys.Words)); n > len(t.slots) {
+	if n := t.slotsWith(len(keys.Words)); n > t.slots.n {
 		t.rehash(n)
 	}
 	t.ready = true
 }
 
 // fits reports whether n more keys fit into the slots.
-func (t *Table[A]) fits(n int) bool { return t.used+n <= capacity(len(t.slots)) }
+func (t *Table) fits(n int) bool { return t.used+n <= capacity(t.slots.n) }
 
 // slotsWith returns how many slots the table needs for n more keys.
-func (t *Table[A]) slotsWith(n int) int {
-	slots := len(t.slots)
+func (t *Table) slotsWith(n int) int {
+	slots := t.slots.n
 	for t.used+n > capacity(slots) {
 		slots *= 2
 	}
@@ -215,74 +213,61 @@ func (t *Table[A]) slotsWith(n int) int {
 }
 
 // rehash moves the keys to n new slots, whose memory has been taken, and gives back that of the old ones.
-func (t *Table[A]) rehash(n int) {
+func (t *Table) rehash(n int) {
 	old := t.slots
-	defer t.give(t.slotBytes(len(old)))
+	defer t.give(t.slotBytes(old.n))
 	t.resize(n)
 	t.place(old)
 }
 
 // place adds the keys of slots that are not the table's own.
-func (t *Table[A]) place(old []slot[A]) {
-	mask := uint64(len(t.slots) - 1)
-	for k := range old {
-		if old[k].hi == 0 {
+func (t *Table) place(old slots) {
+	mask := uint64(t.slots.n - 1)
+	for k := range old.n {
+		s := old.at(k)
+		if s.hi == 0 {
 			continue
 		}
-		i := t.begin(old[k].hash())
-		for t.slots[i].hi != 0 {
+		i := t.begin(s.hash())
+		for t.slots.at(int(i)).hi != 0 {
 			i = (i + 1) & mask
 		}
-		t.slots[i] = old[k]
+		old.copy(t.slots.at(int(i)), s)
 	}
 }
 
 // Has reports whether there is a key at a place.
-func (t *Table[A]) Has(place uint32) bool { return t.slots[place].hi != 0 }
-
-// Acc returns the accumulator at a place. It is valid until the next Reserve, Locate, Sort or Clear.
-func (t *Table[A]) Acc(place uint32) *A { return &t.slots[place].acc }
+func (t *Table) Has(place uint32) bool { return t.slots.at(int(place)).hi != 0 }
 
 // Key returns the normalised key at a place. It is a view of the table, which must not change while the key is in use.
-func (t *Table[A]) Key(place uint32) string { return t.slots[place].key(&t.long) }
+func (t *Table) Key(place uint32) string { return t.slots.at(int(place)).key(&t.long) }
 
 // Hash returns the hash of the key at a place.
-func (t *Table[A]) Hash(place uint32) uint64 { return t.slots[place].hash() }
-
-// key returns a view of the slot, or of the bytes of a long key.
-func (s *slot[A]) key(long *longKeys) string {
-	if s.hi >= batch.LongTag {
-		return long.at(s.hi)
-	}
-	return unsafe.String((*byte)(unsafe.Pointer(&s.lo)), int(s.hi>>56)-1)
-}
-
-// hash returns the hash of the slot's key. It is wrong for a long key after the slots have been sorted by key.
-func (s *slot[A]) hash() uint64 { return batch.HashOf(s.lo, s.hi) }
+func (t *Table) Hash(place uint32) uint64 { return t.slots.at(int(place)).hash() }
 
 // Clear removes all keys. The table keeps as many of its slots as the share grants, or half of them if few were in use: then the memory
 // is needed for long keys or for what accumulators point to.
-func (t *Table[A]) Clear() {
-	slots, n := t.slots, len(t.slots)
+func (t *Table) Clear() {
+	old, n := t.slots, t.slots.n
 	if t.used < n/8 {
 		n /= 2
 	}
 	t.Release()
-	t.empty(slots, n)
+	t.empty(old, n)
 }
 
 // empty gives a table without slots n empty ones, or as many as the share grants. They are the old ones if their number is the same.
-func (t *Table[A]) empty(old []slot[A], n int) {
-	if n = t.allocate(n); n != len(old) {
+func (t *Table) empty(old slots, n int) {
+	if n = t.allocate(n); n != old.n {
 		t.resize(n)
 		return
 	}
-	clear(old)
+	old.clear()
 	t.setSlots(old)
 }
 
 // Release gives back all memory. Only Clear makes the table usable again.
-func (t *Table[A]) Release() {
+func (t *Table) Release() {
 	t.give(t.taken)
-	t.slots, t.used, t.long, t.ready, t.clustered = nil, 0, longKeys{}, false, false
+	t.slots, t.used, t.long, t.ready, t.clustered = slots{layout: t.slots.layout}, 0, longKeys{}, false, false
 }

@@ -15,13 +15,19 @@ import (
 	"fletch/internal/convert"
 )
 
+// Source and Sink are for records of any type. A format converts them to those of its records at the end, so that little of it is generic.
+type (
+	Source = engine.Source[struct{}]
+	Sink   = engine.Sink[struct{}]
+)
+
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
-func Read[T any](source *engine.Source[T], natural bool, option string) (_ *batch.Codec[T], err error) {
-	if source.Codec, err = codecOf[T](columns{natural}, nil); err != nil {
+func Read(t reflect.Type, source *Source, natural bool, option string) (_ *batch.RowCodec, err error) {
+	if source.Codec, err = codecOf(t, columns{natural}, nil); err != nil {
 		return nil, err
 	}
-	switch other, _ := codecOf[T](columns{!natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
-	case reflect.TypeFor[T]().Kind() == reflect.Map || convert.IsAny(reflect.TypeFor[T]()):
+	switch other, _ := codecOf(t, columns{!natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
+	case t.Kind() == reflect.Map || convert.IsAny(t):
 		source.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
 	case other == nil || other.Schema().Fingerprint() == source.Codec.Schema().Fingerprint():
 	case natural:
@@ -33,33 +39,36 @@ func Read[T any](source *engine.Source[T], natural bool, option string) (_ *batc
 }
 
 // AdviceForJSON returns the Advice of a source that reads JSON with a codec.
-func AdviceForJSON[T any](codec *batch.Codec[T]) string {
-	if natural, err := ReadJSON[T](true); err != nil || natural.Schema().Fingerprint() == codec.Schema().Fingerprint() {
+func AdviceForJSON(codec *batch.RowCodec) string {
+	if codec == nil {
+		return ""
+	}
+	if natural, err := ReadJSON(codec.Type(), true); err != nil || natural.Schema().Fingerprint() == codec.Schema().Fingerprint() {
 		return ""
 	}
 	return "if the files have plain values and nulls for a sql.Null, read them with jsonio.Natural()"
 }
 
 // Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.
-func Write[T any](out *engine.Sink[T], options []sink.Option) (_ *batch.Codec[T], err error) {
-	out.Codec, err = codecOf[T](columns{isNatural(options)}, nil)
+func Write(t reflect.Type, out *Sink, options []sink.Option) (_ *batch.RowCodec, err error) {
+	out.Codec, err = codecOf(t, columns{isNatural(options)}, nil)
 	return out.Codec, err
 }
 
 // ReadJSON returns the codec with which JSON is read.
-func ReadJSON[T any](natural bool) (*batch.Codec[T], error) {
-	return codecOf[T](jsonForm{natural: natural}.of(reflect.TypeFor[T]()), nil)
+func ReadJSON(t reflect.Type, natural bool) (*batch.RowCodec, error) {
+	return codecOf(t, jsonForm{natural: natural}.of(t), nil)
 }
 
 // WriteJSON returns the codec with which JSON is written. It has the columns that by names for directories.
-func WriteJSON[T any](options []sink.Option, by []string) (*batch.Codec[T], error) {
-	return codecOf[T](jsonForm{natural: isNatural(options), writing: true}, by)
+func WriteJSON(t reflect.Type, options []sink.Option, by []string) (*batch.RowCodec, error) {
+	return codecOf(t, jsonForm{natural: isNatural(options), writing: true}, by)
 }
 
 func isNatural(options []sink.Option) bool { return sink.Has("", "sink.Natural()", options...) }
 
-func codecOf[T any](f convert.Form, by []string) (*batch.Codec[T], error) {
-	return batch.CodecIn[T](record{Form: f, typ: reflect.TypeFor[T](), by: by})
+func codecOf(t reflect.Type, f convert.Form, by []string) (*batch.RowCodec, error) {
+	return batch.RowCodecIn(t, record{Form: f, typ: t, by: by})
 }
 
 // columns is the form in CSV, Parquet and Arrow files. Unless it is natural, a type that has a structure is stored by it, under its Go

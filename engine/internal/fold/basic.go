@@ -1,4 +1,4 @@
-package engine
+package fold
 
 import (
 	"cmp"
@@ -12,19 +12,24 @@ import (
 
 	"fletch/engine/batch/decimal"
 	"fletch/engine/exec"
+	"fletch/engine/internal/layout"
 )
 
-// folds are the functions that fold values of one type. They are nil where the type has no such fold.
-type folds struct {
-	sum, min, max exec.Folder
-	mean          exec.Folder // into a meanSum
-	units         float64     // how many of what mean adds make 1
-	rounds        bool        // a sum depends on the order of the values
+// Basic are the functions that fold values of one type. They are nil where the type has no such fold.
+type Basic struct {
+	Sum, Min, Max exec.Folder
+	Mean          exec.Folder // into a MeanSum
+	Units         float64     // how many of what Mean adds make 1
+	Rounds        bool        // a sum depends on the order of the values
+	// Floats converts as many values as dst has room for.
+	Floats func(dst []float64, values layout.Values)
+	// Before orders two values, with NaN last.
+	Before func(a, b unsafe.Pointer) bool
 }
 
-// foldsOf returns the folds of t. They are compiled once for all jobs, for Go's basic types: a value of t has the same layout as its
+// Of returns the folds of t. They are compiled once for all jobs, for Go's basic types: a value of t has the same layout as its
 // underlying type.
-func foldsOf(t reflect.Type) folds {
+func Of(t reflect.Type) Basic {
 	switch t.Kind() {
 	case reflect.Int, reflect.Int64:
 		return numbers[int64](addSigned[int64], false)
@@ -57,48 +62,96 @@ func foldsOf(t reflect.Type) folds {
 			return decimals(places)
 		}
 	}
-	return folds{}
+	return Basic{}
 }
 
-func numbers[E Number](sum exec.Folder, rounds bool) folds {
+type number interface {
+	int8 | int16 | int32 | int64 | uint8 | uint16 | uint32 | uint64 | float32 | float64
+}
+
+// MeanSum is the accumulator of a mean.
+type MeanSum struct {
+	Sum   float64
+	Count int64
+}
+
+// MergeMeans merges values that are MeanSums.
+func MergeMeans(f exec.Folding) {
+	for i := range f.Fresh {
+		acc, other := (*MeanSum)(f.Acc(i)), (*MeanSum)(f.Value(i))
+		acc.Sum += other.Sum
+		acc.Count += other.Count
+	}
+}
+
+func numbers[E number](sum exec.Folder, rounds bool) Basic {
 	all := ordered(before[E])
-	all.sum, all.rounds, all.units = sum, rounds, 1
-	all.mean = func(f exec.Folding) {
+	all.Sum, all.Rounds, all.Units = sum, rounds, 1
+	all.Min = func(f exec.Folding) {
+		for i, fresh := range f.Fresh {
+			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || before(v, *least) {
+				*least = v
+			}
+		}
+	}
+	all.Max = func(f exec.Folding) {
+		for i, fresh := range f.Fresh {
+			if greatest, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || before(*greatest, v) {
+				*greatest = v
+			}
+		}
+	}
+	all.Mean = func(f exec.Folding) {
 		for i := range f.Fresh {
-			acc := (*meanSum)(f.Acc(i))
+			acc := (*MeanSum)(f.Acc(i))
 			acc.Sum += float64(*(*E)(f.Value(i)))
 			acc.Count++
+		}
+	}
+	all.Floats = func(dst []float64, values layout.Values) {
+		for i := range dst {
+			dst[i] = float64(*(*E)(values.At(i)))
 		}
 	}
 	return all
 }
 
-func decimals(places int) folds {
+func decimals(places int) Basic {
 	f := ordered(func(a, b decimal128.Num) bool { return decimal.Compare(a, b) < 0 })
-	f.sum = exec.Each(func(sum *decimal128.Num, v decimal128.Num, _ bool) {
-		s, ok := decimal.Add(*sum, v)
-		if !ok {
-			panic(fmt.Sprintf("the sum of %s and %s has more than the %d digits of a decimal", decimal.String(*sum, places), decimal.String(v, places), decimal.MaxDigits))
+	f.Sum = func(f exec.Folding) {
+		for i := range f.Fresh {
+			sum, v := (*decimal128.Num)(f.Acc(i)), (*decimal128.Num)(f.Value(i))
+			s, ok := decimal.Add(*sum, *v)
+			if !ok {
+				panic(fmt.Sprintf("the sum of %s and %s has more than the %d digits of a decimal",
+					decimal.String(*sum, places), decimal.String(*v, places), decimal.MaxDigits))
+			}
+			*sum = s
 		}
-		*sum = s
-	})
-	f.mean = exec.Each(func(acc *meanSum, v decimal128.Num, _ bool) {
+	}
+	f.Mean = exec.Each(func(acc *MeanSum, v decimal128.Num, _ bool) {
 		acc.Sum += decimal.Float64(v, 0) // whole numbers, whose sum is exact up to 2^53
 		acc.Count++
 	})
-	f.units = math.Pow10(places)
+	f.Floats = func(dst []float64, values layout.Values) {
+		for i := range dst {
+			dst[i] = decimal.Float64(*(*decimal128.Num)(values.At(i)), places)
+		}
+	}
+	f.Units = math.Pow10(places)
 	return f
 }
 
 // ordered returns the folds of values that have an order.
-func ordered[E any](before func(a, b E) bool) folds {
-	return folds{
-		min: exec.Each(func(least *E, v E, fresh bool) {
+func ordered[E any](before func(a, b E) bool) Basic {
+	return Basic{
+		Before: func(a, b unsafe.Pointer) bool { return before(*(*E)(a), *(*E)(b)) },
+		Min: exec.Each(func(least *E, v E, fresh bool) {
 			if fresh || before(v, *least) {
 				*least = v
 			}
 		}),
-		max: exec.Each(func(greatest *E, v E, fresh bool) {
+		Max: exec.Each(func(greatest *E, v E, fresh bool) {
 			if fresh || before(*greatest, v) {
 				*greatest = v
 			}
@@ -144,7 +197,7 @@ func addFloat[E float32 | float64](f exec.Folding) {
 }
 
 // tooLarge fails the job on overflow, which would otherwise go unnoticed.
-func tooLarge[E Number](sum, v E) {
+func tooLarge[E number](sum, v E) {
 	wider := "engine.Decimal[engine.Places0]"
 	if unsafe.Sizeof(v) < 8 {
 		wider = "int64"

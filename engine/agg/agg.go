@@ -1,0 +1,165 @@
+// Package agg has the columns of engine.Summarize. Each function takes the address of a field of the result, and then those of the fields of
+// the input that it is computed from:
+//
+//	engine.Summarize(sales, func(s *sale, r *report) agg.Columns {
+//		return agg.Columns{
+//			agg.Key(&r.Country, &s.Country),
+//			agg.Sum(&r.Revenue, &s.Total),
+//			agg.Median(&r.Typical, &s.Total),
+//		}
+//	})
+//
+// # Absent values
+//
+// To aggregate an Optional, name the value inside: agg.Mean(&r.Age, &p.Age.Value). Records without a value are skipped, as SQL skips
+// nulls. If there are no values, a result is zero, or NaN for those that divide. Name the value inside an Optional of the result, and it is
+// absent instead: agg.Max(&r.Oldest.Value, &p.Age.Value).
+//
+// # Cost
+//
+// Each task folds its records by key, and moves only the accumulators. CountDistinct moves each different value of a key, and Median and
+// Quantile move all values. They spill what does not fit into memory. Package sketch has approximations that move less.
+package agg
+
+import (
+	"cmp"
+	"errors"
+	"reflect"
+	"time"
+	"unsafe"
+
+	"fletch/engine/batch/decimal"
+	"fletch/engine/exec"
+	"fletch/engine/internal/field"
+	"fletch/engine/internal/fold"
+	"fletch/engine/internal/layout"
+)
+
+// Column says how one field of a result is computed.
+type Column = fold.Column
+
+// Columns are all columns of a result.
+type Columns = []Column
+
+type decimals interface {
+	decimal.Decimal[decimal.Places0] | decimal.Decimal[decimal.Places2] | decimal.Decimal[decimal.Places3] |
+		decimal.Decimal[decimal.Places4] | decimal.Decimal[decimal.Places6] | decimal.Decimal[decimal.Places8]
+}
+
+// Number is the constraint for integers, floats, durations, and decimals with the places that package engine declares.
+type Number interface {
+	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64 | decimals
+}
+
+// Ordered is the constraint for numbers, strings, dates and times. NaN is greater than any number.
+type Ordered interface {
+	cmp.Ordered | time.Time | decimals
+}
+
+// Key makes a field a part of the key. Records with equal keys make one result. Results are in the order of their keys within each part.
+func Key[K any](into, of *K) Column {
+	return Column{Name: "Key", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Key: true}
+}
+
+// Count is the number of records.
+func Count(into *int64) Column { return simple("Count", field.To(into), fold.Count) }
+
+// CountPresent is the number of records in which an Optional has a value: agg.CountPresent(&r.Rated, &film.Stars.Value).
+func CountPresent[V any](into *int64, of *V) Column {
+	return simple("CountPresent", field.To(into), fold.Count, field.To(of))
+}
+
+// CountDistinct is the exact number of different values.
+func CountDistinct[V any](into *int64, of *V) Column {
+	state := fold.State{Name: "distinct", Type: fold.Count.Type, Merge: fold.Count.Merge, Exact: true, Distinct: true}
+	return simple("CountDistinct", field.To(into), state, field.To(of))
+}
+
+// Sum is the sum of the values. It fails the job if V overflows, even in a partial sum.
+func Sum[V Number](into, of *V) Column {
+	return simple("Sum", field.To(into), sum(reflect.TypeFor[V]()), field.To(of))
+}
+
+func sum(t reflect.Type) fold.State {
+	f := fold.Of(t)
+	return fold.State{Name: "sum", Type: t, Add: ofField(f.Sum), Merge: f.Sum, Exact: !f.Rounds}
+}
+
+// Min is the smallest value.
+func Min[V Ordered](into, of *V) Column {
+	return extreme("Min", field.To(into), field.To(of), fold.Of(reflect.TypeFor[V]()).Min)
+}
+
+// Max is the greatest value.
+func Max[V Ordered](into, of *V) Column {
+	return extreme("Max", field.To(into), field.To(of), fold.Of(reflect.TypeFor[V]()).Max)
+}
+
+// extreme returns a column whose state is a value and whether there is one. A key may have records before its first value.
+func extreme(name string, into, of field.Pointer, keep exec.Folder) Column {
+	typ := fold.StructOf(of.Type, reflect.TypeFor[bool]())
+	seen := []uintptr{typ.Field(1).Offset}
+	add := func(f exec.Folding) {
+		if !anyUnseen(&f, seen[0]) {
+			keep(f)
+			return
+		}
+		first := make([]bool, len(f.Fresh))
+		for i := range first {
+			flag := (*bool)(unsafe.Add(f.Acc(i), seen[0]))
+			first[i], *flag = !*flag, true
+		}
+		f.Fresh = first
+		keep(f)
+	}
+	merge := func(f exec.Folding) { fold.Present(f, seen, add) }
+	return simple(name, into, fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true}, of)
+}
+
+// anyUnseen reports whether the flag at an offset of one of the accumulators is not set.
+func anyUnseen(f *exec.Folding, flag uintptr) bool {
+	for i := range f.Fresh {
+		if !*(*bool)(unsafe.Add(f.Acc(i), flag)) {
+			return true
+		}
+	}
+	return false
+}
+
+// Aggregator is a fold of your own: see engine.Aggregator.
+type Aggregator[V, A, R any] interface {
+	Add(acc *A, v V)
+	Merge(acc *A, other A)
+	Finish(acc A) R
+}
+
+var errNilAggregator = errors.New("the aggregator is nil")
+
+// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field.
+func Fold[V, A, R any](into *R, of *V, with Aggregator[V, A, R]) Column {
+	acc, f := reflect.TypeFor[A](), exec.Aggregating[V, A](with)
+	c := Column{Name: "Fold", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Err: fold.CheckAccumulator(acc)}
+	if with == nil {
+		c.Err = errNilAggregator
+	}
+	c.States = []fold.State{{Type: acc, Add: ofField(f.Add), Merge: f.Merge}}
+	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
+		*(*R)(into) = with.Finish(*(*A)(unsafe.Add(acc, states[0])))
+		return true
+	}
+	return c
+}
+
+// simple returns a column whose result is the beginning of its state.
+func simple(name string, into field.Pointer, state fold.State, of ...field.Pointer) Column {
+	result := layout.Of(into.Type)
+	return Column{Name: name, Into: into, Of: of, States: []fold.State{state}, Finish: func(into, acc unsafe.Pointer, states []uintptr) bool {
+		result.Copy(into, unsafe.Add(acc, states[0]))
+		return true
+	}}
+}
+
+// ofField returns the fold of records that folds the column's first field.
+func ofField(add exec.Folder) func(exec.Folding, []uintptr) {
+	return func(f exec.Folding, of []uintptr) { add(f.Fields(0, of[0])) }
+}

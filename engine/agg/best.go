@@ -1,0 +1,112 @@
+package agg
+
+import (
+	"fmt"
+	"reflect"
+	"slices"
+	"unsafe"
+
+	"fletch/engine/exec"
+	"fletch/engine/internal/field"
+	"fletch/engine/internal/fold"
+)
+
+// MinBy is a field of the record in which another field, by, is smallest. Of several such records it takes the first. To get the whole
+// record, pass the input itself instead of a field.
+func MinBy[V any, B Ordered](into, of *V, by *B) Column { return best("MinBy", into, of, by, false) }
+
+// MaxBy is MinBy for the greatest.
+func MaxBy[V any, B Ordered](into, of *V, by *B) Column { return best("MaxBy", into, of, by, true) }
+
+// Bottom is MinBy for the n smallest, in increasing order.
+func Bottom[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
+	return first("Bottom", into, of, by, n, false)
+}
+
+// Top is MaxBy for the n greatest, in decreasing order: agg.Top(&r.Films, &f.Title, &f.Stars, 3).
+func Top[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
+	return first("Top", into, of, by, n, true)
+}
+
+// ranked is a value with what it is ordered by.
+type ranked[V, B any] struct {
+	Value V
+	By    B
+}
+
+// better returns the function that reports whether a value of a type comes before another.
+func better(by reflect.Type, greatest bool) func(a, b unsafe.Pointer) bool {
+	before := fold.Of(by).Before
+	if greatest {
+		return func(a, b unsafe.Pointer) bool { return before(b, a) }
+	}
+	return before
+}
+
+//go:noinline
+func best[V, B any](name string, into, of *V, by *B, greatest bool) Column {
+	type state struct {
+		Value V
+		By    B
+		Seen  bool
+	}
+	beats := better(reflect.TypeFor[B](), greatest)
+	add := func(f exec.Folding, of []uintptr) {
+		for i := range f.Fresh {
+			if s, by := (*state)(f.Acc(i)), unsafe.Add(f.Value(i), of[1]); !s.Seen || beats(by, unsafe.Pointer(&s.By)) {
+				*s = state{*(*V)(unsafe.Add(f.Value(i), of[0])), *(*B)(by), true}
+			}
+		}
+	}
+	var zero state
+	seen, fields := []uintptr{unsafe.Offsetof(zero.Seen)}, []uintptr{0, unsafe.Offsetof(zero.By)}
+	merge := func(f exec.Folding) { fold.Present(f, seen, func(f exec.Folding) { add(f, fields) }) }
+	return simple(name, field.To(into), fold.State{Type: reflect.TypeFor[state](), Add: add, Merge: merge}, field.To(of), field.To(by))
+}
+
+// maxFirst limits the lists of Top and Bottom, into which values are inserted one at a time.
+const maxFirst = 10_000
+
+//go:noinline
+func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool) Column {
+	type list = []ranked[V, B]
+	beats := better(reflect.TypeFor[B](), greatest)
+	insert := func(l *list, value *V, by *B) {
+		at := len(*l)
+		for at > 0 && beats(unsafe.Pointer(by), unsafe.Pointer(&(*l)[at-1].By)) {
+			at--
+		}
+		if at == n {
+			return
+		}
+		if *l == nil {
+			*l = make(list, 0, min(n, 4))
+		}
+		*l = slices.Insert((*l)[:min(len(*l), n-1)], at, ranked[V, B]{*value, *by})
+	}
+	state := fold.State{Type: reflect.TypeFor[list](), Add: func(f exec.Folding, of []uintptr) {
+		for i := range f.Fresh {
+			insert((*list)(f.Acc(i)), (*V)(unsafe.Add(f.Value(i), of[0])), (*B)(unsafe.Add(f.Value(i), of[1])))
+		}
+	}, Merge: func(f exec.Folding) {
+		for i := range f.Fresh {
+			for k, other := 0, *(*list)(f.Value(i)); k < len(other); k++ {
+				insert((*list)(f.Acc(i)), &other[k].Value, &other[k].By)
+			}
+		}
+	}}
+	c := Column{Name: name, Into: field.To(into), Of: []field.Pointer{field.To(of), field.To(by)}, States: []fold.State{state}}
+	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
+		l := *(*list)(unsafe.Add(acc, states[0]))
+		values := make([]V, len(l))
+		for i := range l {
+			values[i] = l[i].Value
+		}
+		*(*[]V)(into) = values
+		return true
+	}
+	if n < 1 || n > maxFirst {
+		c.Err = fmt.Errorf("the number of values is %d: it must be from 1 to %d; for more, use engine.GroupSorted", n, maxFirst)
+	}
+	return c
+}

@@ -1,0 +1,55 @@
+package batch
+
+import (
+	"reflect"
+	"unsafe"
+)
+
+// These functions are the generic ones of similar names for a type that is known only at run time. They take records by their addresses.
+
+// RowCodecOf is like CodecOf.
+func RowCodecOf(t reflect.Type) (*RowCodec, error) { return codecOf(t) }
+
+// RowPointed is like Pointed.
+func RowPointed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, false) }
+
+// RowListed is like Listed.
+func RowListed(t reflect.Type) func(rec unsafe.Pointer) int64 { return compilePointed(t, true) }
+
+// RowOwner is like Owner.
+func RowOwner(t reflect.Type) func(rec, other unsafe.Pointer) { return compileOwner(t) }
+
+// RowLeaver is like Leaver.
+func RowLeaver(t reflect.Type) func(rec unsafe.Pointer) { return compileLeaver(t) }
+
+// RowMagnitude is like Magnitude.
+func RowMagnitude(t reflect.Type, rec unsafe.Pointer) float64 {
+	return magnitude(reflect.NewAt(t, rec).Elem())
+}
+
+// RowsApart is like Apart.
+func RowsApart(t reflect.Type, a, b unsafe.Pointer, magnitude float64) bool {
+	d := difference{magnitude: magnitude}
+	d.compare(reflect.NewAt(t, a).Elem(), reflect.NewAt(t, b).Elem())
+	return d.apart()
+}
+
+// Type returns the type of the records.
+func (c *RowCodec) Type() reflect.Type { return c.typ }
+
+// IntegerColumn returns the number of the column that holds the field at an offset of the records, if that is a column of signed integers
+// or dates.
+func (c *RowCodec) IntegerColumn(offset uintptr) (column int, ok bool) {
+	if c.whole != nil {
+		return 0, false
+	}
+	for i, f := range c.fields {
+		switch f.column.(type) {
+		case fixedColumn[int64], fixedColumn[int32], fixedColumn[int16], fixedColumn[int8]:
+			if f.offset == offset {
+				return i, true
+			}
+		}
+	}
+	return 0, false
+}

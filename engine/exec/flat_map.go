@@ -1,0 +1,77 @@
+package exec
+
+import (
+	"iter"
+	"sync/atomic"
+	"unsafe"
+)
+
+// Expander makes what calls a function that passes any number of results to a feed: yield or emit. It is called once for each run.
+type Expander func(f *Feed) (call func(rec unsafe.Pointer))
+
+// Yielding returns the function through which user code feeds results of type U.
+//
+//go:noinline
+func Yielding[U any](f *Feed) func(U) bool {
+	recs, texts := unsafe.Slice((*U)(f.recs.First), f.most), f.typ.texts
+	return func(u U) bool {
+		if f.at != inFunction {
+			return f.refuse()
+		}
+		f.at = inConsumer
+		n := f.n
+		recs[n] = u // checked, as a wrong job may emit from several goroutines
+		f.n, f.bytes = n+1, f.bytes+textBytes(unsafe.Pointer(&recs[n]), texts)
+		if n+1 == len(recs) || f.bytes >= vectorBytes {
+			return f.pass()
+		}
+		if atomic.LoadUint32(&f.at) != inConsumer { // the compiler must not assume that nothing has changed it
+			return f.refuse()
+		}
+		f.at = inFunction
+		return true
+	}
+}
+
+// Sequences returns the Expander of a function that returns a sequence. A nil sequence is empty.
+//
+//go:noinline
+func Sequences[T, U any](f func(T) iter.Seq[U]) Expander {
+	return func(feed *Feed) func(unsafe.Pointer) {
+		yield := Yielding[U](feed)
+		return func(rec unsafe.Pointer) {
+			if elements := f(*(*T)(rec)); elements != nil {
+				elements(yield)
+			}
+		}
+	}
+}
+
+// FlatMap returns the stream that feeds the results of a function for each record to another stream. The function gets a callback with the
+// given name. If it is yield, the function must return the same results when it is called again.
+func FlatMap(t *Task, node int, name string, from, typ *Type, f Expander, to Stream) Stream {
+	feed := newFeed(t, node, name, typ, to)
+	call := f(feed)
+	if t.Check && name == "yield" {
+		call = checkRepeatableFeed(feed, call)
+	}
+	return Stream{Consume: func(v Vector) bool {
+		recs := from.values(v.First)
+		for i, row := range v.Rows {
+			t.advance()
+			t.row = int(row)
+			feed.begin()
+			call(recs.At(i))
+			if !feed.end() {
+				return false
+			}
+		}
+		return feed.flush()
+	}}
+}
+
+// Add feeds a copy of a record. It is for functions of the engine, which need no guard.
+func (f *Feed) Add(rec unsafe.Pointer) { f.add(rec, -1) }
+
+// Fail unwinds the run because the function has returned an error.
+func (f *Feed) Fail(err error) { f.task.check(f.task.blameFunction(err, nil)) }

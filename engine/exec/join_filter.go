@@ -1,0 +1,158 @@
+package exec
+
+import (
+	"errors"
+	"math/bits"
+	"reflect"
+	"slices"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/budget"
+	"fletch/internal/keyset"
+)
+
+// filterLog is the logarithm of the most bits of a set of keys: 4 MiB, in which 1.5 million keys let 5% of the others pass.
+const filterLog = 25
+
+// summarise returns the set of a lookup table's keys, or nil if there is no memory for it.
+func summarise(keys []int64, lowest, highest int64, in *joinInput) *keyset.Set {
+	exact, sparse := bits.Len64(uint64(highest)-uint64(lowest))+1, max(bits.Len(uint(len(keys)))+6, 23)
+	log := uint(min(max(exact, 6), sparse, filterLog))
+	if !in.take(keyset.Bytes(log)) {
+		return nil
+	}
+	set := keyset.New(log)
+	for _, k := range keys {
+		set.Add(k)
+	}
+	return set
+}
+
+// Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are
+// not in the other input.
+func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
+	exchanges := t.program[j.Node].Inputs
+	to := Scatter(t, exchanges[side], port, partitions, j.In[side])
+	if !t.FiltersJoin || j.Alone[side] || !slices.Contains(t.stage.Sides, exchanges[1-side]) {
+		return to
+	}
+	f := &joinFilter{task: t, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].keyer.Clone()}
+	kept := f.in.Type.Make(vectorRows).First
+	return Stream{Finish: to.Finish, Wants: f.wants, Consume: func(v Vector) bool {
+		numbers := f.matching(v)
+		if len(numbers) == len(v.Rows) {
+			return to.Consume(v)
+		}
+		f.in.Type.Gather(kept, f.in.Type.values(v.First), numbers)
+		return len(numbers) == 0 || to.Consume(Vector{kept, noRows[:len(numbers)]})
+	}}
+}
+
+// joinFilter finds the records that may have a match in the other input of a join. Which records it drops decides how the tasks downstream
+// are cut, so that must not depend on the memory.
+type joinFilter struct {
+	task        *Task
+	node, other int // the exchanges
+	in, of      *Side
+	keyer       *batch.RowKeyer
+	set         *keyset.Set // nil before its first use
+
+	// Of the current vector:
+	vector  batch.Vector
+	keys    [vectorRows]int64
+	numbers [vectorRows]int32
+}
+
+// keysOf returns the keys of n records as integers. Other keys are hashed.
+func (f *joinFilter) keysOf(in *Side, keyer *batch.RowKeyer, first unsafe.Pointer, n int) []int64 {
+	keys := f.keys[:n]
+	if in.integer != reflect.Invalid {
+		in.integers(keys, first)
+		return keys
+	}
+	keyer.Normalise(&f.vector, first, in.Type.Size, n)
+	for i := range keys {
+		keys[i] = int64(f.vector.Words[i].Hash)
+	}
+	return keys
+}
+
+// matching returns the numbers of the records that may have a match. A source may have dropped some of the others.
+func (f *joinFilter) matching(v Vector) []int32 {
+	set, n := f.load(), 0
+	if set.Min > set.Max {
+		return nil
+	}
+	for i, k := range f.keysOf(f.in, f.keyer, v.First, len(v.Rows)) {
+		f.numbers[n] = int32(i)
+		if uint64(k)-uint64(set.Min) <= uint64(set.Max)-uint64(set.Min) {
+			n += int(set.Has(k))
+		}
+	}
+	if f.in.valid != nil { // the value of an empty Optional has no meaning
+		return slices.DeleteFunc(f.numbers[:n], func(i int32) bool { return !f.in.hasKey(f.in.Type.values(v.First).At(int(i))) })
+	}
+	return f.numbers[:n]
+}
+
+func (f *joinFilter) wants() []Wanted {
+	if !f.in.signed() {
+		return nil
+	}
+	return []Wanted{{f.in.fields[0].Offset, f.load()}}
+}
+
+// load returns the set of the other input's keys. The attempts of a process share it if there is common memory.
+func (f *joinFilter) load() *keyset.Set {
+	if f.set != nil {
+		return f.set
+	}
+	t := f.task
+	made, ok := t.sideCache[f.node]
+	if !ok {
+		defer t.aside(f.node)()
+		var err error
+		made, err = t.Tables.get(t, tableID{f.node, t.Writers(f.other)}, func(memory *budget.Common) (any, error) {
+			if !memory.Take(keyset.Bytes(filterLog)) {
+				return nil, nil
+			}
+			return f.read()
+		})
+		if made == nil && err == nil {
+			t.check(t.takeForSideInput(keyset.Bytes(filterLog)))
+			made, err = f.read()
+		}
+		t.check(t.withOperator(err))
+		t.cacheSide(f.node, made)
+	}
+	f.set = made.(*keyset.Set)
+	return f.set
+}
+
+// read returns a *keyset.Set, or nil after an error.
+func (f *joinFilter) read() (any, error) {
+	t := f.task
+	src, err := t.SideInput(f.other, 0, t.Partitions(f.other))
+	if err != nil {
+		return nil, err
+	}
+	closed := false
+	defer func() {
+		if !closed {
+			src.Close() //nolint:errcheck // the run is being unwound
+		}
+	}()
+	set, keyer := keyset.New(filterLog), f.of.keyer.Clone()
+	err = vectors(t, src, f.of.Type, func(first unsafe.Pointer, _, n int) bool {
+		for _, k := range f.keysOf(f.of, keyer, first, n) {
+			set.Add(k)
+		}
+		return true
+	})
+	closed = true
+	if err = errors.Join(err, src.Close()); err != nil {
+		return nil, err
+	}
+	return set, nil
+}

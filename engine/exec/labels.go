@@ -1,0 +1,39 @@
+package exec
+
+import (
+	"context"
+	"runtime/pprof"
+)
+
+// label attributes the next samples of a profile to the operator of a node.
+func (t *Task) label(node int) {
+	if !t.Profile {
+		return
+	}
+	ctx, ok := t.labels[node]
+	if !ok {
+		if t.labels == nil {
+			t.labels = map[int]context.Context{}
+		}
+		ctx = pprof.WithLabels(t.Context, pprof.Labels("operator", t.program[node].String()))
+		t.labels[node] = ctx
+	}
+	pprof.SetGoroutineLabels(ctx)
+}
+
+// labelled returns the consumer of a node that gets the vectors of another one, with its label.
+func (t *Task) labelled(from, node int, consume func(Vector) bool) func(Vector) bool {
+	return func(v Vector) bool {
+		t.label(node)
+		more := consume(v)
+		t.label(from)
+		return more
+	}
+}
+
+// unlabel follows a run.
+func (t *Task) unlabel() {
+	if t.Profile {
+		pprof.SetGoroutineLabels(t.Context)
+	}
+}

@@ -1,0 +1,73 @@
+package exec
+
+import (
+	"reflect"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
+)
+
+// Side is an input of a join or of a grouping: records of which some fields are the key.
+type Side struct {
+	Type   *Type
+	fields []batch.KeyField
+	keyer  batch.RowKeyer
+	// valid has the offsets of the flags of the Optionals that contain fields of the key. A record in which one is false matches nothing.
+	valid []uintptr
+	// integer is the kind of the key if that is one integer, and otherwise reflect.Invalid.
+	integer reflect.Kind
+}
+
+// NewSide returns records with a key. For valid, see the field. The error says why the key is not supported.
+func NewSide(typ *Type, key []batch.KeyField, valid []uintptr) (*Side, error) {
+	keyer, err := batch.RowKeyerOfFields(key)
+	if err != nil {
+		return nil, err
+	}
+	s := &Side{Type: typ, fields: key, keyer: keyer, valid: valid}
+	if kind := key[0].Type.Kind(); len(key) == 1 && keyer.Exact() && kind >= reflect.Int && kind <= reflect.Uint64 {
+		s.integer = kind
+	}
+	return s, nil
+}
+
+// hasKey reports whether all fields of a record's key have values.
+func (s *Side) hasKey(rec unsafe.Pointer) bool {
+	for _, offset := range s.valid {
+		if !*(*bool)(unsafe.Add(rec, offset)) {
+			return false
+		}
+	}
+	return true
+}
+
+// integers stores the keys of as many records as dst has room for. The key is an integer.
+func (s *Side) integers(dst []int64, first unsafe.Pointer) {
+	keys := s.Type.values(first).Field(s.fields[0].Offset)
+	switch s.integer {
+	case reflect.Int8:
+		widen[int8](dst, keys)
+	case reflect.Int16:
+		widen[int16](dst, keys)
+	case reflect.Int32:
+		widen[int32](dst, keys)
+	case reflect.Uint8:
+		widen[uint8](dst, keys)
+	case reflect.Uint16:
+		widen[uint16](dst, keys)
+	case reflect.Uint32:
+		widen[uint32](dst, keys)
+	default:
+		widen[int64](dst, keys)
+	}
+}
+
+func widen[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32](dst []int64, keys layout.Values) {
+	for i := range dst {
+		dst[i] = int64(*(*E)(keys.At(i)))
+	}
+}
+
+// signed reports whether the key is a signed integer.
+func (s *Side) signed() bool { return s.integer >= reflect.Int && s.integer <= reflect.Int64 }

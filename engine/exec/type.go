@@ -1,0 +1,66 @@
+package exec
+
+import (
+	"reflect"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/engine/internal/layout"
+)
+
+// Type is a type of records. Operators handle records by their addresses, so they are not generic, and are not compiled again for each job.
+// Only the loops that call a job's functions are generic.
+type Type struct {
+	*layout.Layout
+	codec *batch.RowCodec
+	size  batch.Sizer
+	texts []uintptr // the offsets of the strings, if the type is plain
+	// plain is set if records are small and point to nothing but strings. Others may point to memory that the job's function uses again for
+	// its next result, so they are passed on one at a time.
+	plain bool
+}
+
+// TypeOf returns the type of records. The error says why there can't be such records.
+func TypeOf(t reflect.Type) (*Type, error) {
+	codec, err := batch.RowCodecOf(t)
+	if err != nil {
+		return nil, err
+	}
+	return TypeWith(codec), nil
+}
+
+// TypeWith returns the type of a codec's records, which has the columns of that codec.
+func TypeWith(codec *batch.RowCodec) *Type {
+	t := codec.Type()
+	texts, only := batch.Texts(t)
+	return &Type{Layout: layout.Of(t), codec: codec, size: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= largeBytes}
+}
+
+// Codec returns the codec of the records.
+func (r *Type) Codec() *batch.RowCodec { return r.codec }
+
+// Schema returns the columns of the records. It is nil if the type is nil.
+func (r *Type) Schema() *arrow.Schema {
+	if r == nil {
+		return nil
+	}
+	return r.codec.Schema()
+}
+
+// values returns adjacent records.
+func (r *Type) values(first unsafe.Pointer) layout.Values {
+	return layout.Values{First: first, Stride: r.Size}
+}
+
+// textBytes returns the length of the strings that a record has at the offsets texts.
+func textBytes(rec unsafe.Pointer, texts []uintptr) (bytes int) {
+	for _, offset := range texts {
+		bytes += len(*(*string)(unsafe.Add(rec, offset)))
+	}
+	return bytes
+}
+
+// SortKey appends bytes to dst that compare as records are ordered. If the keys of two records differ, neither is a prefix of the other.
+type SortKey func(dst []byte, rec unsafe.Pointer) []byte

@@ -1,0 +1,110 @@
+// Package fold has the loops that aggregate values, and combines several of them into the fold of a Summarize. Package agg describes the
+// columns of a result with the types here, and package engine adds the operators that compute them.
+package fold
+
+import (
+	"errors"
+	"fmt"
+	"reflect"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/internal/field"
+)
+
+// Column says how one field of a result is computed.
+type Column struct {
+	Name string // of the function that made it, for messages
+	Into field.Pointer
+	// Of are the fields of the input that it is computed from. It skips records in which one of them is in an Optional without a value.
+	Of []field.Pointer
+	// Key is set if the field is a part of the key. There are no states then.
+	Key    bool
+	States []State
+	// Finish stores the result of the states, whose offsets in the accumulator it gets. It returns false if there is none.
+	Finish func(into, acc unsafe.Pointer, states []uintptr) bool
+	Err    error
+}
+
+// State is a part of an accumulator. Its zero value is that of no records.
+type State struct {
+	// Name identifies the fold. Columns share states with the same name and fields, unless it is empty.
+	Name string
+	Type reflect.Type
+	// Add folds records. It gets the offsets of the column's fields in them. It is nil if the state needs all values at once: then Distinct
+	// or Quantile says what it holds.
+	Add   func(f exec.Folding, of []uintptr)
+	Merge exec.Folder
+	Exact bool // its value is the same for any order and grouping of the records
+	// Distinct makes the state an int64, the number of different values.
+	Distinct bool
+	// Quantile is the probability of a state that is a QuantileState.
+	Quantile float64
+}
+
+// Count is the number of records.
+var Count = State{
+	Name: "count", Type: reflect.TypeFor[int64](), Add: func(f exec.Folding, _ []uintptr) { exec.CountFold.Add(f) }, Merge: exec.CountFold.Merge, Exact: true,
+}
+
+// QuantileState is a quantile, once it has been computed.
+type QuantileState struct {
+	Value float64
+	Known bool
+}
+
+// MergeQuantiles merges QuantileStates, of which at most one is known.
+func MergeQuantiles(f exec.Folding) {
+	for i := range f.Fresh {
+		if other := (*QuantileState)(f.Value(i)); other.Known {
+			*(*QuantileState)(f.Acc(i)) = *other
+		}
+	}
+}
+
+// Present calls fold with each run of values whose flags at the offsets valid are all set.
+func Present(f exec.Folding, valid []uintptr, fold func(exec.Folding)) {
+	from := 0
+	for i := range f.Fresh {
+		if !Has(f.Value(i), valid) {
+			if from < i {
+				fold(f.Cut(from, i))
+			}
+			from = i + 1
+		}
+	}
+	if from < len(f.Fresh) {
+		fold(f.Cut(from, len(f.Fresh)))
+	}
+}
+
+// Has reports whether all flags at the offsets valid of a record are set.
+func Has(rec unsafe.Pointer, valid []uintptr) bool {
+	for _, offset := range valid {
+		if !*(*bool)(unsafe.Add(rec, offset)) {
+			return false
+		}
+	}
+	return true
+}
+
+// CheckAccumulator returns what is wrong with a type as an accumulator. A record may have unexported fields, which are left out; an
+// accumulator would lose what is in them. Some fields may be left out by their tag, as they can be caches, but not all.
+func CheckAccumulator(acc reflect.Type) error {
+	codec, err := batch.RowCodecOf(acc)
+	if wrong, ok := errors.AsType[*batch.UnsupportedError](err); ok && wrong.Unexported {
+		return &batch.UnsupportedError{Type: wrong.Type, Field: wrong.Field, Unexported: true,
+			Why: "is not exported; export it, as an accumulator crosses the shuffle with its exported fields only, or give its type a codec with engine.RegisterCodec"}
+	}
+	if err != nil || codec.Schema().NumFields() > 0 {
+		return nil // the operator reports what is wrong with any record
+	}
+	for f := range acc.Fields() {
+		if f.Name != "_" {
+			return fmt.Errorf("type %v: no field of the accumulator crosses the shuffle, so all results would be that of an empty one; "+
+				"export %s, without the tag `fletch:\"-\"`", acc, f.Name)
+		}
+	}
+	return nil
+}
