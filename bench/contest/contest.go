@@ -17,6 +17,8 @@ type Contestant struct {
 	Program string                       // path of the executable
 	Args    func(output string) []string // output is an absolute path that doesn't exist yet
 	Env     []string                     // NAME=value, in addition to this process's environment
+	// ReportsTime says that the program prints a line such as "took 0.25s", which counts instead of the time of its process.
+	ReportsTime bool
 	// Servers are the processes that do the work if Program only asks them to. Then their memory is measured, with that
 	// of their descendants, instead of the program's.
 	Servers []int
@@ -113,7 +115,7 @@ func (r *rounds) run(ctx context.Context, round, i int) error {
 	defer cancel()
 	usage, err := run(limited, process{
 		program: contestant.Program, args: contestant.Args(output), env: append([]string{"TMPDIR=" + temporary}, contestant.Env...),
-		servers: contestant.Servers, background: contestant.Background, metered: r.metered(round),
+		servers: contestant.Servers, background: contestant.Background, metered: r.metered(round), reportsTime: contestant.ReportsTime,
 	})
 	if err != nil {
 		return err

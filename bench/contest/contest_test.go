@@ -93,3 +93,16 @@ func TestMedian(t *testing.T) {
 		t.Errorf("median of four: %d", got)
 	}
 }
+
+func TestContestantReportsItsTime(t *testing.T) {
+	timed := script("timed", inOneFile+"; echo a warning; echo took 90.5s")
+	timed.ReportsTime = true
+	c, _ := newContest(t, timed)
+	if scores, err := c.Run(t.Context()); err != nil || scores[0].Wall != 90500*time.Millisecond {
+		t.Errorf("scores %+v, error %v", scores, err)
+	}
+	c.Contestants[0].Args = script("", inOneFile).Args
+	if _, err := c.Run(t.Context()); err == nil || !strings.Contains(err.Error(), "did not print its time") {
+		t.Errorf("error %v", err)
+	}
+}

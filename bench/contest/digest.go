@@ -27,6 +27,9 @@ type weighted struct{ sum, magnitude float64 }
 // thousand values that were added in different orders have differed by 1e-13.
 const tolerance = 1e-10
 
+// leastMagnitude is what a smaller value counts as. A correlation near zero is a difference of large sums, so it has few correct digits.
+const leastMagnitude = 1e-6
+
 func newDigest(floats int) *digest { return &digest{floats: make([][buckets]weighted, floats)} }
 
 func (d *digest) add(exact []byte, floats []float64) {
@@ -43,7 +46,7 @@ func (d *digest) add(exact []byte, floats []float64) {
 		}
 		w := &d.floats[i][bucket]
 		w.sum += weight * v
-		w.magnitude += weight * math.Abs(v)
+		w.magnitude += weight * max(math.Abs(v), leastMagnitude)
 	}
 }
 
@@ -75,11 +78,13 @@ type splitter struct {
 }
 
 // split returns the exact fields, encoded so that equal bytes mean equal fields, and the floats. Both are valid until
-// the following call. A float that is NaN or infinite also counts as an exact field.
+// the following call. A float that is null, NaN or infinite also counts as an exact field.
 func (s *splitter) split(row []string) (exact []byte, floats []float64, err error) {
 	s.exact, s.floats = s.exact[:0], s.floats[:0]
 	for i, field := range row {
-		if s.isFloat[i] {
+		if s.isFloat[i] && field == "" {
+			s.floats = append(s.floats, math.NaN())
+		} else if s.isFloat[i] {
 			v, err := strconv.ParseFloat(field, 64)
 			if err != nil {
 				return nil, nil, fmt.Errorf("read a float: %w", err)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"regexp"
 	"syscall"
 	"time"
 
@@ -24,12 +25,13 @@ type Usage struct {
 
 // process is a program to run.
 type process struct {
-	program    string
-	args       []string
-	env        []string // in addition to this process's environment
-	servers    []int    // see Contestant
-	metered    bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
-	background func(context.Context) error
+	program     string
+	args        []string
+	env         []string // in addition to this process's environment
+	servers     []int    // see Contestant
+	metered     bool     // memory is watched while it runs; otherwise only the kernel's peak of the program is known
+	background  func(context.Context) error
+	reportsTime bool // see Contestant
 }
 
 // run runs a program to its end. If ctx ends first, run kills the program and everything that it has started.
@@ -61,6 +63,11 @@ func run(ctx context.Context, p process) (Usage, error) {
 	case meterErr != nil:
 		return Usage{}, fmt.Errorf("measure the memory of %s: %w", cmd, meterErr)
 	}
+	if p.reportsTime {
+		if wall, err = reportedTime(output.Bytes()); err != nil {
+			return Usage{}, fmt.Errorf("%s: %w", cmd, err)
+		}
+	}
 	u := Usage{Wall: wall, PeakBytes: peak}
 	if len(p.servers) == 0 {
 		u.CPU = cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()
@@ -71,6 +78,16 @@ func run(ctx context.Context, p process) (Usage, error) {
 		u.PeakBytes = max(peak, exact)
 	}
 	return u, nil
+}
+
+var timeLine = regexp.MustCompile(`(?m)^took (\S+)$`)
+
+func reportedTime(output []byte) (time.Duration, error) {
+	match := timeLine.FindSubmatch(output)
+	if match == nil {
+		return 0, fmt.Errorf("it did not print its time, only %q", output)
+	}
+	return time.ParseDuration(string(match[1]))
 }
 
 // watched returns the processes whose memory the meter watches.

@@ -8,8 +8,8 @@ import (
 	"fletch/bench/chunks"
 )
 
-// Join describes the tables for the join questions: X, which is large, and Medium, which is joined with it. Nine tenths
-// of the keys in either table are also in the other. db-benchmark's Medium has a thousandth of the rows of X.
+// Join describes the tables for the join questions: X, which is large, and the three that are joined with it. Nine tenths
+// of the keys on either side are also on the other. db-benchmark's Medium has a thousandth of the rows of X.
 type Join struct {
 	Rows       int64 // of X
 	MediumRows int64
@@ -27,7 +27,17 @@ func (j Join) X() (chunks.File, error) {
 	return j.file("x", j.Rows, j.fillX)
 }
 
-// Medium describes the CSV file of the other table. It has id1, id2, id4 and id5 as in X, but each id2 only once, and
+// Small describes the CSV file of the table that has each id1 once, with id4 and v2.
+func (j Join) Small() (chunks.File, error) {
+	return j.file("small", j.few().n, j.fillSmall)
+}
+
+// Big describes the CSV file of the table that has the size and the keys of X, each id3 only once, and v2.
+func (j Join) Big() (chunks.File, error) {
+	return j.file("big", j.Rows, j.fillBig)
+}
+
+// Medium describes the CSV file of the table between Small and Big. It has id1, id2, id4 and id5 as in X, but each id2 only once, and
 // v2, which is like v1.
 func (j Join) Medium() (chunks.File, error) {
 	return j.file("medium", j.MediumRows, j.fillMedium)
@@ -57,13 +67,7 @@ func (j Join) fillX(b []byte, n int64) []byte {
 	few, joined, single := j.few(), j.joined(), j.single()
 	random := rand.NewPCG(j.Seed, uint64(2*n))
 	for row := n * chunkRows; row < min((n+1)*chunkRows, j.Rows); row++ {
-		id1, id2, id3 := few.left(draw(random, few.n)), joined.left(draw(random, joined.n)), single.left(row)
-		b = appendInt(b, id1)
-		b = appendInt(b, id2)
-		b = appendInt(b, id3)
-		b = appendName(b, id1, 1)
-		b = appendName(b, id2, 1)
-		b = appendName(b, id3, 1)
+		b = appendKeys(b, few.left(draw(random, few.n)), joined.left(draw(random, joined.n)), single.left(row))
 		b = appendPercent(b, random)
 	}
 	return b
@@ -85,4 +89,43 @@ func (j Join) fillMedium(b []byte, n int64) []byte {
 		b = appendPercent(b, random)
 	}
 	return b
+}
+
+func (j Join) fillSmall(b []byte, n int64) []byte {
+	b = b[:0]
+	if n == 0 {
+		b = append(b, "id1,id4,v2\n"...)
+	}
+	few := j.few()
+	random := rand.NewPCG(j.Seed+1, uint64(2*n))
+	for row := n * chunkRows; row < min((n+1)*chunkRows, few.n); row++ {
+		b = appendInt(b, few.right(row))
+		b = appendName(b, few.right(row), 1)
+		b = appendPercent(b, random)
+	}
+	return b
+}
+
+func (j Join) fillBig(b []byte, n int64) []byte {
+	b = b[:0]
+	if n == 0 {
+		b = append(b, "id1,id2,id3,id4,id5,id6,v2\n"...)
+	}
+	few, joined, single, shuffled := j.few(), j.joined(), j.single(), newPermutation(j.Rows)
+	random := rand.NewPCG(j.Seed+1, uint64(2*n+1))
+	for row := n * chunkRows; row < min((n+1)*chunkRows, j.Rows); row++ {
+		b = appendKeys(b, few.right(draw(random, few.n)), joined.right(draw(random, joined.n)), single.right(shuffled.at(row)))
+		b = appendPercent(b, random)
+	}
+	return b
+}
+
+// appendKeys appends the columns id1 to id6.
+func appendKeys(b []byte, id1, id2, id3 int64) []byte {
+	b = appendInt(b, id1)
+	b = appendInt(b, id2)
+	b = appendInt(b, id3)
+	b = appendName(b, id1, 1)
+	b = appendName(b, id2, 1)
+	return appendName(b, id3, 1)
 }

@@ -66,6 +66,8 @@ func TestGroupBy(t *testing.T) {
 		3: {"key,v1,v3", "id0000000001,8,2.5833333333333335", "id0000000002,3,100.0"},
 		4: {"key,v1,v2,v3", "1,2.6666666666666665,23.333333333333332,2.5833333333333335", "2,3.0,30.0,100.0"},
 		5: {"key,v1,v2,v3", "1,8,70,7.75", "2,3,30,100.0"},
+		7: {"key,value", "id0000000001,-5", "id0000000002,-27"},
+		8: {"key,value", "1,0.5", "1,7.0", "2,100.0"},
 		10: {
 			"id1,id2,id3,id4,id5,id6,v3,count", "id001,id001,id0000000001,1,1,1,7.25,2",
 			"id001,id002,id0000000001,1,2,1,0.5,1", "id002,id001,id0000000002,2,1,2,100.0,1",
@@ -79,16 +81,16 @@ func TestGroupBy(t *testing.T) {
 			t.Errorf("question %d: got %q\nwant %q", question, got, want)
 		}
 	}
-	if _, err := GroupBy(6, input); err == nil || !strings.Contains(err.Error(), "groupby-6") {
-		t.Errorf("question 6: %v", err)
+	if _, err := GroupBy(11, input); err == nil || !strings.Contains(err.Error(), "groupby-11") {
+		t.Errorf("question 11: %v", err)
 	}
 }
 
 func TestJoin(t *testing.T) {
 	x := newFile(t, "x.csv", "id1,id2,id3,id4,id5,id6,v1\n1,10,5,id1,id10,id5,0.5\n1,11,6,id1,id11,id6,1\n2,10,7,id2,id10,id7,2\n")
 	medium := newFile(t, "medium.csv", "id1,id2,id4,id5,v2\n3,12,id3,id12,8\n3,10,id3,id10,99.5\n")
-	want := []string{"id1,id2,id3,id4,id5,id6,v1,v2", "1,10,5,id1,id10,id5,0.5,99.5", "2,10,7,id2,id10,id7,2.0,99.5"}
-	query, err := Join(x, medium)
+	want := []string{"id1,id2,id3,id4,id5,id6,v1,y_id1,y_id4,y_id5,v2", "1,10,5,id1,id10,id5,0.5,3,id3,id10,99.5", "2,10,7,id2,id10,id7,2.0,3,id3,id10,99.5"}
+	query, err := Join(2, x, medium)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,5 +1,5 @@
-// Package python installs the Python packages that take part in the benchmarks: Polars and DataFusion. The program
-// run.py does the work.
+// Package python installs the Python packages that take part in the benchmarks: Polars and DataFusion, for which
+// run.py does the work, and the program tpchgen-cli.
 package python
 
 import (

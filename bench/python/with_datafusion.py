@@ -17,14 +17,14 @@ def count_words(text, output):
         group by key""", output + "/")
 
 
-def answer(question, tables, output):
+def answer(question, tables, output, in_order=False):
     """Answers a question in SQL. Tables are pairs of a file and its columns, by name."""
     for name, (file, columns) in tables.items():
         if file.endswith(".parquet"):
             session.register_parquet(name, file)
             continue
         session.register_csv(name, file, schema=pa.schema([(column, TYPES[of]) for column, of in columns.items()]))
-    copy(question, output + "/")
+    copy(question, output + ("/answer.csv" if in_order else "/"))
 
 
 def sort_lines(text, output):

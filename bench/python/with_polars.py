@@ -13,14 +13,14 @@ def count_words(text, output):
     words.group_by("key").agg(value=pl.len()).sink_csv(output, maintain_order=False)
 
 
-def answer(question, tables, output):
+def answer(question, tables, output, in_order=False):
     """Answers a question in SQL. Tables are pairs of a file and its columns, by name."""
     frames = {
         name: pl.scan_parquet(file) if file.endswith(".parquet")
         else pl.scan_csv(file, schema={column: TYPES[of] for column, of in columns.items()}, quote_char=None)
         for name, (file, columns) in tables.items()
     }
-    pl.SQLContext(frames).execute(question).sink_csv(output, maintain_order=False)
+    pl.SQLContext(frames).execute(question).sink_csv(output, maintain_order=in_order)
 
 
 def sort_lines(text, output):

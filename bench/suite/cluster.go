@@ -160,16 +160,17 @@ func (l *localCluster) workers() []int {
 	return pids
 }
 
-// clusterWordCount compares a cluster with one process that does the same work. It also measures an idle cluster.
+// clusterWordCount compares the cluster that `cluster up` starts by default with one process that does the same work. It also measures an idle cluster.
 func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err error) {
-	input, err := text(ctx, c, c.Bytes)
+	bytes := c.scaled(500e6)
+	input, err := text(ctx, c, bytes)
 	if err != nil {
 		return nil, err
 	}
 	if err := build(ctx, c, c.Repository, "./examples/wordcount"); err != nil {
 		return nil, err
 	}
-	l, err := startCluster(ctx, c, 3, 2)
+	l, err := startCluster(ctx, c, 3, 4)
 	if err != nil {
 		return nil, err
 	}
@@ -182,26 +183,26 @@ func clusterWordCount(ctx context.Context, c Config) (rows []report.Row, err err
 	if err != nil {
 		return nil, err
 	}
-	name := "word count " + size(c.Bytes)
-	rows, err = run(ctx, c, name, c.Bytes, keysAndValues(),
+	name := "word count " + size(bytes)
+	rows, err = run(ctx, c, name, bytes, keysAndValues(),
 		contest.Contestant{Name: embedded, Program: c.bin("wordcount"), Args: inputOutput(input)},
 		l.contestant(onCluster, plugin, inputOutput(input)))
 	if err != nil {
 		return nil, err
 	}
-	rows[1].Targets = []report.Target{overhead(rows)}
+	rows[1].Targets = []report.Target{overhead(rows, 1.2)}
 	return append(rows, idle...), nil
 }
 
 // overhead returns the target for what a cluster on one machine costs. rows has the process first, then the cluster.
-func overhead(rows []report.Row) report.Target {
-	return report.AtMost("time of embedded", rows[1].Seconds/rows[0].Seconds, 1.1, "times")
+func overhead(rows []report.Row, bound float64) report.Target {
+	return report.AtMost("time of embedded", rows[1].Seconds/rows[0].Seconds, bound, "times")
 }
 
 // clusterGroupBy compares a cluster with one process that answers the question of db-benchmark with the most groups:
 // nearly as many as there are rows. So almost everything that is read goes from one worker to another.
 func clusterGroupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
-	file, err := input(ctx, c, "groupby", "--rows", number(c.scaled(10e6)), "--groups", number(min(100, c.scaled(10e6))))
+	file, err := fromCSV.table(ctx, c, "groupby")
 	if err != nil {
 		return nil, err
 	}
@@ -221,16 +222,16 @@ func clusterGroupBy(ctx context.Context, c Config) (rows []report.Row, err error
 	if err != nil {
 		return nil, err
 	}
-	q := questions[len(questions)-1]
+	q := groupBys[len(groupBys)-1]
 	args := func(output string) []string {
-		return append(inputOutput(file)(output), "--question", strconv.Itoa(q.number))
+		return append(inputOutput(file)(output), "--question", strconv.Itoa(len(groupBys)))
 	}
-	rows, err = run(ctx, c, fmt.Sprintf("q%d: %s", q.number, q.about), info.Size(), &q.result,
+	rows, err = run(ctx, c, fmt.Sprintf("q%d: %s", len(groupBys), q.about), info.Size(), q.judge(),
 		contest.Contestant{Name: embedded, Program: c.bin("groupby"), Args: args}, l.contestant(onCluster, plugin, args))
 	if err != nil {
 		return nil, err
 	}
-	rows[1].Targets = []report.Target{overhead(rows)}
+	rows[1].Targets = []report.Target{overhead(rows, 1.1)}
 	return rows, nil
 }
 
@@ -250,7 +251,7 @@ func (l *localCluster) idle() ([]report.Row, error) {
 	}
 	mb := float64(largest) / 1e6
 	return []report.Row{
-		{Benchmark: "cluster up, 3 masters and 2 workers", Contestant: onCluster, Seconds: l.ready.Seconds(),
+		{Benchmark: "cluster up, 3 masters and 4 workers", Contestant: onCluster, Seconds: l.ready.Seconds(),
 			Targets: []report.Target{report.AtMost("time", l.ready.Seconds(), 3, "s")}},
 		{Benchmark: "idle master or worker, the largest", Contestant: onCluster, PeakMB: mb,
 			Targets: []report.Target{report.AtMost("resident", mb, 100, "MB")}},

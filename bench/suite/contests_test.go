@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/bench/tpch"
 	"fletch/internal/machine"
 )
 
@@ -60,9 +61,10 @@ func TestSmallContests(t *testing.T) {
 	for name, contestants := range map[string][]string{
 		"spill":           {duckdb, "fletch 4 GiB", "fletch 64 MiB"},
 		"wordcount-small": {"fletch 4 GiB", "fletch 64 MiB"},
-		"groupby":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(questions)),
-		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, 5),
-		"join":            {duckdb, polars, datafusion, fletch},
+		"groupby":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(groupBys)),
+		"parquet":         slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(groupBys)+1),
+		"join":            slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
+		"join-parquet":    slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
 		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
 		"types":           {byHand, fletch},
 		"terasort":        {gnuSort, fletch},
@@ -84,6 +86,22 @@ func TestSmallContests(t *testing.T) {
 		}
 		if own := rows[len(rows)-1]; len(own.Targets) == 0 {
 			t.Errorf("%s has no target", name)
+		}
+	}
+}
+
+// Every contestant has to give DuckDB's answers. At scale 0.01, query 17 would find no rows.
+func TestTPCH(t *testing.T) {
+	c := newConfig(t)
+	c.Bytes = 20e6
+	rows, err := tpchPeers(t.Context(), c)
+	contestants := len(peers(c, "", "")) + len(tpchJobs)
+	if want := (tpch.Queries + 1) * contestants; err != nil || len(rows) != want {
+		t.Fatalf("%d rows, want %d; error %v", len(rows), want, err)
+	}
+	for i, mean := range rows[len(rows)-len(tpchJobs):] {
+		if mean.Contestant != tpchJobs[i].name || len(mean.Targets) != 1 || mean.Targets[0].Value <= 0 {
+			t.Errorf("%+v", mean)
 		}
 	}
 }

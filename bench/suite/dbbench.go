@@ -3,39 +3,82 @@ package suite
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
-	"slices"
 	"strconv"
+	"strings"
 
 	"fletch/bench/contest"
 	"fletch/bench/report"
 )
 
-// questions are the group-by questions of db-benchmark that are used here, with the columns of their results. Sums and
-// means of floats may differ in their last digits.
-var questions = []struct {
-	number int
-	about  string
-	result contest.Rows
-}{
-	{1, "sum v1 by id1", contest.Rows{Header: []string{"key", "value"}}},
-	{2, "sum v1 by id1, id2", contest.Rows{Header: []string{"id1", "id2", "value"}}},
-	{3, "sum v1, mean v3 by id3", contest.Rows{Header: []string{"key", "v1", "v3"}, Floats: []string{"v3"}}},
-	{4, "mean v1 to v3 by id4", contest.Rows{Header: []string{"key", "v1", "v2", "v3"}, Floats: []string{"v1", "v2", "v3"}}},
-	{5, "sum v1 to v3 by id6", contest.Rows{Header: []string{"key", "v1", "v2", "v3"}, Floats: []string{"v3"}}},
-	{10, "sum v3, count by id1 to id6", contest.Rows{
-		Header: []string{"id1", "id2", "id3", "id4", "id5", "id6", "v3", "count"}, Floats: []string{"v3"},
-	}},
+// question is a question of db-benchmark.
+type question struct {
+	about   string
+	columns string // of the result
+	floats  string // the columns that may differ in their last digits, or in how they are printed
+	with    string // the table that a join reads besides x
 }
 
-// groupBy lets Fletch and its peers answer the questions. All read the same CSV file and write CSV files to the disk.
-func groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
-	file, err := input(ctx, c, "groupby", "--rows", number(c.scaled(10e6)), "--groups", number(min(100, c.scaled(10e6))))
+// groupBys and joins have the questions in the order of their numbers, which start at 1.
+var groupBys = []question{
+	{about: "sum v1 by id1", columns: "key value"},
+	{about: "sum v1 by id1, id2", columns: "id1 id2 value"},
+	{about: "sum v1, mean v3 by id3", columns: "key v1 v3", floats: "v3"},
+	{about: "mean v1 to v3 by id4", columns: "key v1 v2 v3", floats: "v1 v2 v3"},
+	{about: "sum v1 to v3 by id6", columns: "key v1 v2 v3", floats: "v3"},
+	{about: "median, deviation of v3 by id4, id5", columns: "id4 id5 median_v3 sd_v3", floats: "median_v3 sd_v3"},
+	{about: "max v1 - min v2 by id3", columns: "key value"},
+	{about: "largest two v3 by id6", columns: "key value", floats: "value"},
+	{about: "correlation of v1, v2 by id2, id4", columns: "id2 id4 r2", floats: "r2"},
+	{about: "sum v3, count by id1 to id6", columns: "id1 id2 id3 id4 id5 id6 v3 count", floats: "v3"},
+}
+
+const xColumns = "id1 id2 id3 id4 id5 id6 v1 "
+
+var joins = []question{
+	{"small inner on int", xColumns + "y_id4 v2", "v1 v2", "small"},
+	{"medium inner on int", xColumns + "y_id1 y_id4 y_id5 v2", "v1 v2", "medium"},
+	{"medium outer on int", xColumns + "y_id1 y_id4 y_id5 v2", "v1 v2", "medium"},
+	{"medium inner on string", xColumns + "y_id1 y_id2 y_id4 v2", "v1 v2", "medium"},
+	{"big inner on int", xColumns + "y_id1 y_id2 y_id4 y_id5 y_id6 v2", "v1 v2", "big"},
+}
+
+func (q question) judge() *contest.Rows {
+	return &contest.Rows{Header: strings.Fields(q.columns), Floats: strings.Fields(q.floats)}
+}
+
+// format is the format of the tables that the contestants read. All write CSV files to the disk.
+type format string
+
+const (
+	fromCSV     format = "CSV"
+	fromParquet format = "Parquet"
+)
+
+// table returns the file of one of db-benchmark's tables.
+func (f format) table(ctx context.Context, c Config, kind string) (string, error) {
+	rows := c.scaled(10e6)
+	flags := []string{"--rows", number(rows), "--medium", number(c.scaled(10e3))}
+	if kind == "groupby" {
+		// In a small table, too, a group of two keys has enough rows for a deviation and a correlation.
+		flags = []string{"--rows", number(rows), "--groups", number(min(100, max(1, int64(math.Sqrt(float64(rows/100))))))}
+	}
+	file, err := input(ctx, c, kind, flags...)
+	if err != nil || f == fromCSV {
+		return file, err
+	}
+	return toParquet(ctx, c, file)
+}
+
+// groupBy lets Fletch and its peers answer the group-by questions.
+func (f format) groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
+	file, err := f.table(ctx, c, "groupby")
 	if err != nil {
 		return nil, err
 	}
-	for i := range questions {
-		more, err := groupByQuestion(ctx, c, i, file, "")
+	for i, q := range groupBys {
+		more, err := query(ctx, c, fmt.Sprintf("q%d from %s: %s", i+1, f, q.about), q.judge(), "groupby", file, "--question", strconv.Itoa(i+1))
 		if err != nil {
 			return rows, err
 		}
@@ -44,41 +87,54 @@ func groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
 	return rows, nil
 }
 
-// groupByQuestion runs the contest for question i on a file. from is added to the name of its rows.
-func groupByQuestion(ctx context.Context, c Config, i int, file, from string) ([]report.Row, error) {
-	q := questions[i]
-	q.result.Header = slices.Clone(q.result.Header) // each contest needs a separate judge
-	name := fmt.Sprintf("q%d%s: %s", q.number, from, q.about)
-	return query(ctx, c, name, &q.result, "groupby", file, "--question", strconv.Itoa(q.number))
+// join lets Fletch and its peers answer the join questions.
+func (f format) join(ctx context.Context, c Config) (rows []report.Row, err error) {
+	x, err := f.table(ctx, c, "x")
+	if err != nil {
+		return nil, err
+	}
+	for i, q := range joins {
+		y, err := f.table(ctx, c, q.with)
+		if err != nil {
+			return rows, err
+		}
+		// Checking one of these results takes longer than making it, so only those of the warm-up are checked.
+		judge := &firstResults{judge: q.judge(), left: 1 + len(peers(c, "join", x))}
+		more, err := query(ctx, c, fmt.Sprintf("join %d from %s: %s", i+1, f, q.about), judge, "join", x, "--with", y, "--question", strconv.Itoa(i+1))
+		if err != nil {
+			return rows, err
+		}
+		rows = append(rows, more...)
+	}
+	return rows, nil
 }
 
-// join lets Fletch and its peers join a table with another one that has a tenth of its rows.
-func join(ctx context.Context, c Config) ([]report.Row, error) {
-	flags := []string{"--rows", number(c.scaled(10e6)), "--medium", number(c.scaled(1e6))}
-	x, err := input(ctx, c, "x", flags...)
-	if err != nil {
-		return nil, err
+// firstResults is a Judge that shows only the first results to another one.
+type firstResults struct {
+	judge contest.Judge
+	left  int
+}
+
+func (f *firstResults) Check(result string) error {
+	if f.left == 0 {
+		return nil
 	}
-	medium, err := input(ctx, c, "medium", flags...)
-	if err != nil {
-		return nil, err
-	}
-	name := fmt.Sprintf("join %s rows with %s", count(c.scaled(10e6)), count(c.scaled(1e6)))
-	result := &contest.Rows{Header: []string{"id1", "id2", "id3", "id4", "id5", "id6", "v1", "v2"}, Floats: []string{"v1", "v2"}}
-	return query(ctx, c, name, result, "join", x, "--with", medium)
+	f.left--
+	return f.judge.Check(result)
 }
 
 // query lets a job and its peers do the same work on a file, with the same flags.
-func query(ctx context.Context, c Config, name string, result *contest.Rows, job, file string, flags ...string) ([]report.Row, error) {
+func query(ctx context.Context, c Config, name string, judge contest.Judge, job, file string, flags ...string) ([]report.Row, error) {
 	info, err := os.Stat(file)
 	if err != nil {
 		return nil, err
 	}
 	own := entrant{name: fletch, module: c.Module, command: "./jobs/" + job, args: inputOutput(file, flags...)}
-	rows, err := compete(ctx, c, name, info.Size(), result, append(peers(c, job, file, flags...), own)...)
+	rows, err := compete(ctx, c, name, info.Size(), judge, append(peers(c, job, file, flags...), own)...)
 	if err != nil {
 		return nil, err
 	}
-	rows[len(rows)-1].Targets = peerTargets(rows)
+	last := &rows[len(rows)-1]
+	last.Targets = []report.Target{report.AtMost("time of "+duckdb, 1/last.Speed[duckdb], 1, "times"), memoryTarget(*last, rows[:len(rows)-1])}
 	return rows, nil
 }

@@ -13,33 +13,15 @@ import (
 	"fletch/bench/report"
 )
 
-// parquet lets Fletch and its peers answer questions about the same Parquet file, and copy six of its nine columns.
-func parquet(ctx context.Context, c Config) (rows []report.Row, err error) {
-	csv, err := input(ctx, c, "groupby", "--rows", number(c.scaled(10e6)), "--groups", number(min(100, c.scaled(10e6))))
+// parquet lets Fletch and its peers answer the group-by questions from a Parquet file, and copy six of its nine columns.
+func parquet(ctx context.Context, c Config) ([]report.Row, error) {
+	rows, err := fromParquet.groupBy(ctx, c)
 	if err != nil {
-		return nil, err
+		return rows, err
 	}
-	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
-		return nil, err
-	}
-	file := strings.TrimSuffix(csv, ".csv") + ".parquet"
-	if _, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) {
-		if err := duck(ctx, c, "convert", csv, file+".new"); err != nil {
-			return nil, err
-		}
-		if err := os.Rename(file+".new", file); err != nil {
-			return nil, err
-		}
-	}
-	for i, q := range questions {
-		if q.number == 2 || q.number == 4 {
-			continue
-		}
-		more, err := groupByQuestion(ctx, c, i, file, " from Parquet")
-		if err != nil {
-			return rows, err
-		}
-		rows = append(rows, more...)
+	file, err := fromParquet.table(ctx, c, "groupby")
+	if err != nil {
+		return rows, err
 	}
 	info, err := os.Stat(file)
 	if err != nil {
@@ -53,6 +35,21 @@ func parquet(ctx context.Context, c Config) (rows []report.Row, err error) {
 	}
 	more[len(more)-1].Targets = peerTargets(more)
 	return append(rows, more...), nil
+}
+
+// toParquet returns the Parquet file that DuckDB makes of a CSV file.
+func toParquet(ctx context.Context, c Config, csv string) (string, error) {
+	file := strings.TrimSuffix(csv, ".csv") + ".parquet"
+	if _, err := os.Stat(file); !errors.Is(err, fs.ErrNotExist) {
+		return file, err
+	}
+	if err := build(ctx, c, c.Module, "./cmd/duck"); err != nil {
+		return "", err
+	}
+	if err := duck(ctx, c, "convert", csv, file+".new"); err != nil {
+		return "", err
+	}
+	return file, os.Rename(file+".new", file)
 }
 
 // sameRows is a Judge for directories of Parquet files. DuckDB reads them all, so it also shows that others can read
@@ -82,8 +79,8 @@ func (s *sameRows) Check(result string) error {
 }
 
 // duck lets DuckDB do work that no contest measures.
-func duck(ctx context.Context, c Config, work, input, output string) error {
-	cmd := exec.CommandContext(ctx, c.bin("duck"), "--work", work, "--input", input, "--output", output)
+func duck(ctx context.Context, c Config, work, input, output string, flags ...string) error {
+	cmd := exec.CommandContext(ctx, c.bin("duck"), append(inputOutput(input, flags...)(output), "--work", work)...)
 	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("%s: %w\n%s", cmd, err, out)
 	}

@@ -43,12 +43,17 @@ func (e entrant) prepare(ctx context.Context, c Config) (contest.Contestant, err
 	if path.Ext(e.command) != ".py" {
 		return contestant, build(ctx, c, e.module, e.command)
 	}
-	interpreter, err := python.Install(ctx, filepath.Join(e.module, "bin", "python"))
+	interpreter, err := installPython(ctx, e.module)
 	contestant.Program = interpreter
 	contestant.Args = func(output string) []string {
 		return append([]string{filepath.Join(e.module, e.command)}, e.args(output)...)
 	}
 	return contestant, err
+}
+
+// installPython returns the interpreter of the environment in the benchmarks' module.
+func installPython(ctx context.Context, module string) (string, error) {
+	return python.Install(ctx, filepath.Join(module, "bin", "python"))
 }
 
 // run lets the contestants do the same work. bytes is the size of the input.

@@ -60,11 +60,15 @@ var benchmarks = map[string]benchmark{
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
 	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
-	"groupby":          {"db-benchmark's group-by of 10 million rows, from CSV to CSV", groupBy},
-	"parquet":          {"four of these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},
-	"join":             {"db-benchmark's join of 10 million rows with 1 million, from CSV to CSV", join},
+	"tpch":             {"the 22 queries of TPC-H at scale 1, from Parquet to CSV", tpchPeers},
+	"tpch-large":       {"TPC-H at scale 10 in 512 MiB, against scale 1; slow", tpchLarge},
+	"tpch-cluster":     {"TPC-H at scale 1 on a local cluster against one process", tpchCluster},
+	"groupby":          {"db-benchmark's ten group-bys of 10 million rows, from CSV to CSV", fromCSV.groupBy},
+	"parquet":          {"these group-bys from Parquet, and copying six columns from Parquet to Parquet", parquet},
+	"join":             {"db-benchmark's five joins of 10 million rows, from CSV to CSV", fromCSV.join},
+	"join-parquet":     {"these joins from Parquet", fromParquet.join},
 	"types":            {"a million structs of a Go service sorted from JSON to JSON, against a program with encoding/json", goTypes},
-	"terasort-cluster": {"the same sort on a local cluster against one process", clusterTeraSort},
+	"terasort-cluster": {"the sort of terasort on a local cluster against one process", clusterTeraSort},
 	"groupby-cluster":  {"db-benchmark's group-by with the most groups on a local cluster against one process", clusterGroupBy},
 	"wordcount-small":  {"word count in the least memory, which its table does not fit in; slow", wordCountSmall},
 	"scale":            {"word count of four times the text; slow", scale},
@@ -76,7 +80,7 @@ var benchmarks = map[string]benchmark{
 	"slow":             {"word count on four workers, one of which is slowed down tenfold, against three workers", slowWorker},
 	"scaling":          {"word count on 1, 2 and 4 workers of half a core each; needs root", scaling},
 	"latency":          {"a job that does nothing on a warm cluster", latency},
-	"edit":             {"a job with six joins and six groups, changed in one line and run again", edit},
+	"edit":             {"a package of 22 queries and a job of one, changed in one line and run again", edit},
 	"control":          {"100,000 tasks on three masters and 1,000 simulated workers", control},
 	"dashboard":        {"the same job while 100 pages show it, and how long its page takes to open; needs Chromium", pages},
 	"shuffle":          {"blocks from one worker to another", transfer},
@@ -85,7 +89,7 @@ var benchmarks = map[string]benchmark{
 
 // Default lists the benchmarks that run if none are named.
 var Default = []string{
-	"wordcount", "small", "terasort", "sort", "groupby", "parquet", "join", "types", "micro",
+	"wordcount", "small", "terasort", "sort", "tpch", "groupby", "parquet", "join", "join-parquet", "types", "micro",
 	"cluster", "terasort-cluster", "groupby-cluster", "latency", "edit", "control", "shuffle",
 }
 

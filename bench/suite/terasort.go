@@ -42,7 +42,9 @@ func sortInMemory(ctx context.Context, c Config) ([]report.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows[len(rows)-1].Targets = peerTargets(rows)
+	last, others := &rows[len(rows)-1], rows[:len(rows)-1]
+	fastest := fastestOf(others).Contestant
+	last.Targets = []report.Target{report.AtLeast("speed of "+fastest, last.Speed[fastest], 1.2, "times"), memoryTarget(*last, others)}
 	return rows, nil
 }
 
@@ -98,7 +100,7 @@ func clusterTeraSort(ctx context.Context, c Config) (rows []report.Row, err erro
 		return nil, err
 	}
 	rows[1].Targets = []report.Target{
-		overhead(rows), residentWorkers(rows[1], c.MemoryBytes, workers),
+		overhead(rows, 1.1), residentWorkers(rows[1], c.MemoryBytes, workers),
 	}
 	return rows, nil
 }

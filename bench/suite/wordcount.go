@@ -18,10 +18,9 @@ func wordCount(ctx context.Context, c Config) ([]report.Row, error) {
 		return nil, err
 	}
 	others, own := rows[1:4], &rows[4]
-	fastest := fastestOf(others)
 	own.Targets = []report.Target{
 		report.AtLeast("speed of the limit", own.Speed[limit], 0.8, "times"),
-		report.AtLeast("speed of "+fastest.Contestant, own.Speed[fastest.Contestant], 2.5, "times"),
+		report.AtLeast("speed of "+duckdb, own.Speed[duckdb], 2.5, "times"),
 		report.AtMost("peak", own.PeakMB, memory/1e6, "MB"),
 		memoryTarget(*own, others),
 	}

@@ -4,7 +4,7 @@
 //	data lines      lines of 100 bytes to sort
 //	data groupby    db-benchmark's table for grouping
 //	data x          db-benchmark's large table for joining
-//	data medium     the table to join it with
+//	data small      the three tables to join it with; also medium and big
 //	data orders     the JSON of a Go service
 package main
 
@@ -25,7 +25,7 @@ import (
 func main() {
 	log.SetFlags(0)
 	if len(os.Args) < 2 {
-		log.Fatal("data: the kind is missing: text, lines, groupby, x, medium or orders")
+		log.Fatal("data: the kind is missing: text, lines, groupby, x, small, medium, big or orders")
 	}
 	path, err := makeFile(os.Args[1], os.Args[2:])
 	if errors.Is(err, flag.ErrHelp) {
@@ -77,17 +77,14 @@ func describe(kind string, flags *flag.FlagSet, seed *uint64) (func() (chunks.Fi
 	case "orders":
 		rows := flags.Int64("rows", 1e6, "number of orders")
 		return func() (chunks.File, error) { return orders.File(*rows, *seed), nil }, nil
-	case "x", "medium":
+	case "x", "small", "medium", "big":
 		rows := flags.Int64("rows", 10e6, "number of rows of the large table")
-		medium := flags.Int64("medium", 1e6, "number of rows of the other table")
+		medium := flags.Int64("medium", 10e3, "number of rows of the medium table")
 		return func() (chunks.File, error) {
 			j := dbbench.Join{Rows: *rows, MediumRows: *medium, Seed: *seed}
-			if kind == "x" {
-				return j.X()
-			}
-			return j.Medium()
+			return map[string]func() (chunks.File, error){"x": j.X, "small": j.Small, "medium": j.Medium, "big": j.Big}[kind]()
 		}, nil
 	default:
-		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, medium or orders", kind)
+		return nil, fmt.Errorf("data: there is no kind %q: choose text, lines, groupby, x, small, medium, big or orders", kind)
 	}
 }

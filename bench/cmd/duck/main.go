@@ -2,7 +2,8 @@
 //
 //	duck --work wordcount --input FILE --output DIR
 //	duck --work groupby --question N --input FILE --output DIR
-//	duck --work join --input FILE --with FILE --output DIR
+//	duck --work join --question N --input FILE --with FILE --output DIR
+//	duck --work tpch --query N --input DIR --output FILE
 //	duck --work sort --input FILE --output FILE
 //	duck --work sums --rows N --keys N --output DIR
 //	duck --work columns --input FILE --output DIR
@@ -21,10 +22,11 @@ import (
 )
 
 func main() {
-	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, sort, sums or columns; or convert or summary")
+	work := flag.String("work", "wordcount", "benchmark to run: wordcount, groupby, join, tpch, sort, sums or columns; or convert or summary")
 	input := flag.String("input", "", "file to read")
 	with := flag.String("with", "", "file to join the input with")
-	question := flag.Int("question", 1, "number of the group-by question")
+	question := flag.Int("question", 1, "number of the group-by or join question")
+	number := flag.Int("query", 1, "number of the query of TPC-H")
 	rows := flag.Int64("rows", 1e8, "number of rows to sum up")
 	keys := flag.Int64("keys", 2e7, "number of distinct keys")
 	var c duck.Config
@@ -39,7 +41,10 @@ func main() {
 	case "groupby":
 		query, err = duck.GroupBy(*question, *input)
 	case "join":
-		query, err = duck.Join(*input, *with)
+		query, err = duck.Join(*question, *input, *with)
+	case "tpch":
+		write = duck.CopyInOrder
+		query, err = duck.TPCH(*number, *input)
 	case "sort":
 		query, write = duck.Sort(*input), duck.CopyLines
 	case "sums":
@@ -51,7 +56,7 @@ func main() {
 	case "summary":
 		query, write = *input, duck.Summary
 	default:
-		err = fmt.Errorf("there is no benchmark %q: choose wordcount, groupby, join, sort, sums or columns", *work)
+		err = fmt.Errorf("there is no benchmark %q: choose wordcount, groupby, join, tpch, sort, sums or columns", *work)
 	}
 	if err == nil {
 		err = write(context.Background(), query, c)

@@ -10,7 +10,8 @@ import (
 
 // questions holds the questions by their numbers. As in SQL, the groups of an answer have no order.
 var questions = map[int]func(job *engine.Job, input, output string){
-	1: sumByID1, 2: sumByID1AndID2, 3: sumAndMeanByID3, 4: meansByID4, 5: sumsByID6, 10: sumAndCountByAll,
+	1: sumByID1, 2: sumByID1AndID2, 3: sumAndMeanByID3, 4: meansByID4, 5: sumsByID6,
+	6: medianAndDeviation, 7: rangeByID3, 8: topTwoByID6, 9: correlation, 10: sumAndCountByAll,
 }
 
 // read reads the table from a CSV file or from Parquet files.

@@ -1,0 +1,29 @@
+package duck
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"strings"
+
+	"fletch/bench/tpch"
+)
+
+// TPCH returns a query of TPC-H, given by its number. dir has the tables.
+func TPCH(number int, dir string) (string, error) {
+	query, err := tpch.Query(number)
+	var tables []string
+	for _, name := range tpch.Tables {
+		// Without "not materialized", a table that the query names twice is copied into memory first.
+		tables = append(tables, fmt.Sprintf("%s as not materialized (%s)", name, readParquet(filepath.Join(dir, name+".parquet"))))
+	}
+	if rest, ok := strings.CutPrefix(query, "with "); ok {
+		query = ", " + rest
+	}
+	return fmt.Sprintf("with %s %s", strings.Join(tables, ", "), query), err
+}
+
+// CopyInOrder writes the rows of a query to a single file, in order.
+func CopyInOrder(ctx context.Context, query string, c Config) error {
+	return write(ctx, query, "format csv, header true", c)
+}
