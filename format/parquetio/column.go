@@ -245,7 +245,7 @@ func (c *column) jump(row int64) error {
 		c.index = index
 	}
 	if c.dictAt == 0 && c.row == 0 && c.len == 0 && c.index[0].Start > c.chunk.Start {
-		if err := c.leading(c.source, c.index[0].Start); err != nil {
+		if err := c.leading(c.source, c.index[0].Start, row); err != nil {
 			return err
 		}
 	}

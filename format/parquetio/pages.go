@@ -128,7 +128,7 @@ func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 		}
 		switch isData := h.Kind == parquet.DataPage || h.Kind == parquet.DataPageV2; {
 		case h.Kind == parquet.DictionaryPage:
-			err = p.dictionary(c, &h, at)
+			err = p.dictionary(c, &h, at, skip)
 		case isData && (rows < 0 || rows > skip-out.rows):
 			p.pageAt = at
 			return out, p.data(c, &h)
@@ -144,8 +144,8 @@ func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 	}
 }
 
-// leading reads the dictionary, if there is one before the first data page.
-func (p *pages) leading(c *source, first int64) error {
+// leading reads the dictionary, if there is one before the first data page. skip rows are going to be left out.
+func (p *pages) leading(c *source, first, skip int64) error {
 	for p.stream.pos < first {
 		at := p.stream.pos
 		h, err := p.header()
@@ -153,7 +153,7 @@ func (p *pages) leading(c *source, first int64) error {
 			return err
 		}
 		if h.Kind == parquet.DictionaryPage {
-			return p.dictionary(c, &h, at)
+			return p.dictionary(c, &h, at, skip)
 		}
 		if err := p.stream.seek(p.stream.pos + int64(h.Compressed)); err != nil {
 			return err
@@ -199,10 +199,16 @@ func (p *pages) body(h *parquet.PageHeader, plain int, held *int) ([]byte, error
 	return data, nil
 }
 
-// dictionary reads the dictionary page that begins at a place of the file.
-func (p *pages) dictionary(c *source, h *parquet.PageHeader, at int64) error {
+// fullDictionary is the size from which a writer may have given a dictionary up. Most do so at 1 MiB.
+const fullDictionary = 900 << 10
+
+// dictionary reads the dictionary page that begins at a place of the file. If the pages after the first skip rows may not need it, it is left
+// until one does.
+func (p *pages) dictionary(c *source, h *parquet.PageHeader, at, skip int64) error {
 	p.dropDictionary()
-	p.dictAt = at
+	if p.dictAt = at; h.Size >= fullDictionary && skip >= int64(h.Values) && skip > 0 {
+		return p.stream.seek(p.stream.pos + int64(h.Compressed))
+	}
 	defer func(unpacked []byte) { recycle(p.unpacked); p.unpacked = unpacked }(p.unpacked) // data pages may be much smaller
 	p.unpacked = nil
 	data, err := p.body(h, 0, &p.dictHeld)
@@ -232,7 +238,7 @@ func (p *pages) dictionaryAgain(c *source) error {
 	if err := p.stream.seek(p.dictAt); err != nil {
 		return err
 	}
-	if err := p.leading(c, p.dictAt+1); err != nil {
+	if err := p.leading(c, p.dictAt+1, 0); err != nil {
 		return err
 	}
 	return p.stream.seek(back)

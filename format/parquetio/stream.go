@@ -3,7 +3,6 @@ package parquetio
 import (
 	"errors"
 
-	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -12,6 +11,7 @@ type stream struct {
 	file  *file
 	piece int    // how much is read at once
 	data  []byte // read, but not used yet
+	whole []byte // the buffer that data is in; what take has returned is valid until the next call
 	pos   int64  // of data in the file
 	end   int64  // of the chunk
 	held  int    // zero while the stream is suspended
@@ -44,7 +44,8 @@ func (s *stream) resume() error {
 func (s *stream) suspend() {
 	s.drop() //nolint:errcheck // nobody needs the piece
 	s.file.memory.drop(s.held)
-	s.data, s.held = nil, 0
+	s.use(nil)
+	s.held = 0
 }
 
 // readAhead begins to read the next n bytes, unless the chunk ends here.
@@ -71,17 +72,26 @@ func (s *stream) peek(n int) ([]byte, error) {
 		}
 		s.ahead = 0
 		s.file.read += int64(len(next))
-		if len(s.data) > 0 {
+		if len(s.data) == 0 {
+			s.use(next)
+		} else {
 			if size := len(s.data) + len(next); cap(s.data) < size {
-				s.data = append(input.Unzeroed(max(n, size))[:0], s.data...)
+				s.use(append(borrow(max(n, size))[:0], s.data...))
 			}
-			next = append(s.data, next...)
+			s.data = append(s.data, next...)
+			recycle(next)
 		}
-		if s.data = next; len(next) >= n {
+		if len(s.data) >= n {
 			s.readAhead(s.piece)
 		}
 	}
 	return s.data, nil
+}
+
+// use replaces the buffer.
+func (s *stream) use(data []byte) {
+	recycle(s.whole)
+	s.data, s.whole = data, data
 }
 
 // take returns the next n bytes.
@@ -93,8 +103,8 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 {
-		s.data = nil // an empty slice would keep a large page in memory
+	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 && n > s.piece {
+		s.data, s.whole = nil, nil // a large page would stay in memory after it is decompressed
 	}
 	return data[:n:n], nil
 }
@@ -111,7 +121,8 @@ func (s *stream) seek(pos int64) error {
 	if pos > s.end {
 		return errCut
 	}
-	s.data, s.pos = nil, pos
+	s.use(nil)
+	s.pos = pos
 	return nil
 }
 
@@ -122,9 +133,11 @@ func (s *stream) drop() error {
 	}
 	n := s.ahead
 	s.ahead = 0
-	if _, err := s.join(); err != nil {
+	data, err := s.join()
+	if err != nil {
 		return err
 	}
+	recycle(data)
 	s.file.read += int64(n)
 	return nil
 }

@@ -9,7 +9,6 @@ import (
 	"io"
 
 	"github.com/andybalholm/brotli"
-	"github.com/klauspost/compress/snappy"
 	"github.com/klauspost/compress/zstd"
 	"github.com/pierrec/lz4/v4"
 )
@@ -66,11 +65,7 @@ func (d *Decompressor) Decompress(codec Codec, dst, src []byte) (err error) {
 		copy(dst, src)
 		return nil
 	case Snappy:
-		if n, err := snappy.DecodedLen(src); err != nil || n != len(dst) {
-			return errors.Join(errSize, err)
-		}
-		_, err = snappy.Decode(dst, src)
-		return err
+		return unsnappy(dst, src)
 	case Gzip:
 		return d.gunzip(dst, src)
 	case Brotli:

@@ -52,6 +52,10 @@ func (d *decoder) byte() byte {
 }
 
 func (d *decoder) uvarint() uint64 {
+	if d.at < len(d.data) && d.data[d.at] < 0x80 {
+		d.at++
+		return uint64(d.data[d.at-1])
+	}
 	v, n := binary.Uvarint(d.data[d.at:])
 	if n <= 0 {
 		d.fail(errShort)

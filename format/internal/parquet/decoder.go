@@ -60,7 +60,7 @@ type Entries struct {
 	hybrid hybrid
 	dict   *Values
 	ahead  []uint32 // decoded, but not used yet
-	buffer [1024]uint32
+	buffer []uint32
 }
 
 // Decode adds the entries that the indices stand for.
@@ -68,7 +68,9 @@ func (d *Entries) Decode(dst *Values, n, most int) (done int, err error) {
 	dst.reserve(n, len(d.dict.Bytes)/max(d.dict.Len(), 1))
 	for done < n && len(dst.Bytes) <= most {
 		if len(d.ahead) == 0 {
-			d.ahead = d.buffer[:min(n-done, len(d.buffer))]
+			size := min(n-done, 1024)
+			d.buffer = slices.Grow(d.buffer[:0], size)
+			d.ahead = d.buffer[:size]
 			if err := unpack(&d.hybrid, d.ahead); err != nil {
 				return done, err
 			}
@@ -87,13 +89,10 @@ func (d *Entries) Decode(dst *Values, n, most int) (done int, err error) {
 func (d *Entries) Indices(dst []uint32) error {
 	n := copy(dst, d.ahead)
 	d.ahead = d.ahead[n:]
-	if err := unpack(&d.hybrid, dst[n:]); err != nil || len(dst) == 0 {
+	if err := unpack(&d.hybrid, dst[n:]); err != nil {
 		return err
 	}
-	if last := slices.Max(dst); int(last) >= d.dict.Len() {
-		return noEntry(last, d.dict)
-	}
-	return nil
+	return checkEntries(dst, d.dict)
 }
 
 type plainFixed struct{ data []byte }

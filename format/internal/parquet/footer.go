@@ -177,9 +177,10 @@ func (r *groupReader) group() (g Group) {
 		switch id {
 		case 1:
 			r.list(func() {
-				c := r.chunk()
+				places := r.places[column]
+				c := r.chunk(len(places) > 0)
 				start, end = min(start, c.Start), max(end, c.Start+c.Bytes)
-				for _, place := range r.places[column] {
+				for _, place := range places {
 					g.Columns[place] = c
 				}
 				column++
@@ -200,14 +201,15 @@ func (r *groupReader) group() (g Group) {
 	return g
 }
 
-func (r *groupReader) chunk() (c Chunk) {
+// chunk reads the metadata of a chunk; the statistics only if it is wanted.
+func (r *groupReader) chunk(wanted bool) (c Chunk) {
 	known, elsewhere, encrypted := false, false, false
 	r.structure(func(id int) bool {
 		switch id {
 		case 1:
 			elsewhere = len(r.binary()) > 0
 		case 3:
-			r.columnData(&c)
+			r.columnData(&c, wanted)
 			known = true
 		case 4:
 			c.OffsetIndex.Start = r.count()
@@ -242,7 +244,7 @@ func (r *groupReader) chunk() (c Chunk) {
 	return c
 }
 
-func (r *groupReader) columnData(c *Chunk) {
+func (r *groupReader) columnData(c *Chunk, wanted bool) {
 	var dictionary, data int64
 	c.Stats.Nulls = -1
 	r.structure(func(id int) bool {
@@ -258,6 +260,9 @@ func (r *groupReader) columnData(c *Chunk) {
 		case 11:
 			dictionary = r.int64()
 		case 12:
+			if !wanted {
+				return false
+			}
 			c.Stats = r.statistics()
 		case 14:
 			c.Bloom.Start = r.count()

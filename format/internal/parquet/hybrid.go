@@ -1,6 +1,7 @@
 package parquet
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"math"
@@ -67,7 +68,7 @@ func unpack[E uint8 | uint32](h *hybrid, dst []E) error {
 			if h.bit+n*h.width > 8*len(h.run) {
 				return errPage
 			}
-			unpackBits(some, h.run, h.bit, h.width)
+			unpackRun(some, h.run, h.bit, h.width)
 			h.bit += n * h.width
 		}
 		h.left -= n
@@ -76,9 +77,29 @@ func unpack[E uint8 | uint32](h *hybrid, dst []E) error {
 	return nil
 }
 
+// unpackRun is unpackBits with faster loops for groups of eight integers, which begin at a byte.
+func unpackRun[E uint8 | uint32](dst []E, src []byte, bit, width int) {
+	done := 0
+	for done < len(dst) && (bit+done*width)%8 != 0 {
+		done++
+	}
+	unpackBits(dst[:done], src, bit, width)
+	switch rest, from := dst[done:], src[(bit+done*width)/8:]; {
+	case unsafe.Sizeof(E(0)) == 4 && width > 0:
+		done += unpackGroups(Cast[uint32](Bytes(rest)), from, width)
+	case width == 1: // the levels of a column that can be null
+		const ones = 0x0101010101010101
+		for i, b := range from[:len(rest)/8] {
+			binary.LittleEndian.PutUint64(Bytes(rest)[8*i:], (uint64(b)*ones&0x8040201008040201+0x7f*ones)>>7&ones)
+		}
+		done += len(rest) &^ 7
+	}
+	unpackBits(dst[done:], src, bit+done*width, width)
+}
+
 // unpackBits fills dst with integers of up to 32 bits, the first of which begins at the given bit of src.
 func unpackBits[E uint8 | uint32](dst []E, src []byte, bit, width int) {
-	if width == 0 {
+	if width == 0 || len(dst) == 0 {
 		clear(dst)
 		return
 	}
@@ -157,11 +178,11 @@ func unpackBigEndian(dst []uint8, data []byte, width int) {
 }
 
 func checkLevels(levels []uint8, most uint8) error {
-	var highest uint8
-	for _, l := range levels {
-		highest = max(highest, l)
+	valid := 0
+	for level := range int(most) + 1 {
+		valid += bytes.Count(levels, []byte{byte(level)})
 	}
-	if highest > most {
+	if valid < len(levels) {
 		return errors.New("a page has levels that its column does not have: the file is damaged")
 	}
 	return nil

@@ -127,49 +127,59 @@ func (v *Values) Pick(src *Values, at []uint32) {
 
 // gather adds the entries of a dictionary that have the given numbers. Strings end once there are more than most bytes of them.
 func (v *Values) gather(dict *Values, entries []uint32, most int) (n int, err error) {
+	if err := checkEntries(entries, dict); err != nil {
+		return 0, err
+	}
 	switch v.Width {
 	case 0:
-		if n = v.gatherStrings(dict, entries, most); len(v.Bytes) > most {
-			return n, nil
-		}
+		return v.gatherStrings(dict, entries, most), nil
 	case 4:
-		n = pick(Extend[uint32](v, len(entries)), Cast[uint32](dict.Fixed), entries)
+		pick(Extend[uint32](v, len(entries)), Cast[uint32](dict.Fixed), entries)
 	case 8:
-		n = pick(Extend[uint64](v, len(entries)), Cast[uint64](dict.Fixed), entries)
+		pick(Extend[uint64](v, len(entries)), Cast[uint64](dict.Fixed), entries)
 	case 16:
-		n = pick(Extend[[2]uint64](v, len(entries)), Cast[[2]uint64](dict.Fixed), entries)
+		pick(Extend[[2]uint64](v, len(entries)), Cast[[2]uint64](dict.Fixed), entries)
 	default:
-		for out, count := v.Extend(len(entries)), dict.Len(); n < len(entries) && int(entries[n]) < count; n++ {
-			copy(out[n*v.Width:], dict.Fixed[int(entries[n])*v.Width:][:v.Width])
+		out, width := v.Extend(len(entries)), v.Width
+		for _, e := range entries {
+			if from := dict.Fixed[int(e)*width:]; width < 16 && len(from) >= 16 && len(out) >= 16 {
+				*(*[16]byte)(out) = [16]byte(from) // a copy of a known size takes no call; the next value overwrites the surplus
+			} else {
+				copy(out, from[:width])
+			}
+			out = out[width:]
 		}
 	}
-	if n < len(entries) {
-		return 0, noEntry(entries[n], dict)
+	return len(entries), nil
+}
+
+func checkEntries(entries []uint32, dict *Values) error {
+	if len(entries) > 0 && int(greatest(entries)) >= dict.Len() {
+		return fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", greatest(entries), dict.Len())
 	}
-	return n, nil
+	return nil
 }
 
-func noEntry(entry uint32, dict *Values) error {
-	return fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", entry, dict.Len())
-}
-
-// pick copies entries, and returns their number. It stops at one that the dictionary lacks.
-func pick[E any](dst, dict []E, entries []uint32) int {
+// pick copies entries, all of which the dictionary has.
+func pick[E any](dst, dict []E, entries []uint32) {
+	from, size := unsafe.Pointer(unsafe.SliceData(dict)), unsafe.Sizeof(dict[0])
 	dst = dst[:len(entries)]
+	for ; len(entries) >= 4 && len(dst) >= 4; dst, entries = dst[4:], entries[4:] {
+		dst[0] = *(*E)(unsafe.Add(from, uintptr(entries[0])*size))
+		dst[1] = *(*E)(unsafe.Add(from, uintptr(entries[1])*size))
+		dst[2] = *(*E)(unsafe.Add(from, uintptr(entries[2])*size))
+		dst[3] = *(*E)(unsafe.Add(from, uintptr(entries[3])*size))
+	}
 	for i, e := range entries {
-		if uint(e) >= uint(len(dict)) {
-			return i
-		}
 		dst[i] = dict[e]
 	}
-	return len(entries)
 }
 
 // gatherStrings is pick for strings. It also stops once there are more than most bytes.
 func (v *Values) gatherStrings(dict *Values, entries []uint32, most int) (n int) {
 	v.Offsets, dict.Bytes = slices.Grow(v.Offsets, len(entries)), slices.Grow(dict.Bytes, spareBytes)
 	for n < len(entries) && len(v.Bytes) <= most {
-		if n += v.gatherShort(dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most || int(entries[n]) >= dict.Len() {
+		if n += v.gatherShort(dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most {
 			break
 		}
 		s := dict.String(int(entries[n]))

@@ -1,0 +1,14 @@
+//go:build !amd64
+
+package parquet
+
+import "slices"
+
+// There are no loops in assembly for this processor. See kernels_amd64.go.
+var vectors = false
+
+func unpackGroups([]uint32, []byte, int) int { return 0 }
+
+func greatest(values []uint32) uint32 { return slices.Max(values) }
+
+func unsnappyShort(_, _ []byte, d, s int) (int, int) { return d, s }
