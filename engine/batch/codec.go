@@ -269,8 +269,8 @@ func (d *RowDecoder) Reset(rec arrow.Record) error {
 
 // check compares names and types, and looks for nulls where there can be none.
 func (c *RowCodec) check(rec arrow.Record) error {
-	if schema := rec.Schema(); schema != c.schema && !schema.Equal(c.schema) {
-		return fmt.Errorf("%w: got %v, want %v", ErrSchema, schema, c.schema)
+	if !sameColumns(rec, c.schema) {
+		return fmt.Errorf("%w: got %v, want %v", ErrSchema, rec.Schema(), c.schema)
 	}
 	for i, f := range c.schema.Fields() {
 		if err := checkNulls(rec.Column(i), f, f.Name); err != nil {

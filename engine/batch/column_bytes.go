@@ -18,7 +18,7 @@ type stringColumn struct {
 
 func (stringColumn) dataType() arrow.DataType { return arrow.BinaryTypes.String }
 func (stringColumn) nullable() bool           { return false }
-func (stringColumn) reader() reader           { return &stringReader{} }
+func (stringColumn) reader() reader           { return &entryReader{} }
 func (stringColumn) appender(mem memory.Allocator) appender {
 	return &stringAppender{varlen: newVarlen(mem), typ: arrow.BinaryTypes.String}
 }
@@ -116,6 +116,57 @@ func (r *stringReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 		}
 		start = end
 	}
+}
+
+// entryReader is a stringReader that also takes dictionary arrays, as the readers of files may return them. Equal strings then share their bytes.
+type entryReader struct {
+	stringReader
+	indices    []int32         // nil unless the array is a dictionary array
+	dictionary arrow.ArrayData // the last one
+	entries    []string        // of that
+}
+
+func (r *entryReader) reset(arr arrow.Array) {
+	coded, ok := arr.(*array.Dictionary)
+	if r.indices = nil; !ok {
+		r.stringReader.reset(arr)
+		return
+	}
+	data := arr.Data()
+	if r.indices = valuesOf[int32](data, 1)[data.Offset():][:data.Len()]; data.Dictionary() != r.dictionary {
+		r.dictionary, r.entries = data.Dictionary(), make([]string, data.Dictionary().Len())
+		r.stringReader.reset(coded.Dictionary())
+		r.stringReader.read(unsafe.Pointer(unsafe.SliceData(r.entries)), unsafe.Sizeof(""), 0, len(r.entries))
+	}
+}
+
+func (r *entryReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
+	if r.indices == nil {
+		r.stringReader.read(base, stride, from, n)
+		return
+	}
+	entries := r.entries
+	for i, index := range r.indices[from:][:n] {
+		*(*string)(unsafe.Add(base, uintptr(i)*stride)) = entries[index]
+	}
+}
+
+// sameColumns reports whether a batch has the columns of a schema. Those of strings may be dictionary arrays with int32 indices, all of which,
+// also those of nulls, are in the dictionary.
+func sameColumns(rec arrow.Record, schema *arrow.Schema) bool {
+	if rec.Schema() == schema {
+		return true
+	}
+	fields := rec.Schema().Fields()
+	for i, f := range fields {
+		if t, ok := f.Type.(*arrow.DictionaryType); ok && t.IndexType.ID() == arrow.INT32 && t.ValueType.ID() == arrow.STRING {
+			if rec.Column(i).Data().Dictionary().NullN() > 0 {
+				return false
+			}
+			fields[i].Type = t.ValueType
+		}
+	}
+	return rec.Schema().Endianness() == schema.Endianness() && slices.EqualFunc(fields, schema.Fields(), arrow.Field.Equal)
 }
 
 // binaryColumn holds byte slices; nil is null.

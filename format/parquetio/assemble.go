@@ -245,6 +245,9 @@ func (a *assembler) values(f *field, s slots) arrow.ArrayData {
 			values = spread(p, s, f.node.MaxDef, n)
 		}
 	}
+	if p.dict != nil {
+		return p.dict.dataOf(values, n, valid, nulls)
+	}
 	return dataOf(f.Type, values, n, valid, nulls)
 }
 

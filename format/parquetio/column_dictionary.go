@@ -1,6 +1,10 @@
 package parquetio
 
 import (
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
 	"fletch/format/internal/parquet"
 )
 
@@ -15,6 +19,7 @@ type chunkDictionary struct {
 
 	used     int             // rows that were converted
 	fields   *parquet.Values // the entries as the records have them; nil before that, or if some can't be converted
+	strings  *array.Data     // the entries for dictionary arrays; nil until one is made
 	verdicts map[*member]*verdicts
 }
 
@@ -58,6 +63,19 @@ func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
 		}
 	}
 	return d.fields
+}
+
+var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: arrow.BinaryTypes.String}
+
+// dataOf turns n indices into a dictionary array of strings.
+func (d *chunkDictionary) dataOf(indices *parquet.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
+	if d.strings == nil {
+		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(parquet.Bytes(d.stored.Offsets)), memory.NewBufferBytes(d.stored.Bytes)}
+		d.strings = array.NewData(arrow.BinaryTypes.String, d.stored.Len(), buffers, nil, 0, 0)
+	}
+	numbers := recycled(indices.Fixed)
+	defer numbers.Release()
+	return array.NewDataWithDictionary(codedStrings, n, []*memory.Buffer{valid, numbers}, nulls, 0, d.strings)
 }
 
 // ascending fills rows with 0, 1 and so on.

@@ -44,7 +44,13 @@ func decode[T any](t *testing.T, rec arrow.Record) []T {
 		t.Fatal(err)
 	}
 	d := codec.NewDecoder()
-	if err := d.Reset(array.NewRecord(codec.Schema(), rec.Columns(), rec.NumRows())); err != nil {
+	fields := codec.Schema().Fields()
+	for i, column := range rec.Columns() {
+		if column.DataType() == codedStrings {
+			fields[i].Type = codedStrings
+		}
+	}
+	if err := d.Reset(array.NewRecord(arrow.NewSchema(fields, nil), rec.Columns(), rec.NumRows())); err != nil {
 		t.Fatal(err)
 	}
 	records := make([]T, d.Len())

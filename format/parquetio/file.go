@@ -23,7 +23,9 @@ type taskEnv struct {
 	memory    *memoryAccount
 	warn      func(text string)
 	warnIfAll func(topic, text string) // may be nil
-	reject    func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	// dictionaries says that columns of strings may be dictionary arrays, which the decoders of package batch take.
+	dictionaries bool
+	reject       func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
 }
 
 // file is an open Parquet file.
@@ -102,9 +104,9 @@ func (f *file) hold(n int64) error {
 	return nil
 }
 
-// fetch returns a part of the file. It may run on any goroutine.
+// fetch returns a part of the file, in borrowed memory. It may run on any goroutine.
 func (f *file) fetch(at int64, n int) ([]byte, error) {
-	data := input.Unzeroed(n)
+	data := borrow(n)
 	if got, err := f.stored.ReadAt(data, at); got < n {
 		if err == nil || errors.Is(err, io.EOF) {
 			return nil, fault.WithClass(fault.User, errors.New("the file was truncated while the job ran: run the job again once nothing writes to it"))

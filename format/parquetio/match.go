@@ -52,6 +52,7 @@ type source struct {
 	path  string
 	as    arrow.DataType // what its values become; nil if only its levels are read
 	codec conversion     // of its values
+	text  bool           // it is a field of the records themselves, and has their strings as they are
 }
 
 // match finds the columns of a schema in a file.
@@ -62,7 +63,9 @@ func match(schema *arrow.Schema, f *parquet.Footer, partial bool) (*table, error
 		if err != nil {
 			return nil, err
 		}
-		t.fields = append(t.fields, found)
+		if t.fields = append(t.fields, found); found.kind == ofValues && column.Type.ID() == arrow.STRING {
+			t.columns[found.of].text = t.columns[found.of].codec.convert == nil
+		}
 	}
 	if len(t.columns) == 0 && t.levelsOf(f.Root) < 0 { // the pages of a column tell how many rows there really are
 		return nil, errors.New("the file has no columns")

@@ -43,7 +43,7 @@ func newSource(typ reflect.Type, o *options) form.Source {
 		split.Files = files
 		return newReader(&taskEnv{
 			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share),
-			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject,
+			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject, dictionaries: true,
 		}, codec.Schema(), o, split), nil
 	}
 	return source

@@ -356,7 +356,7 @@ func (r *reader) finish(w *window) error {
 		}
 		c := r.columns[i]
 		if c.ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
-			w.batches[i] = p.finish(w.rows, c.source)
+			w.batches[i] = p.finish(w.rows, c.source, c.text && r.dictionaries)
 		}
 		p.release()
 	}
@@ -416,7 +416,19 @@ func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
 	if a.uneven {
 		return nil, errUneven
 	}
-	rec := array.NewRecord(r.schema, arrays, int64(n))
+	schema, fields := r.schema, r.schema.Fields()
+	for i, f := range r.table.fields {
+		if arrays[i].DataType() == codedStrings && len(a.wrong) > 0 { // gather takes no dictionary arrays
+			batches[f.of].expand()
+			arrays[i] = array.MakeFromData(a.fieldOf(f, slots{}, n))
+		} else if arrays[i].DataType() == codedStrings {
+			fields[i].Type, schema = codedStrings, nil
+		}
+	}
+	if schema == nil {
+		schema = arrow.NewSchema(fields, nil)
+	}
+	rec := array.NewRecord(schema, arrays, int64(n))
 	for _, column := range arrays {
 		column.Release()
 	}

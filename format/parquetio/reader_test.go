@@ -511,6 +511,8 @@ func readDamaged(t testing.TB, content []byte) {
 		schema = arrow.NewSchema(append(schema.Fields(), anyField(name)), nil)
 	}
 	readSplit(t, m, schema, plan.Split{Files: []plan.FileRange{in}}, Partial())
+	readSplit(t, m, schema, plan.Split{Files: []plan.FileRange{in}}, Partial(),
+		AnyOf(Where("Text", "prefix", "text 1"), Where("note", ">", "text 5"), Where("price", ">", Column("small"))))
 	runtime.ReadMemStats(&after)
 	if n := after.TotalAlloc - before.TotalAlloc; n > 512<<20 {
 		t.Errorf("%d bytes were allocated for a file of %d", n, len(content))

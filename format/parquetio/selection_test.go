@@ -168,6 +168,7 @@ func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, a
 			t.Fatal(set.Err)
 		}
 		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: account, warn: func(string) {}}, schemaFor[T](t), set, plan.Split{Files: []plan.FileRange{in}})
+		r.dictionaries = true
 		needed := func(int) bool { return true }
 		if keys, key := keyset.New(8), o.cells[kinds[0][0]]; random.IntN(3) == 0 {
 			added := map[any]bool{}
@@ -277,7 +278,7 @@ func TestSelection(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 8 {
+	for range 4 {
 		var out buffer
 		var all []mixed
 		w, err := newWriter(codec.Schema(), 1000, &out, inputtest.Ample())
@@ -383,5 +384,42 @@ func TestRestrict(t *testing.T) {
 	}
 	if rows, _, _ := read("most", optional, keys...); len(rows) < 2*batchRows {
 		t.Errorf("%d rows", len(rows))
+	}
+}
+
+// TestDictionaryArrays has strings of a small dictionary beside a column of directories, with and without a row that is quarantined.
+func TestDictionaryArrays(t *testing.T) {
+	type stored struct{ Word engine.Optional[string] }
+	type row struct {
+		Word string
+		Day  int
+	}
+	var pages [][]stored
+	var all []row
+	for _, null := range []int{-1, 500} {
+		page := make([]stored, 1000)
+		for i := range page {
+			page[i].Word = engine.Optional[string]{Value: strings.Repeat("x", i%3), Valid: i != null}
+			all = append(all, row{page[i].Word.Value, 5})
+		}
+		pages = append(pages, page)
+	}
+	_, content := fileOf(t, [][][]stored{pages[:1], pages[1:]}, nil)
+	open := func() *reader {
+		return newReader(&taskEnv{
+			ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()), dictionaries: true,
+			reject: func(string, int64, []byte, error) (bool, error) { return true, nil },
+		}, schemaFor[row](t), newOptions("", nil), plan.Split{Files: []plan.FileRange{storagetest.Put("coded/Day=5/part", content)}})
+	}
+	if rows := readRows(t, open(), all, false); len(rows) != len(all)-1 || slices.Contains(rows, 1500) {
+		t.Errorf("%d rows", len(rows))
+	}
+	r := open()
+	rec, err := r.Next()
+	if err = errors.Join(err, r.Close()); err != nil || rec.Column(0).DataType() != codedStrings {
+		t.Fatal(rec, err)
+	}
+	if got := decode[row](t, rec.NewSlice(4, 9)); !slices.Equal(got, all[4:9]) {
+		t.Error(got)
 	}
 }

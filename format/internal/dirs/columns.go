@@ -42,17 +42,18 @@ func For(path string, schema *arrow.Schema, has func(column string) bool) (*Colu
 	return g, nil
 }
 
-// Complete adds the columns to a batch of Files, which it releases.
+// Complete adds the columns to a batch of Files, which it releases. Its strings may be dictionary arrays.
 func (g *Columns) Complete(rec arrow.Record) arrow.Record {
 	defer rec.Release()
-	all, next := make([]arrow.Array, len(g.columns)), 0
+	all, fields, next := make([]arrow.Array, len(g.columns)), g.schema.Fields(), 0
 	for i, c := range g.columns {
 		if c != nil {
 			all[i] = array.MakeFromData(c.Rows(int(rec.NumRows())))
 			continue
 		}
-		all[i] = rec.Column(next)
+		all[i], fields[i].Type = rec.Column(next), rec.Column(next).DataType()
 		next++
 	}
-	return array.NewRecord(g.schema, all, rec.NumRows())
+	metadata := g.schema.Metadata()
+	return array.NewRecord(arrow.NewSchema(fields, &metadata), all, rec.NumRows())
 }
