@@ -32,6 +32,8 @@ type Submission struct {
 	SingleAttempts bool // slow tasks get no second attempt beside the first
 	// MaxFailedRecords is how many records may be quarantined.
 	MaxFailedRecords int
+	// Profile makes the executors record CPU profiles: see Client.Profiles.
+	Profile bool
 }
 
 // Job is a job's report with the user and the time of its submission.
@@ -53,7 +55,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Protocol: cmp.Or(s.Protocol, api.Protocol), Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions: int32(s.Partitions), MaxLineBytes: s.MaxLineBytes, DeadlineMillis: s.Deadline.Milliseconds(), SingleAttempts: s.SingleAttempts,
-			MaxFailedRecords: int32(s.MaxFailedRecords),
+			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile,
 		},
 	}
 	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings

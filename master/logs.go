@@ -69,6 +69,9 @@ func (s *clusterServer) JobLogs(r *api.JobLogsRequest, stream grpc.ServerStreami
 // sendLogs calls send with the lines of a job's log: with those that this master has stored, or else with those that the workers have. Of a long log, the
 // master has stored only a part.
 func (l *leader) sendLogs(ctx context.Context, r *api.JobLogsRequest, send func(*api.LogLine) error) error {
+	if r.GetProfile() { // only the workers have profiles
+		return l.passLogs(ctx, r, false, send)
+	}
 	stored, all, err := l.archive.Logs(r.GetId())
 	if errors.Is(err, archive.ErrUnknown) {
 		return l.passLogs(ctx, r, false, send)
@@ -211,6 +214,9 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 	if j.request.GetFollow() {
 		address.RawQuery = "follow=1"
 	}
+	if j.request.GetProfile() {
+		address.RawQuery += "&profile=1"
+	}
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, address.String(), http.NoBody)
 	if err != nil {
 		return false, err
@@ -226,6 +232,9 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 		return false, nil // no task of the job ran there
 	default:
 		return false, fmt.Errorf("it answers %s", response.Status)
+	}
+	if j.request.GetProfile() && response.Header.Get(api.ProfileHeader) == "" {
+		return false, errors.New("it runs a fletch before version 1.8, which records no profiles")
 	}
 	stalled := time.AfterFunc(logTimeout, func() { cancel(fmt.Errorf("it sent nothing for %v", logTimeout)) })
 	defer stalled.Stop()

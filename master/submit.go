@@ -98,7 +98,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 		Settings: state.Settings{
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
-			MaxFailedRecords: int(settings.GetMaxFailedRecords()),
+			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(),
 		},
 	})
 }

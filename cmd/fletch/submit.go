@@ -121,7 +121,7 @@ func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *c
 	}
 	out = client.Submission{
 		Args: c.Args().Tail(), User: userName(), Partitions: s.partitions, MaxLineBytes: s.maxLine, Deadline: s.deadline, SingleAttempts: s.single,
-		MaxFailedRecords: s.maxFailed,
+		MaxFailedRecords: s.maxFailed, Profile: s.profile,
 	}
 	if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil { // Describe checks the sum, so the described plugin is the one that is sent
 		return out, release, err

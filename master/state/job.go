@@ -72,6 +72,8 @@ type Settings struct {
 	// MaxFailedRecords is how many records the job may quarantine because a function fails on them or a source can't
 	// read them. One more fails the job.
 	MaxFailedRecords int `json:"max_failed_records,omitempty"`
+	// Profile makes the executors record CPU profiles, which stay with their workers.
+	Profile bool `json:"profile,omitempty"`
 }
 
 // maxFailures limits these settings, and with them what a task remembers of its failures.

@@ -31,6 +31,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 			out.FailedRecords += j.FailedRecords(s.ID)
 		}
 	}
+	out.NameInputs(j.Graph, j.Plan())
 	for source, bytes := range input {
 		out.InputBytes += bytes
 		if in := j.Graph.Nodes[source].Source; in != nil && in.Found != nil {
