@@ -11,31 +11,30 @@ import (
 )
 
 // aggregateAll aggregates records whose values are accumulators, and stops after the given number of keys.
-func aggregateAll[K, A any](t *Task, fold Fold[string, A], records []batch.KV[K, A], d drawn, stop int) (out []batch.KV[K, A], err error) {
+func aggregateAll[K, A any](t *Task, fold Fold, records []batch.KV[K, A], d drawn, stop int) (out []batch.KV[K, A], err error) {
 	codec, keyer := normalisedCodec[K, A](), keyerOf[K]()
-	x := Keyed[string, A]{Codec: codec, Fold: fold, Spares: new(Spares)}
 	src := &recordsSource[batch.KV[string, A]]{arriving(t), codec, normalised(keyer, records), d.step}
-	keep := Stream{Consume: func(kv batch.KV[K, A]) bool {
+	keep := Consuming(func(kv batch.KV[K, A]) bool {
 		out = append(out, kv)
 		return len(out) < stop
-	}}
-	err = Aggregate(t, src, x, d.ordered, Results(t, 0, keyer.Rows(), func(kv *batch.KV[K, A], acc *A) { kv.Value = *acc }, keep))
+	})
+	err = Aggregate(t, src, KeyedFor[K, string, A](fold), d.ordered, keep)
 	return out, err
 }
 
 // TestAggregateSpills compares with a map. The order of unordered keys must be that of an aggregation in memory.
 func TestAggregateSpills(t *testing.T) {
 	spilled, unordered := 0, 0
-	t.Run(numbers.name, func(t *testing.T) { aggregates(t, numbers, longest, 700<<10, &spilled, &unordered) })
-	t.Run(texts.name, func(t *testing.T) { aggregates(t, texts, concat, 1<<20, &spilled, &unordered) })
-	t.Run(places.name, func(t *testing.T) { aggregates(t, places, longest, 800<<10, &spilled, &unordered) })
+	t.Run(numbers.name, func(t *testing.T) { aggregates[int64, sizes](t, numbers, longest, 700<<10, &spilled, &unordered) })
+	t.Run(texts.name, func(t *testing.T) { aggregates[string, string](t, texts, concat, 1<<20, &spilled, &unordered) })
+	t.Run(places.name, func(t *testing.T) { aggregates[place, sizes](t, places, longest, 800<<10, &spilled, &unordered) })
 	if spilled == 0 || unordered == 0 {
 		t.Errorf("%d runs were spilled with ordered keys, %d with unordered keys", spilled, unordered)
 	}
 }
 
 // aggregates adds the number of spilled runs to spilled if keys are ordered, otherwise to unordered.
-func aggregates[K, A comparable](t *testing.T, keys keysOf[K], fold Fold[string, A], least int64, spilled, unordered *int) {
+func aggregates[K, A comparable](t *testing.T, keys keysOf[K], fold Fold, least int64, spilled, unordered *int) {
 	checkFraction(t, 8, func() bool { return *spilled > 0 && *unordered > 0 }, func(rt *rapid.T) {
 		d := draw(rt, least)
 		d.distinct = max(d.distinct, d.records/1000) // so that an accumulator fits into a share

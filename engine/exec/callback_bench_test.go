@@ -3,6 +3,7 @@ package exec_test
 import (
 	"iter"
 	"testing"
+	"unsafe"
 
 	"fletch/engine/exec"
 )
@@ -11,37 +12,34 @@ import (
 func BenchmarkCallBack(b *testing.B) {
 	const records = 1 << 12
 	var sum int64
-	out := func(n int64) bool { sum += n; return true }
+	out, number := exec.Consuming(func(n int64) bool { sum += n; return true }), exec.TypeFor[int64]()
+	in := make([]int64, records)
 	for _, c := range []struct {
 		name   string
 		output int64 // records per call
 	}{{"one", 1}, {"many", 100}} {
-		functions := map[string]func(*exec.Task) func(int64) bool{
-			"Process": func(t *exec.Task) func(int64) bool {
-				return exec.Process(t, 0, func(rec int64, emit func(int64)) error {
+		functions := map[string]exec.Expander{
+			"Process": func(feed *exec.Feed) func(unsafe.Pointer) {
+				emit := exec.Yielding[int64](feed)
+				return func(rec unsafe.Pointer) {
 					for i := range c.output {
-						emit(rec + i)
+						emit(*(*int64)(rec) + i)
 					}
-					return nil
-				}, out)
+				}
 			},
-			"FlatMap": func(t *exec.Task) func(int64) bool {
-				return exec.FlatMap(t, 0, func(rec int64) iter.Seq[int64] {
-					return func(yield func(int64) bool) {
-						for i := int64(0); i < c.output && yield(rec+i); i++ {
-						}
+			"FlatMap": exec.Sequences(func(rec int64) iter.Seq[int64] {
+				return func(yield func(int64) bool) {
+					for i := int64(0); i < c.output && yield(rec+i); i++ {
 					}
-				}, exec.Stream{Consume: out}).Consume.(func(int64) bool)
-			},
+				}
+			}),
 		}
 		for _, name := range []string{"Process", "FlatMap"} {
 			b.Run(name+"/"+c.name, func(b *testing.B) {
 				exec.OnCoroutine(b, func(t *exec.Task) error {
-					consume := functions[name](t)
+					s := exec.FlatMap(t, 0, "yield", number, number, functions[name], out)
 					for b.Loop() {
-						for n := range int64(records) {
-							consume(n)
-						}
+						exec.Send(s, in...)
 					}
 					b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(int64(b.N)*records*c.output), "ns/record")
 					return nil

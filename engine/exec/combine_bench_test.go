@@ -51,7 +51,6 @@ func keyedBy[K any](b *testing.B) (*batch.Codec[batch.KV[string, int64]], *batch
 }
 
 func benchmarkCombine[K any](b *testing.B, keys []K) {
-	codec, keyer := keyedBy[K](b)
 	add := func(acc *int64, v int64, fresh bool) {
 		if fresh {
 			*acc = v
@@ -59,15 +58,16 @@ func benchmarkCombine[K any](b *testing.B, keys []K) {
 			*acc += v
 		}
 	}
-	x := exec.Keyed[int64, int64]{Codec: codec, Spares: new(exec.Spares), Fold: exec.Fold[int64, int64]{Add: exec.Each(add), Merge: exec.Each(add)}}
+	x := exec.KeyedFor[K, int64, int64](exec.Fold{Add: exec.Each(add), Merge: exec.Each(add)})
+	records := make([]batch.KV[K, int64], len(keys))
+	for i, k := range keys {
+		records[i] = batch.KV[K, int64]{Key: k, Value: 1}
+	}
 	exec.OnCoroutine(b, func(t *exec.Task) error {
 		before := cpuTime()
 		for b.Loop() {
-			s := exec.Combine(t, &discardPort{}, 32, x, keyer)
-			consume := s.Consume.(func(batch.KV[K, int64]) bool)
-			for _, k := range keys {
-				consume(batch.KV[K, int64]{Key: k, Value: 1})
-			}
+			s := exec.Combine(t, &discardPort{}, 32, x)
+			exec.Send(s, records...)
 			if err := s.Finish(); err != nil {
 				return err
 			}
@@ -132,7 +132,7 @@ func BenchmarkRead(b *testing.B) {
 func benchmarkRead[K any](b *testing.B, keys []K, ordered bool, shareBytes int64) {
 	codec, keyer := keyedBy[K](b)
 	add := exec.Each(func(acc *int64, v int64, _ bool) { *acc += v })
-	x := exec.Keyed[int64, int64]{Codec: codec, Spares: new(exec.Spares), Fold: exec.Fold[int64, int64]{Add: add, Merge: add}}
+	x := exec.KeyedFor[K, int64, int64](exec.Fold{Add: add, Merge: add})
 	encoded := make([]string, len(keys))
 	for i := range keys {
 		encoded[i] = string(keyer.Append(nil, &keys[i]))
@@ -143,7 +143,7 @@ func benchmarkRead[K any](b *testing.B, keys []K, ordered bool, shareBytes int64
 			before := cpuTime()
 			for b.Loop() {
 				t.Spill.(*exec.MemorySpill).Close()
-				if err := exec.Aggregate(t, &looped{records}, x, ordered, func(exec.Groups) bool { return true }); err != nil {
+				if err := exec.Aggregate(t, &looped{records}, x, ordered, exec.Stream{Consume: func(exec.Vector) bool { return true }}); err != nil {
 					return err
 				}
 			}
@@ -161,11 +161,10 @@ func benchmarkRead[K any](b *testing.B, keys []K, ordered bool, shareBytes int64
 			sum, before := int64(0), cpuTime()
 			for b.Loop() {
 				t.Spill.(*exec.MemorySpill).Close()
-				err := exec.Group(t, 0, &looped{records}, codec, keyer.Clone(), ordered, func(_ K, values iter.Seq[int64]) bool {
+				err := exec.GroupOf(t, &looped{records}, codec, ordered, func(_ K, values iter.Seq[int64]) {
 					for v := range values {
 						sum += v
 					}
-					return true
 				})
 				if err != nil {
 					return err

@@ -35,13 +35,12 @@ func (c *collecting[T]) Write(rec arrow.Record, parts []uint32) error {
 }
 
 // combineAll runs records through a combiner and returns what it writes.
-func combineAll[K, A any](t *Task, fold Fold[string, A], records []batch.KV[K, string]) (*collecting[batch.KV[string, A]], error) {
+func combineAll[K, A any](t *Task, fold Fold, records []batch.KV[K, string]) (*collecting[batch.KV[string, A]], error) {
 	codec := normalisedCodec[K, A]()
 	port := &collecting[batch.KV[string, A]]{codec: codec}
-	x := Keyed[string, A]{Codec: codec, Fold: fold, Spares: new(Spares)}
-	s := Combine(t, port, 7, x, keyerOf[K]())
+	s := Combine(t, port, 7, KeyedFor[K, string, A](fold))
 	for _, kv := range records {
-		s.Consume.(func(batch.KV[K, string]) bool)(kv)
+		Send(s, kv)
 	}
 	return port, s.Finish()
 }
@@ -62,7 +61,7 @@ func TestCombineUnderAnyShare(t *testing.T) {
 			}
 		}
 		err := attemptOf(t, &MemorySpill{}, share, new(int), func(task *Task) error {
-			port, err := combineAll(task, concat, records)
+			port, err := combineAll[string, string](task, concat, records)
 			if err != nil {
 				return err
 			}
@@ -112,7 +111,7 @@ func TestBypassEnds(t *testing.T) {
 		records = append(records, batch.KV[int64, string]{Key: -1})
 	}
 	OnCoroutine(t, func(task *Task) error {
-		port, err := combineAll(task, longest, records)
+		port, err := combineAll[int64, sizes](task, longest, records)
 		if n := len(port.rows); n < 100_000 || n > 100_000+8*2*trialKeys {
 			t.Errorf("%d rows were written", n)
 		}
@@ -127,14 +126,13 @@ func TestCombinersShare(t *testing.T) {
 	err := attemptOf(t, &MemorySpill{}, 860<<10, new(int), func(task *Task) error {
 		var streams [2]Stream
 		for i := range streams {
-			x := Keyed[string, sizes]{Codec: codec, Fold: longest, Spares: new(Spares)}
-			streams[i] = Combine(task, port[i], 7, x, keyerOf[int64]())
+			streams[i] = Combine(task, port[i], 7, KeyedFor[int64, string, sizes](longest))
 		}
 		// The first one has many keys, each twice in a row. It has taken all memory when the second one begins.
 		for n := range int64(400_000) {
-			streams[0].Consume.(func(batch.KV[int64, string]) bool)(batch.KV[int64, string]{Key: n / 2})
+			Send(streams[0], batch.KV[int64, string]{Key: n / 2})
 			if n > 50_000 {
-				streams[1].Consume.(func(batch.KV[int64, string]) bool)(batch.KV[int64, string]{Key: n % 5000})
+				Send(streams[1], batch.KV[int64, string]{Key: n % 5000})
 			}
 		}
 		return errors.Join(streams[0].Finish(), streams[1].Finish())
@@ -150,17 +148,18 @@ func TestEmptiedForOthers(t *testing.T) {
 	port := &collecting[batch.KV[string, int64]]{codec: normalisedCodec[int64, int64]()}
 	side := codecOf[word](t)
 	err := attemptOf(t, &MemorySpill{}, 1400<<10, new(int), func(task *Task) error {
-		x := Keyed[None, int64]{Node: 7, Codec: port.codec, Fold: CountFold, Spares: new(Spares)}
-		counts := CombineKeys(task, port, 3, x, keyerOf[int64]())
+		x := KeyedFor[int64, None, int64](CountFold)
+		x.Node = 7
+		counts := Combine(task, port, 3, x)
 		for i := range int64(100_000) {
-			counts.Consume.(func(int64) bool)(i % 20_000)
+			Send(counts, i%20_000)
 		}
 		task.SideInput = func(_, _, _ int) (Source, error) {
 			return &recordsSource[word]{memory.NewGoAllocator(), side, make([]word, 20_000), 1000}, nil
 		}
 		task.Enter(3)
 		task.row = 5
-		ReadSideInput(task, 0, side)
+		readSideInput(task, 0, side)
 		defer task.Share.Give(task.sideBytes)
 		if len(port.rows) == 0 || task.op != 3 || task.row != 5 {
 			t.Errorf("%d rows of the combiner were written; the current node is %d at record %d, want 3 at 5", len(port.rows), task.op, task.row)
@@ -181,9 +180,9 @@ func TestBypassWithLargeAccumulators(t *testing.T) {
 			records[i].Value = "x"
 		}
 	}
-	sketch := Fold[string, string]{Add: Each(func(acc *string, v string, _ bool) { *acc = strings.Repeat(v, accBytes) })}
+	sketch := Fold{Add: Each(func(acc *string, v string, _ bool) { *acc = strings.Repeat(v, accBytes) })}
 	OnCoroutine(t, func(task *Task) error {
-		port, err := combineAll(task, sketch, records)
+		port, err := combineAll[int64, string](task, sketch, records)
 		if len(port.rows) != len(records) || port.largest > 2*batchBytes {
 			t.Errorf("%d rows of %d were written, and the largest batch has %d bytes", len(port.rows), len(records), port.largest)
 		}

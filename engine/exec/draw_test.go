@@ -103,7 +103,7 @@ func attemptOf(t testing.TB, spill *MemorySpill, share int64, spilled *int, f fu
 }
 
 // concat joins strings in their order. An accumulator of one value is a view of a batch.
-var concat = Fold[string, string]{
+var concat = Fold{
 	Add:   Each(func(acc *string, v string, _ bool) { *acc += "," + v }),
 	Merge: Each(func(acc *string, other string, _ bool) { *acc += other }),
 }
@@ -112,7 +112,7 @@ var concat = Fold[string, string]{
 type sizes struct{ Longest, Count int64 }
 
 // longest keeps the length of the longest value and the number of values.
-var longest = Fold[string, sizes]{
+var longest = Fold{
 	Add: Each(func(acc *sizes, v string, _ bool) {
 		acc.Longest, acc.Count = max(acc.Longest, int64(len(v))), acc.Count+1
 	}),

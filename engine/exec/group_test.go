@@ -45,9 +45,8 @@ func take(n int, values iter.Seq[string]) (out []string) {
 func groupAll[K any](t *Task, records []batch.KV[K, string], d drawn) (out []batch.KV[K, []string], err error) {
 	codec := codecOf[batch.KV[K, string]](nil)
 	src := &recordsSource[batch.KV[K, string]]{arriving(t), codec, records, d.step}
-	err = Group(t, 0, src, codec, keyerOf[K](), d.ordered, func(k K, values iter.Seq[string]) bool {
+	err = GroupOf(t, src, codec, d.ordered, func(k K, values iter.Seq[string]) {
 		out = append(out, batch.KV[K, []string]{Key: k, Value: take(wanted(len(out)), values)})
-		return true
 	})
 	return out, err
 }
@@ -95,9 +94,8 @@ type both[K any] struct {
 
 func coGroupAll[K any](t *Task, left, right []batch.KV[K, string], d drawn) (out []both[K], err error) {
 	codec := codecOf[batch.KV[K, string]](nil)
-	c := CoGroup[K, string, string]{Left: codec, Right: codec, Keyer: keyerOf[K]().Clone, Ordered: d.ordered}
 	ls, rs := &recordsSource[batch.KV[K, string]]{arriving(t), codec, left, d.step}, &recordsSource[batch.KV[K, string]]{arriving(t), codec, right, d.step}
-	err = c.Run(t, ls, rs, func(k K, vs, ws iter.Seq[string]) bool {
+	err = CoGroupOf(t, codec, d.ordered, func(k K, vs, ws iter.Seq[string]) {
 		n := len(out)
 		b := both[K]{key: k}
 		if n%2 == 0 {
@@ -106,8 +104,7 @@ func coGroupAll[K any](t *Task, left, right []batch.KV[K, string], d drawn) (out
 			b.right, b.left = take(wanted(n+1), ws), take(wanted(n), vs)
 		}
 		out = append(out, b)
-		return true
-	})
+	}, ls, rs)
 	return out, err
 }
 
@@ -178,11 +175,10 @@ func TestValuesEnd(t *testing.T) {
 		} {
 			var before iter.Seq[string]
 			err := attemptOf(t, &MemorySpill{}, share, new(int), func(task *Task) error {
-				return Group(task, 0, &recordsSource[batch.KV[string, string]]{arriving(task), codec, records, 500}, codec, keyerOf[string](), true,
-					func(_ string, values iter.Seq[string]) bool {
+				return GroupOf(task, &recordsSource[batch.KV[string, string]]{arriving(task), codec, records, 500}, codec, true,
+					func(_ string, values iter.Seq[string]) {
 						use(values, before)
 						before = values
-						return true
 					})
 			})
 			faulttest.Want(t, err, fault.User, want)
@@ -196,7 +192,7 @@ func TestSkippedValuesAreSteps(t *testing.T) {
 	records := pairsOf(rand.New(rand.NewPCG(1, 2)), texts, 5000, 1)
 	OnCoroutine(t, func(task *Task) error {
 		src := &recordsSource[batch.KV[string, string]]{arriving(task), codec, records, 500}
-		err := Group(task, 0, src, codec, keyerOf[string](), true, func(string, iter.Seq[string]) bool { return true })
+		err := GroupOf(task, src, codec, true, func(string, iter.Seq[string]) {})
 		if task.steps < int64(len(records)) {
 			t.Errorf("%d steps for %d skipped values", task.steps, len(records))
 		}

@@ -48,10 +48,7 @@ func benchmarkJoin(b *testing.B, left, right []int64) {
 	lefts, rights := batches(b, codec, left), batches(b, codec, right)
 	exec.OnCoroutine(b, func(t *exec.Task) error {
 		pairs, sum := 0, int64(0)
-		j := exec.Join[int64, int64, int64]{
-			Left: codec, Right: codec, Keyer: func() *batch.Keyer[int64] { k, _ := batch.KeyerOf[int64](); return k },
-			Pair: func(_, v, w *int64) bool { pairs++; sum += *v ^ *w; return true },
-		}
+		j := exec.JoinOf[int64, int64]{Codec: codec, Pair: func(_, v, w *int64) bool { pairs++; sum += *v ^ *w; return true }}
 		before := cpuTime()
 		for b.Loop() {
 			if err := j.Run(t, &looped{lefts}, &looped{rights}); err != nil {

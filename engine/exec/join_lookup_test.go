@@ -46,12 +46,9 @@ func (b *joinInputs) lookup(t *Task, kind string, input, step, runs, wanted int)
 		return &recordsSource[batch.KV[float64, string]]{memory.NewGoAllocator(), codec, some, step}, nil
 	}
 	for run := range runs {
-		s := j.ProbeRight(t, 7)
-		if input == 1 {
-			s = j.ProbeLeft(t, 7)
-		}
+		s := j.probe(t, input)
 		for i := run; i < len(probe); i += runs {
-			if !s.Consume.(func(batch.KV[float64, string]) bool)(probe[i]) {
+			if !Send(s, probe[i]) {
 				break
 			}
 		}
@@ -113,7 +110,7 @@ func TestLookupShortRun(t *testing.T) {
 	spill := &MemorySpill{Short: true}
 	defer spill.Close()
 	pool := budget.NewPool(8<<20, 1, 1)
-	err := runInPool(t, &Task{Spill: spill, program: Program{{}}}, pool, func(task *Task) error {
+	err := runInPool(t, &Task{Spill: spill}, pool, func(task *Task) error {
 		other := pool.NewCommon() // so records are spilled, and then there is room for the side input
 		defer other.Close()
 		if !other.Take(2 << 20) {
@@ -131,12 +128,12 @@ func TestLookupShortRun(t *testing.T) {
 func TestLookupFails(t *testing.T) {
 	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 9000, 9000, 10_000)
 	lost := errors.New("lost")
-	err := runOnCoroutine(t, &Task{program: Program{{}}}, 1<<30, func(task *Task) error {
+	err := runOnCoroutine(t, &Task{}, 1<<30, func(task *Task) error {
 		j := b.of("inner", func(string) bool { return true })
 		task.SideInput = func(_, _, _ int) (Source, error) { return nil, lost }
-		s := j.ProbeRight(task, 7)
+		s := j.probe(task, 0)
 		for _, rec := range b.left {
-			s.Consume.(func(batch.KV[float64, string]) bool)(rec)
+			Send(s, rec)
 		}
 		return s.Finish()
 	})
@@ -144,7 +141,7 @@ func TestLookupFails(t *testing.T) {
 		t.Errorf("the side input cannot be opened: %v", err)
 	}
 	for at, spill := range failingSpills(t) {
-		err := runOnCoroutine(t, &Task{Spill: spill, program: Program{{}}}, 1400<<10, func(task *Task) error {
+		err := runOnCoroutine(t, &Task{Spill: spill}, 1400<<10, func(task *Task) error {
 			_, err := b.lookup(task, "inner", 0, 50, 1, math.MaxInt)
 			return err
 		})

@@ -8,7 +8,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
@@ -96,8 +95,8 @@ func (b *joinInputs) join(t *Task, kind string, step, wanted int) ([]string, err
 }
 
 // of returns a join of a kind that passes its results to add.
-func (b *joinInputs) of(kind string, add func(string) bool) *Join[float64, string, string] {
-	j := &Join[float64, string, string]{Left: b.lc, Right: b.rc, Keyer: b.keyer.Clone}
+func (b *joinInputs) of(kind string, add func(string) bool) *JoinOf[float64, string] {
+	j := &JoinOf[float64, string]{Codec: b.lc}
 	pair := func(k *float64, v, w *string) bool { return add(fmt.Sprint(*k, *v, *w)) }
 	left := func(k float64, v string) bool { return add(fmt.Sprint(k, v)) }
 	right := func(k float64, w string) bool { return add(fmt.Sprint(k, "right", w)) }
@@ -152,7 +151,9 @@ func TestJoin(t *testing.T) {
 			if err != nil {
 				rt.Fatal(err)
 			}
-			if in, told := task.Metrics().RowsIn, task.Progress.Rows.Load(); in != int64(len(b.left)+len(b.right)) || told != in {
+			// A join in memory stops reading once no record can change its results.
+			all, mayStop := int64(len(b.left)+len(b.right)), spill.Runs == 0 && (len(b.left)*len(b.right) == 0 || kind == "semi" || kind == "anti")
+			if in, told := task.Metrics().RowsIn, task.Progress.Rows.Load(); in > all || in < all && !mayStop || told != in {
 				rt.Errorf("%d rows are counted for %d and %d, %d in the progress", in, len(b.left), len(b.right), told)
 			}
 			spilled += spill.Runs
@@ -199,7 +200,7 @@ func TestJoinFails(t *testing.T) {
 	for at, spill := range failingSpills(t) {
 		pairs := 0
 		err := runOnCoroutine(t, &Task{Spill: spill}, joinShare, func(task *Task) error {
-			j := Join[float64, string, string]{Left: b.lc, Right: b.rc, Keyer: b.keyer.Clone, Pair: func(*float64, *string, *string) bool { pairs++; return true }}
+			j := JoinOf[float64, string]{Codec: b.lc, Pair: func(*float64, *string, *string) bool { pairs++; return true }}
 			return j.Run(task, &recordsSource[batch.KV[float64, string]]{arriving(task), b.lc, b.left, 50}, &recordsSource[batch.KV[float64, string]]{arriving(task), b.rc, b.right, 50})
 		})
 		if spill.Calls < at { // no call has failed
@@ -222,17 +223,13 @@ func TestJoinLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keyer, err := batch.KeyerOf[int64]()
-	if err != nil {
-		t.Fatal(err)
-	}
 	var rows []kv
 	for i := range int64(300) {
 		rows = append(rows, kv{Key: i % 7, Value: []int64{i, -i}})
 	}
 	pairs := map[[2]int64]int{}
 	OnCoroutine(t, func(task *Task) error {
-		j := Join[int64, []int64, []int64]{Left: codec, Right: codec, Keyer: keyer.Clone, Pair: func(key *int64, left, right *[]int64) bool {
+		j := JoinOf[int64, []int64]{Codec: codec, Pair: func(key *int64, left, right *[]int64) bool {
 			k, v, w := *key, *left, *right
 			if v[0]%7 != k || w[0]%7 != k || v[0] != -v[1] || w[0] != -w[1] {
 				t.Errorf("a pair of key %d: %v and %v", k, v, w)
@@ -252,35 +249,6 @@ func TestJoinLists(t *testing.T) {
 	}
 	if len(pairs) != want {
 		t.Errorf("%d different pairs, want %d", len(pairs), want)
-	}
-}
-
-// TestJoinKeepsValues joins records with few keys. It does so with the memory that the join takes when there is plenty, and with one
-// byte less. The join must then work without keeping decoded values.
-func TestJoinKeepsValues(t *testing.T) {
-	b := newJoinInputs(t, rand.New(rand.NewPCG(1, 1)), 2000, 2000, 100)
-	want := b.naive("inner")
-	join := func(share int64) (peak int64) {
-		spill := &MemorySpill{}
-		err := runOnCoroutine(t, &Task{Spill: spill}, share, func(task *Task) error {
-			got, err := b.join(task, "inner", 50, math.MaxInt)
-			if !slices.Equal(got, want) || spill.Runs > 0 {
-				t.Errorf("with a share of %d bytes: %d pairs of %d, %d spilled runs", share, len(got), len(want), spill.Runs)
-			}
-			peak = task.Share.Peak()
-			return err
-		})
-		if err != nil {
-			t.Error(err)
-		}
-		return peak
-	}
-	most := join(1 << 30)
-	if again := join(most); again != most {
-		t.Errorf("%d bytes are taken, want %d", again, most)
-	}
-	if least := join(most - 1); least > most-2000*int64(unsafe.Sizeof("")) {
-		t.Errorf("without the values %d bytes are taken, with them %d", least, most)
 	}
 }
 

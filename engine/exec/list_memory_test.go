@@ -24,10 +24,10 @@ func lists(n, elements int) (out []batch.KV[int64, []string]) {
 func TestListsAreCounted(t *testing.T) {
 	const n, elements, least = 6000, 20, 6000 * 20 * 16
 	in := lists(n, elements)
-	fold := Fold[string, []string]{Merge: Each(func(acc *[]string, other []string, _ bool) { *acc = append(*acc, other...) })}
+	fold := Fold{Merge: Each(func(acc *[]string, other []string, _ bool) { *acc = append(*acc, other...) })}
 	OnCoroutine(t, func(task *Task) error {
 		codec := normalisedCodec[int64, []string]()
-		g := newAggregator(task, Keyed[string, []string]{Codec: codec, Fold: fold, Spares: new(Spares)}, true)
+		g := newAggregator(task, KeyedFor[int64, string, []string](fold), true)
 		defer g.table.Release()
 		err := g.collect(&recordsSource[batch.KV[string, []string]]{memory.NewGoAllocator(), codec, normalised(keyerOf[int64](), in), 1000})
 		if used := task.Share.Used(); used < least {
@@ -40,7 +40,7 @@ func TestListsAreCounted(t *testing.T) {
 		task.SideInput = func(_, _, _ int) (Source, error) {
 			return &recordsSource[batch.KV[int64, []string]]{memory.NewGoAllocator(), codec, in, 1000}, nil
 		}
-		all := ReadSideInput(task, 0, codec)
+		all := readSideInput(task, 0, codec)
 		defer task.Share.Give(task.sideBytes)
 		if used := task.Share.Used(); used < least || used > 2*least || len(all) != n {
 			t.Errorf("a side input of %d records and %d bytes is counted as %d", len(all), least, used)

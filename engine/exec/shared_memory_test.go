@@ -47,7 +47,7 @@ func TestFewRunsWhenOthersKeepAll(t *testing.T) {
 			src := &recordsSource[batch.KV[int64, string]]{arriving(t), codec, records, 1000}
 			keyer := keyerOf[int64]()
 			key := func(dst []byte, kv *batch.KV[int64, string]) []byte { return keyer.Append(dst, &kv.Key) }
-			return Sort(t, 0, src, codec, key, func(batch.KV[int64, string]) bool { return true })
+			return Sort(t, 0, src, typeOf(codec), sortKey(key), Consuming(func(batch.KV[int64, string]) bool { return true }))
 		},
 		"Aggregate": func(t *Task) error {
 			in := make([]batch.KV[int64, sizes], len(records))
@@ -100,16 +100,12 @@ func TestCoGroupSpillsTheLargerInput(t *testing.T) {
 	codec, spill := codecOf[batch.KV[int64, string]](t), &MemorySpill{}
 	withAnother(t, spill, func(task *Task, join func()) error {
 		before, pairs := -1, 0
-		c := CoGroup[int64, string, string]{Left: codec, Right: codec, Keyer: keyerOf[int64]().Clone, Ordered: true}
-		err := c.Run(task, &recordsSource[batch.KV[int64, string]]{arriving(task), codec, left, 1000},
+		err := CoGroupOf(task, codec, true, func(_ int64, vs, ws iter.Seq[string]) { pairs += len(take(9, vs)) * len(take(9, ws)) },
+			&recordsSource[batch.KV[int64, string]]{arriving(task), codec, left, 1000},
 			&onFirst{&recordsSource[batch.KV[int64, string]]{arriving(task), codec, right, 1000}, func() {
 				join()
 				before = spill.Runs
-			}},
-			func(_ int64, vs, ws iter.Seq[string]) bool {
-				pairs += len(take(9, vs)) * len(take(9, ws))
-				return true
-			})
+			}})
 		if before != 0 || spill.Runs != 1 || pairs != len(left) {
 			t.Errorf("%d runs, %d of them before the other attempt began; %d keys of %d in both inputs", spill.Runs, before, pairs, len(left))
 		}

@@ -24,7 +24,7 @@ func lookupTogether(t *testing.T, b *joinInputs, pool *budget.Pool, writers ...s
 	var all sync.WaitGroup
 	for i := range writers {
 		all.Go(func() {
-			task := &Task{Tables: tables, Writers: func(int) string { return writers[i] }, program: Program{{}}}
+			task := &Task{Tables: tables, Writers: func(int) string { return writers[i] }}
 			errs[i] = runInPool(t, task, pool, func(task *Task) error {
 				got, err := b.lookup(task, "inner", 0, 50, 2, math.MaxInt)
 				if err == nil && !slices.Equal(got, want) {
@@ -109,10 +109,6 @@ func TestLookupOwnLists(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	keyer, err := batch.KeyerOf[int64]()
-	if err != nil {
-		t.Fatal(err)
-	}
 	pool := budget.NewPool(64<<20, 2, 2)
 	tables := NewSharedTables(pool)
 	defer tables.Close()
@@ -124,16 +120,16 @@ func TestLookupOwnLists(t *testing.T) {
 				task.SideInput = func(_, _, _ int) (Source, error) {
 					return &recordsSource[kv]{memory.NewGoAllocator(), codec, []kv{{Key: 1, Value: []int64{1, 2}}, {Key: 2, Value: []int64{3}}}, 1}, nil
 				}
-				j := Join[int64, []int64, []int64]{Left: codec, Right: codec, Keyer: keyer.Clone, Pair: func(_ *int64, _, w *[]int64) bool {
+				j := JoinOf[int64, []int64]{Codec: codec, Pair: func(_ *int64, _, w *[]int64) bool {
 					if pairs++; (*w)[0] != 1 {
 						t.Errorf("a list is %v", *w)
 					}
 					(*w)[0] = 9
 					return true
 				}}
-				s := j.ProbeRight(task, 7)
+				s := j.probe(task, 0)
 				for range 1000 {
-					s.Consume.(func(kv) bool)(kv{Key: 1})
+					Send(s, kv{Key: 1})
 				}
 				return s.Finish()
 			})

@@ -81,7 +81,7 @@ func TestReadSideInput(t *testing.T) {
 			err := runOnCoroutine(t, task, test.shareBytes, func(task *Task) error {
 				defer func() { task.Share.Give(task.Share.Used()) }() // as the end of the attempt does
 				for range 2 {
-					if got := ReadSideInput(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
+					if got := readSideInput(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
 						t.Errorf("got %q", got)
 					}
 				}

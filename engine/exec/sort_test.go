@@ -49,7 +49,7 @@ type word struct {
 	Seq  int64
 }
 
-func wordOrder(dst []byte, w *word) []byte { return append(append(dst, w.Text...), 0, 1) }
+var wordOrder = sortKey(func(dst []byte, w *word) []byte { return append(append(dst, w.Text...), 0, 1) })
 
 // words makes words of two letters, so that many are equal or have the same beginning.
 func words(r *rand.Rand, n, longest int) []word {
@@ -82,10 +82,10 @@ func TestSort(t *testing.T) {
 		mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 		spill := &MemorySpill{}
 		err := runOnCoroutine(t, &Task{Spill: spill, Memory: mem}, share, func(task *Task) error {
-			return Sort(task, 0, &recordsSource[word]{mem, codec, in, step}, codec, wordOrder, func(w word) bool {
+			return Sort(task, 0, &recordsSource[word]{mem, codec, in, step}, typeOf(codec), wordOrder, Consuming(func(w word) bool {
 				got = append(got, word{strings.Clone(w.Text), w.Seq})
 				return len(got) < stop
-			})
+			}))
 		})
 		if err != nil {
 			rt.Fatal(err)
@@ -114,7 +114,7 @@ func TestSortFails(t *testing.T) {
 	for at, spill := range failingSpills(t) {
 		rows := 0
 		err := runOnCoroutine(t, &Task{Spill: spill}, 600<<10, func(task *Task) error {
-			return Sort(task, 0, &recordsSource[word]{memory.NewGoAllocator(), codec, in, 500}, codec, wordOrder, func(word) bool { rows++; return true })
+			return Sort(task, 0, &recordsSource[word]{memory.NewGoAllocator(), codec, in, 500}, typeOf(codec), wordOrder, Consuming(func(word) bool { rows++; return true }))
 		})
 		if spill.Calls < at { // no call has failed
 			if spill.Calls < 9 || err != nil || rows != len(in) {
@@ -137,7 +137,7 @@ func TestSortTooLarge(t *testing.T) {
 	}
 	in := []word{{string(bytes.Repeat([]byte("x"), 1<<20)), 0}}
 	err = runOnCoroutine(t, &Task{}, 1<<20, func(task *Task) error {
-		return Sort(task, 0, &recordsSource[word]{memory.NewGoAllocator(), codec, in, 1}, codec, wordOrder, func(word) bool { return true })
+		return Sort(task, 0, &recordsSource[word]{memory.NewGoAllocator(), codec, in, 1}, typeOf(codec), wordOrder, Consuming(func(word) bool { return true }))
 	})
 	faulttest.Want(t, err, fault.User, "MiB are needed at once", "--memory")
 }
@@ -165,8 +165,8 @@ func BenchmarkSort(b *testing.B) {
 	key := func(dst []byte, line *string) []byte { return append(append(dst, (*line)[:10]...), 0, 1) }
 	OnCoroutine(b, func(t *Task) error {
 		for b.Loop() {
-			sink := Sink(t, 0, portFunc(func(arrow.Record, []uint32) error { return nil }), codec)
-			if err := Sort(t, 0, &heldSource{recs: recs}, codec, key, sink.Consume.(func(string) bool)); err != nil {
+			sink := Sink(t, 0, portFunc(func(arrow.Record, []uint32) error { return nil }), typeOf(codec))
+			if err := Sort(t, 0, &heldSource{recs: recs}, typeOf(codec), sortKey(key), sink); err != nil {
 				return err
 			}
 			if err := sink.Finish(); err != nil {

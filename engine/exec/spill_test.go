@@ -121,7 +121,7 @@ func TestKeysLargerThanTheShare(t *testing.T) {
 	records = append(records, batch.KV[string, string]{Key: strings.Repeat("k", 3<<20)})
 	d := drawn{step: 1000, ordered: true}
 	for name, run := range map[string]func(*Task) error{
-		"Combine":   func(t *Task) error { _, err := combineAll(t, longest, records); return err },
+		"Combine":   func(t *Task) error { _, err := combineAll[string, sizes](t, longest, records); return err },
 		"Aggregate": func(t *Task) error { _, err := aggregateAll(t, concat, records, d, 1<<40); return err },
 		"Group":     func(t *Task) error { _, err := groupAll(t, records, d); return err },
 		"CoGroup":   func(t *Task) error { _, err := coGroupAll(t, nil, records, d); return err },
@@ -147,9 +147,8 @@ func anotherHoldsAll(t *testing.T, whole bool) {
 	port, top := &collecting[batch.KV[string, int64]]{codec: normalisedCodec[string, int64]()}, &collecting[string]{codec: codecOf[string](t)}
 	spill := &MemorySpill{}
 	err := attemptOf(t, spill, 4<<20, new(int), func(task *Task) error {
-		x := Keyed[None, int64]{Codec: port.codec, Fold: CountFold, Spares: new(Spares)}
-		counts := CombineKeys(task, port, 7, x, keyerOf[string]())
-		tops := WriteTop(task, 0, top, top.codec, wanted, func(dst []byte, s *string) []byte { return append(append(dst, *s...), 0, 1) })
+		counts := Combine(task, port, 7, KeyedFor[string, None, int64](CountFold))
+		tops := WriteTop(task, 0, top, typeOf(top.codec), wanted, sortKey(func(dst []byte, s *string) []byte { return append(append(dst, *s...), 0, 1) }))
 		held := int64(0)
 		hold := func() {
 			for n := int64(4 << 20); n > 0; n /= 2 {
@@ -163,12 +162,12 @@ func anotherHoldsAll(t *testing.T, whole bool) {
 		}
 		for i := range keys {
 			for range 2 { // otherwise they would bypass the combiner's table
-				counts.Consume.(func(string) bool)(text(i))
+				Send(counts, text(i))
 			}
 		}
 		hold() // what the combiner has released
 		for i := range keys {
-			tops.Consume.(func(string) bool)(text(i))
+			Send(tops, text(i))
 		}
 		task.Share.Give(held)
 		return errors.Join(counts.Finish(), tops.Finish())

@@ -30,10 +30,10 @@ func TestTop(t *testing.T) {
 		mem := memory.NewCheckedAllocator(memory.NewGoAllocator())
 		spill := &MemorySpill{}
 		err := runOnCoroutine(t, &Task{Spill: spill, Memory: mem}, share, func(task *Task) error {
-			return PullTop(task, 0, &recordsSource[word]{mem, codec, in, 300}, codec, n, wordOrder, func(w word) bool {
+			return PullTop(task, 0, &recordsSource[word]{mem, codec, in, 300}, typeOf(codec), n, wordOrder, Consuming(func(w word) bool {
 				got = append(got, word{strings.Clone(w.Text), w.Seq})
 				return true
-			})
+			}))
 		})
 		if err != nil {
 			rt.Fatal(err)
@@ -67,7 +67,7 @@ func TestTopKeepsNoBatchAlive(t *testing.T) {
 		in[i] = word{fmt.Sprintf("%09d %s", len(in)-i, strings.Repeat("x", 100)), int64(i)}
 	}
 	err = runOnCoroutine(t, &Task{}, 1<<30, func(task *Task) error {
-		err := PullTop(task, 0, &recordsSource[word]{arriving(task), codec, in, 1000}, codec, 100, wordOrder, func(word) bool { return true })
+		err := PullTop(task, 0, &recordsSource[word]{arriving(task), codec, in, 1000}, typeOf(codec), 100, wordOrder, Consuming(func(word) bool { return true }))
 		if peak := task.Share.Peak(); peak > 2<<20 {
 			t.Errorf("100 records took %d bytes from the share", peak)
 		}

@@ -3,7 +3,6 @@ package exec_test
 import (
 	"errors"
 	"fmt"
-	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -12,9 +11,9 @@ import (
 	"fletch/engine/exec"
 )
 
-// singly passes on records one at a time.
+// singly passes on records one at a time. Results with a slice are not collected, as a function may use that slice again.
 func singly[T any](in engine.Dataset[T]) engine.Dataset[T] {
-	return engine.FlatMap(in, func(rec T) iter.Seq[T] { return slices.Values([]T{rec}) })
+	return engine.Map(engine.Map(in, func(rec T) []T { return []T{rec} }), func(one []T) T { return one[0] })
 }
 
 func TestFailureInVectorNamesItsRecord(t *testing.T) {

@@ -1,7 +1,6 @@
 package exec_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -27,16 +26,13 @@ func BenchmarkWordCountTask(b *testing.B) {
 		lines = append(lines, strings.Join(words[i:min(i+10, len(words))], " "))
 		bytes += len(lines[len(lines)-1]) + 1
 	}
-	codec, keyer := keyedBy[string](b)
-	keyed := exec.Keyed[exec.None, int64]{Codec: codec, Spares: new(exec.Spares), Fold: exec.CountFold}
+	keyed, text := exec.KeyedFor[string, exec.None, int64](exec.CountFold), exec.TypeFor[string]()
 	exec.OnCoroutine(b, func(t *exec.Task) error {
-		combine := exec.CombineKeys(t, &discardPort{}, 32, keyed, keyer)
-		consume, rows := exec.FlatMap(t, 0, strings.FieldsSeq, combine).Vector.(exec.Vector[string]), make([]int, 256)
+		combine := exec.Combine(t, &discardPort{}, 32, keyed)
+		split := exec.FlatMap(t, 0, "yield", text, text, exec.Sequences(strings.FieldsSeq), combine)
 		b.SetBytes(int64(bytes))
 		for b.Loop() {
-			for some := range slices.Chunk(lines, len(rows)) {
-				consume(some, rows[:len(some)])
-			}
+			exec.Send(split, lines...)
 		}
 		b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(b.N*len(words)), "ns/word")
 		return nil

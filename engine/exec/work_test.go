@@ -62,25 +62,23 @@ func rowsSource(t *Task, rows []workRow) Source {
 
 func aggregateWork(ordered bool) workOperator {
 	return func(t *Task, rows []workRow, w *work) (in, out int, err error) {
-		g := newAggregator(t, Keyed[None, int64]{Codec: normalisedCodec[string, int64](), Fold: CountFold, Spares: new(Spares)}, ordered)
+		x := KeyedFor[string, None, int64](CountFold)
+		g := newAggregator(t, x, ordered)
 		defer g.table.Release()
 		if err := g.collect(rowsSource(t, rows)); err != nil {
 			return 0, 0, err
 		}
 		w.probes = float64(g.table.Probes())
-		err = g.feed(func(groups Groups) bool {
-			for i := range groups.keys {
-				out += int(*(*int64)(groups.accs.at(i)))
-			}
-			return true
-		})
+		results := newResults(t, x, Consuming(func(r workRow) bool { out += int(r.Value); return true }))
+		err = g.feed(results)
+		results.flush()
 		return len(rows), out, err
 	}
 }
 
 func groupWork(t *Task, rows []workRow, w *work) (in, out int, err error) {
 	codec := normalisedCodec[string, int64]()
-	g := newGroupCollector(t, 0, codec, keyerOf[string](), false)
+	g := newGroupCollector(t, 0, sideOf(codec), false)
 	err = g.collect(rowsSource(t, rows))
 	w.probes = float64(g.groups.table.Probes())
 	g.release()
@@ -88,11 +86,10 @@ func groupWork(t *Task, rows []workRow, w *work) (in, out int, err error) {
 		return 0, 0, err
 	}
 	*t.Spill.(*MemorySpill) = MemorySpill{}
-	err = Group(t, 0, rowsSource(t, rows), codec, keyerOf[string](), false, func(_ string, values iter.Seq[int64]) bool {
+	err = GroupOf(t, rowsSource(t, rows), codec, false, func(_ string, values iter.Seq[int64]) {
 		for range values {
 			out++
 		}
-		return true
 	})
 	return len(rows), out, err
 }
@@ -100,12 +97,12 @@ func groupWork(t *Task, rows []workRow, w *work) (in, out int, err error) {
 // sortWork sorts all rows, or finds the first of every so many.
 func sortWork(every int) workOperator {
 	return func(t *Task, rows []workRow, w *work) (in, out int, err error) {
-		key := func(dst []byte, r *workRow) []byte { w.keys++; return append(dst, r.Key...) }
-		count := func(workRow) bool { out += every; return true }
+		key := sortKey(func(dst []byte, r *workRow) []byte { w.keys++; return append(dst, r.Key...) })
+		count := Consuming(func(workRow) bool { out += every; return true })
 		if every == 1 {
-			err = Sort(t, 0, rowsSource(t, rows), normalisedCodec[string, int64](), key, count)
+			err = Sort(t, 0, rowsSource(t, rows), typeOf(normalisedCodec[string, int64]()), key, count)
 		} else {
-			err = PullTop(t, 0, rowsSource(t, rows), normalisedCodec[string, int64](), len(rows)/every, key, count)
+			err = PullTop(t, 0, rowsSource(t, rows), typeOf(normalisedCodec[string, int64]()), len(rows)/every, key, count)
 		}
 		return len(rows), out, err
 	}
@@ -114,7 +111,7 @@ func sortWork(every int) workOperator {
 // selfJoinWork has the same rows on both sides, so a hot key is too large in both. Each left row has a match.
 func selfJoinWork(t *Task, rows []workRow, _ *work) (in, out int, err error) {
 	codec := normalisedCodec[string, int64]()
-	j := Join[string, int64, int64]{Left: codec, Right: codec, Keyer: keyerOf[string], Matched: func(string, int64) bool { out++; return true }}
+	j := JoinOf[string, int64]{Codec: codec, Matched: func(string, int64) bool { out++; return true }}
 	err = j.Run(t, rowsSource(t, rows), rowsSource(t, rows))
 	return 2 * len(rows), out, err
 }
@@ -126,8 +123,8 @@ func outerJoinWork(t *Task, rows []workRow, _ *work) (in, out int, err error) {
 		others[i].Key = r.Key + "x"
 	}
 	codec, alone := normalisedCodec[string, int64](), func(string, int64) bool { out++; return true }
-	j := Join[string, int64, int64]{
-		Left: codec, Right: codec, Keyer: keyerOf[string], LeftAlone: alone, RightAlone: alone, Pair: func(*string, *int64, *int64) bool { return false },
+	j := JoinOf[string, int64]{
+		Codec: codec, LeftAlone: alone, RightAlone: alone, Pair: func(*string, *int64, *int64) bool { return false },
 	}
 	err = j.Run(t, rowsSource(t, rows), rowsSource(t, others))
 	return 2 * len(rows), out / 2, err

@@ -20,9 +20,9 @@ func TestRecycledTableIsEmptyAndKeysStay(t *testing.T) {
 	defer debug.SetGCPercent(debug.SetGCPercent(-1))
 	var spare Spare
 	share := newShare(t, 64<<20)
-	first, want := Reuse[int64](&spare, share, Combining), numbered("a", 10_000)
+	first, want := Reuse(countType, &spare, share, Combining), numbered("a", 10_000)
 	newCounter(t, first).add(want)
-	memory, slots := first.Acc(0), first.Slots()
+	memory, slots := first.Accs().First, first.Slots()
 	var taken []string
 	for entries := first.Sort(false, func() {}); entries.Len() > 0; {
 		taken = append(taken, entries.Take(make([]string, vectorKeys))...)
@@ -32,9 +32,9 @@ func TestRecycledTableIsEmptyAndKeysStay(t *testing.T) {
 		t.Errorf("a recycled table keeps %d bytes of the share", share.Used())
 	}
 
-	second := Reuse[int64](&spare, share, Combining)
+	second := Reuse(countType, &spare, share, Combining)
 	defer second.Release()
-	if second.Acc(0) != memory || second.Slots() != slots || share.Used() != second.slotBytes(slots) {
+	if second.Accs().First != memory || second.Slots() != slots || share.Used() != second.slotBytes(slots) {
 		t.Errorf("the next table has %d slots and %d bytes of the share, want the %d slots of the first", second.Slots(), share.Used(), slots)
 	}
 	c := newCounter(t, second)
@@ -49,17 +49,17 @@ func TestRecycledTableIsEmptyAndKeysStay(t *testing.T) {
 
 func TestSpareFollowsSmallTablesAndKeepsNoMemory(t *testing.T) {
 	var spare Spare
-	large := Reuse[int64](&spare, nil, Combining)
+	large := Reuse(countType, &spare, nil, Combining)
 	newCounter(t, large).add(numbered("a", 10_000))
 	large.Recycle(&spare)
 	runtime.GC()
-	if _, unused := spare.take(); unused != nil {
+	if _, unused := spare.take(); unused.n != 0 {
 		t.Error("unused slots have survived a collection")
 	}
-	small := Reuse[int64](&spare, nil, Combining)
+	small := Reuse(countType, &spare, nil, Combining)
 	newCounter(t, small).add(numbered("a", 10))
 	small.Recycle(&spare)
-	if slots := Reuse[int64](&spare, nil, Combining).Slots(); slots != MinSlots {
+	if slots := Reuse(countType, &spare, nil, Combining).Slots(); slots != MinSlots {
 		t.Errorf("%d slots after a table with 10 keys", slots)
 	}
 }

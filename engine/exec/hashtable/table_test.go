@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -14,21 +15,26 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/engine/internal/layout"
 )
 
 // vectorKeys is how many keys the tests look for at a time.
 const vectorKeys = 256
 
+var countType = reflect.TypeFor[int64]()
+
+func countAt(accs layout.Values, i int) *int64 { return (*int64)(accs.At(i)) }
+
 // counter counts keys with a table, a vector at a time.
 type counter struct {
-	table  *Table[int64]
+	table  *Table
 	keyer  *batch.Keyer[string]
 	vector batch.Vector
 	at     []uint32
 	fresh  []bool
 }
 
-func newCounter(t testing.TB, table *Table[int64]) *counter {
+func newCounter(t testing.TB, table *Table) *counter {
 	keyer, err := batch.KeyerOf[string]()
 	if err != nil {
 		t.Fatal(err)
@@ -37,7 +43,7 @@ func newCounter(t testing.TB, table *Table[int64]) *counter {
 }
 
 // combining returns an empty table that can grow without a limit.
-func combining() *Table[int64] { return New[int64](nil, MinSlots, Combining) }
+func combining() *Table { return New(countType, nil, MinSlots, Combining) }
 
 // newShare returns a share that has all of a pool.
 func newShare(t *testing.T, bytes int64) *budget.Share {
@@ -55,7 +61,7 @@ func (c *counter) add(keys []string) {
 		c.table.Reserve(&c.vector)
 		c.table.Locate(&c.vector, c.at, c.fresh)
 		for i := range some {
-			*c.table.Acc(c.at[i])++
+			*countAt(c.table.Accs(), int(c.at[i]))++
 		}
 	}
 }
@@ -67,7 +73,7 @@ func (c *counter) counts() (keys []string, counts map[string]int64) {
 		if c.table.Has(place) {
 			key := strings.Clone(c.table.Key(place))
 			keys = append(keys, key)
-			counts[key] = *c.table.Acc(place)
+			counts[key] = *countAt(c.table.Accs(), int(place))
 		}
 	}
 	return keys, counts
@@ -80,7 +86,7 @@ func (c *counter) sorted(byHash bool) (keys []string, counts map[string]int64) {
 	for i := range entries.Len() {
 		key := strings.Clone(entries.Key(i))
 		keys = append(keys, key)
-		counts[key] = *entries.Acc(i)
+		counts[key] = *countAt(entries.Accs(), i)
 	}
 	return keys, counts
 }
@@ -142,7 +148,7 @@ func TestFind(t *testing.T) {
 // refused keys.
 func TestReserve(t *testing.T) {
 	share := newShare(t, 60<<10) // for the smallest table, but not for one of twice the size as well
-	c := newCounter(t, New[int64](share, MinSlots, Combining))
+	c := newCounter(t, New(countType, share, MinSlots, Combining))
 	var keys []string
 	for i := range 4 * vectorKeys {
 		keys = append(keys, fmt.Sprint(i))
@@ -202,10 +208,10 @@ func BenchmarkTable(b *testing.B) {
 }
 
 // longestSearch returns the most slots that the search for any key of the table looks at.
-func longestSearch(t *Table[int64]) (steps int) {
-	mask := uint64(len(t.slots) - 1)
-	for i := range t.slots {
-		if s := &t.slots[i]; s.hi != 0 {
+func longestSearch(t *Table) (steps int) {
+	mask := uint64(t.slots.n - 1)
+	for i := range t.slots.n {
+		if s := t.slots.at(i); s.hi != 0 {
 			steps = max(steps, int((uint64(i)-t.begin(s.hash()))&mask)+1)
 		}
 	}
@@ -221,14 +227,14 @@ func TestKeysInTheOrderOfATable(t *testing.T) {
 	}
 	words := zipfWords(100_000, 25_000)
 	for i, use := range uses {
-		c := newCounter(t, New[int64](nil, MinSlots, use))
+		c := newCounter(t, New(countType, nil, MinSlots, use))
 		c.add(words)
 		keys, _ := c.sorted(true)
 		for k, other := range uses {
 			if k == i {
 				continue
 			}
-			next, longest := newCounter(t, New[int64](nil, MinSlots, other)), 0
+			next, longest := newCounter(t, New(countType, nil, MinSlots, other)), 0
 			for some := range slices.Chunk(keys, vectorKeys) { // after each vector, as growing repairs a table
 				next.add(some)
 				longest = max(longest, longestSearch(next.table))
@@ -250,10 +256,10 @@ func TestLongKeysOfOneHash(t *testing.T) {
 	for range 2 { // the second time they are in the table
 		c.table.Locate(&v, c.at, c.fresh)
 		for i := range keys {
-			*c.table.Acc(c.at[i])++
+			*countAt(c.table.Accs(), int(c.at[i]))++
 		}
 	}
-	CountKeys(c.table, &v)
+	c.table.Count(&v)
 	c.table.Find(&v, c.at, c.fresh)
 	for i, key := range keys {
 		if !c.fresh[i] || c.table.Key(c.at[i]) != key {
@@ -275,7 +281,7 @@ func TestKeysInTheirOwnOrder(t *testing.T) {
 	}
 	keys, _ := first.sorted(true)
 	share := newShare(t, 1<<30)
-	c := newCounter(t, New[int64](share, MinSlots, Combining))
+	c := newCounter(t, New(countType, share, MinSlots, Combining))
 	c.add(keys)
 	c.add(keys)
 	if probes := c.table.Probes(); probes > 30*int64(len(keys)) || share.Used() != c.table.Bytes() {
@@ -290,7 +296,7 @@ func TestKeysInTheirOwnOrder(t *testing.T) {
 // TestClearShrinksASparseTable has slots that leave the share no room for keys. Spilling would not help if the table kept them all.
 func TestClearShrinksASparseTable(t *testing.T) {
 	share := newShare(t, 1<<30)
-	c := newCounter(t, New[int64](share, 64*MinSlots, Combining))
+	c := newCounter(t, New(countType, share, 64*MinSlots, Combining))
 	c.add([]string{"a key longer than fifteen bytes"})
 	c.table.Clear()
 	if c.table.Slots() != 32*MinSlots || share.Used() != c.table.slotBytes(32*MinSlots) {
