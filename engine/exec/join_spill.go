@@ -115,6 +115,7 @@ func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) (more bool, e
 	}
 	switch room := g.taken - reading; {
 	case build.rows == 0 || g.join.tableBytes(side, build.rows, build.bytes) <= room:
+		defer g.countOnce(pair)()
 		src := build.open()
 		defer src.Close()
 		return g.probe(side, &joinInput{task: g.task, memory: g.task.Share, src: src, rows: build.rows}, pair, false)
@@ -123,6 +124,12 @@ func (g *graceJoin) joinPair(pair bucketPair, level int, hot bool) (more bool, e
 	default:
 		return g.splitAndJoin(pair, bucketing{level: level + 1, hot: build.common}, room)
 	}
+}
+
+// countOnce counts the rows of a pair, whether its join skips them or reads them several times. The function that it returns follows the join.
+func (g *graceJoin) countOnce(pair bucketPair) (end func()) {
+	g.task.countRows(int(pair[leftSide].rows + pair[rightSide].rows))
+	return g.task.uncountRows()
 }
 
 // splitAndJoin joins a pair by splitting it.
@@ -155,8 +162,7 @@ func (g *graceJoin) probe(side int, build *joinInput, pair bucketPair, chunk boo
 // joinChunks joins a pair of which no side fits into room. Each chunk of the left records meets all right ones. That does not tell
 // which right records have no match, so if these are wanted, the sides then change places.
 func (g *graceJoin) joinChunks(pair bucketPair, room int64) (more bool, err error) {
-	g.task.countRows(int(pair[leftSide].rows + pair[rightSide].rows))
-	defer g.task.uncountRows()()
+	defer g.countOnce(pair)()
 	if more, err = g.chunksOf(leftSide, pair, room); err != nil || !more || !g.join.Alone[rightSide] {
 		return more, err
 	}
