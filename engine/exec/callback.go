@@ -58,6 +58,9 @@ func (f *Feed) place() {
 // pass passes on a full vector while the function runs.
 func (f *Feed) pass() bool {
 	f.place()
+	f.task.publishSteps()
+	f.task.emitting++
+	defer f.task.emitted(f.task.steps)
 	more := f.flush()
 	if f.at != inConsumer {
 		return f.refuse() // another goroutine has been here in the meantime

@@ -29,11 +29,13 @@ func TestSteps(t *testing.T) {
 	write(engine.Process(engine.GroupByKey(keyed, func(_ int64, ns iter.Seq[int64]) iter.Seq[int64] { return ns }), wait))
 	counts := engine.Count(records)
 	write(engine.Process(engine.Map(counts, func(kv engine.KV[int64, int64]) int64 { return kv.Key }), wait))
-	emitted := engine.FlatMap(counts, func(engine.KV[int64, int64]) iter.Seq[int64] { return slices.Values([]int64{1, 2, 3}) })
+	many := make([]int64, 4*exec.MaxVector)
+	emitted := engine.FlatMap(counts, func(engine.KV[int64, int64]) iter.Seq[int64] { return slices.Values(many) })
 	write(engine.Process(emitted, wait))
 	b := newJobRunner(t, job)
 	b.partitions = 1
-	for stage, want := range [][]int64{{1, 2, 3}, {}, {2, 3, 4}, {1, 1, 1, 1, 2, 2, 2, 2, 3, 3, 3, 3}} {
+	// The last stage waits for the three records, and then for what is emitted for each.
+	for stage, want := range []struct{ calls, steps int }{{3, 3}, {0, 0}, {3, 3}, {3 + 3*len(many), 3 + 3}} {
 		seen = nil
 		err := b.run(stage, func(task *exec.Task) exec.Source {
 			progress = task.Progress
@@ -42,8 +44,8 @@ func TestSteps(t *testing.T) {
 			}
 			return &replay{records: b.ports[b.stages[stage].Root].partition(0)}
 		})
-		if err != nil || !slices.Equal(seen, want) {
-			t.Errorf("stage %d: steps %v, want %v; %v", stage, seen, want, err)
+		if steps := slices.Compact(slices.Clone(seen)); err != nil || len(seen) != want.calls || len(steps) != want.steps || !slices.IsSorted(steps) {
+			t.Errorf("stage %d: %d calls have seen %d numbers of steps, want %+v; %v", stage, len(seen), len(steps), want, err)
 		}
 	}
 }

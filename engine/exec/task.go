@@ -101,6 +101,7 @@ type run struct {
 	row         int                     // of the current record, in the last batch of source; negative if there is no current record
 	record      func() any              // returns the current record; nil if the root does not pass on what it reads
 	key         func() any              // returns the current key of a function of many records; nil if there is none
+	emitting    int                     // functions that are passing on a vector while they run: see emitted
 	aborted     error                   // the error that unwinds the run
 	atEnd       []func()                // release what the run holds, however it ends
 	combiners   []*combiner             // of the run, for Task.emptyLargest
@@ -171,8 +172,17 @@ func (t *Task) yield() {
 
 // publishSteps adds to Progress.Steps, because storing would undo the calls of Alive.
 func (t *Task) publishSteps() {
+	if t.emitting > 0 {
+		return
+	}
 	t.Progress.Steps.Add(t.steps - t.published)
 	t.published = t.steps
+}
+
+// emitted follows a vector that a running function has passed on. It returns to the steps before that vector: see advance.
+func (t *Task) emitted(steps int64) {
+	t.emitting--
+	t.steps = steps
 }
 
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
