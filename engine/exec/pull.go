@@ -22,7 +22,7 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 		for i := range rows {
 			rows[i] = int32(from + i)
 		}
-		current = Vector{first, rows[:n]}
+		current, t.row = Vector{first, rows[:n]}, -1 // t.record must not get a row of the vector before
 		return to.Consume(current)
 	})
 }
