@@ -2,6 +2,7 @@ package parquetio
 
 import (
 	"cmp"
+	"encoding/binary"
 	"fmt"
 	"math"
 	"strings"
@@ -137,6 +138,12 @@ func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nu
 		return nil, 0
 	}
 	bits := make([]byte, bitutil.BytesForBits(int64(n)))
+	if n == p.entries && f.Nullable { // each entry has a slot, and none is bad
+		if nulls = n - atLeast(bits, p.def, f.node.MaxDef); nulls == 0 {
+			return nil, 0
+		}
+		return memory.NewBufferBytes(bits), nulls
+	}
 	slot, row := 0, -1
 	for i, def := range p.def {
 		if p.rep == nil || p.rep[i] == 0 {
@@ -159,6 +166,20 @@ func (a *assembler) validity(f *field, s slots, n int) (valid *memory.Buffer, nu
 		return nil, 0
 	}
 	return memory.NewBufferBytes(bits), nulls
+}
+
+// atLeast sets the bits of the levels that are not below one, and returns their number. Levels have at most seven bits.
+func atLeast(bitmap []byte, levels []uint8, level uint8) int {
+	const ones = 0x0101010101010101
+	whole := len(levels) / 8
+	for i := range whole {
+		high := (binary.LittleEndian.Uint64(levels[8*i:]) | 0x80*ones - uint64(level)*ones) >> 7 & ones
+		bitmap[i] = byte(high * 0x0102040810204080 >> 56)
+	}
+	for i := 8 * whole; i < len(levels); i++ {
+		bitutil.SetBitTo(bitmap, i, levels[i] >= level)
+	}
+	return bitutil.CountSetBits(bitmap, 0, len(levels))
 }
 
 func (a *assembler) list(f *field, s slots) arrow.ArrayData {
@@ -242,7 +263,9 @@ func (a *assembler) values(f *field, s slots) arrow.ArrayData {
 		n = s.count(p)
 		valid, nulls = a.validity(f, s, n)
 		if values.Len() < n {
-			values = spread(p, s, f.node.MaxDef, n)
+			if values = spread(p, s, n); p.dict == nil { // indices may be needed again
+				recycleValues(p.Values)
+			}
 		}
 	}
 	if p.dict != nil {
@@ -270,56 +293,37 @@ func (a *assembler) reportBadValues(f *field, p *columnBatch) {
 	}
 }
 
-// spread returns the values with zeros in the places of nulls.
-func spread(p *columnBatch, s slots, most uint8, n int) *parquet.Values {
-	out := parquet.NewValues(p.Width)
-	if p.Width == 0 {
-		out.Bytes = p.Bytes
-		out.Offsets = make([]int32, 1, n+1)
-		at := 0
-		for i, def := range p.def {
-			if def == most {
-				at++
-			} else if !s.has(p, i) {
-				continue
+// spread returns the values with zeros in the places of nulls. It has no branch that depends on a null outside of lists.
+func spread(p *columnBatch, s slots, n int) *parquet.Values {
+	def := p.def
+	if n < p.entries {
+		def = make([]uint8, 0, n)
+		for i, level := range p.def {
+			if s.has(p, i) {
+				def = append(def, level)
 			}
-			out.Offsets = append(out.Offsets, p.Offsets[at])
+		}
+	}
+	values, most := 0, p.most
+	if p.Width == 0 {
+		out := borrowValues(0, n)
+		out.Offsets, out.Bytes = out.Offsets[:n+1], p.Bytes
+		for i, level := range def {
+			values += one(level == most)
+			out.Offsets[i+1] = p.Offsets[values]
 		}
 		return out
 	}
-	out.Fixed = make([]byte, n*p.Width)
-	switch p.Width {
-	case 4:
-		spreadFixed[uint32](out, p, s, most)
-	case 8:
-		spreadFixed[uint64](out, p, s, most)
-	default:
-		from, to := 0, 0
-		for i, def := range p.def {
-			if def == most {
-				copy(out.Fixed[to:], p.Fixed[from:from+p.Width])
-				from += p.Width
-			} else if !s.has(p, i) {
-				continue
-			}
-			to += p.Width
-		}
+	at, withZero := borrowRows(n), *p.Values
+	defer recycleRows(at)
+	zero := withZero.Len()
+	withZero.Zeros(1)
+	for i, level := range def {
+		present := one(level == most)
+		at[i] = uint32(zero + (values-zero)&-present)
+		values += present
 	}
-	return out
-}
-
-func spreadFixed[E any](dst *parquet.Values, p *columnBatch, s slots, most uint8) {
-	in, out := parquet.Cast[E](p.Fixed), parquet.Cast[E](dst.Fixed)
-	from, to := 0, 0
-	for i, def := range p.def {
-		if def == most {
-			out[to] = in[from]
-			from++
-		} else if !s.has(p, i) {
-			continue
-		}
-		to++
-	}
+	return picked(&withZero, at)
 }
 
 // dataOf turns n values into an array. Once that is released, the memory of its numbers or offsets is recycled.

@@ -35,14 +35,14 @@ func newColumn(s *source, d *parquet.Decompressor) *column {
 	return &column{source: s, pages: pages{decompressor: d}, valueBytes: size, rowBytes: cmp.Or(size, 16)}
 }
 
-// open begins a row group.
-func (c *column) open(f *file, chunk *parquet.Chunk, rows int64, piece int) error {
+// open begins a row group, which is read up to a row.
+func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, piece int) error {
 	c.ahead, c.used = nil, false
 	if err := chunk.Codec.Check(); err != nil {
 		return err
 	}
 	c.chunk, c.rows, c.row, c.left, c.index, c.jumped = chunk, rows, 0, chunk.Values, nil, false
-	c.stream.open(f, chunk, piece)
+	c.stream.open(f, chunk, float64(to)/float64(rows), piece)
 	return nil
 }
 

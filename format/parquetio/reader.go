@@ -231,14 +231,14 @@ func (r *reader) openGroup() error {
 	piece := min(max(aheadBytes/len(r.columns)/2, minPiece), maxPiece, max(r.memory.share()/8/len(r.columns)/2, tinyPiece))
 	for i, c := range r.columns {
 		likely := len(r.open) == 0 || c.used // to be needed
-		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, piece)); err != nil {
+		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, runs[len(runs)-1].to, piece)); err != nil {
 			return err
 		}
 		if likely && runs[0].from == 0 && !r.crowded {
 			if err := c.in(c.resume(c.source)); err != nil {
 				return err
 			}
-			c.stream.readAhead(piece)
+			c.stream.readAhead(0)
 		}
 	}
 	r.runs = runs

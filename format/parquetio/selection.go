@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
 
@@ -28,7 +29,7 @@ func (p *columnBatch) positions(rows []uint32) []uint32 {
 	if p.at == nil {
 		p.at = borrowRows(p.rows)
 	}
-	at, offset := p.at[:len(rows)], p.offset
+	at, offset, most := p.at[:len(rows)], p.offset, p.most
 	if p.def == nil {
 		for i, row := range rows {
 			at[i] = row - offset
@@ -36,18 +37,18 @@ func (p *columnBatch) positions(rows []uint32) []uint32 {
 		return at
 	}
 	if p.before == nil {
-		p.before = borrowRows(p.rows + 1)
-		p.before[0] = 0
-		values, after, most := 0, p.before[1:], p.most
-		for i, def := range p.def {
-			values += one(def == most)
-			after[i] = uint32(values)
+		p.before = borrowRows(len(p.def))
+		values, before := 0, p.before[:len(p.def)]
+		for i, level := range p.def {
+			before[i] = uint32(values)
+			values += one(level == most)
 		}
 	}
-	n, before := 0, p.before
+	n, def, before := 0, p.def, p.before[:len(p.def)]
 	for _, row := range rows {
+		present := one(def[row-offset] == most)
 		at[n] = before[row-offset]
-		n += int(before[row-offset+1] - at[n])
+		n += present
 	}
 	return at[:n]
 }
@@ -61,10 +62,11 @@ func (p *columnBatch) only(rows []uint32) (out *columnBatch, at []uint32) {
 	}
 	if p.rep == nil {
 		if p.def != nil {
-			out.def = make([]uint8, len(rows))
+			def, from, offset := input.Unzeroed(len(rows))[:len(rows)], p.def, p.offset
 			for i, row := range rows {
-				out.def[i] = p.def[row-p.offset]
+				def[i] = from[row-offset]
 			}
+			out.def = def
 		}
 		return out, p.positions(rows)
 	}

@@ -14,6 +14,7 @@ type stream struct {
 	whole []byte // the buffer that data is in; what take has returned is valid until the next call
 	pos   int64  // of data in the file
 	end   int64  // of the chunk
+	until int64  // about where the rows that are needed end
 	held  int    // zero while the stream is suspended
 
 	ahead       int // the length of the piece that is being read; zero if none is
@@ -22,8 +23,9 @@ type stream struct {
 
 var errCut = errors.New("the pages of a column end too early: the file is damaged")
 
-// open begins a chunk. The stream is suspended at first.
-func (s *stream) open(f *file, c *parquet.Chunk, piece int) {
+// open begins a chunk, of whose rows the first fraction is needed. The stream is suspended at first.
+func (s *stream) open(f *file, c *parquet.Chunk, needed float64, piece int) {
+	s.until = c.Start + int64(needed*float64(c.Bytes)) + maxUnderstatedBytes
 	s.file, s.pos, s.end, s.piece = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), piece
 }
 
@@ -48,9 +50,10 @@ func (s *stream) suspend() {
 	s.held = 0
 }
 
-// readAhead begins to read the next n bytes, unless the chunk ends here.
+// readAhead begins to read a piece of at least n bytes, unless the chunk ends here. Pieces are smaller around the end of what is needed.
 func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
+	n = max(n, int(min(max(s.until-at, at-s.until, minPiece), int64(s.piece))))
 	if s.ahead = int(max(min(int64(n), s.end-at), 0)); s.ahead > 0 {
 		f, n := s.file, s.ahead
 		s.await, s.join = f.start(func() ([]byte, error) { return f.fetch(at, n) })
@@ -61,7 +64,7 @@ func (s *stream) readAhead(n int) {
 func (s *stream) peek(n int) ([]byte, error) {
 	for len(s.data) < n {
 		if s.ahead == 0 {
-			s.readAhead(max(s.piece, n-len(s.data)))
+			s.readAhead(n - len(s.data))
 		}
 		if s.ahead == 0 {
 			break
@@ -82,7 +85,7 @@ func (s *stream) peek(n int) ([]byte, error) {
 			recycle(next)
 		}
 		if len(s.data) >= n {
-			s.readAhead(s.piece)
+			s.readAhead(0)
 		}
 	}
 	return s.data, nil

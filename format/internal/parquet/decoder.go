@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math"
 	"slices"
+	"unsafe"
 )
 
 // Decoder decodes the values of one page.
@@ -150,7 +151,8 @@ func (d *plainStrings) Decode(dst *Values, n, most int) (int, error) {
 			return 0, errPage
 		}
 		if end := len(out) + size; size <= spareBytes && len(data) >= 4+spareBytes && cap(out)-len(out) >= spareBytes {
-			out = append(out, data[4:4+spareBytes]...)[:end] // a copy of a known size takes no call
+			copySpare(unsafe.Add(unsafe.Pointer(unsafe.SliceData(out)), len(out)), unsafe.Pointer(&data[4]))
+			out = out[:end]
 		} else {
 			out = append(out, data[4:4+size]...)
 		}

@@ -114,8 +114,16 @@ func Bytes[E any](values []E) []byte {
 	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), cap(values)*size)[:len(values)*size]
 }
 
-// spareBytes are after the strings of a dictionary and may be read with the last one.
-const spareBytes = 16
+// spareBytes are copied for any string that is not longer, because a copy of a known size takes no call and no branch. The next value
+// overwrites the surplus. So that many bytes have to exist from the beginning of the string on, and of its copy.
+const spareBytes = 48
+
+func copySpare(to, from unsafe.Pointer) {
+	dst, src := (*[spareBytes / 16][16]byte)(to), (*[spareBytes / 16][16]byte)(from)
+	dst[0] = src[0]
+	dst[1] = src[1]
+	dst[2] = src[2]
+}
 
 // Pick adds the values of src that have the given numbers, all of which exist.
 func (v *Values) Pick(src *Values, at []uint32) {
@@ -203,9 +211,8 @@ func (v *Values) gatherShort(dict *Values, entries []uint32, most int) (n int) {
 		if e+1 >= uint(len(starts)) || starts[e+1]-starts[e] > spareBytes {
 			break
 		}
-		// A copy of fixed length compiles to two moves. The next value overwrites the surplus.
 		lo, hi := starts[e], starts[e+1]
-		*(*[2]uint64)(unsafe.Add(to, at)) = [2]uint64{*(*uint64)(unsafe.Add(from, lo)), *(*uint64)(unsafe.Add(from, lo+8))}
+		copySpare(unsafe.Add(to, at), unsafe.Add(from, lo))
 		at += int(hi - lo)
 		ends[n] = int32(at)
 	}
