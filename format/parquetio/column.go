@@ -24,15 +24,15 @@ type column struct {
 	ahead      *columnBatch // the rows that were read and are not over yet; they end before row
 	valueBytes int          // the size of a value, stored or converted, apart from stored strings
 	rowBytes   int          // the average size of a row in the last batch; at first a guess
-	used       bool         // rows were read in this row group
+	used       bool         // rows were read in the last row group that was begun
 }
 
-func newColumn(s *source, d *parquet.Decompressor) *column {
-	size := max(s.codec.width, s.node.Width())
+func newColumn(s *source, d *parquet.Decompressor, used bool) *column {
+	size := max(s.codec.width, s.node.Width()) * one(s.as != nil)
 	if s.codec.width == 0 && s.codec.convert != nil { // text of a decimal or a UUID
 		size = 3*size + int(max(s.node.Logical.Scale, 0))
 	}
-	return &column{source: s, pages: pages{decompressor: d}, valueBytes: size, rowBytes: cmp.Or(size, 16)}
+	return &column{source: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
 }
 
 // open begins a row group, which is read up to a row.

@@ -33,7 +33,8 @@
 // A record of a scalar type has the column "value", and a KV has "key" and "value". A column that a file lacks may come from its directory
 // names, as in year=2026/month=01.
 //
-// Where skips rows by their statistics, unless these contradict themselves or come from a writer with known defects.
+// Where, AnyOf and AllOf select rows before the other columns are decoded. They skip rows by their statistics, unless these contradict
+// themselves or come from a writer with known defects.
 //
 // All encodings are read, and all codecs but LZO. Metadata is validated, so a damaged file is an error.
 //

@@ -2,6 +2,7 @@ package parquetio
 
 import (
 	"fmt"
+	"math"
 	"math/big"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -144,15 +145,27 @@ func between[S, D number](n *parquet.Node, s numbers, t arrow.FixedWidthDataType
 	}}
 }
 
-// fromDecimals converts decimals to integers or floats.
+// fromDecimals converts decimals to integers or floats. Whole numbers, and those that a float64 identifies, take a shortcut.
 func fromDecimals[D number](n *parquet.Node, t arrow.FixedWidthDataType) conversion {
+	scale, keys := n.Logical.Scale, decimalKeys(n)
+	divides, unit := t.ID() == arrow.FLOAT64 && scale <= 18, math.Pow10(int(scale))
 	return conversion{width: t.Bytes(), convert: func(dst, src *parquet.Values, bad func(int, string)) {
-		out, v := parquet.Extend[D](dst, src.Len()), new(big.Int)
-		var ok bool
+		out, v, digits := parquet.Extend[D](dst, src.Len()), new(big.Int), keys.apply(src, nil)
 		for i := range out {
-			if out[i], ok = exact.FromDecimal[D](unscaled(v, n, src, i), n.Logical.Scale); !ok {
-				bad(i, unfitValue(n, string(decimalText(v, int(n.Logical.Scale))), t))
+			key, ok := keyAt(digits, i), false
+			if divides && key > -1e15 && key < 1e15 {
+				out[i], ok = D(float64(key)/unit), true
+			} else if scale == 0 && key > math.MinInt64 && key < math.MaxInt64 {
+				out[i], ok = exact.Convert[D](key)
+			} else {
+				out[i], ok = exact.FromDecimal[D](unscaled(v, n, src, i), scale)
 			}
+			if !ok {
+				bad(i, unfitValue(n, string(decimalText(unscaled(v, n, src, i), int(scale))), t))
+			}
+		}
+		if digits != src {
+			recycleValues(digits)
 		}
 	}}
 }

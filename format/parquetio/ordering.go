@@ -40,10 +40,8 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 	case n.Logical.Kind == parquet.Null:
 		return nil
 	case n.Logical.Kind == parquet.Decimal && validDecimal(n):
-		o.decimal, o.unit = true, exact.Power(-n.Logical.Scale)
-		if n.Type != parquet.Int32 && n.Type != parquet.Int64 {
+		if o.decimal, o.unit, o.keys = true, exact.Power(-n.Logical.Scale), decimalKeys(n); o.keys.convert != nil {
 			o.digits = func(_ *[16]byte, stored *parquet.Values, i int) []byte { return stored.At(i) }
-			o.keys = conversion{width: 8, convert: decimalKeys}
 		}
 	case n.Type == parquet.Int96:
 		o.kind, o.unit = where.Time, exact.Power(-9)
@@ -102,8 +100,15 @@ func saturated(v decimal128.Num) int64 {
 	return math.MaxInt64 ^ v.HighBits()>>63
 }
 
-// decimalKeys converts decimals that are stored as bytes.
-func decimalKeys(dst, src *parquet.Values, _ func(int, string)) {
+// decimalKeys converts decimals to their digits as an int32 or the nearest int64.
+func decimalKeys(n *parquet.Node) conversion {
+	if n.Type == parquet.Int32 || n.Type == parquet.Int64 {
+		return conversion{width: n.Width()}
+	}
+	return conversion{width: 8, convert: saturateBytes}
+}
+
+func saturateBytes(dst, src *parquet.Values, _ func(int, string)) {
 	out := parquet.Extend[int64](dst, src.Len())
 	if src.Width > 0 && src.Width <= 16 {
 		wide := borrowValues(16, len(out))
@@ -223,7 +228,7 @@ func single(v where.Value) where.Value {
 // keyAt returns a key that is a number.
 func keyAt(keys *parquet.Values, i int) int64 {
 	if keys.Width == 4 {
-		return int64(parquet.Cast[int32](keys.Fixed)[i])
+		return int64(int32(binary.LittleEndian.Uint32(keys.Fixed[4*i:])))
 	}
-	return parquet.Cast[int64](keys.Fixed)[i]
+	return int64(binary.LittleEndian.Uint64(keys.Fixed[8*i:]))
 }

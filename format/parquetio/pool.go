@@ -14,8 +14,8 @@ import (
 // empties the pools. The bytes of a batch's strings never come here, as records refer to them.
 var pools [4 * 32]sync.Pool
 
-// Buffers of other sizes are not worth keeping.
-const minPooled, maxPooled = 256, 64 << 20
+// Smaller buffers are not worth keeping, and larger ones would be much memory that no task counts.
+const minPooled, maxPooled = 256, 4 << 20
 
 // sizeClass returns the largest class whose size is at most n. There are four for each power of two.
 func sizeClass(n int) (class, size int) {
@@ -43,12 +43,12 @@ func recycle(b []byte) {
 	}
 }
 
-// borrowValues returns no values, with room for n.
+// borrowValues returns no values, with room for n unless that is very much.
 func borrowValues(width, n int) *parquet.Values {
 	if width == 0 {
 		return &parquet.Values{Offsets: append(parquet.Cast[int32](borrow(4 * (n + 1)))[:0], 0)}
 	}
-	return &parquet.Values{Width: width, Fixed: borrow(n * width)[:0]}
+	return &parquet.Values{Width: width, Fixed: borrow(min(n*width, maxPooled))[:0]}
 }
 
 // recycleValues is recycle for values that no batch has.

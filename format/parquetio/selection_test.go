@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -16,12 +17,15 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
+	"fletch/format/internal/exact"
 	"fletch/format/internal/input/inputtest"
+	"fletch/format/internal/parquet"
 	"fletch/internal/keyset"
 	"fletch/storage/storagetest"
 	"fletch/test/seed"
@@ -421,5 +425,47 @@ func TestDictionaryArrays(t *testing.T) {
 	}
 	if got := decode[row](t, rec.NewSlice(4, 9)); !slices.Equal(got, all[4:9]) {
 		t.Error(got)
+	}
+}
+
+// TestStoredDecimals compares the shortcuts for decimals of each length with big numbers.
+func TestStoredDecimals(t *testing.T) {
+	random := seed.Rand(t)
+	for length := range int32(20) {
+		n := &parquet.Node{Type: parquet.FixedLenByteArray, Length: length, Logical: parquet.Logical{Kind: parquet.Decimal, Precision: 38, Scale: length % 3}}
+		if length == 0 {
+			n.Type = parquet.ByteArray
+		}
+		stored := parquet.NewValues(n.Width())
+		for range 200 {
+			number := slices.Repeat([]byte{oneOf[byte](random, 0, 0xff)}, cmp.Or(int(length), random.IntN(20)))
+			for i := range min(random.IntN(len(number)+1), 15) {
+				number[len(number)-1-i] = oneOf(random, 0, 0x7f, 0x80, 0xff, byte(random.Uint32()))
+			}
+			if stored.Fixed = append(stored.Fixed, number...); length == 0 {
+				stored.Append(number)
+			}
+		}
+		convert := func(as arrow.DataType) (*parquet.Values, map[int]bool) {
+			c, _ := decimalsOf(n, as)
+			bad := map[int]bool{}
+			return c.apply(stored, func(i int, _ string) { bad[i] = true }), bad
+		}
+		o := orderingOf(n, arrow.NULL, false)
+		keys, texts := o.keys.apply(stored, nil), o.asStrings().keys.apply(stored, nil)
+		decimals, noDecimal := convert(&arrow.Decimal128Type{Precision: 38, Scale: 2})
+		floats, noFloat := convert(arrow.PrimitiveTypes.Float64)
+		for i := range stored.Len() {
+			v, other := signed(stored.At(i)), random.IntN(stored.Len())
+			decimal, isDecimal := exact.Rescale(v, n.Logical.Scale, 2)
+			float, isFloat := exact.FromDecimal[float64](v, n.Logical.Scale)
+			switch key := keyAt(keys, i); {
+			case v.IsInt64() && key != v.Int64(), !v.IsInt64() && key != map[int]int64{-1: math.MinInt64, 1: math.MaxInt64}[v.Sign()],
+				textAt(texts, i) != orderedText(v), strings.Compare(textAt(texts, i), textAt(texts, other)) != v.Cmp(signed(stored.At(other))),
+				noDecimal[i] == isDecimal, isDecimal && parquet.Cast[decimal128.Num](decimals.Fixed)[i] != decimal,
+				noFloat[i] == isFloat, isFloat && parquet.Cast[float64](floats.Fixed)[i] != float:
+				t.Fatalf("%x of %v", stored.At(i), n)
+			}
+		}
 	}
 }

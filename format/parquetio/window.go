@@ -1,0 +1,218 @@
+package parquetio
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/engine/batch/gather"
+	"fletch/fault"
+)
+
+// window is the rows from which a batch is made. Each condition reads its columns and drops rows. Then the other columns are read, and
+// only the rows that are left are looked up in dictionaries and converted.
+type window struct {
+	first   int64          // in the row group
+	n       int            // it shrinks if the rows of a column are long
+	rows    []uint32       // those that have matched so far
+	batches []*columnBatch // by column; nil until it is needed
+}
+
+// batchRows returns how many rows fit into the next batch, if they are like the last ones.
+func (r *reader) batchRows() int {
+	r.limit, r.rowBytes = r.memory.share()/8, 0
+	if r.crowded { // each batch has to read pages again, so there should be few
+		r.limit *= 2
+	}
+	for _, c := range r.columns {
+		r.rowBytes += c.rowBytes
+	}
+	return min(r.limit/r.rowBytes+1, batchRows)
+}
+
+// batch reads the next rows. It returns nil if none of them matches.
+func (r *reader) batch() (rec arrow.Record, err error) {
+	run := &r.runs[0]
+	w := &window{first: run.from, n: int(min(run.to-run.from, int64(r.batchRows()))), batches: make([]*columnBatch, len(r.columns))}
+	if len(r.all) < w.n {
+		r.all, r.selection = ascending(make([]uint32, w.n)), make([]uint32, w.n)
+	}
+	if w.rows = r.all[:w.n]; len(r.open) > 0 {
+		w.rows = append(r.selection[:0], w.rows...)
+	}
+	for _, f := range r.open {
+		if err := r.fill(w, f.reads()...); err != nil {
+			return nil, err
+		}
+		if w.rows, err = f.match(w.batches, w.rows); err != nil {
+			return nil, err
+		} else if len(w.rows) == 0 {
+			break
+		}
+	}
+	for i := 0; i < r.table.needed && len(w.rows) > 0; i++ {
+		if err := r.fill(w, i); err != nil {
+			return nil, err
+		}
+	}
+	r.last = batchPlace{path: r.file.in.Path, row: r.first + run.from, kept: w.rows}
+	if run.from += int64(w.n); run.from == run.to {
+		r.runs = r.runs[1:]
+	}
+	if err := r.finish(w); err != nil || len(w.rows) == 0 {
+		return nil, err
+	}
+	return r.assemble(w.batches, len(w.rows))
+}
+
+// fill reads columns from the first to the last row that has matched. So pages without such rows are not decompressed.
+func (r *reader) fill(w *window, columns ...int) error {
+	for _, i := range columns {
+		if w.batches[i] != nil {
+			continue
+		}
+		first, n := w.rows[0], int(w.rows[len(w.rows)-1]-w.rows[0])+1
+		r.active, r.recent = r.columns[i], i
+		p, err := r.readColumn(r.active, w.first+int64(first), n)
+		if r.active = nil; err != nil {
+			return err
+		}
+		w.batches[i], p.offset = p, first
+		if p.rows < n {
+			w.n = int(first) + p.rows
+			end, _ := slices.BinarySearch(w.rows, uint32(w.n))
+			w.rows = w.rows[:end]
+		}
+	}
+	return nil
+}
+
+// finish converts the rows of a window that match. The columns keep what they have read of later rows.
+func (r *reader) finish(w *window) error {
+	size := 0
+	for i, p := range w.batches {
+		if p != nil {
+			size, r.held = size+p.rows*r.columns[i].rowBytes, r.held+p.held
+		}
+	}
+	if more := size - r.held; more > 0 {
+		if err := r.memory.take(more, "to decode records"); err != nil {
+			return err
+		}
+		r.held = size
+	}
+	for i, p := range w.batches {
+		if p == nil {
+			continue
+		}
+		c := r.columns[i]
+		if c.ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
+			w.batches[i] = p.finish(w.rows, c.source, c.text && r.dictionaries)
+		}
+		p.release()
+	}
+	return nil
+}
+
+// readColumn reads n rows of a column from the given one on, or fewer if they are long. There may be more if they were read earlier.
+func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
+	if c.ahead != nil && c.ahead.first < row {
+		c.ahead = c.ahead.from(row)
+	}
+	p := c.ahead
+	if c.used = true; p != nil && p.rows >= n {
+		return p, nil
+	}
+	if c.stream.held == 0 {
+		if c.at < c.len {
+			r.warn(slowWarning)
+		}
+		if err := c.in(c.resume(c.source)); err != nil {
+			return nil, err
+		}
+	}
+	most := min(max(r.limit/r.rowBytes*c.rowBytes*3/2, minColumnBytes), batchBytes) // its part of the batch, and half as much again
+	if p == nil {
+		if err := c.in(c.skipTo(row, most)); err != nil {
+			return nil, err
+		}
+		p = c.newColumnBatch(n)
+	}
+	if err := c.in(c.read(p, n-p.rows, most)); err != nil {
+		return nil, err
+	}
+	if p.rows == 0 {
+		return nil, c.in(errCut)
+	}
+	valueBytes := c.valueBytes
+	if p.dict != nil {
+		valueBytes += p.dict.longest
+	}
+	c.ahead, c.rowBytes = p, max(p.size(), p.Len()*valueBytes, p.entries*elementBytes*int(min(c.node.MaxRep, 1)))/p.rows+1
+	return p, nil
+}
+
+const slowWarning = "parquetio.Read has read some pages several times, because a task's memory does not hold a page of each column: " +
+	"if that is slow, give more with --memory, or read fewer columns"
+
+// assemble makes a batch of n rows. It leaves out those that are quarantined.
+func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
+	a := &assembler{batches: batches}
+	arrays := make([]arrow.Array, len(r.table.fields))
+	for i, f := range r.table.fields {
+		data := a.fieldOf(f, slots{}, n)
+		arrays[i] = array.MakeFromData(data)
+		data.Release()
+	}
+	if a.uneven {
+		return nil, errUneven
+	}
+	schema, fields := r.schema, r.schema.Fields()
+	for i, f := range r.table.fields {
+		if arrays[i].DataType() == codedStrings && len(a.wrong) > 0 { // gather takes no dictionary arrays
+			batches[f.of].expand()
+			arrays[i] = array.MakeFromData(a.fieldOf(f, slots{}, n))
+		} else if arrays[i].DataType() == codedStrings {
+			fields[i].Type, schema = codedStrings, nil
+		}
+	}
+	if schema == nil {
+		schema = arrow.NewSchema(fields, nil)
+	}
+	rec := array.NewRecord(schema, arrays, int64(n))
+	for _, column := range arrays {
+		column.Release()
+	}
+	if len(a.wrong) == 0 {
+		return rec, nil
+	}
+	var good, kept []uint32
+	bad := a.firstPerRow()
+	for i, row := range r.last.kept {
+		if len(bad) == 0 || bad[0].row != i {
+			good, kept = append(good, uint32(i)), append(kept, row)
+		} else if err := r.quarantine(bad[0]); err != nil {
+			return nil, err
+		} else {
+			bad = bad[1:]
+		}
+	}
+	r.last.kept = kept
+	return gather.Rows(rec, good)
+}
+
+var errUneven = errors.New("the columns of a list differ in its length: the file is damaged")
+
+// quarantine returns an error if a row can't be quarantined.
+func (r *reader) quarantine(w badRow) error {
+	_, row := r.Place(w.row)
+	why := errors.New(w.why)
+	quarantined, err := r.reject(r.last.path, row, nil, why)
+	if quarantined || err != nil {
+		return err
+	}
+	return fault.WithClass(fault.User, fmt.Errorf("row %d: %w (--max-failed-records quarantines such records)", row+1, why))
+}
