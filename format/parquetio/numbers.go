@@ -152,8 +152,8 @@ func fromDecimals[D number](n *parquet.Node, t arrow.FixedWidthDataType) convers
 	return conversion{width: t.Bytes(), convert: func(dst, src *parquet.Values, bad func(int, string)) {
 		out, v, digits := parquet.Extend[D](dst, src.Len()), new(big.Int), keys.apply(src, nil)
 		for i := range out {
-			key, ok := keyAt(digits, i), false
-			if divides && key > -1e15 && key < 1e15 {
+			var ok bool
+			if key := keyAt(digits, i); divides && key > -1e15 && key < 1e15 {
 				out[i], ok = D(float64(key)/unit), true
 			} else if scale == 0 && key > math.MinInt64 && key < math.MaxInt64 {
 				out[i], ok = exact.Convert[D](key)

@@ -469,3 +469,20 @@ func TestStoredDecimals(t *testing.T) {
 		}
 	}
 }
+
+// TestLargeDictionary begins to read far behind the dictionary, in a page that needs it and in one that does not.
+func TestLargeDictionary(t *testing.T) {
+	const entries, pageRows = 4500, 20_000
+	var all []keyed[string]
+	for row := range 3 * pageRows {
+		all = append(all, keyed[string]{int64(row), fmt.Sprintf("%210d", row%entries+row/(2*pageRows)*row)})
+	}
+	_, content := fileOf(t, [][][]keyed[string]{slices.Collect(slices.Chunk(all, 4000))}, nil)
+	for _, wanted := range []int{entries + 1, pageRows + 1, 3*pageRows - 1} {
+		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[keyed[string]](t),
+			newOptions("", []Option{Where("Row", "=", wanted)}), plan.Split{Files: []plan.FileRange{storagetest.Put("large", content)}})
+		if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{wanted}) {
+			t.Error(rows)
+		}
+	}
+}
