@@ -22,21 +22,23 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/internal/keyset"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 
 // jobRunner runs the stages of one job, with a checked allocator. It keeps what exchanges move and what sinks take in memory.
 type jobRunner struct {
-	t          *testing.T
-	memory     *memory.CheckedAllocator
-	program    exec.Program
-	stages     []plan.Stage
-	shareBytes int64 // of a task's share
-	partitions int
-	ports      map[int]*port // by node
-	metrics    plan.Metrics  // of the last run
-	read       int           // calls of Next in the last run
+	t            *testing.T
+	memory       *memory.CheckedAllocator
+	program      exec.Program
+	stages       []plan.Stage
+	shareBytes   int64 // of a task's share
+	partitions   int
+	ports        map[int]*port // by node
+	metrics      plan.Metrics  // of the last run
+	read         int           // calls of Next in the last run
+	restrictions []restriction // of its source
 }
 
 func newJobRunner(t *testing.T, job *engine.Job) *jobRunner {
@@ -90,7 +92,7 @@ func (b *jobRunner) run(stage int, open func(*exec.Task) exec.Source) (err error
 		task.Share, task.Memory = share, exec.Counted(b.memory, share)
 		src := &counted{Source: open(task)}
 		defer func() { // also if user code ends the goroutine
-			err, b.metrics, b.read = cmp.Or(err, task.Failure()), task.Metrics(), src.calls
+			err, b.metrics, b.read, b.restrictions = cmp.Or(err, task.Failure()), task.Metrics(), src.calls, src.restrictions
 			if e := src.Close(); e != nil {
 				b.t.Error(e)
 			}
@@ -188,10 +190,20 @@ func (r *replay) Close() error {
 	return nil
 }
 
-// counted counts the calls of Next. It claims that each of them reads 100 bytes.
+// counted counts the calls of Next. It claims that each of them reads 100 bytes. It notes restrictions, and ignores them.
 type counted struct {
 	exec.Source
-	calls int
+	calls        int
+	restrictions []restriction
+}
+
+type restriction struct {
+	column int
+	keys   *keyset.Set
+}
+
+func (c *counted) Restrict(column int, keys *keyset.Set) {
+	c.restrictions = append(c.restrictions, restriction{column, keys})
 }
 
 func (c *counted) Next() (arrow.Record, error) {

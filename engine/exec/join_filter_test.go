@@ -1,0 +1,148 @@
+package exec
+
+import (
+	"errors"
+	"math/rand/v2"
+	"slices"
+	"testing"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/budget"
+	"fletch/engine/plan"
+	"fletch/internal/keyset"
+)
+
+// restricting is a source of items that leaves out all the rows that it may.
+type restricting struct {
+	Source
+	calls *int
+}
+
+func (s restricting) Restrict(column int, keys *keyset.Set) {
+	*s.calls++
+	src := s.Source.(*recordsSource[item])
+	name := src.codec.Schema().Field(column).Name
+	src.rows = slices.DeleteFunc(src.rows, func(it item) bool {
+		k := map[string]int64{"Dense": int64(it.Dense), "Sparse": it.Sparse}[name]
+		return k < keys.Min || k > keys.Max || keys.Has(k) == 0
+	})
+}
+
+// filterRun is a task that writes one input of a join.
+type filterRun struct {
+	crowded bool // the process has no common memory left
+	feed    func(t *Task, in *items, to Stream) error
+}
+
+// scatter returns the IDs that the task writes.
+func (f filterRun) scatter(t *testing.T, kind string, in [2]*items, side int) (ids []int64, err error) {
+	pool := budget.NewPool(64<<20, 1, 1)
+	port := portFunc(func(rec arrow.Record, _ []uint32) error {
+		typ := in[side].Type
+		d, one := typ.codec.NewDecoder(), typ.Make(1).First
+		err := d.Reset(rec)
+		for row := 0; row < d.Len() && err == nil; row++ {
+			d.Read(one, row, 1)
+			ids = append(ids, in[side].id(one))
+		}
+		return err
+	})
+	err = runInPool(t, &Task{FiltersJoin: true}, pool, func(task *Task) error {
+		others := pool.NewCommon()
+		defer others.Close()
+		if f.crowded && !others.Take(16<<20) {
+			t.Error("the common memory can't be taken")
+		}
+		defer func() { task.Share.Give(task.sideBytes) }() // as the end of the attempt does
+		in[1-side].asSideInput(task)
+		task.stage = &plan.Stage{Sides: task.program[0].Inputs[1-side:][:1]}
+		j, _ := joinItems(kind, in, nil)
+		s := j.Scatter(task, side, port, 3)
+		err := errors.Join(f.feed(task, in[side], s), s.Finish())
+		if filters := !j.Alone[side]; (task.sideBytes > 0) != (f.crowded && filters) {
+			t.Errorf("the task's own set of keys takes %d bytes", task.sideBytes)
+		}
+		return err
+	})
+	return ids, err
+}
+
+func pullItems(t *Task, in *items, to Stream) error {
+	t.source = in.source(arriving(t), nil)
+	return Pull(t, t.source, in.Type, to)
+}
+
+// TestKeyFilter expects each record that has a match, few of the others, and the same ones however the task runs.
+func TestKeyFilter(t *testing.T) {
+	collectRarely(t)
+	r, restricted := rand.New(rand.NewPCG(1, 2)), 0
+	variants := map[string]filterRun{
+		"without common memory": {true, pullItems},
+		"from a function":       {false, func(_ *Task, in *items, to Stream) error { in.send(to); return nil }},
+		"from a source that restricts": {false, func(t *Task, in *items, to Stream) error {
+			t.source = restricting{in.source(arriving(t), nil), &restricted}
+			return Pull(t, t.source, in.Type, to)
+		}},
+	}
+	for _, key := range itemKeys {
+		for side, other := range []int{300, 100} {
+			var in [2]*items
+			in[side], in[1-side] = drawItems(r, key, 1000, ""), drawItems(r, key, other, "")
+			matched := map[int64]bool{}
+			for _, p := range nestedLoops(in)["inner"] {
+				matched[[]int64{p.Left, p.Right}[side]] = true
+			}
+			want, err := filterRun{feed: pullItems}.scatter(t, "inner", in, side)
+			if err != nil || len(matched) == 0 || len(want) > len(matched)+20 || !slices.IsSorted(want) || len(slices.Compact(slices.Clone(want))) != len(want) {
+				t.Fatalf("by %v: %d records are written, %d have a match; error %v", key, len(want), len(matched), err)
+			}
+			for id := range matched {
+				if !slices.Contains(want, id) {
+					t.Errorf("by %v: record %d has a match, but is dropped", key, id)
+				}
+			}
+			for name, run := range variants {
+				if got, err := run.scatter(t, "inner", in, side); err != nil || !slices.Equal(got, want) {
+					t.Errorf("by %v, %s: %d records are written, otherwise %d; error %v", key, name, len(got), len(want), err)
+				}
+			}
+		}
+	}
+	if restricted == 0 {
+		t.Error("no source was restricted")
+	}
+}
+
+// TestKeyFilterKeepsRecordsAlone has an empty other input. Only records that make results without a match are written.
+func TestKeyFilterKeepsRecordsAlone(t *testing.T) {
+	r := rand.New(rand.NewPCG(1, 2))
+	for kind, want := range map[string][2]int{"inner": {}, "semi": {}, "left": {50, 0}, "anti": {50, 0}, "right": {0, 50}, "full": {50, 50}} {
+		for side := range want {
+			var in [2]*items
+			in[side], in[1-side] = drawItems(r, itemKeys[0], 50, ""), drawItems(r, itemKeys[0], 0, "")
+			if got, err := (filterRun{feed: pullItems}).scatter(t, kind, in, side); err != nil || len(got) != want[side] {
+				t.Errorf("%s join: %d records of input %d are written, want %d; error %v", kind, len(got), side, want[side], err)
+			}
+		}
+	}
+}
+
+// TestKeyFilterFails has another input that ends with an error. A part of its keys must not be taken for all.
+func TestKeyFilterFails(t *testing.T) {
+	r, lost := rand.New(rand.NewPCG(1, 2)), errors.New("lost")
+	in := [2]*items{drawItems(r, itemKeys[0], 50, ""), drawItems(r, itemKeys[0], 50, "")}
+	for _, crowded := range []bool{false, true} {
+		closed := 0
+		_, err := filterRun{crowded, func(task *Task, records *items, to Stream) error {
+			task.SideInput = func(_, _, _ int) (Source, error) {
+				first := must(in[rightSide].source(arriving(task), nil).Next())
+				return &sideSource{[]arrow.Record{first}, lost, &closed}, nil
+			}
+			return pullItems(task, records, to)
+		}}.scatter(t, "inner", in, leftSide)
+		if !errors.Is(err, lost) || closed != 1 {
+			t.Errorf("error %v, and the other input was closed %d times", err, closed)
+		}
+	}
+}

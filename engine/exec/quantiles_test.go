@@ -1,0 +1,98 @@
+package exec
+
+import (
+	"cmp"
+	"errors"
+	"math"
+	"math/rand/v2"
+	"slices"
+	"testing"
+	"unsafe"
+
+	"pgregory.net/rapid"
+
+	"fletch/engine/batch"
+)
+
+var probabilities = []float64{0.5, 0, 1, 0.5, 0.25, 0.999, 1.0 / 3}
+
+// quantilesOf returns the quantiles of each group, and how many runs they have spilled themselves.
+func quantilesOf(t *Task, groups [][]float64) (out [][]float64, runs int, err error) {
+	var records []batch.KV[int32, float64]
+	for key, values := range groups {
+		for _, v := range values {
+			records = append(records, batch.KV[int32, float64]{Key: int32(key), Value: v})
+		}
+	}
+	codec, spill := codecOf[batch.KV[int32, float64]](nil), t.Spill.(*MemorySpill)
+	g := Group{In: []*Side{sideOf(codec)}, Out: TypeFor[int64](), Ordered: true, Call: func(f *Feed) func(unsafe.Pointer, Values, Values) {
+		q := NewQuantiles(f, probabilities)
+		return func(_ unsafe.Pointer, values, _ Values) {
+			before := spill.Runs
+			out = append(out, slices.Clone(q.Of(values)))
+			runs += spill.Runs - before
+		}
+	}}
+	err = g.Run(t, Stream{}, &recordsSource[batch.KV[int32, float64]]{arriving(t), codec, records, 2000})
+	return out, runs, err
+}
+
+// bySorting returns the quantiles of values. NaN is the greatest one.
+func bySorting(values []float64) (out []float64) {
+	sorted := slices.SortedFunc(slices.Values(values), func(a, b float64) int { return cmp.Compare(-b, -a) })
+	for _, p := range probabilities {
+		rank, part := math.Modf(p * float64(len(sorted)-1))
+		v := sorted[int(rank)]
+		if part > 0 && sorted[int(rank)+1] != v {
+			v = v*(1-part) + sorted[int(rank)+1]*part
+		}
+		out = append(out, v)
+	}
+	return out
+}
+
+func sameQuantiles(got [][]float64, groups [][]float64) bool {
+	return slices.EqualFunc(got, groups, func(quantiles, values []float64) bool { return slices.Compare(quantiles, bySorting(values)) == 0 })
+}
+
+// TestQuantiles has values in orders that make poor pivots, and few different ones, among which are infinities and NaN.
+func TestQuantiles(t *testing.T) {
+	special := []float64{math.NaN(), math.Inf(-1), -math.MaxFloat64, -1, 0, math.SmallestNonzeroFloat64, math.MaxFloat64, math.Inf(1)}
+	rapid.Check(t, func(rt *rapid.T) {
+		r, groups := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0)), make([][]float64, 3)
+		for g := range groups {
+			n, few := rapid.SampledFrom([]int{1, 2, 12, 13, 100, 1024, 1025}).Draw(rt, "n"), 1+r.IntN(len(special))
+			shape := rapid.IntRange(0, 4).Draw(rt, "shape")
+			for i := range n {
+				groups[g] = append(groups[g], [...]float64{r.NormFloat64(), special[r.IntN(few)], float64(i), float64(-i), float64(min(i, n-i))}[shape])
+			}
+		}
+		OnCoroutine(t, func(task *Task) error {
+			got, _, err := quantilesOf(task, groups)
+			if !sameQuantiles(got, groups) {
+				rt.Errorf("got %v for %v", got, groups)
+			}
+			return err
+		})
+	})
+}
+
+// TestQuantilesInLittleMemory has groups that are larger than the share, before and after a small one. Calls of the spill fail, one at a time.
+func TestQuantilesInLittleMemory(t *testing.T) {
+	r, groups := rand.New(rand.NewPCG(1, 2)), [][]float64{nil, {3, 1, 2}, nil}
+	for range 70_000 {
+		groups[0], groups[2] = append(groups[0], r.NormFloat64()), append(groups[2], float64(r.IntN(1000)))
+	}
+	for at, spill := range failingSpills(t) {
+		err := attemptOf(t, spill, 1600<<10, new(int), func(task *Task) error {
+			got, runs, err := quantilesOf(task, groups)
+			if err == nil && (runs == 0 || !sameQuantiles(got, groups)) {
+				t.Errorf("got %v from %d runs", got, runs)
+			}
+			return err
+		})
+		if failed := spill.Calls >= at; failed && !errors.Is(err, ErrInjected) || !failed && err != nil {
+			t.Errorf("call %d of %d fails: error %v", at, spill.Calls, err)
+		}
+	}
+}
