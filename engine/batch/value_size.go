@@ -129,7 +129,7 @@ func Texts(t reflect.Type) (offsets []uintptr, only bool) {
 func immutable(t reflect.Type) bool {
 	switch kind := t.Kind(); {
 	case kind == reflect.Array:
-		return immutable(t.Elem())
+		return t.Len() == 0 || immutable(t.Elem()) // a decimal has an empty array of pointers
 	case kind == reflect.Struct && !isTime(t):
 		for f := range t.Fields() {
 			if !immutable(f.Type) {

@@ -15,18 +15,18 @@ import (
 // filterLog is the logarithm of the most bits of a set of keys: 4 MiB, in which 1.5 million keys let 5% of the others pass.
 const filterLog = 25
 
-// summarise returns the set of a lookup table's keys, or nil if there is no memory for it.
-func summarise(keys []int64, lowest, highest int64, in *joinInput) *keyset.Set {
-	exact, sparse := bits.Len64(uint64(highest)-uint64(lowest))+1, max(bits.Len(uint(len(keys)))+6, 23)
-	log := uint(min(max(exact, 6), sparse, filterLog))
-	if !in.take(keyset.Bytes(log)) {
-		return nil
+// newPartSets returns an empty set for each part of a lookup table's keys, as far as there is memory.
+func newPartSets(t *Task, side *Side, in *joinInput) (sets []*keyset.Set) {
+	const ample = 64 << 20
+	log := uint(bits.Len64(uint64(in.rows))) + 6
+	if t.Share.Sure() >= ample { // exact for keys that are up to 8 million apart
+		log = max(log, 23)
 	}
-	set := keyset.New(log)
-	for _, k := range keys {
-		set.Add(k)
+	log = min(log, filterLog)
+	for len(sets) < len(side.parts) && in.take(keyset.Bytes(log)) {
+		sets = append(sets, keyset.New(log))
 	}
-	return set
+	return sets
 }
 
 // Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are
@@ -97,7 +97,7 @@ func (f *joinFilter) matching(v Vector) []int32 {
 }
 
 func (f *joinFilter) wants() []Wanted {
-	if !f.in.signed() {
+	if f.in.integer == reflect.Invalid || len(f.in.parts) == 0 {
 		return nil
 	}
 	return []Wanted{{f.in.fields[0].Offset, f.load()}}

@@ -10,16 +10,16 @@ import (
 
 // joinInput is one input of a join. Its first batches are in memory, as they came.
 type joinInput struct {
-	task      *Task
-	memory    inputMemory
-	src       Source
-	batches   []arrow.Record
-	rows      int64
-	bytes     int64 // of batches
-	taken     int64 // from memory
-	unused    int64 // the part of taken that its table no longer needs
-	summarise bool  // its table gets a set of its keys
-	ended     bool  // src has no more batches
+	task    *Task
+	memory  inputMemory
+	src     Source
+	batches []arrow.Record
+	rows    int64
+	bytes   int64 // of batches
+	taken   int64 // from memory
+	unused  int64 // the part of taken that its table no longer needs
+	shared  bool  // it is a whole side input
+	ended   bool  // src has no more batches
 }
 
 // inputMemory is where a joinInput takes its memory: the task's share, or what several attempts take in common.

@@ -48,9 +48,10 @@ func (l *lookupJoin) wants() (all []Wanted) {
 	if l.join.Result == nil && l.to.Wants != nil { // the records pass through unchanged
 		all = l.to.Wants()
 	}
-	if in := l.join.In[1-l.side]; in.signed() && !l.join.Alone[1-l.side] {
-		if l.begin(); l.prober != nil && l.prober.keys != nil {
-			all = append(all, Wanted{in.fields[0].Offset, l.prober.keys})
+	if in := l.join.In[1-l.side]; len(in.parts) > 0 && !l.join.Alone[1-l.side] {
+		l.begin()
+		for i := 0; l.prober != nil && i < len(l.prober.sets); i++ {
+			all = append(all, Wanted{in.parts[i].Offset, l.prober.sets[i]})
 		}
 	}
 	return all
@@ -108,7 +109,7 @@ func (l *lookupJoin) makeTable(memory inputMemory) (table any, err error) {
 			table = nil
 		}
 	}()
-	in := &joinInput{task: l.task, memory: memory, src: src, summarise: !l.join.Alone[1-l.side]}
+	in := &joinInput{task: l.task, memory: memory, src: src, shared: true}
 	defer func() {
 		if table != nil {
 			in.taken = in.unused // the table keeps the rest

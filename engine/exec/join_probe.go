@@ -21,19 +21,23 @@ type prober struct {
 	matched []bool          // by group; nil if no result depends on it
 	pending int             // groups without a match so far
 
+	unfiltered int // how many more vectors skip the sets, because these have dropped few records
+
 	decoders []*batch.RowDecoder // of batches
 	decoded  unsafe.Pointer      // one of their records
 	outKey   *layout.Layout      // nil unless the keys of results are normalised
 	keyBytes []byte              // that these keys may point to
 
 	// Of the current vector:
-	vector   batch.Vector
-	integers [vectorRows]int64
-	at       [vectorRows]uint32
-	found    [vectorRows]bool
-	numbers  [vectorRows]int32  // of the records with a match
-	hits     [vectorRows]uint32 // their groups, or rows
-	loaded   byte               // see load
+	vector     batch.Vector
+	integers   [vectorRows]int64
+	at         [vectorRows]uint32
+	found      [vectorRows]bool
+	numbers    [vectorRows]int32  // of the records with a match
+	hits       [vectorRows]uint32 // their groups, or rows
+	candidates [vectorRows]int32  // the numbers of the records in gathered
+	gathered   unsafe.Pointer
+	loaded     byte // see load
 }
 
 func (j *Join) newProber(t *Task, table *joinTable, out *output) (*prober, error) {
@@ -83,14 +87,12 @@ func (p *prober) settled() bool {
 // find fills numbers and hits, and returns how many records have a match.
 func (p *prober) find(v Vector) (n int) {
 	recs, keys := p.in.Type.values(v.First), p.integers[:len(v.Rows)]
-	if p.in.integer != reflect.Invalid {
-		p.in.integers(keys, v.First)
-	}
 	if p.ranks != nil {
+		p.in.integers(keys, v.First)
 		n = p.ranks.find(keys, p.numbers[:])
 		p.ranks.ranks(keys[:n], p.hits[:])
 	} else {
-		n = p.findHashed(recs, keys)
+		n = p.findHashed(recs, len(keys))
 	}
 	if p.in.valid == nil {
 		return n
@@ -105,11 +107,60 @@ func (p *prober) find(v Vector) (n int) {
 	return kept
 }
 
-func (p *prober) findHashed(recs layout.Values, keys []int64) (n int) {
+// preselect returns the numbers of the first n records whose parts are in the table's sets. Testing a bit takes much less time than a search in
+// a hash table. It returns false if that has not been done, or has dropped too few records.
+func (p *prober) preselect(recs layout.Values, n int) ([]int32, bool) {
+	if p.unfiltered = max(p.unfiltered-1, 0); p.unfiltered > 0 || len(p.sets) == 0 {
+		return nil, false
+	}
+	numbers, keys := p.candidates[:n], p.integers[:n]
+	for i := range numbers {
+		numbers[i] = int32(i)
+	}
+	for part, set := range p.sets {
+		p.in.integersOf(p.in.parts[part], keys, recs.First)
+		kept := 0
+		for _, number := range numbers {
+			numbers[kept] = number
+			kept += int(set.Has(keys[number]))
+		}
+		numbers = numbers[:kept]
+	}
+	if len(numbers) > n/2 {
+		p.unfiltered = 32
+	}
+	return numbers, p.unfiltered == 0
+}
+
+// findHashed is find for a hash table.
+func (p *prober) findHashed(recs layout.Values, rows int) (n int) {
+	numbers, ok := p.preselect(recs, rows)
+	if !ok {
+		return p.search(recs, rows)
+	}
+	if len(numbers) == 0 {
+		return 0
+	}
+	if p.gathered == nil {
+		p.gathered = p.in.Type.Make(vectorRows).First
+	}
+	p.in.Type.Gather(p.gathered, recs, numbers)
+	n = p.search(p.in.Type.values(p.gathered), len(numbers))
+	for i, number := range p.numbers[:n] {
+		p.numbers[i] = numbers[number]
+	}
+	p.in.Type.Clear(p.gathered, len(numbers))
+	return n
+}
+
+// search looks for records in the hash table.
+func (p *prober) search(recs layout.Values, rows int) (n int) {
+	keys := p.integers[:rows]
 	if p.in.integer != reflect.Invalid {
+		p.in.integers(keys, recs.First)
 		normaliseIntegers(&p.vector, keys)
 	} else {
-		p.keyer.Normalise(&p.vector, recs.First, recs.Stride, len(keys))
+		p.keyer.Normalise(&p.vector, recs.First, recs.Stride, rows)
 	}
 	p.hashed.Find(&p.vector, p.at[:], p.found[:])
 	accs := p.hashed.Accs()

@@ -33,7 +33,7 @@ type joinTable struct {
 	batches []arrow.Record
 	places  []rowID // by row, in batches
 
-	keys *keyset.Set // for the source of the probe side; may be nil
+	sets []*keyset.Set // by part of the key, as far as there are any: see Side.parts
 }
 
 // noGroup is the group of a row without a key.
@@ -82,6 +82,9 @@ func (j *Join) newTable(t *Task, side int, in *joinInput) (*joinTable, error) {
 	} else {
 		b.newHashTable()
 	}
+	if in.shared {
+		b.sets = newPartSets(t, b.in, in)
+	}
 	if err := b.read(in); err != nil {
 		return b.joinTable, err
 	}
@@ -121,6 +124,7 @@ type tableBuilder struct {
 	vector batch.Vector
 	at     [vectorRows]uint32
 	fresh  [vectorRows]bool
+	part   [vectorRows]int64
 }
 
 func (b *tableBuilder) newHashTable() {
@@ -158,6 +162,12 @@ func (b *tableBuilder) add(first unsafe.Pointer, from, n int) bool {
 	}
 	for i := 0; i < n && b.places != nil; i++ {
 		b.places = append(b.places, rowID{uint32(len(b.batches) - 1), uint32(from + i)})
+	}
+	for i, set := range b.sets {
+		b.in.integersOf(b.in.parts[i], b.part[:n], first)
+		for _, k := range b.part[:n] {
+			set.Add(k)
+		}
 	}
 	group, known := b.group[row:], len(b.integers)
 	if b.integers != nil {
@@ -232,9 +242,6 @@ func (b *tableBuilder) indexIntegers(in *joinInput) {
 		}
 	}
 	in.unused += 8 * b.rows
-	if in.summarise && b.in.signed() {
-		b.keys = summarise(b.integers, lowest, highest, in)
-	}
 }
 
 // arrange fills starts and members by a counting sort, which keeps the order of the rows of a group.

@@ -17,6 +17,8 @@ type Side struct {
 	valid []uintptr
 	// integer is the kind of the key if that is one integer, and otherwise reflect.Invalid.
 	integer reflect.Kind
+	// parts are the first signed integers in the key. Records whose parts are not among those of the other input are dropped early.
+	parts []batch.KeyField
 }
 
 // NewSide returns records with a key. For valid, see the field. The error says why the key is not supported.
@@ -29,7 +31,32 @@ func NewSide(typ *Type, key []batch.KeyField, valid []uintptr) (*Side, error) {
 	if kind := key[0].Type.Kind(); len(key) == 1 && keyer.Exact() && kind >= reflect.Int && kind <= reflect.Uint64 {
 		s.integer = kind
 	}
+	for _, f := range key {
+		if own, err := batch.RowKeyerOf(f.Type); err == nil && own.Exact() {
+			s.addParts(f)
+		}
+	}
 	return s, nil
+}
+
+const maxParts = 2
+
+func (s *Side) addParts(f batch.KeyField) {
+	switch kind := f.Type.Kind(); {
+	case len(s.parts) == maxParts:
+	case kind >= reflect.Int && kind <= reflect.Int64:
+		s.parts = append(s.parts, f)
+	case kind == reflect.Array:
+		for i := range uintptr(min(f.Type.Len(), maxParts)) {
+			s.addParts(batch.KeyField{Offset: f.Offset + i*f.Type.Elem().Size(), Type: f.Type.Elem()})
+		}
+	case kind == reflect.Struct:
+		for inner := range f.Type.Fields() {
+			if inner.IsExported() {
+				s.addParts(batch.KeyField{Offset: f.Offset + inner.Offset, Type: inner.Type})
+			}
+		}
+	}
 }
 
 // hasKey reports whether all fields of a record's key have values.
@@ -43,9 +70,12 @@ func (s *Side) hasKey(rec unsafe.Pointer) bool {
 }
 
 // integers stores the keys of as many records as dst has room for. The key is an integer.
-func (s *Side) integers(dst []int64, first unsafe.Pointer) {
-	keys := s.Type.values(first).Field(s.fields[0].Offset)
-	switch s.integer {
+func (s *Side) integers(dst []int64, first unsafe.Pointer) { s.integersOf(s.fields[0], dst, first) }
+
+// integersOf is integers for one field of the key.
+func (s *Side) integersOf(f batch.KeyField, dst []int64, first unsafe.Pointer) {
+	keys := s.Type.values(first).Field(f.Offset)
+	switch f.Type.Kind() {
 	case reflect.Int8:
 		widen[int8](dst, keys)
 	case reflect.Int16:
@@ -68,6 +98,3 @@ func widen[E int8 | int16 | int32 | int64 | uint8 | uint16 | uint32](dst []int64
 		dst[i] = int64(*(*E)(keys.At(i)))
 	}
 }
-
-// signed reports whether the key is a signed integer.
-func (s *Side) signed() bool { return s.integer >= reflect.Int && s.integer <= reflect.Int64 }

@@ -73,6 +73,16 @@ func pointerAt(p unsafe.Pointer, offset uintptr) *unsafe.Pointer {
 
 // Copy assigns one value.
 func (l *Layout) Copy(dst, src unsafe.Pointer) {
+	if len(l.pointers) == 0 && l.Size-word <= 3*word { // calling memmove would take longer than these few bytes
+		last := l.Size - word
+		if l.Size >= 2*word {
+			last -= word
+			*(*[2 * word]byte)(dst), *(*[2 * word]byte)(unsafe.Add(dst, last)) = *(*[2 * word]byte)(src), *(*[2 * word]byte)(unsafe.Add(src, last))
+		} else {
+			*(*[word]byte)(dst), *(*[word]byte)(unsafe.Add(dst, last)) = *(*[word]byte)(src), *(*[word]byte)(unsafe.Add(src, last))
+		}
+		return
+	}
 	for _, offset := range l.pointers {
 		*pointerAt(dst, offset) = *pointerAt(src, offset)
 	}
