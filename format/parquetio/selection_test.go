@@ -265,7 +265,7 @@ func mixedRecord(random *rand.Rand, row int) mixed {
 		Unsigned: oneOf(random, uint64(small()+10), uint64(small()), math.MaxInt64), Ratio: oneOf(random, float64(small())/4, float64(small()), math.NaN()),
 		Price: sometimes(random, engine.DecimalOf[cents](small()).Div(engine.DecimalOf[cents](4))),
 		Fine:  engine.DecimalOf[engine.Decimal[places18]](small()),
-		Day:   engine.Date(row/100 - 3), Due: sometimes(random, engine.Date(small())), At: time.Unix(small()*daySeconds, 1000*random.Int64N(2)).UTC(),
+		Day:   engine.Date(row/30 - 12), Due: sometimes(random, engine.Date(small())), At: time.Unix(small()*daySeconds, 1000*random.Int64N(2)).UTC(),
 		Word: word(), Note: sometimes(random, word()+strconv.Itoa(row/50)), Long: strings.Repeat(word(), oneOf(random, 1, 1, 1, 1, 100)),
 		Flag: sometimes(random, small() > 0),
 	}
@@ -297,11 +297,15 @@ func TestSelection(t *testing.T) {
 			}
 			err = errors.Join(err, b.Append(all[before:]), w.Write(b.Record()))
 			for _, c := range w.shred.columns {
+				if zeros := parquet.NewValues(c.values.Width); c.dict != nil && !c.closed && c.dict.values.Len() == 0 { // or a small page would not use it
+					zeros.Zeros(2)
+					c.dict.number(zeros)
+				}
 				if c.closed = c.closed || random.IntN(20) == 0; random.IntN(3) == 0 {
 					c.endPage(w.rows)
 				}
 			}
-			if random.IntN(8) == 0 {
+			if random.IntN(10) == 0 {
 				err = errors.Join(err, w.endGroup())
 			}
 		}
@@ -419,6 +423,7 @@ func TestDictionaryArrays(t *testing.T) {
 		t.Errorf("%d rows", len(rows))
 	}
 	r := open()
+	r.Restrict(1, keyset.New(6)) // has no effect on a column of directories
 	rec, err := r.Next()
 	if err = errors.Join(err, r.Close()); err != nil || rec.Column(0).DataType() != codedStrings {
 		t.Fatal(rec, err)
@@ -475,10 +480,10 @@ func TestLargeDictionary(t *testing.T) {
 	const entries, pageRows = 4500, 20_000
 	var all []keyed[string]
 	for row := range 3 * pageRows {
-		all = append(all, keyed[string]{int64(row), fmt.Sprintf("%210d", row%entries+row/(2*pageRows)*row)})
+		all = append(all, keyed[string]{int64(row), fmt.Sprintf("%210d", row/2%entries+row/(2*pageRows)*row)})
 	}
 	_, content := fileOf(t, [][][]keyed[string]{slices.Collect(slices.Chunk(all, 4000))}, nil)
-	for _, wanted := range []int{entries + 1, pageRows + 1, 3*pageRows - 1} {
+	for _, wanted := range []int{2*entries + 1, pageRows + 1, 3*pageRows - 1} {
 		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[keyed[string]](t),
 			newOptions("", []Option{Where("Row", "=", wanted)}), plan.Split{Files: []plan.FileRange{storagetest.Put("large", content)}})
 		if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{wanted}) {
