@@ -241,11 +241,11 @@ type mixed struct {
 	Day      engine.Date
 	Due      engine.Optional[engine.Date]
 	At       time.Time
+	List     []engine.Optional[string]
 	Word     string
 	Note     engine.Optional[string]
 	Long     string
 	Flag     engine.Optional[bool]
-	List     []engine.Optional[string]
 }
 
 func sometimes[V any](random *rand.Rand, v V) engine.Optional[V] {
@@ -489,5 +489,25 @@ func TestLargeDictionary(t *testing.T) {
 		if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{wanted}) {
 			t.Error(rows)
 		}
+	}
+}
+
+// TestQuarantineOfSelectedRows has a dictionary entry that does not fit its field. Only the rows that match are to blame for it.
+func TestQuarantineOfSelectedRows(t *testing.T) {
+	stored, all := make([]keyed[int64], 100), make([]keyed[int8], 100)
+	for row := range int64(len(all)) {
+		stored[row], all[row] = keyed[int64]{row, row % 3 * 100}, keyed[int8]{row, int8(row % 3 * 100)}
+	}
+	_, content := fileOf(t, [][][]keyed[int64]{{stored}}, nil)
+	var quarantined []int64
+	r := newReader(&taskEnv{
+		ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()),
+		reject: func(_ string, row int64, _ []byte, _ error) (bool, error) {
+			quarantined = append(quarantined, row)
+			return true, nil
+		},
+	}, schemaFor[keyed[int8]](t), newOptions("", []Option{Where("Row", "=", 4, 5, 9, 50, 51, 52, 98, 99)}), plan.Split{Files: []plan.FileRange{storagetest.Put("unfit", content)}})
+	if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{4, 9, 51, 52, 99}) || !slices.Equal(quarantined, []int64{5, 50, 98}) {
+		t.Errorf("the rows %v, and %v are quarantined", rows, quarantined)
 	}
 }
