@@ -15,6 +15,8 @@ type Fold struct {
 	Merge Folder // its values are accumulators
 	// Counts is set if the accumulator is an int64 to which Add adds one. The table does that faster.
 	Counts bool
+	// Grows is how many bytes Add may allocate for a value, on average, besides what the value points to.
+	Grows int64
 }
 
 // Folder folds each value of a vector into its accumulator, in their order. It knows the types of both.
