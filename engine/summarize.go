@@ -41,7 +41,10 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 	if err != nil || in.typ == nil {
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(exec.Keyed), nil)
 	}
-	a := aggregation{op: "Summarize", must: mergeMust, exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: result}
+	a := aggregation{op: "Summarize", exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: result}
+	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Custom }) {
+		a.must = mergeMust
+	}
 	x := &exec.Keyed{Key: s.Key, Value: batch.KeyField{Type: records}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
 	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Add == nil }) {
 		p := newPartials(in, s)

@@ -51,7 +51,7 @@ type Number interface {
 	~int | ~int8 | ~int16 | ~int32 | ~int64 | ~uint | ~uint8 | ~uint16 | ~uint32 | ~uint64 | ~float32 | ~float64 | decimals
 }
 
-// Ordered is the constraint for numbers, strings, dates and times. NaN is greater than any number.
+// Ordered is the constraint for numbers, strings, dates and times. NaN is greater than any number. For Min and Max, -0 is less than 0.
 type Ordered interface {
 	cmp.Ordered | time.Time | decimals
 }
@@ -135,14 +135,15 @@ type Aggregator[V, A, R any] interface {
 
 var errNilAggregator = errors.New("the aggregator is nil")
 
-// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field.
+// Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field. Merge may get empty
+// accumulators. The memory of an accumulator is counted as if it kept each value, so Add must not allocate much more than that.
 func Fold[V, A, R any](into *R, of *V, with Aggregator[V, A, R]) Column {
 	acc, f := reflect.TypeFor[A](), exec.Aggregating[V, A](with)
 	c := Column{Name: "Fold", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Err: fold.CheckAccumulator(acc)}
 	if with == nil {
 		c.Err = errNilAggregator
 	}
-	c.States = []fold.State{{Type: acc, Add: ofField(f.Add), Merge: f.Merge}}
+	c.States = []fold.State{{Type: acc, Add: ofField(f.Add), Merge: f.Merge, Custom: true, Grows: 2 * int64(unsafe.Sizeof(*of))}}
 	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
 		*(*R)(into) = with.Finish(*(*A)(unsafe.Add(acc, states[0])))
 		return true

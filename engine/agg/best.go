@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"reflect"
 	"slices"
+	"sort"
 	"unsafe"
 
 	"fletch/engine/exec"
@@ -72,19 +73,14 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 	type list = []ranked[V, B]
 	beats := better(reflect.TypeFor[B](), greatest)
 	insert := func(l *list, value *V, by *B) {
-		at := len(*l)
-		for at > 0 && beats(unsafe.Pointer(by), unsafe.Pointer(&(*l)[at-1].By)) {
-			at--
-		}
-		if at == n {
+		precedes := func(i int) bool { return beats(unsafe.Pointer(by), unsafe.Pointer(&(*l)[i].By)) }
+		if len(*l) == n && !precedes(n-1) {
 			return
 		}
-		if *l == nil {
-			*l = make(list, 0, min(n, 4))
-		}
+		at := sort.Search(len(*l), precedes)
 		*l = slices.Insert((*l)[:min(len(*l), n-1)], at, ranked[V, B]{*value, *by})
 	}
-	state := fold.State{Type: reflect.TypeFor[list](), Add: func(f exec.Folding, of []uintptr) {
+	state := fold.State{Type: reflect.TypeFor[list](), Grows: 2 * int64(unsafe.Sizeof(ranked[V, B]{})), Add: func(f exec.Folding, of []uintptr) {
 		for i := range f.Fresh {
 			insert((*list)(f.Acc(i)), (*V)(unsafe.Add(f.Value(i), of[0])), (*B)(unsafe.Add(f.Value(i), of[1])))
 		}

@@ -1,7 +1,6 @@
 package agg
 
 import (
-	"fmt"
 	"math"
 	"reflect"
 	"unsafe"
@@ -115,7 +114,8 @@ func correlation(into, x, y field.Pointer) Column {
 		}
 	})}
 	return statistic("Correlation", into, state, func(c *comoments) (float64, bool) {
-		return c.Products / (math.Sqrt(c.X.Squares) * math.Sqrt(c.Y.Squares)), c.X.Squares != 0 && c.Y.Squares != 0
+		r := c.Products / (math.Sqrt(c.X.Squares) * math.Sqrt(c.Y.Squares))
+		return max(-1, min(r, 1)), c.X.Squares != 0 && c.Y.Squares != 0
 	}, x, y)
 }
 
@@ -125,7 +125,7 @@ func Median[V Number](into *float64, of *V) Column {
 }
 
 // Quantile is the exact value below which a fraction p of the values lie. Between two values it interpolates linearly, as SQL's
-// percentile_cont and NumPy do. Quantiles of the same field are computed together.
+// percentile_cont and NumPy do. NaN is greater than any number. Quantiles of the same field are computed together.
 func Quantile[V Number](into *float64, of *V, p float64) Column {
 	return quantile("Quantile", field.To(into), field.To(of), p)
 }
@@ -133,8 +133,6 @@ func Quantile[V Number](into *float64, of *V, p float64) Column {
 func quantile(name string, into, of field.Pointer, p float64) Column {
 	state := fold.State{Type: reflect.TypeFor[fold.QuantileState](), Merge: fold.MergeQuantiles, Exact: true, Quantile: p}
 	c := statistic(name, into, state, func(q *fold.QuantileState) (float64, bool) { return q.Value, q.Known }, of)
-	if !(p >= 0 && p <= 1) {
-		c.Err = fmt.Errorf("the fraction is %v: it must be from 0 to 1", p)
-	}
+	c.Err = fold.CheckFraction(p)
 	return c
 }

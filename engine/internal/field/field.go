@@ -6,6 +6,7 @@ package field
 import (
 	"fmt"
 	"reflect"
+	"strings"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -94,7 +95,12 @@ func unset(t reflect.Type, at uintptr, name string, places []Place) string {
 		touched = touched || p.Offset-at < t.Size()
 	}
 	if !touched && name != "" {
-		return name[1:]
+		return strings.TrimPrefix(name, ".")
+	}
+	for i := 0; t.Kind() == reflect.Array && i < t.Len(); i++ {
+		if missing := unset(t.Elem(), at+uintptr(i)*t.Elem().Size(), fmt.Sprintf("%s[%d]", name, i), places); missing != "" {
+			return missing
+		}
 	}
 	if t.Kind() != reflect.Struct || convert.IsOptional(t) {
 		return ""

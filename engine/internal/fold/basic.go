@@ -89,14 +89,14 @@ func numbers[E number](sum exec.Folder, rounds bool) Basic {
 	all.Sum, all.Rounds, all.Units = sum, rounds, 1
 	all.Min = func(f exec.Folding) {
 		for i, fresh := range f.Fresh {
-			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || before(v, *least) {
+			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {
 				*least = v
 			}
 		}
 	}
 	all.Max = func(f exec.Folding) {
 		for i, fresh := range f.Fresh {
-			if greatest, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || before(*greatest, v) {
+			if greatest, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || *greatest < v || tied(*greatest, v) && lowerBits(*greatest, v) {
 				*greatest = v
 			}
 		}
@@ -161,6 +161,18 @@ func ordered[E any](before func(a, b E) bool) Basic {
 
 // before orders values, with NaN last.
 func before[E cmp.Ordered](a, b E) bool { return a < b || b != b && a == a }
+
+// tied reports whether a, which is not less than b, is a float that is not greater either.
+func tied[E number](a, b E) bool { return E(1)/2 != 0 && !(a > b) }
+
+// lowerBits orders floats that are equal or NaN: -0 before 0, and NaNs last. Min and Max claim the same result in any order, so they can't
+// keep the first of them.
+func lowerBits[E number](a, b E) bool {
+	if (a != a) != (b != b) {
+		return b != b
+	}
+	return int64(math.Float64bits(float64(a))) < int64(math.Float64bits(float64(b)))
+}
 
 // The sum of a new key is zero. So only floats have to look at fresh: the sum of -0 alone is -0, and not 0.
 

@@ -37,10 +37,21 @@ type State struct {
 	Add   func(f exec.Folding, of []uintptr)
 	Merge exec.Folder
 	Exact bool // its value is the same for any order and grouping of the records
+	// Custom is set if the job supplies the fold. Only such folds can be wrong, so only they are checked.
+	Custom bool
+	Grows  int64 // see exec.Fold
 	// Distinct makes the state an int64, the number of different values.
 	Distinct bool
 	// Quantile is the probability of a state that is a QuantileState.
 	Quantile float64
+}
+
+// CheckFraction returns what is wrong with the probability of a quantile.
+func CheckFraction(p float64) error {
+	if p >= 0 && p <= 1 {
+		return nil
+	}
+	return fmt.Errorf("the fraction is %v: it must be from 0 to 1", p)
 }
 
 // Count is the number of records.

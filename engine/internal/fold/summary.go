@@ -1,6 +1,7 @@
 package fold
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"reflect"
@@ -52,7 +53,7 @@ func NewSummary(in, out field.Record, columns []Column) (*Summary, error) {
 			err = errors.New("an earlier column sets the same field of the result")
 		}
 		if err != nil {
-			return nil, fmt.Errorf("column %d, agg.%s: %w", i+1, c.Name, err)
+			return nil, fmt.Errorf("column %d (%s): %w", i+1, cmp.Or(c.Name, "empty"), err)
 		}
 		set = append(set, into)
 	}
@@ -147,10 +148,12 @@ func (s *Summary) Exact() bool {
 // Fold returns the fold of records. It runs one loop for each state over a vector, and leaves out those that need all values at once.
 func (s *Summary) Fold() exec.Fold {
 	var all []exec.Folder
+	var grows int64
 	for _, p := range s.States {
 		if p.Add == nil {
 			continue
 		}
+		grows += p.Grows
 		var of []uintptr
 		for _, f := range p.Of {
 			of = append(of, f.Offset)
@@ -162,7 +165,8 @@ func (s *Summary) Fold() exec.Fold {
 			all = append(all, func(f exec.Folding) { Present(f, p.Valid, add) })
 		}
 	}
-	return exec.Fold{Merge: s.Merge, Counts: len(s.States) == 1 && s.States[0].Name == Count.Name && s.States[0].Valid == nil, Add: func(f exec.Folding) {
+	counts := len(s.States) == 1 && s.States[0].Name == Count.Name && s.States[0].Valid == nil
+	return exec.Fold{Merge: s.Merge, Counts: counts, Grows: grows, Add: func(f exec.Folding) {
 		for _, add := range all {
 			add(f)
 		}
@@ -188,6 +192,9 @@ func (s *Summary) Finish(result, acc unsafe.Pointer) {
 		for _, offset := range c.into.Valid {
 			valid := (*bool)(unsafe.Add(result, offset))
 			*valid = *valid || ok
+		}
+		if !ok && c.into.Valid != nil { // an absent value is zero, as it is after a shuffle
+			reflect.NewAt(c.into.Type, unsafe.Add(result, c.into.Offset)).Elem().SetZero()
 		}
 	}
 }
