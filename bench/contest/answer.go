@@ -11,7 +11,7 @@ import (
 	"strings"
 )
 
-// Answer is a Judge for small tables that must have the header and the rows of a given one, in the same order. A table is a CSV file, or
+// Answer is a Judge for small tables that must have the rows of a given one, in the same order. Columns may have other names. A table is a CSV file, or
 // the .csv files of a directory, each with a header. A directory without such files has no rows.
 type Answer struct {
 	Want string // path of the correct table
@@ -42,7 +42,7 @@ func (a Answer) Check(result string) error {
 	return nil
 }
 
-// readTable returns the header and the rows of a table. If header is not nil, the table must have that one.
+// readTable returns the header and the rows of a table. If header is not nil, the table must have as many columns.
 func readTable(path string, header []string) (_ []string, rows [][]string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -67,7 +67,7 @@ func readTable(path string, header []string) (_ []string, rows [][]string, err e
 		if len(lines) == 0 {
 			continue
 		}
-		if header != nil && !slices.Equal(lines[0], header) {
+		if header != nil && len(lines[0]) != len(header) {
 			return nil, nil, fmt.Errorf("%s: header is %q, not %q", part, strings.Join(lines[0], ","), strings.Join(header, ","))
 		}
 		header, rows = lines[0], append(rows, lines[1:]...)

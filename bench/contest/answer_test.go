@@ -18,7 +18,7 @@ func TestAnswer(t *testing.T) {
 		{[]string{header + "a,1.50,0.3333334333333333\nb,2.00,4\n"}, "the mean"},
 		{[]string{header + "a,1.50000000000001,0.333333\nb,2.00,4\n"}, "the sum"},
 		{[]string{header + "b,2.00,4\na,1.50,0.333333\n"}, `the key "b", not "a"`},
-		{[]string{"key,total,mean\na,1.50,0.333333\nb,2.00,4\n"}, "header is"},
+		{[]string{"key,mean\na,0.333333\nb,4\n"}, "header is"},
 		{nil, "0 rows, not 2"},
 	} {
 		err := judge.Check(result(t, ".csv", test.parts...))

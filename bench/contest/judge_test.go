@@ -103,8 +103,8 @@ func TestRowsInAnyOrder(t *testing.T) {
 		{"a row occurs twice", []string{header + "a,1,0.5,1e9\na,1,0.5,1e9\nb,2,0.25,-3\n\"c,d\",3,NaN,0\n"}, "adds   a,1,0.5,1e+09"},
 		{"a comma moves", []string{header + "a,1,0.5,1e9\nb,2,0.25,-3\nc,d,3,NaN\n"}, "adds   c,d,3,NaN"},
 		{"a float is text", []string{header + "a,1,x,1e9\n"}, "invalid syntax"},
-		{"another header", []string{"key,n,sum,mean\na,1,0.5,1e9\n"}, `header is "key,n,sum,mean"`},
-		{"no header", []string{"a,1,0.5,1e9\n"}, `header is "a,1,0.5,1e9"`},
+		{"another header", []string{"key,n,sum\na,1,0.5\n"}, `header is "key,n,sum"`},
+		{"no header", []string{"a,1,0.5,1e9\nb,2,0.25,-3\n\"c,d\",3,NaN,0\n"}, "lacks  a,1,0.5,1e+09"},
 	})
 	if n := judge.Len(); n != 3 {
 		t.Errorf("there are %d rows", n)

@@ -13,6 +13,7 @@ import (
 // Rows is a Judge for tables that must have the same rows, in any order and in any number of parts. A table is a CSV
 // file, or the .csv files of a directory, each with a header.
 type Rows struct {
+	// Header names the columns. A result may call them differently, as a Go job does that leaves its fields without tags.
 	Header []string
 	// Floats are the columns whose values may differ slightly between results, because the order of additions affects
 	// the last digits. In a table of millions of rows, a change in the ninth digit of a value is detected.
@@ -85,7 +86,7 @@ func (r *Rows) eachOfPart(path string, visit func(row []string) error) error {
 	if err != nil {
 		return fmt.Errorf("read header: %w", err)
 	}
-	if !slices.Equal(header, r.Header) {
+	if len(header) != len(r.Header) {
 		return fmt.Errorf("header is %q, not %q", strings.Join(header, ","), strings.Join(r.Header, ","))
 	}
 	for {

@@ -50,7 +50,7 @@ func TestWordCount(t *testing.T) {
 			t.Errorf("%+v", r)
 		}
 	}
-	if want := []string{limit, duckdb, polars, datafusion, fletch, tunedSplitter}; !slices.Equal(got, want) {
+	if want := []string{limit, duckdb, polars, datafusion, fletch, withWords}; !slices.Equal(got, want) {
 		t.Errorf("the contestants are %q, want %q", got, want)
 	}
 }

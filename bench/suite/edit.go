@@ -35,7 +35,7 @@ func edit(ctx context.Context, c Config) (rows []report.Row, err error) {
 		return nil, err
 	}
 	for _, e := range []editedJob{
-		{fmt.Sprintf("a package of %d queries", tpch.Queries), "tpch17", "q18_22.go", "DecimalOf[money](300", inputOutput(db.dir, "--query", "18"), 8},
+		{fmt.Sprintf("a package of %d queries", tpch.Queries), "tpch", "q16_22.go", "DecimalOf[money](300", inputOutput(db.dir, "--query", "18"), 8},
 		{"one query with six joins and groups", "chain", "main.go", "const orders = 1000", func(output string) []string { return []string{output} }, 3},
 	} {
 		seconds, err := e.measure(ctx, c)

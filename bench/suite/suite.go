@@ -24,8 +24,8 @@ const (
 	datafusion = "datafusion"
 	gnuSort    = "sort"
 	fletch     = "fletch"
-	// tunedSplitter is the word count that passes strings.FieldsSeq itself to FlatMap, which replaces it with faster code.
-	tunedSplitter = fletch + ", tuned splitter"
+	// withWords is the word count of the README, which splits lines with textio.Words.
+	withWords = fletch + ", textio.Words"
 )
 
 // Config says what to measure and where.

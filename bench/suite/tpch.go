@@ -27,6 +27,7 @@ type tpchJob struct {
 
 // tpchJobs are Fletch's contestants. The first one also runs at the large scale and on a cluster.
 var tpchJobs = []tpchJob{
+	{name: fletch, command: "./jobs/tpch", mean: 1, worst: 2},
 	{name: fletch + " 1.7 operators", command: "./jobs/tpch17", mean: 1.5},
 }
 

@@ -11,9 +11,9 @@ import (
 const memory = 600e6
 
 // wordCount is the main contest. It compares Fletch with a hand-written program and with other engines. The targets apply to the
-// general path of FlatMap; the tuned splitter has none.
+// job with the standard library's tokenizer.
 func wordCount(ctx context.Context, c Config) ([]report.Row, error) {
-	rows, err := countWords(ctx, c, "word count "+size(c.Bytes), c.Bytes, limit, duckdb, polars, datafusion, fletch, tunedSplitter)
+	rows, err := countWords(ctx, c, "word count "+size(c.Bytes), c.Bytes, limit, duckdb, polars, datafusion, fletch, withWords)
 	if err != nil {
 		return nil, err
 	}
@@ -66,9 +66,9 @@ func small(ctx context.Context, c Config) ([]report.Row, error) {
 // wordCounters returns the contestants that count words.
 func wordCounters(c Config, input string) map[string]entrant {
 	counters := map[string]entrant{
-		limit:         {name: limit, module: c.Module, command: "./cmd/limit", args: inputOutput(input)},
-		fletch:        {name: fletch, module: c.Module, command: "./jobs/words", args: inputOutput(input)},
-		tunedSplitter: {name: tunedSplitter, module: c.Repository, command: "./examples/wordcount", args: inputOutput(input)},
+		limit:     {name: limit, module: c.Module, command: "./cmd/limit", args: inputOutput(input)},
+		fletch:    {name: fletch, module: c.Module, command: "./jobs/words", args: inputOutput(input)},
+		withWords: {name: withWords, module: c.Repository, command: "./examples/wordcount", args: inputOutput(input)},
 	}
 	for _, peer := range peers(c, "wordcount", input) {
 		counters[peer.name] = peer

@@ -39,6 +39,10 @@ func (f *Folding) Fields(acc, value uintptr) Folding {
 	return Folding{Fresh: f.Fresh, at: f.at, accs: f.accs.Field(acc), values: f.values.Field(value)}
 }
 
+// Parts returns the place of each value's accumulator, the accumulators by place, and the values. A loop that has them in variables does not
+// load them again after each store.
+func (f *Folding) Parts() (at []uint32, accs, values layout.Values) { return f.at[:len(f.Fresh)], f.accs, f.values }
+
 // Values returns the values, which must not be changed.
 func (f *Folding) Values() layout.Values { return f.values }
 

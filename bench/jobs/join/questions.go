@@ -39,13 +39,6 @@ type medium struct {
 	V2       float64
 }
 
-// write writes the columns of both sides of a join.
-func write[K, M any](joined engine.Dataset[engine.KV[K, engine.Joined[row, M]]], output string) {
-	csvio.Write(engine.Map(joined, func(j engine.KV[K, engine.Joined[row, M]]) engine.KV[row, M] {
-		return engine.Pair(j.Value.Left, j.Value.Right)
-	}), output)
-}
-
 // smallOnInt is question 1.
 func smallOnInt(x engine.Dataset[row], with, output string) {
 	type small struct {
@@ -57,9 +50,11 @@ func smallOnInt(x engine.Dataset[row], with, output string) {
 		ID4 string  `fletch:"y_id4"`
 		V2  float64 `fletch:"v2"`
 	}
-	y := engine.Map(read[small](x.Job(), with), func(s small) engine.KV[int32, match] { return engine.Pair(s.ID1, match{s.ID4, s.V2}) })
-	write(engine.Join(engine.KeyBy(x, func(r row) int32 { return r.ID1 }), y), output)
+	csvio.Write(engine.JoinOn(x, read[small](x.Job(), with), func(x *row, y *small) engine.Match { return engine.Equal(&x.ID1, &y.ID1) },
+		func(x row, y small) engine.KV[row, match] { return engine.Pair(x, match{y.ID4, y.V2}) }), output)
 }
+
+func onID2(x *row, y *medium) engine.Match { return engine.Equal(&x.ID2, &y.ID2) }
 
 // mediumOnInt is question 2.
 func mediumOnInt(x engine.Dataset[row], with, output string) {
@@ -69,10 +64,9 @@ func mediumOnInt(x engine.Dataset[row], with, output string) {
 		ID5 string  `fletch:"y_id5"`
 		V2  float64 `fletch:"v2"`
 	}
-	y := engine.Map(read[medium](x.Job(), with), func(m medium) engine.KV[int32, match] {
-		return engine.Pair(m.ID2, match{m.ID1, m.ID4, m.ID5, m.V2})
-	})
-	write(engine.Join(engine.KeyBy(x, func(r row) int32 { return r.ID2 }), y), output)
+	csvio.Write(engine.JoinOn(x, read[medium](x.Job(), with), onID2, func(x row, y medium) engine.KV[row, match] {
+		return engine.Pair(x, match{y.ID1, y.ID4, y.ID5, y.V2})
+	}), output)
 }
 
 // mediumOuterOnInt is question 3.
@@ -83,12 +77,11 @@ func mediumOuterOnInt(x engine.Dataset[row], with, output string) {
 		ID5 engine.Optional[string]  `fletch:"y_id5"`
 		V2  engine.Optional[float64] `fletch:"v2"`
 	}
-	y := engine.Map(read[medium](x.Job(), with), func(m medium) engine.KV[int32, match] {
-		return engine.Pair(m.ID2, match{engine.Some(m.ID1), engine.Some(m.ID4), engine.Some(m.ID5), engine.Some(m.V2)})
-	})
-	joined := engine.LeftJoin(engine.KeyBy(x, func(r row) int32 { return r.ID2 }), y)
-	csvio.Write(engine.Map(joined, func(j engine.KV[int32, engine.Joined[row, engine.Optional[match]]]) engine.KV[row, match] {
-		return engine.Pair(j.Value.Left, j.Value.Right.Value)
+	csvio.Write(engine.LeftJoinOn(x, read[medium](x.Job(), with), onID2, func(x row, m engine.Optional[medium]) engine.KV[row, match] {
+		if y := m.Value; m.Valid {
+			return engine.Pair(x, match{engine.Some(y.ID1), engine.Some(y.ID4), engine.Some(y.ID5), engine.Some(y.V2)})
+		}
+		return engine.Pair(x, match{})
 	}), output)
 }
 
@@ -100,10 +93,8 @@ func mediumOnString(x engine.Dataset[row], with, output string) {
 		ID4 string  `fletch:"y_id4"`
 		V2  float64 `fletch:"v2"`
 	}
-	y := engine.Map(read[medium](x.Job(), with), func(m medium) engine.KV[string, match] {
-		return engine.Pair(m.ID5, match{m.ID1, m.ID2, m.ID4, m.V2})
-	})
-	write(engine.Join(engine.KeyBy(x, func(r row) string { return r.ID5 }), y), output)
+	csvio.Write(engine.JoinOn(x, read[medium](x.Job(), with), func(x *row, y *medium) engine.Match { return engine.Equal(&x.ID5, &y.ID5) },
+		func(x row, y medium) engine.KV[row, match] { return engine.Pair(x, match{y.ID1, y.ID2, y.ID4, y.V2}) }), output)
 }
 
 // bigOnInt is question 5.
@@ -121,8 +112,8 @@ func bigOnInt(x engine.Dataset[row], with, output string) {
 		ID6 string  `fletch:"y_id6"`
 		V2  float64 `fletch:"v2"`
 	}
-	y := engine.Map(read[big](x.Job(), with), func(b big) engine.KV[int32, match] {
-		return engine.Pair(b.ID3, match{b.ID1, b.ID2, b.ID4, b.ID5, b.ID6, b.V2})
-	})
-	write(engine.Join(engine.KeyBy(x, func(r row) int32 { return r.ID3 }), y), output)
+	csvio.Write(engine.JoinOn(x, read[big](x.Job(), with), func(x *row, y *big) engine.Match { return engine.Equal(&x.ID3, &y.ID3) },
+		func(x row, y big) engine.KV[row, match] {
+			return engine.Pair(x, match{y.ID1, y.ID2, y.ID4, y.ID5, y.ID6, y.V2})
+		}), output)
 }

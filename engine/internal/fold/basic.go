@@ -119,7 +119,7 @@ func numbers[E number](sum exec.Folder, rounds bool) Basic {
 func decimals(places int) Basic {
 	f := ordered(func(a, b decimal128.Num) bool { return decimal.Compare(a, b) < 0 })
 	f.Sum = func(f exec.Folding) {
-		for i := range f.Fresh {
+		for i := addSmallDecimals(f, 0); i < len(f.Fresh); i = addSmallDecimals(f, i+1) {
 			sum, v := (*decimal128.Num)(f.Acc(i)), (*decimal128.Num)(f.Value(i))
 			s, ok := decimal.Add(*sum, *v)
 			if !ok {
@@ -140,6 +140,21 @@ func decimals(places int) Basic {
 	}
 	f.Units = math.Pow10(places)
 	return f
+}
+
+// addSmallDecimals adds the values from one on, until a sum is not surely within the digits of a decimal. It returns the number of that
+// value. Without calls, the loop keeps everything in registers.
+func addSmallDecimals(f exec.Folding, from int) int {
+	at, accs, values := f.Parts()
+	for i := from; i < len(at); i++ {
+		sum := (*decimal128.Num)(accs.At(int(at[i])))
+		s := sum.Add(*(*decimal128.Num)(values.At(i)))
+		if uint64(s.HighBits())+1<<61 >= 1<<62 {
+			return i
+		}
+		*sum = s
+	}
+	return len(at)
 }
 
 // ordered returns the folds of values that have an order.
@@ -177,8 +192,9 @@ func lowerBits[E number](a, b E) bool {
 // The sum of a new key is zero. So only floats have to look at fresh: the sum of -0 alone is -0, and not 0.
 
 func addSigned[E int8 | int16 | int32 | int64](f exec.Folding) {
-	for i := range f.Fresh {
-		sum, v := (*E)(f.Acc(i)), *(*E)(f.Value(i))
+	at, accs, values := f.Parts()
+	for i, place := range at {
+		sum, v := (*E)(accs.At(int(place))), *(*E)(values.At(i))
 		s := *sum + v
 		if (s^*sum)&(s^v) < 0 { // both have the other sign
 			tooLarge(*sum, v)
@@ -199,8 +215,9 @@ func addUnsigned[E uint8 | uint16 | uint32 | uint64](f exec.Folding) {
 }
 
 func addFloat[E float32 | float64](f exec.Folding) {
+	at, accs, values := f.Parts()
 	for i, fresh := range f.Fresh {
-		if sum, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh {
+		if sum, v := (*E)(accs.At(int(at[i]))), *(*E)(values.At(i)); fresh {
 			*sum = v
 		} else {
 			*sum += v
