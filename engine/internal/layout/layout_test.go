@@ -116,50 +116,64 @@ func methods[T any](t *testing.T, value func(i int) T) {
 	}
 }
 
-// TestCollectorSeesPointers moves the only pointers to some values while the garbage collector runs. A pointer that it misses is freed, which
-// the runtime reports, or which shows once the memory is used again.
+// node is a link of a chain, which the collector can follow only one step at a time.
+type node struct {
+	next   *node
+	values Values
+}
+
+// TestCollectorSeesPointers moves the only pointers to some values while the garbage collector runs. Their first place is at the end of a long
+// chain, so they have left it when the collector arrives. A pointer that it misses is freed, which the runtime reports, or which shows once
+// the memory is used again.
 func TestCollectorSeesPointers(t *testing.T) {
-	const n, collections = 64, 30
-	l := Of(reflect.TypeFor[mixed]())
-	all := l.Make(n)
-	for i := range n {
-		*(*mixed)(all.At(i)) = newMixed(i)
-	}
-	numbers := make([]int32, n)
+	const n, links, collections = 16, 200_000, 4
+	l, numbers := Of(reflect.TypeFor[mixed]()), make([]int32, n)
 	for i := range numbers {
 		numbers[i] = int32(i)
 	}
-	var done atomic.Bool
-	var collector sync.WaitGroup
-	defer collector.Wait()
-	collector.Go(func() {
-		for range collections {
-			runtime.GC()
-		}
-		done.Store(true)
-	})
-	moves := []func(to Values){
-		func(to Values) { l.CopyAll(to.First, all.First, n) },
-		func(to Values) { l.CopyEach(to, all, n) },
-		func(to Values) { l.Gather(to.First, all, numbers) },
-		func(to Values) {
+	for name, move := range map[string]func(to, from Values){
+		"CopyAll":  func(to, from Values) { l.CopyAll(to.First, from.First, n) },
+		"CopyEach": func(to, from Values) { l.CopyEach(to, from, n) },
+		"Gather":   func(to, from Values) { l.Gather(to.First, from, numbers) },
+		"Swap": func(to, from Values) {
 			for i := range n {
-				l.Swap(to.At(i), all.At(i))
+				l.Swap(to.At(i), from.At(i))
 			}
 		},
-	}
-	for last := false; !last; {
-		last = done.Load()
-		for _, move := range moves {
-			next := l.Make(n) // during a collection, new memory counts as scanned
-			move(next)
-			l.Clear(all.First, n)
-			all = next
-		}
+	} {
+		chain := &node{values: l.Make(n)}
 		for i := range n {
-			if got, want := *(*mixed)(all.At(i)), newMixed(i); !reflect.DeepEqual(got, want) {
-				t.Fatalf("got %v, want %v", got, want)
+			*(*mixed)(chain.values.At(i)) = newMixed(i)
+		}
+		for range links {
+			chain = &node{next: chain}
+		}
+		var done atomic.Bool
+		var collector sync.WaitGroup
+		collector.Go(func() {
+			for range collections {
+				runtime.GC()
+			}
+			done.Store(true)
+		})
+		for !done.Load() {
+			last, to := chain.last(), l.Make(n) // during a collection, new memory counts as scanned
+			move(to, last.values)
+			l.Clear(last.values.First, n)
+			last.values = to
+		}
+		collector.Wait()
+		for i := range n {
+			if got, want := *(*mixed)(chain.last().values.At(i)), newMixed(i); !reflect.DeepEqual(got, want) {
+				t.Fatalf("%s: got %v, want %v", name, got, want)
 			}
 		}
 	}
+}
+
+func (n *node) last() *node {
+	for n.next != nil {
+		n = n.next
+	}
+	return n
 }
