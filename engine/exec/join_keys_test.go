@@ -241,6 +241,35 @@ func nestedLoops(in [2]*items) map[string][]idPair {
 	return all
 }
 
+// TestLookupOfEqualKeys has keys with integers that make no difference. A lookup must not drop a record because of these.
+func TestLookupOfEqualKeys(t *testing.T) {
+	type hidden struct {
+		Cache int64 `fletch:"-"`
+		N     int64
+	}
+	type nested struct{ Both [2]batch.Optional[int32] }
+	equalKeys(t, batch.Optional[int64]{}, batch.Optional[int64]{Value: 5})
+	equalKeys(t, hidden{0, 1}, hidden{5, 1})
+	equalKeys(t, nested{}, nested{[2]batch.Optional[int32]{{Value: 5}, {Value: 6}}})
+}
+
+func equalKeys[K any](t *testing.T, held, streamed K) {
+	t.Helper()
+	type kv = batch.KV[K, int64]
+	matches := 0
+	j := JoinOf[K, int64]{Codec: codecOf[kv](t), Matched: func(K, int64) bool { matches++; return true }}
+	OnCoroutine(t, func(task *Task) error {
+		task.SideInput = func(_, _, _ int) (Source, error) {
+			return &recordsSource[kv]{memory.DefaultAllocator, j.Codec, []kv{{Key: held}}, 1}, nil
+		}
+		Send(j.probe(task, leftSide), kv{Key: streamed})
+		return nil
+	})
+	if matches != 1 {
+		t.Errorf("%+v has %d matches with %+v", streamed, matches, held)
+	}
+}
+
 // joinWay is one of the ways in which a join runs.
 type joinWay struct {
 	name    string
@@ -261,6 +290,7 @@ func TestJoinKeys(t *testing.T) {
 		{name: "spilled", rows: [2]int{280, 280}, padding: 3 << 10},
 		{name: "chunks", rows: [2]int{120, 120}, padding: 12 << 10, hot: true},
 		{name: "lookup", rows: [2]int{600, 600}, lookup: true},
+		{name: "lookup that few match", rows: [2]int{1500, 100}, lookup: true},
 		{name: "empty lookup", rows: [2]int{300, 0}, lookup: true},
 		{name: "lookup without memory", rows: [2]int{200, 200}, padding: 3 << 10, lookup: true},
 	} {

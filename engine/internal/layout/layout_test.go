@@ -69,6 +69,21 @@ func TestMethods(t *testing.T) {
 	methods(t, newMixed)
 }
 
+// TestCopyOfEachSize covers the sizes at which Copy changes its method.
+func TestCopyOfEachSize(t *testing.T) {
+	var src [48]byte
+	for i := range src {
+		src[i] = byte(i + 1)
+	}
+	for size := range 42 {
+		var got, want [len(src)]byte
+		Of(reflect.ArrayOf(size, reflect.TypeFor[byte]())).Copy(unsafe.Pointer(&got[1]), unsafe.Pointer(&src[2]))
+		if copy(want[1:], src[2:2+size]); got != want {
+			t.Errorf("%d bytes: got %v", size, got)
+		}
+	}
+}
+
 // methods compares each method with an assignment. The values around those that it gets must stay as they are.
 func methods[T any](t *testing.T, value func(i int) T) {
 	t.Helper()
