@@ -74,6 +74,19 @@ func TestMistakes(t *testing.T) {
 		{"top without an order", func(job *engine.Job) { engine.TopN(one(job), 1) }, "no order is given; use Asc or Desc"},
 		{"top with an empty order", func(job *engine.Job) { engine.TopN(one(job), 1, engine.Order[int64]{}) }, "an order is the zero value"},
 		{"top with a nil key", func(job *engine.Job) { engine.TopN(one(job), 1, engine.Desc[int64, int64](nil)) }, "the function is nil"},
+		{"negative limit", func(job *engine.Job) { engine.Limit(one(job), -1) }, "the number of records, -1, is negative"},
+		{"nil for values", func(job *engine.Job) { engine.MapValues[int64, int64, int](engine.Count(one(job)), nil) }, "the function is nil"},
+		{"nil with a value", func(job *engine.Job) { engine.MapWith[int64, int64, int](one(job), one(job), nil) }, "the function is nil"},
+		{"nil filter with a value", func(job *engine.Job) { engine.FilterWith(one(job), one(job), nil) }, "the function is nil"},
+		{"value of another job", func(job *engine.Job) {
+			engine.FilterWith(one(job), engine.Limit(one(engine.NewJob("other")), 1), func(a, b int64) bool { return a < b })
+		}, "belongs to another job"},
+		{"nil for sorted groups", func(job *engine.Job) {
+			engine.GroupSorted[int64, int64, int](engine.Count(one(job)), nil, engine.Asc(func(n int64) int64 { return n }))
+		}, "the function is nil"},
+		{"sorted groups without an order", func(job *engine.Job) {
+			engine.GroupSorted(engine.Count(one(job)), func(_ int64, in iter.Seq[int64]) iter.Seq[int64] { return in })
+		}, "no order is given"},
 		{"no partitions", func(job *engine.Job) { engine.Repartition(one(job), 0) }, "the number of partitions, 0, is below 1"},
 		{"two jobs", func(job *engine.Job) { engine.Union(one(job), one(engine.NewJob("other"))) }, "dataset 2 belongs to another job"},
 		{"range", func(job *engine.Job) { engine.Range(job, 2, 1) }, "the range from 2 to 1 is not one"},

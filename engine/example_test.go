@@ -579,3 +579,25 @@ func ExampleDate() {
 	fmt.Println(shipped, shipped.Weekday(), int(shipped-ordered), ordered+2, shipped < ordered.AddDate(0, 1, 0))
 	// Output: 2026-03-02 Monday 3 2026-03-01 true
 }
+
+func ExampleKeys() {
+	show(engine.Keys(engine.FromSlice(engine.NewJob("example"), []engine.KV[string, int]{engine.Pair("tea", 3)})))
+	// Output: tea
+}
+
+func ExampleValues() {
+	show(engine.Values(engine.FromSlice(engine.NewJob("example"), []engine.KV[string, int]{engine.Pair("tea", 3)})))
+	// Output: 3
+}
+
+func ExampleMapValues() {
+	show(engine.MapValues(engine.FromSlice(engine.NewJob("example"), []engine.KV[int, string]{engine.Pair(1, "tea")}), strings.ToUpper))
+	// Output: {1 TEA}
+}
+
+func ExampleLimit() {
+	show(engine.Limit(engine.FromSlice(engine.NewJob("example"), poem), 2))
+	// Output:
+	// the rose is red
+	// the violet is blue
+}

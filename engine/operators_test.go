@@ -5,6 +5,7 @@ import (
 	"slices"
 	"testing"
 
+	"fletch/engine/agg"
 	"fletch/engine/plan"
 )
 
@@ -17,7 +18,34 @@ func TestOrderOfOperators(t *testing.T) {
 	points := Map(ints, func(kv KV[int64, int64]) KV[int64, []point] { return Pair(kv.Key, []point{{}}) })
 	values := func(_ int64, in iter.Seq[int64]) iter.Seq[int64] { return in }
 	key := Asc(func(kv KV[int64, int64]) int64 { return kv.Key })
+	type pair = KV[int64, int64]
+	on := func(l, r *pair) Match { return Equal(&l.Key, &r.Value) }
+	total := func(column func(into, of *int64) agg.Column) int {
+		return Summarize(Keys(ints), func(v, r *int64) agg.Columns { return agg.Columns{column(r, v)} }).d.node
+	}
+	statistic := func(column func(into, of *float64) agg.Column) int {
+		return Summarize(Values(floats), func(v, r *float64) agg.Columns { return agg.Columns{column(r, v)} }).d.node
+	}
 	want := map[int]plan.Order{
+		Keys(ints).d.node: plan.KeepsOrder, Values(ints).d.node: plan.KeepsOrder,
+		MapValues(ints, func(v int64) int64 { return v }).d.node:            plan.KeepsOrder,
+		MapWith(ints, ints, func(a, _ pair) pair { return a }).d.node:       plan.KeepsOrder,
+		FilterWith(ints, ints, func(_, _ pair) bool { return true }).d.node: plan.KeepsOrder,
+
+		Limit(ints, 2).d.node: plan.UsesOrder,
+		GroupSorted(ints, values, Asc(func(v int64) int64 { return v })).d.node: plan.UsesOrder,
+
+		JoinOn(ints, ints, on, func(pair, pair) int { return 0 }).d.node:               plan.LosesOrder,
+		LeftJoinOn(ints, ints, on, func(pair, Optional[pair]) int { return 0 }).d.node: plan.LosesOrder,
+		FullJoinOn(ints, ints, on, func(_, _ Optional[pair]) int { return 0 }).d.node:  plan.LosesOrder,
+		SemiJoinOn(ints, ints, on).d.node:                                              plan.LosesOrder, AntiJoinOn(ints, ints, on).d.node: plan.LosesOrder,
+
+		total(agg.Key): plan.MakesOrder, total(agg.Sum): plan.MakesOrder, total(agg.CountPresent): plan.MakesOrder,
+		total(agg.CountDistinct): plan.MakesOrder, statistic(agg.Min): plan.MakesOrder, statistic(agg.Median): plan.MakesOrder,
+		statistic(agg.Sum): plan.Rounds, statistic(agg.Mean): plan.Rounds, statistic(agg.Variance): plan.Rounds,
+		total(func(into, of *int64) agg.Column { return agg.MinBy(into, of, of) }):                                            plan.UsesOrder,
+		Summarize(ints, func(p *pair, r *[]int64) agg.Columns { return agg.Columns{agg.Top(r, &p.Key, &p.Value, 2)} }).d.node: plan.UsesOrder,
+
 		ints.d.node: plan.KeepsOrder, floats.d.node: plan.KeepsOrder,
 		Filter(ints, func(KV[int64, int64]) bool { return true }).d.node: plan.KeepsOrder,
 		Union(ints, ints).d.node:                                 plan.KeepsOrder,

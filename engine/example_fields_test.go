@@ -1,0 +1,133 @@
+package engine_test
+
+import (
+	"fmt"
+	"iter"
+
+	"fletch/engine"
+	"fletch/engine/agg"
+)
+
+type (
+	visit struct {
+		User    int64
+		Page    string
+		Seconds float64
+	}
+	user struct {
+		ID   int64
+		Name string
+	}
+)
+
+func visitsAndUsers() (engine.Dataset[visit], engine.Dataset[user]) {
+	job := engine.NewJob("example")
+	return engine.FromSlice(job, []visit{{1, "home", 10}, {1, "shop", 60}, {3, "home", 30}}), engine.FromSlice(job, []user{{1, "Ada"}, {2, "Bob"}})
+}
+
+func ofUser(v *visit, u *user) engine.Match { return engine.Equal(&v.User, &u.ID) }
+
+// showSorted is show for the results of a join, which have no order.
+func showSorted[T any](in engine.Dataset[T]) {
+	show(engine.SortBy(in, engine.Asc(func(rec T) T { return rec })))
+}
+
+func ExampleSummarize() {
+	type page struct {
+		Name             string
+		Visits           int64
+		Longest, Typical float64
+	}
+	visits, _ := visitsAndUsers()
+	show(engine.Summarize(visits, func(v *visit, p *page) agg.Columns {
+		return agg.Columns{agg.Key(&p.Name, &v.Page), agg.Count(&p.Visits), agg.Max(&p.Longest, &v.Seconds), agg.Median(&p.Typical, &v.Seconds)}
+	}))
+	// Unordered output:
+	// {home 2 30 20}
+	// {shop 1 60 60}
+}
+
+func ExampleMapWith() {
+	visits, _ := visitsAndUsers()
+	total := engine.Summarize(visits, func(v *visit, sum *float64) agg.Columns { return agg.Columns{agg.Sum(sum, &v.Seconds)} })
+	show(engine.MapWith(visits, total, func(v visit, total float64) float64 { return v.Seconds / total }))
+	// Output:
+	// 0.1
+	// 0.6
+	// 0.3
+}
+
+func ExampleFilterWith() {
+	visits, _ := visitsAndUsers()
+	mean := engine.Summarize(visits, func(v *visit, mean *float64) agg.Columns { return agg.Columns{agg.Mean(mean, &v.Seconds)} })
+	show(engine.FilterWith(visits, mean, func(v visit, mean float64) bool { return v.Seconds > mean }))
+	// Output: {1 shop 60}
+}
+
+func ExampleJoinOn() {
+	visits, users := visitsAndUsers()
+	showSorted(engine.JoinOn(visits, users,
+		func(v *visit, u *user) engine.Match { return engine.Equal(&v.User, &u.ID) },
+		func(v visit, u user) string { return u.Name + " saw " + v.Page }))
+	// Output:
+	// Ada saw home
+	// Ada saw shop
+}
+
+func ExampleLeftJoinOn() {
+	visits, users := visitsAndUsers()
+	showSorted(engine.LeftJoinOn(visits, users, ofUser, func(v visit, u engine.Optional[user]) string {
+		if !u.Valid {
+			return "a guest saw " + v.Page
+		}
+		return u.Value.Name + " saw " + v.Page
+	}))
+	// Output:
+	// Ada saw home
+	// Ada saw shop
+	// a guest saw home
+}
+
+func ExampleFullJoinOn() {
+	visits, users := visitsAndUsers()
+	showSorted(engine.FullJoinOn(visits, users, ofUser, func(v engine.Optional[visit], u engine.Optional[user]) string {
+		return fmt.Sprintf("%q %q", u.Value.Name, v.Value.Page)
+	}))
+	// Output:
+	// "" "home"
+	// "Ada" "home"
+	// "Ada" "shop"
+	// "Bob" ""
+}
+
+func ExampleSemiJoinOn() {
+	visits, users := visitsAndUsers()
+	show(engine.SemiJoinOn(users, visits, func(u *user, v *visit) engine.Match { return engine.Equal(&u.ID, &v.User) }))
+	// Output: {1 Ada}
+}
+
+func ExampleAntiJoinOn() {
+	visits, users := visitsAndUsers()
+	show(engine.AntiJoinOn(users, visits, func(u *user, v *visit) engine.Match { return engine.Equal(&u.ID, &v.User) }))
+	// Output: {2 Bob}
+}
+
+func ExampleGroupSorted() {
+	visits, _ := visitsAndUsers()
+	ranks := func(page string, visits iter.Seq[visit]) iter.Seq[string] {
+		return func(yield func(string) bool) {
+			rank := 0
+			for v := range visits {
+				if rank++; !yield(fmt.Sprintf("%s %d: user %d", page, rank, v.User)) {
+					return
+				}
+			}
+		}
+	}
+	byPage := engine.KeyBy(visits, func(v visit) string { return v.Page })
+	show(engine.GroupSorted(byPage, ranks, engine.Desc(func(v visit) float64 { return v.Seconds })))
+	// Output:
+	// home 1: user 3
+	// home 2: user 1
+	// shop 1: user 1
+}
