@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/local"
 	"fletch/test/seed"
 )
@@ -91,6 +92,17 @@ func total(values iter.Seq[int64]) (sum int64) {
 	}
 	return sum*7 + n
 }
+
+// sortedGroups returns the values of each key in increasing order.
+func sortedGroups(in []kv) map[string][]int64 {
+	groups := map[string][]int64{}
+	for _, r := range slices.SortedFunc(slices.Values(in), byRecord) {
+		groups[r.Key] = append(groups[r.Key], r.Value)
+	}
+	return groups
+}
+
+func sameKey(l, r *kv) engine.Match { return engine.Equal(&l.Key, &r.Key) }
 
 var steps = []step{
 	{"Map", func(s, _ stream) stream {
@@ -214,6 +226,88 @@ var steps = []step{
 			}
 		}), pairs(left), true}
 	}},
+	{"Summarize", func(s, _ stream) stream {
+		type summary struct {
+			Key                string
+			Sum, Max, Distinct int64
+			Median             float64
+			Top                []int64
+		}
+		value := func(s summary) kv {
+			return engine.Pair(s.Key, s.Sum+3*s.Max+5*s.Distinct+int64(2*s.Median)+total(slices.Values(s.Top)))
+		}
+		var want []kv
+		for k, v := range sortedGroups(s.want) {
+			n := len(v)
+			distinct := int64(len(slices.Compact(slices.Clone(v))))
+			want = append(want, value(summary{k, (total(slices.Values(v)) - int64(n)) / 7, v[n-1], distinct, float64(v[(n-1)/2]+v[n/2]) / 2, v[max(n-3, 0):]}))
+		}
+		return stream{engine.Map(engine.Summarize(s.in, func(in *kv, r *summary) agg.Columns {
+			return agg.Columns{
+				agg.Key(&r.Key, &in.Key), agg.Sum(&r.Sum, &in.Value), agg.Max(&r.Max, &in.Value), agg.CountDistinct(&r.Distinct, &in.Value),
+				agg.Median(&r.Median, &in.Value), agg.Top(&r.Top, &in.Value, &in.Value, 3),
+			}
+		}), value), want, true}
+	}},
+	{"GroupSorted", func(s, _ stream) stream {
+		ranks := func(k string, values iter.Seq[int64]) iter.Seq[kv] {
+			return func(yield func(kv) bool) {
+				rank := int64(0)
+				for v := range values {
+					if rank++; !yield(engine.Pair(k, v^rank)) {
+						return
+					}
+				}
+			}
+		}
+		var want []kv
+		for k, v := range sortedGroups(s.want) {
+			want = slices.AppendSeq(want, ranks(k, slices.Values(v)))
+		}
+		return stream{engine.GroupSorted(s.in, ranks, engine.Asc(func(v int64) int64 { return v })), want, true}
+	}},
+	{"MapWith and FilterWith", func(s, other stream) stream {
+		count, n := engine.Summarize(other.in, func(_ *kv, n *int64) agg.Columns { return agg.Columns{agg.Count(n)} }), int64(len(other.want))
+		f, keep := func(r kv, n int64) kv { return engine.Pair(r.Key, r.Value+n) }, func(r kv, n int64) bool { return (r.Value-n)%4 != 0 }
+		want := each(s.want, func(r kv) []kv { return []kv{f(r, n)} })
+		return stream{engine.FilterWith(engine.MapWith(s.in, count, f), count, keep), slices.DeleteFunc(want, func(r kv) bool { return !keep(r, n) }), s.fixed}
+	}},
+	{"Limit", func(s, _ stream) stream {
+		sorted := engine.SortBy(s.in, engine.Asc(func(r kv) kv { return r }))
+		return stream{engine.Limit(sorted, 70_000), slices.SortedFunc(slices.Values(s.want), byRecord)[:min(len(s.want), 70_000)], true}
+	}},
+	{"MapValues, Keys and Values", func(s, _ stream) stream {
+		records := engine.Values(engine.KeyBy(s.in, func(r kv) int64 { return r.Value }))
+		counts := engine.MapValues(engine.Count(engine.Keys(records)), func(n int64) int64 { return -n })
+		return stream{counts, pairs(fold(each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, int64(-1))} }), add)), true}
+	}},
+	{"JoinOn", func(s, other stream) stream {
+		right := fold(other.want, add)
+		joined := engine.JoinOn(s.in, engine.Sum(other.in), sameKey, func(l, r kv) kv { return engine.Pair(r.Key, l.Value*31+r.Value) })
+		return stream{joined, each(s.want, func(r kv) []kv {
+			if w, ok := right[r.Key]; ok {
+				return []kv{engine.Pair(r.Key, r.Value*31+w)}
+			}
+			return nil
+		}), false}
+	}},
+	{"LeftJoinOn", func(s, other stream) stream {
+		right := fold(other.want, add)
+		joined := engine.LeftJoinOn(s.in, engine.Sum(other.in), sameKey, func(l kv, r engine.Optional[kv]) kv { return engine.Pair(l.Key, l.Value*31+r.Value.Value) })
+		return stream{joined, each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, r.Value*31+right[r.Key])} }), false}
+	}},
+	{"FullJoinOn", func(s, other stream) stream {
+		joined := engine.FullJoinOn(engine.Sum(s.in), engine.Sum(other.in), sameKey, func(l, r engine.Optional[kv]) kv {
+			return engine.Pair(cmp.Or(l.Value.Key, r.Value.Key), l.Value.Value+r.Value.Value)
+		})
+		return stream{joined, pairs(fold(slices.Concat(s.want, other.want), add)), false}
+	}},
+	{"SemiJoinOn and AntiJoinOn", func(s, other stream) stream {
+		right := fold(other.want, add)
+		sameRecord := func(l, r *kv) engine.Match { return engine.Equal(&l.Value, &r.Value).And(sameKey(l, r)) }
+		return stream{engine.AntiJoinOn(engine.SemiJoinOn(s.in, other.in, sameKey), engine.Sum(other.in), sameRecord),
+			slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { sum, ok := right[r.Key]; return !ok || sum == r.Value }), false}
+	}},
 	{"Broadcast", func(s, other stream) stream {
 		small := engine.TopN(other.in, 10, engine.Asc(func(r kv) string { return r.Key }), engine.Asc(func(r kv) int64 { return r.Value }))
 		want := slices.Clone(other.want)
@@ -299,4 +393,16 @@ func TestRandomJobs(t *testing.T) {
 		})
 	}
 	t.Logf("%d jobs from seed %d on", *randomJobs, first)
+}
+
+// TestEachStep runs each operator once, as a few random jobs draw only some of them.
+func TestEachStep(t *testing.T) {
+	for _, step := range steps {
+		job, r := engine.NewJob("step"), seed.Rand(t)
+		s := step.add(source(job, r, 3000), source(job, r, 1500))
+		got, err := local.CollectWith(t.Context(), s.in, local.Config{Partitions: 3, Check: true})
+		if slices.SortFunc(got, byRecord); err != nil || !slices.Equal(got, slices.SortedFunc(slices.Values(s.want), byRecord)) {
+			t.Errorf("%s: %d records, want %d: %v", step.name, len(got), len(s.want), err)
+		}
+	}
 }
