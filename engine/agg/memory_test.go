@@ -57,3 +57,13 @@ func TestListsAreCounted(t *testing.T) {
 		}
 	}
 }
+
+// TestQuantilesOfALargeGroup has more values than the memory of a task holds.
+func TestQuantilesOfALargeGroup(t *testing.T) {
+	const rows = 2_500_001
+	shuffled := engine.Map(engine.Range(engine.NewJob("test"), 0, rows), func(n int64) int64 { return n * 1_000_003 % rows })
+	got := collect(t, engine.Summarize(shuffled, func(v *int64, r *[3]float64) agg.Columns {
+		return agg.Columns{agg.Quantile(&r[0], v, 1), agg.Median(&r[1], v), agg.Quantile(&r[2], v, 0.25)}
+	}), local.Config{Parallelism: 1, MemoryBytes: 64 << 20})
+	compare(t, got, [][3]float64{{rows - 1, rows / 2, rows / 4}})
+}
