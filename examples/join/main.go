@@ -5,6 +5,7 @@ import (
 	"flag"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 	"fletch/format/csvio"
 	"fletch/local"
 )
@@ -23,16 +24,17 @@ type order struct {
 	Cents    int64 `fletch:"cents"`
 }
 
-// revenue is the sum of some orders.
-type revenue struct {
-	Orders int64 `fletch:"orders"`
-	Cents  int64 `fletch:"cents"`
+// revenue is the sum of a customer's orders.
+type revenue struct{ Customer, Orders, Cents int64 }
+
+// sales is a row of the result.
+type sales struct {
+	ID      int64  `fletch:"id"`
+	Name    string `fletch:"name"`
+	Country string `fletch:"country"`
+	Orders  int64  `fletch:"orders"`
+	Cents   int64  `fletch:"cents"`
 }
-
-func (r revenue) plus(o revenue) revenue { return revenue{r.Orders + o.Orders, r.Cents + o.Cents} }
-
-// sales is a row of the result. Written as a KV, the fields of both structs become columns.
-type sales = engine.KV[customer, revenue]
 
 // Job declares the work.
 func Job(args []string) (*engine.Job, error) {
@@ -44,26 +46,25 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("join")
-	customers := engine.KeyBy(csvio.Read[customer](job, *customerFiles), func(c customer) int64 { return c.ID })
-	orders := engine.KeyBy(csvio.Read[order](job, *orderFiles), func(o order) int64 { return o.Customer })
+	customers := csvio.Read[customer](job, *customerFiles)
+	orders := csvio.Read[order](job, *orderFiles)
 
 	// Orders are added up before the join, so that only one record for each customer is moved.
-	amounts := engine.Map(orders, func(o engine.KV[int64, order]) engine.KV[int64, revenue] {
-		return engine.Pair(o.Key, revenue{Orders: 1, Cents: o.Value.Cents})
+	totals := engine.Summarize(orders, func(o *order, r *revenue) agg.Columns {
+		return agg.Columns{agg.Key(&r.Customer, &o.Customer), agg.Count(&r.Orders), agg.Sum(&r.Cents, &o.Cents)}
 	})
-	totals := engine.Reduce(amounts, revenue.plus)
-	all := engine.Map(engine.LeftJoin(customers, totals), func(j engine.KV[int64, engine.Joined[customer, engine.Optional[revenue]]]) sales {
-		return engine.Pair(j.Value.Left, j.Value.Right.Value) // a customer without orders has the revenue of zero
-	})
+	all := engine.LeftJoinOn(customers, totals,
+		func(c *customer, r *revenue) engine.Match { return engine.Equal(&c.ID, &r.Customer) },
+		func(c customer, r engine.Optional[revenue]) sales {
+			return sales{c.ID, c.Name, c.Country, r.Value.Orders, r.Value.Cents}
+		})
 	// A join has no order. The rows are sorted by enough columns that no two of them are equal.
 	csvio.Write(engine.SortBy(all,
-		engine.Asc(func(s sales) string { return s.Key.Country }),
-		engine.Desc(func(s sales) int64 { return s.Value.Cents }),
-		engine.Asc(func(s sales) customer { return s.Key })), *output)
+		engine.Asc(func(s sales) string { return s.Country }),
+		engine.Desc(func(s sales) int64 { return s.Cents }),
+		engine.Asc(func(s sales) sales { return s })), *output)
 
-	// Only the customers' keys are needed here.
-	known := engine.Map(customers, func(c engine.KV[int64, customer]) engine.KV[int64, struct{}] { return engine.Pair(c.Key, struct{}{}) })
-	unknown := engine.Map(engine.AntiJoin(orders, known), func(o engine.KV[int64, order]) order { return o.Value })
+	unknown := engine.AntiJoinOn(orders, customers, func(o *order, c *customer) engine.Match { return engine.Equal(&o.Customer, &c.ID) })
 	csvio.Write(engine.SortBy(unknown, engine.Asc(func(o order) order { return o })), *output+"-unknown")
 	return job, nil
 }

@@ -26,10 +26,10 @@ func Job(args []string) (*engine.Job, error) {
 	job := engine.NewJob("pagerank")
 	links := engine.Process(textio.Read(job, *input), parse)
 	pages := engine.GroupByKey(links, newPage)
-	pages = engine.Broadcast(pages, total(pages), firstRank)
+	pages = engine.MapWith(pages, total(pages), firstRank)
 	for range *iterations {
 		received := engine.Reduce(engine.FlatMap(pages, passOn), page.plus)
-		pages = engine.Broadcast(received, total(pages), nextRank)
+		pages = engine.MapWith(received, total(pages), nextRank)
 	}
 	csvio.Write(engine.SortBy(engine.Map(pages, round), engine.Desc(rankOf), engine.Asc(nameOf)), *output)
 	return job, nil

@@ -43,7 +43,7 @@ func newPage(name string, links iter.Seq[string]) iter.Seq[named] {
 	}
 	slices.Sort(p.Links)
 	p.Links = slices.Compact(p.Links)
-	return one(engine.Pair(name, p))
+	return slices.Values([]named{engine.Pair(name, p)})
 }
 
 // passOn gives each page that p links to a share of p's rank, and gives p its links.
@@ -65,9 +65,4 @@ func (p page) plus(q page) page {
 		p.Links = q.Links
 	}
 	return page{Rank: p.Rank + q.Rank, Links: p.Links}
-}
-
-// one returns a sequence of one element.
-func one[T any](v T) iter.Seq[T] {
-	return func(yield func(T) bool) { yield(v) }
 }

@@ -1,10 +1,10 @@
 package main
 
 import (
-	"iter"
 	"strconv"
 
 	"fletch/engine"
+	"fletch/engine/agg"
 )
 
 // damping is the probability that a reader follows a link of the current page. Otherwise the reader continues at any
@@ -13,33 +13,34 @@ const damping = 0.85
 
 // sums is what every page needs to know about all pages.
 type sums struct {
-	Pages    float64 // their number
+	Pages    int64   // their number
 	Dangling float64 // the sum of the ranks of pages without links, whose readers also continue at any page
 }
 
 // total returns the sums as a dataset of one record.
 func total(pages engine.Dataset[named]) engine.Dataset[sums] {
-	each := engine.Map(pages, func(p named) engine.KV[int, sums] {
-		if len(p.Value.Links) == 0 {
-			return engine.Pair(0, sums{Pages: 1, Dangling: p.Value.Rank})
+	dangling := engine.Map(pages, func(p named) float64 {
+		if len(p.Value.Links) > 0 {
+			return 0
 		}
-		return engine.Pair(0, sums{Pages: 1})
+		return p.Value.Rank
 	})
-	whole := engine.Reduce(each, func(a, b sums) sums { return sums{a.Pages + b.Pages, a.Dangling + b.Dangling} })
-	return engine.Map(whole, func(kv engine.KV[int, sums]) sums { return kv.Value })
+	return engine.Summarize(dangling, func(rank *float64, s *sums) agg.Columns {
+		return agg.Columns{agg.Count(&s.Pages), agg.Sum(&s.Dangling, rank)}
+	})
 }
 
 // firstRank gives all pages the same rank. The sum is 1.
-func firstRank(p named, all []sums) iter.Seq[named] {
-	p.Value.Rank = 1 / all[0].Pages
-	return one(p)
+func firstRank(p named, all sums) named {
+	p.Value.Rank = 1 / float64(all.Pages)
+	return p
 }
 
 // nextRank computes the rank of a page from the shares that it has received.
-func nextRank(p named, all []sums) iter.Seq[named] {
-	n, dangling := all[0].Pages, all[0].Dangling
-	p.Value.Rank = (1-damping)/n + damping*(p.Value.Rank+dangling/n)
-	return one(p)
+func nextRank(p named, all sums) named {
+	n := float64(all.Pages)
+	p.Value.Rank = (1-damping)/n + damping*(p.Value.Rank+all.Dangling/n)
+	return p
 }
 
 // ranked is a row of the result.
