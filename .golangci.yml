@@ -92,7 +92,7 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/exec]
+          allow: [fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         engine:
@@ -101,6 +101,24 @@ linters:
           allow: [fletch/internal/convert, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "the engine knows no format, storage, shuffle or cluster; they are built on it or plugged in" }
+        layout:
+          list-mode: lax
+          files: ["${config-path}/engine/internal/layout/**", "!$test"]
+          deny:
+            - { pkg: fletch, desc: "layout imports the standard library alone" }
+        aggregates:
+          list-mode: lax
+          files: ["${config-path}/engine/agg/**", "${config-path}/engine/internal/**", "!$test"]
+          allow: [fletch/internal/convert, fletch/engine/batch, fletch/engine/exec, fletch/engine/internal, fletch/engine/agg$]
+          deny:
+            - { pkg: fletch, desc: "these describe fields and folds; package engine makes operators of them" }
+        sketches:
+          list-mode: lax
+          files: ["!${config-path}/engine/agg/sketch/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!$test"]
+          deny:
+            - { pkg: fletch/engine/agg/sketch, desc: "only jobs that use sketches link their libraries" }
+            - { pkg: github.com/axiomhq/hyperloglog, desc: "only jobs that use sketches link their libraries" }
+            - { pkg: github.com/DataDog/sketches-go, desc: "only jobs that use sketches link their libraries" }
         protobuf:
           list-mode: lax
           files: ["${config-path}/engine/protobuf/**", "!$test"]

@@ -35,7 +35,7 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// Column says how one field of a result is computed.
+// Column says how one field of a result is computed. Make it with a function of this package or of sketch: its fields are not an API.
 type Column = fold.Column
 
 // Columns are all columns of a result.

@@ -20,7 +20,7 @@ var public = []string{
 	"fletch/client", "fletch/fault", "fletch/local",
 	"fletch/engine", "fletch/engine/batch", "fletch/engine/coro", "fletch/engine/plan",
 	"fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio",
-	"fletch/engine/protobuf",
+	"fletch/engine/agg", "fletch/engine/agg/sketch", "fletch/engine/protobuf",
 	"fletch/format/fileio",
 	"fletch/storage", "fletch/storage/az", "fletch/storage/gs", "fletch/storage/https", "fletch/storage/s3",
 }
@@ -129,7 +129,7 @@ func (s *surface) declared(name *types.TypeName) {
 	case *types.Struct:
 		s.add("type %s%s struct", id, parameters(named))
 		for f := range u.Fields() {
-			if f.Exported() {
+			if f.Exported() && !unstable[id] {
 				s.add("field %s.%s %s", id, f.Name(), types.TypeString(f.Type(), qualify))
 				s.follow(f.Type())
 			}
@@ -151,8 +151,8 @@ func (s *surface) declared(name *types.TypeName) {
 	}
 }
 
-// unstable are methods for Fletch's own packages, whose types programs have no use for.
-var unstable = map[string]bool{"engine.Job.Program": true}
+// unstable are methods, and structs with fields, for Fletch's own packages, whose types programs have no use for.
+var unstable = map[string]bool{"engine.Job.Program": true, "engine/internal/fold.Column": true}
 
 // follow adds the types of Fletch that a type names.
 func (s *surface) follow(t types.Type) {

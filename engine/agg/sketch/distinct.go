@@ -27,7 +27,7 @@ func countDistinct(into, of field.Pointer) agg.Column {
 	keyer, err := batch.RowKeyerOf(of.Type)
 	hashers := sync.Pool{New: func() any { return &hasher{RowKeyer: keyer.Clone()} }} // tasks share the column
 	hashes := func(values layout.Values, n int, add func(int, uint64)) {
-		h := hashers.Get().(*hasher) //nolint:errcheck // see New
+		h := hashers.Get().(*hasher)
 		defer hashers.Put(h)
 		h.Normalise(&h.keys, values.First, values.Stride, n)
 		for i := range n {

@@ -178,7 +178,7 @@ func ordered[E any](before func(a, b E) bool) Basic {
 func before[E cmp.Ordered](a, b E) bool { return a < b || b != b && a == a }
 
 // tied reports whether a, which is not less than b, is a float that is not greater either.
-func tied[E number](a, b E) bool { return E(1)/2 != 0 && !(a > b) }
+func tied[E number](a, b E) bool { return E(1)/2 != 0 && !(a > b) } //nolint:staticcheck // a <= b is false for NaN
 
 // lowerBits orders floats that are equal or NaN: -0 before 0, and NaNs last. Min and Max claim the same result in any order, so they can't
 // keep the first of them.
