@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"fmt"
 	"reflect"
 	"unsafe"
@@ -138,7 +139,7 @@ type folded struct {
 // calls leave, which may be nil, with each accumulator that crosses the shuffle.
 func (c *foldChecker) fold(k *valuesOf, first int, leave func(acc unsafe.Pointer)) (f folded) {
 	defer func() { f.failed = recover() != nil }()
-	x := c.keyed
+	x, fold := c.keyed, cmp.Or(c.keyed.Fold.Custom, &c.keyed.Fold)
 	merged := func() unsafe.Pointer {
 		acc := reflect.New(x.Acc).UnsafePointer()
 		for i, values := range [][]unsafe.Pointer{k.values[:first], k.values[first:]} {
@@ -148,13 +149,13 @@ func (c *foldChecker) fold(k *valuesOf, first int, leave func(acc unsafe.Pointer
 			part := reflect.New(x.Acc).UnsafePointer()
 			for j, v := range values {
 				f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Value.Type, v))
-				x.Fold.Add.one(part, c.clone(v), j == 0)
+				fold.Add.one(part, c.clone(v), j == 0)
 			}
 			f.magnitude = max(f.magnitude, batch.RowMagnitude(x.Acc, part))
 			if leave != nil {
 				leave(part)
 			}
-			x.Fold.Merge.one(acc, part, i == 0)
+			fold.Merge.one(acc, part, i == 0)
 		}
 		return acc
 	}

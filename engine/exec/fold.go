@@ -17,6 +17,8 @@ type Fold struct {
 	Counts bool
 	// Grows is how many bytes Add may allocate for a value, on average, besides what the value points to.
 	Grows int64
+	// Custom is the part of the fold that the job supplies, if there is another part. CheckFold tests only that.
+	Custom *Fold
 }
 
 // Folder folds each value of a vector into its accumulator, in their order. It knows the types of both.
