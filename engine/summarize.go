@@ -42,13 +42,14 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(exec.Keyed), nil)
 	}
 	a := aggregation{op: "Summarize", exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: result}
-	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Custom }) {
+	if a.fold.Custom = s.Custom(); a.fold.Custom != nil {
 		a.must = mergeMust
 	}
 	x := &exec.Keyed{Key: s.Key, Value: batch.KeyField{Type: records}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
 	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Add == nil }) {
 		p := newPartials(in, s)
-		in, x.Key, x.Value, a.fold = p.all(a), p.key, p.acc, exec.Fold{Add: s.Merge, Merge: s.Merge}
+		in, x.Key, x.Value = p.all(a), p.key, p.acc
+		a.fold, a.must = exec.Fold{Add: s.Merge, Merge: s.Merge}, ""
 	}
 	return in.aggregate(a, x, opts)
 }

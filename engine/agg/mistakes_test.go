@@ -115,5 +115,7 @@ func TestFailures(t *testing.T) {
 // TestCheckSparesOurFolds has integers whose sum as floats depends on the grouping by more than the check expects of rounding.
 func TestCheckSparesOurFolds(t *testing.T) {
 	in := engine.FromSlice(engine.NewJob("test"), []int64{1, 1e18, -1e18})
-	collect(t, engine.Summarize(in, func(v *int64, r *float64) agg.Columns { return agg.Columns{agg.Mean(r, v)} }), local.Config{Check: true})
+	collect(t, engine.Summarize(in, func(v *int64, r *engine.KV[int64, float64]) agg.Columns {
+		return agg.Columns{agg.Fold(&r.Key, v, sequence{}), agg.Mean(&r.Value, v)}
+	}), local.Config{Check: true})
 }

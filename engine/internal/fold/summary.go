@@ -173,6 +173,16 @@ func (s *Summary) Fold() exec.Fold {
 	}}
 }
 
+// Custom returns the fold of the states that the job supplies, or nil if there are none. The rounding errors of the others could be taken
+// for a mistake, or hide one.
+func (s *Summary) Custom() *exec.Fold {
+	custom := Summary{States: slices.DeleteFunc(slices.Clone(s.States), func(p Placed) bool { return !p.Custom })}
+	if len(custom.States) == 0 {
+		return nil
+	}
+	return new(custom.Fold())
+}
+
 // Merge merges accumulators.
 func (s *Summary) Merge(f exec.Folding) {
 	for i := range s.States {
