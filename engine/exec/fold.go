@@ -43,7 +43,9 @@ func (f *Folding) Fields(acc, value uintptr) Folding {
 
 // Parts returns the place of each value's accumulator, the accumulators by place, and the values. A loop that has them in variables does not
 // load them again after each store.
-func (f *Folding) Parts() (at []uint32, accs, values layout.Values) { return f.at[:len(f.Fresh)], f.accs, f.values }
+func (f *Folding) Parts() (at []uint32, accs, values layout.Values) {
+	return f.at[:len(f.Fresh)], f.accs, f.values
+}
 
 // Values returns the values, which must not be changed.
 func (f *Folding) Values() layout.Values { return f.values }

@@ -57,7 +57,7 @@ func (g *groupCollector) collect(src Source) error {
 
 // takeBatch takes the memory of the batch that is being added, and of its rows without their keys.
 func (g *groupCollector) takeBatch(rec arrow.Record) error {
-	bytes := batch.SizeOf(rec) + groupBatchBytes + rec.NumRows()*groupRowBytes
+	bytes := batch.SizeOf(rec) + groupBatchBytes + rec.NumRows()*g.groups.rowBytes()
 	for {
 		granted, err := g.task.grant(bytes, g.maxHeld())
 		if err != nil {
@@ -142,7 +142,7 @@ func (g *groupCollector) spill(adding bool, from int) error {
 
 // sorted returns the cursor over the records in memory.
 func (g *groupCollector) sorted() *groupTableCursor {
-	g.groups.index()
+	g.groups.arrange()
 	return newGroupTableCursor(g.groups, g.groups.table.Sort(!g.ordered, g.task.maybeYield))
 }
 

@@ -14,6 +14,7 @@ type groupStream struct {
 	task    *Task
 	value   reflect.StructField // of the records, which are KVs
 	records mergesort.Cursor
+	table   *groupTableCursor // is records if that is the only cursor, which knows the groups; otherwise nil
 	// prefix makes the group's key if the cursor's keys only begin with it. Otherwise it is nil.
 	prefix  SortKey
 	more    bool
@@ -27,6 +28,9 @@ type groupStream struct {
 // newGroupStream returns the groups of a cursor. The caller closes the cursor.
 func newGroupStream(t *Task, typ *Type, records mergesort.Cursor, prefix SortKey) (*groupStream, error) {
 	s := &groupStream{task: t, value: typ.Type.Field(1), records: records, prefix: prefix}
+	if s.table, _ = records.(*groupTableCursor); s.table != nil {
+		s.table.alone = true
+	}
 	if err := s.step(); err != nil {
 		return nil, err
 	}
@@ -36,6 +40,11 @@ func newGroupStream(t *Task, typ *Type, records mergesort.Cursor, prefix SortKey
 
 // step moves to the next record.
 func (s *groupStream) step() error {
+	if c := s.table; c != nil {
+		s.ended = !c.step()
+		s.at = !s.ended && c.keyOf[c.at] == s.number-1
+		return nil
+	}
 	more, err := s.records.Next()
 	s.ended, s.at = !more, false
 	if more && s.number > 0 {

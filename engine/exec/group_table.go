@@ -35,9 +35,6 @@ type rowGroups struct {
 // rowID is a row of rowGroups.records.
 type rowID struct{ record, row uint32 }
 
-// groupRowBytes is the memory of a row in addition to its batch: in group, which may be half empty, in rows and in starts.
-const groupRowBytes = 8 + 8 + 8
-
 // groupBatchBytes is the memory of a batch in addition to its buffers.
 const groupBatchBytes = 512
 
@@ -56,9 +53,9 @@ func (g *rowGroups) number(n int) {
 	}
 }
 
-// index fills rows and starts by a counting sort, which keeps the order of the rows of a group.
-func (g *rowGroups) index() {
-	// While rows are filled, starts[n+1] is where the next row of group n goes. In the end that is where the group ends.
+// count prepares a counting sort, which keeps the order of the rows of a group. Afterwards starts[n+1] is where the next row of group n goes.
+// When all rows have been placed, that is where the group ends.
+func (g *rowGroups) count() {
 	g.starts = make([]int, g.table.Len()+2)
 	for _, n := range g.group {
 		g.starts[n+2]++
@@ -66,6 +63,11 @@ func (g *rowGroups) index() {
 	for n := 2; n < len(g.starts); n++ {
 		g.starts[n] += g.starts[n-1]
 	}
+}
+
+// index fills rows and starts.
+func (g *rowGroups) index() {
+	g.count()
 	g.rows = make([]rowID, len(g.group))
 	rec, row := 0, g.first
 	for _, n := range g.group {
@@ -78,11 +80,6 @@ func (g *rowGroups) index() {
 	}
 }
 
-// rowsOf returns the rows of a group after index.
-func (g *rowGroups) rowsOf(group uint32) []rowID {
-	return g.rows[g.starts[group]:g.starts[group+1]]
-}
-
 // groupTable holds records in memory, as the batches in which they came, with their groups. Its owner takes the memory.
 type groupTable struct {
 	rowGroups
@@ -92,12 +89,57 @@ type groupTable struct {
 	keyer    *batch.RowKeyer
 	decoders []*batch.RowDecoder // of records
 	read     layout.Values
+	// Small values are decoded in the order of the batches and copied to their groups. Decoding them by group would miss the processor's
+	// cache for each field. Value is nil for other types, and values takes the place of rows otherwise.
+	value       *layout.Layout
+	valueOffset uintptr
+	values      layout.Values
 }
+
+// smallValue is the size up to which values are copied.
+const smallValue = 64
 
 func newGroupTable(t *Task, node int, in *Side) *groupTable {
 	table := hashtable.New(reflect.TypeFor[uint32](), t.Share, hashtable.MinSlots, hashtable.Of(node))
-	return &groupTable{
+	g := &groupTable{
 		rowGroups: rowGroups{table: table}, task: t, typ: in.Type, key: layout.Of(in.fields[0].Type), keyer: in.keyer.Clone(), read: in.Type.Make(vectorRows),
+	}
+	if f := in.Type.Type.Field(1); f.Type.Size() <= smallValue && batch.RowListed(f.Type) == nil && !in.Type.codec.Converts() {
+		g.value, g.valueOffset = layout.Of(f.Type), f.Offset
+	}
+	return g
+}
+
+// rowBytes returns the memory of a row in addition to its batch: in group, which may be half empty, in starts, and in rows or values.
+func (g *groupTable) rowBytes() int64 {
+	if g.value != nil {
+		return 8 + 8 + int64(g.value.Size)
+	}
+	return 8 + 8 + int64(unsafe.Sizeof(rowID{}))
+}
+
+// arrange fills starts, and rows or values.
+func (g *groupTable) arrange() {
+	if g.value == nil {
+		g.index()
+		return
+	}
+	g.count()
+	g.values = g.value.Make(len(g.group))
+	groups, read := g.group, g.read.Field(g.valueOffset) // of the rows that are being added, only g.vector is needed
+	for i, from := 0, g.first; len(groups) > 0; {
+		n := min(vectorRows, g.decoders[i].Len()-from, len(groups))
+		if n == 0 {
+			i, from = i+1, 0
+			continue
+		}
+		g.task.maybeYield()
+		g.decoders[i].Read(g.read.First, from, n)
+		for k, group := range groups[:n] {
+			g.value.Copy(g.values.At(g.starts[group+1]), read.At(k))
+			g.starts[group+1]++
+		}
+		groups, from = groups[n:], from+n
 	}
 }
 
@@ -124,79 +166,10 @@ func (g *groupTable) clear(adding bool, from int) {
 	}
 	releaseAll(g.records[:n])
 	g.records, g.decoders = append(g.records[:0], g.records[n:]...), append(g.decoders[:0], g.decoders[n:]...)
-	g.first, g.group, g.rows, g.starts = from, g.group[:0], nil, nil
+	g.first, g.group, g.rows, g.starts, g.values = from, g.group[:0], nil, nil, layout.Values{}
 }
 
 func (g *groupTable) release() {
 	g.clear(false, 0)
 	g.table.Release()
 }
-
-// groupTableCursor is the cursor over the records of a groupTable, in the order of their keys, after index. It decodes a vector of
-// values at a time. They are scattered over memory, and this way their cache misses overlap.
-type groupTableCursor struct {
-	groups *groupTable
-	keys   hashtable.Entries // all of them, sorted
-	next   int               // of keys
-	rest   []rowID           // of the key before next, which have not been decoded
-	ids    []rowID           // of recs
-	keyOf  []int             // the number in keys of each of recs
-	recs   layout.Values
-	at     int    // in recs
-	buf    []byte // a hash and a key
-}
-
-func newGroupTableCursor(g *groupTable, keys hashtable.Entries) *groupTableCursor {
-	n := cursorRows(int64(g.typ.Size))
-	return &groupTableCursor{groups: g, keys: keys, ids: make([]rowID, 0, n), keyOf: make([]int, 0, n), recs: g.typ.Make(n)}
-}
-
-func (c *groupTableCursor) Next() (bool, error) { return c.step(), nil }
-
-// step is Next, which cannot fail here.
-func (c *groupTableCursor) step() bool {
-	if c.at++; c.at >= len(c.ids) {
-		c.fill()
-	}
-	return c.at < len(c.ids)
-}
-
-// fill decodes the next records.
-func (c *groupTableCursor) fill() {
-	g := c.groups
-	c.at, c.ids, c.keyOf = 0, c.ids[:0], c.keyOf[:0]
-	for len(c.ids) < cap(c.ids) {
-		if len(c.rest) == 0 {
-			if c.next == c.keys.Len() {
-				break
-			}
-			c.rest = g.rowsOf(*(*uint32)(c.keys.Accs().At(c.next)))
-			c.next++
-		}
-		some := c.rest[:min(len(c.rest), cap(c.ids)-len(c.ids))]
-		c.rest = c.rest[len(some):]
-		c.ids = append(c.ids, some...)
-		for range some {
-			c.keyOf = append(c.keyOf, c.next-1)
-		}
-	}
-	const value = 1 // the field of batch.KV
-	for i, id := range c.ids {
-		g.decoders[id.record].ReadField(value, c.recs.At(i), int(id.row))
-	}
-	for i, key := range c.keyOf {
-		if i > 0 && c.keyOf[i-1] == key {
-			g.key.Copy(c.recs.At(i), c.recs.At(i-1))
-		} else {
-			g.key.Clear(c.recs.At(i), 1)
-			g.keyer.DecodeAll([]string{c.keys.Key(key)}, c.recs.At(i), 0)
-		}
-	}
-}
-
-func (c *groupTableCursor) Key() []byte { return c.keys.SortKey(c.keyOf[c.at], &c.buf) }
-
-func (c *groupTableCursor) Record() unsafe.Pointer { return c.recs.At(c.at) }
-
-// Close does nothing: the groupTable owns the records.
-func (c *groupTableCursor) Close() {}

@@ -178,8 +178,15 @@ func (t *Table) Reserve(keys *batch.Vector) bool {
 		}
 		t.rehash(n)
 	}
+	if n := 2 * t.slots.n; t.used > n/8 && t.slotBytes(n) <= sparseBytes && t.take(t.slotBytes(n)) {
+		t.rehash(n)
+	}
 	return true
 }
+
+// sparseBytes is the size up to which a table grows when a quarter of its slots are in use. While it stays in the processor's cache, most of
+// its time goes to the mispredicted branch of each key that is not in its first slot.
+const sparseBytes = 2 << 20
 
 // Missing returns how many bytes the share has to grant before Reserve returns true.
 func (t *Table) Missing(keys *batch.Vector) int64 {
