@@ -30,14 +30,15 @@ func newPartSets(t *Task, side *Side, in *joinInput) (sets []*keyset.Set) {
 }
 
 // Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are
-// not in the other input.
+// not in the other input. It drops those without a key in any case, because they would all go to one partition.
 func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 	exchanges := t.program[j.Node].Inputs
 	to := Scatter(t, exchanges[side], port, partitions, j.In[side])
-	if !t.FiltersJoin || j.Alone[side] || !slices.Contains(t.stage.Sides, exchanges[1-side]) {
+	filters := t.FiltersJoin && slices.Contains(t.stage.Sides, exchanges[1-side])
+	if j.Alone[side] || !filters && j.In[side].valid == nil {
 		return to
 	}
-	f := &joinFilter{task: t, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].keyer.Clone()}
+	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].keyer.Clone()}
 	kept := f.in.Type.Make(vectorRows).First
 	return Stream{Finish: to.Finish, Wants: f.wants, Consume: func(v Vector) bool {
 		numbers := f.matching(v)
@@ -45,7 +46,9 @@ func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 			return to.Consume(v)
 		}
 		f.in.Type.Gather(kept, f.in.Type.values(v.First), numbers)
-		return len(numbers) == 0 || to.Consume(Vector{kept, noRows[:len(numbers)]})
+		more := len(numbers) == 0 || to.Consume(Vector{kept, noRows[:len(numbers)]})
+		f.in.Type.Clear(kept, len(numbers))
+		return more
 	}}
 }
 
@@ -53,7 +56,8 @@ func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 // are cut, so that must not depend on the memory.
 type joinFilter struct {
 	task        *Task
-	node, other int // the exchanges
+	filters     bool // otherwise it drops only the records without a key
+	node, other int  // the exchanges
 	in, of      *Side
 	keyer       *batch.RowKeyer
 	set         *keyset.Set // nil before its first use
@@ -80,6 +84,21 @@ func (f *joinFilter) keysOf(in *Side, keyer *batch.RowKeyer, first unsafe.Pointe
 
 // matching returns the numbers of the records that may have a match. A source may have dropped some of the others.
 func (f *joinFilter) matching(v Vector) []int32 {
+	numbers := f.numbers[:len(v.Rows)]
+	if f.filters {
+		numbers = f.inSet(v)
+	} else {
+		for i := range numbers {
+			numbers[i] = int32(i)
+		}
+	}
+	if f.in.valid == nil {
+		return numbers
+	}
+	return slices.DeleteFunc(numbers, func(i int32) bool { return !f.in.hasKey(f.in.Type.values(v.First).At(int(i))) })
+}
+
+func (f *joinFilter) inSet(v Vector) []int32 {
 	set, n := f.load(), 0
 	if set.Min > set.Max {
 		return nil
@@ -90,14 +109,11 @@ func (f *joinFilter) matching(v Vector) []int32 {
 			n += int(set.Has(k))
 		}
 	}
-	if f.in.valid != nil { // the value of an empty Optional has no meaning
-		return slices.DeleteFunc(f.numbers[:n], func(i int32) bool { return !f.in.hasKey(f.in.Type.values(v.First).At(int(i))) })
-	}
 	return f.numbers[:n]
 }
 
 func (f *joinFilter) wants() []Wanted {
-	if f.in.integer == reflect.Invalid || len(f.in.parts) == 0 {
+	if !f.filters || f.in.integer == reflect.Invalid || len(f.in.parts) == 0 {
 		return nil
 	}
 	return []Wanted{{f.in.fields[0].Offset, f.load()}}

@@ -109,12 +109,8 @@ func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
 			out.n = keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.recs.First, out.rows[:])
-			n := out.n
 			if !out.flush() {
 				return false
-			}
-			if len(typ.texts) > 0 { // few records are overwritten, and each of the others could keep another batch in memory
-				typ.Clear(out.recs.First, n)
 			}
 		}
 		return true

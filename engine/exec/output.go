@@ -46,7 +46,7 @@ func (o *output) add(rec unsafe.Pointer, row int32) bool {
 
 // flush passes on the records. It returns false if no more are wanted.
 func (o *output) flush() bool {
-	t, n, large := o.task, o.n, o.bytes >= vectorBytes || !o.typ.plain
+	t, n := o.task, o.n
 	o.n, o.bytes = 0, 0
 	if n == 0 || !o.more {
 		return o.more
@@ -55,7 +55,7 @@ func (o *output) flush() bool {
 	row := t.row
 	o.more = o.to(Vector{o.recs.First, o.rows[:n]})
 	t.op, t.row = o.node, row
-	if large { // so that their memory can be freed
+	if !o.typ.plain || n < o.most && len(o.typ.texts) > 0 { // later vectors may not overwrite them, and each may keep a batch in memory
 		o.typ.Clear(o.recs.First, n)
 	}
 	return o.more

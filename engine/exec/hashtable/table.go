@@ -40,6 +40,7 @@ type Table struct {
 	long   longKeys
 	share  *budget.Share // nil if the owner has taken the memory
 	taken  int64         // from share
+	sparse int64         // see sparseBytes; less if the share is small
 	ready  bool          // Grow has made room for the next call of Reserve
 
 	probes    int64 // see Probes
@@ -80,7 +81,11 @@ func New(acc reflect.Type, share *budget.Share, n int, use Use) *Table {
 }
 
 func withoutSlots(acc reflect.Type, share *budget.Share, use Use) *Table {
-	return &Table{slots: slots{layout: slotLayout(acc)}, factor: uint64(use), use: use, share: share}
+	t := &Table{slots: slots{layout: slotLayout(acc)}, factor: uint64(use), use: use, share: share}
+	if share != nil {
+		t.sparse = min(sparseBytes, share.Sure()/32)
+	}
+	return t
 }
 
 // SlotsFor returns the number of slots that a table needs for the given number of keys.
@@ -178,7 +183,7 @@ func (t *Table) Reserve(keys *batch.Vector) bool {
 		}
 		t.rehash(n)
 	}
-	if n := 2 * t.slots.n; t.used > n/8 && t.slotBytes(n) <= sparseBytes && t.take(t.slotBytes(n)) {
+	if n := 2 * t.slots.n; t.used > n/8 && t.slotBytes(n) <= t.sparse && t.take(t.slotBytes(n)) {
 		t.rehash(n)
 	}
 	return true
