@@ -71,7 +71,10 @@ func newPartials(in dataset, s *fold.Summary) *partials {
 	for _, f := range s.Key {
 		keys = append(keys, f.Type)
 	}
-	p := &partials{Summary: s, in: in, keyType: fold.StructOf(append(keys, reflect.TypeFor[bool]())...)} // a key needs a field
+	p := &partials{Summary: s, in: in, keyType: fold.StructOf(keys...)}
+	if len(keys) == 0 {
+		p.keyType = reflect.TypeFor[bool]() // a group needs a key
+	}
 	types := []reflect.Type{p.keyType, s.Acc}
 	for _, state := range s.States {
 		if state.Distinct {

@@ -70,15 +70,22 @@ const maxFirst = 10_000
 
 //go:noinline
 func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool) Column {
-	type list = []ranked[V, B]
+	type list struct {
+		Best []ranked[V, B]
+		// Last is the By of the last one if there are n. Most values don't beat it, and then the slice is not read, which is a cache miss.
+		Last B
+	}
 	beats := better(reflect.TypeFor[B](), greatest)
 	insert := func(l *list, value *V, by *B) {
-		precedes := func(i int) bool { return beats(unsafe.Pointer(by), unsafe.Pointer(&(*l)[i].By)) }
-		if len(*l) == n && !precedes(n-1) {
+		if len(l.Best) == n && !beats(unsafe.Pointer(by), unsafe.Pointer(&l.Last)) {
 			return
 		}
-		at := sort.Search(len(*l), precedes)
-		*l = slices.Insert((*l)[:min(len(*l), n-1)], at, ranked[V, B]{*value, *by})
+		if l.Best == nil {
+			l.Best = make([]ranked[V, B], 0, min(n, 2))
+		}
+		at := sort.Search(len(l.Best), func(i int) bool { return beats(unsafe.Pointer(by), unsafe.Pointer(&l.Best[i].By)) })
+		l.Best = slices.Insert(l.Best[:min(len(l.Best), n-1)], at, ranked[V, B]{*value, *by})
+		l.Last = l.Best[len(l.Best)-1].By
 	}
 	state := fold.State{Type: reflect.TypeFor[list](), Grows: 2 * int64(unsafe.Sizeof(ranked[V, B]{})), Add: func(f exec.Folding, of []uintptr) {
 		for i := range f.Fresh {
@@ -86,14 +93,14 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 		}
 	}, Merge: func(f exec.Folding) {
 		for i := range f.Fresh {
-			for k, other := 0, *(*list)(f.Value(i)); k < len(other); k++ {
+			for k, other := 0, (*list)(f.Value(i)).Best; k < len(other); k++ {
 				insert((*list)(f.Acc(i)), &other[k].Value, &other[k].By)
 			}
 		}
 	}}
 	c := Column{Name: name, Into: field.To(into), Of: []field.Pointer{field.To(of), field.To(by)}, States: []fold.State{state}}
 	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
-		l := *(*list)(unsafe.Add(acc, states[0]))
+		l := (*list)(unsafe.Add(acc, states[0])).Best
 		values := make([]V, len(l))
 		for i := range l {
 			values[i] = l[i].Value

@@ -3,6 +3,7 @@ package agg
 import (
 	"math"
 	"reflect"
+	"sync"
 	"unsafe"
 
 	"fletch/engine/batch/decimal"
@@ -52,33 +53,52 @@ func StdDev[V Number](into *float64, of *V) Column {
 	return spread("StdDev", field.To(into), field.To(of), math.Sqrt)
 }
 
-// moments are a number of values, their mean, and the sum of their squared distances from it. Sums of squares would lose the variance of
-// large values, such as times (Chan, Golub, LeVeque: Algorithms for Computing the Sample Variance, 1983).
-type moments struct{ N, Mean, Squares float64 }
+// moments are sums of the distances of values from the first one. Sums of the values themselves would lose the variance of large ones, such
+// as times (Chan, Golub, LeVeque: Algorithms for Computing the Sample Variance, 1983).
+type moments struct{ N, First, Sum, Squares float64 }
 
-// merge adds other values. It returns the distance of the means, and the weight of its square.
-func (m *moments) merge(other moments) (distance, weight float64) {
-	n := m.N + other.N
-	share := other.N / n
-	distance, weight = other.Mean-m.Mean, m.N*share
-	m.N, m.Mean, m.Squares = n, m.Mean+distance*share, m.Squares+other.Squares+distance*weight*distance
-	return distance, weight
+// add adds a value, and returns its distance.
+func (m *moments) add(v float64) float64 {
+	if m.N == 0 {
+		m.First = v
+	}
+	d := v - m.First
+	m.N, m.Sum, m.Squares = m.N+1, m.Sum+d, m.Squares+d*d
+	return d
 }
+
+// merge adds at least one other value. It returns by how much their distances grow.
+func (m *moments) merge(other moments) (shift float64) {
+	if m.N == 0 {
+		m.First = other.First
+	}
+	shift = other.First - m.First
+	m.N, m.Sum, m.Squares = m.N+other.N, m.Sum+other.Sum+other.N*shift, m.Squares+other.Squares+shift*(2*other.Sum+other.N*shift)
+	return shift
+}
+
+// spread returns the sum of the squared distances from the mean.
+func (m *moments) spread() float64 { return max(m.Squares-m.Sum/m.N*m.Sum, 0) }
+
+// buffers has room for the values of two fields as floats. Tasks share a fold, so it can't have its own.
+var buffers = sync.Pool{New: func() any { return new([2][exec.MaxVector]float64) }}
 
 func spread(name string, into, of field.Pointer, result func(variance float64) float64) Column {
 	floats := fold.Of(of.Type).Floats
 	state := fold.State{Name: "moments", Type: reflect.TypeFor[moments](), Add: func(f exec.Folding, of []uintptr) {
-		values := make([]float64, len(f.Fresh))
-		floats(values, f.Values().Field(of[0]))
-		for i, v := range values {
-			(*moments)(f.Acc(i)).merge(moments{N: 1, Mean: v})
+		at, accs, values := f.Parts()
+		buffer := buffers.Get().(*[2][exec.MaxVector]float64)
+		floats(buffer[0][:len(at)], values.Field(of[0]))
+		for i, place := range at {
+			(*moments)(accs.At(int(place))).add(buffer[0][i])
 		}
+		buffers.Put(buffer)
 	}, Merge: exec.Each(func(m *moments, other moments, _ bool) {
 		if other.N > 0 {
 			m.merge(other)
 		}
 	})}
-	return statistic(name, into, state, func(m *moments) (float64, bool) { return result(m.Squares / (m.N - 1)), m.N > 1 }, of)
+	return statistic(name, into, state, func(m *moments) (float64, bool) { return result(m.spread() / (m.N - 1)), m.N > 1 }, of)
 }
 
 // Correlation is Pearson's coefficient of two fields. It needs two different values in each.
@@ -86,36 +106,34 @@ func Correlation[X, Y Number](into *float64, x *X, y *Y) Column {
 	return correlation(field.To(into), field.To(x), field.To(y))
 }
 
-// comoments are the moments of two fields, and the sum of the products of their distances from the means.
+// comoments are the moments of two fields, and the sum of the products of their distances.
 type comoments struct {
 	X, Y     moments
 	Products float64
 }
 
-func (c *comoments) merge(other comoments) {
-	x, weight := c.X.merge(other.X)
-	y, _ := c.Y.merge(other.Y)
-	c.Products += other.Products + x*weight*y
-}
-
 func correlation(into, x, y field.Pointer) Column {
 	xFloats, yFloats := fold.Of(x.Type).Floats, fold.Of(y.Type).Floats
 	state := fold.State{Name: "comoments", Type: reflect.TypeFor[comoments](), Add: func(f exec.Folding, of []uintptr) {
-		values := make([]float64, 2*len(f.Fresh))
-		xs, ys := values[:len(f.Fresh)], values[len(f.Fresh):]
-		xFloats(xs, f.Values().Field(of[0]))
-		yFloats(ys, f.Values().Field(of[1]))
-		for i := range xs {
-			(*comoments)(f.Acc(i)).merge(comoments{X: moments{N: 1, Mean: xs[i]}, Y: moments{N: 1, Mean: ys[i]}})
+		at, accs, values := f.Parts()
+		buffer := buffers.Get().(*[2][exec.MaxVector]float64)
+		xFloats(buffer[0][:len(at)], values.Field(of[0]))
+		yFloats(buffer[1][:len(at)], values.Field(of[1]))
+		for i, place := range at {
+			c := (*comoments)(accs.At(int(place)))
+			c.Products += c.X.add(buffer[0][i]) * c.Y.add(buffer[1][i])
 		}
+		buffers.Put(buffer)
 	}, Merge: exec.Each(func(c *comoments, other comoments, _ bool) {
 		if other.X.N > 0 {
-			c.merge(other)
+			x, y := c.X.merge(other.X), c.Y.merge(other.Y)
+			c.Products += other.Products + x*other.Y.Sum + y*other.X.Sum + other.X.N*x*y
 		}
 	})}
 	return statistic("Correlation", into, state, func(c *comoments) (float64, bool) {
-		r := c.Products / (math.Sqrt(c.X.Squares) * math.Sqrt(c.Y.Squares))
-		return max(-1, min(r, 1)), c.X.Squares != 0 && c.Y.Squares != 0
+		x, y := c.X.spread(), c.Y.spread()
+		r := (c.Products - c.X.Sum/c.X.N*c.Y.Sum) / (math.Sqrt(x) * math.Sqrt(y))
+		return max(-1, min(r, 1)), c.X.N > 0 && x != 0 && y != 0
 	}, x, y)
 }
 

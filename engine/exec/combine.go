@@ -52,7 +52,7 @@ type combiner struct {
 func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.enterMany(c.keyed.Node)
 	recs := c.keyed.In.values(first)
-	head := c.benefit.before(n)
+	head := c.benefit.before(n, c.table.Len())
 	c.take(recs, head)
 	if head < n {
 		c.take(c.keyed.In.values(recs.At(head)), n-head)

@@ -21,9 +21,12 @@ const (
 )
 
 // before returns how many of the next n records come before the next decision, and counts all n. Decisions are made after every vectorRows
-// records.
-func (b *benefit) before(n int) int {
-	head := min(n, vectorRows-int(b.all%vectorRows))
+// records, if the table has enough keys by then.
+func (b *benefit) before(n, keys int) int {
+	head := n
+	if b.bypassing > 0 || keys+n >= b.judgeAt {
+		head = min(n, vectorRows-int(b.all%vectorRows))
+	}
 	b.all += int64(n)
 	return head
 }

@@ -47,9 +47,6 @@ func (f *Folding) Parts() (at []uint32, accs, values layout.Values) {
 	return f.at[:len(f.Fresh)], f.accs, f.values
 }
 
-// Values returns the values, which must not be changed.
-func (f *Folding) Values() layout.Values { return f.values }
-
 // Cut returns the folding of the values from one up to another.
 func (f *Folding) Cut(from, to int) Folding {
 	return Folding{Fresh: f.Fresh[from:to], at: f.at[from:to], accs: f.accs, values: layout.Values{First: f.values.At(from), Stride: f.values.Stride}}

@@ -68,8 +68,8 @@ func TestFewRunsWhenOthersKeepAll(t *testing.T) {
 				defer task.Share.Give(task.sideBytes)
 				return run(task)
 			})
-			if spill.Runs == 0 || spill.Runs > 20 {
-				t.Errorf("about 9 MiB make %d runs", spill.Runs)
+			if spill.Runs == 0 || spill.Runs > 25 {
+				t.Errorf("about 10 MiB make %d runs", spill.Runs)
 			}
 		})
 	}

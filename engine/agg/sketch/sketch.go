@@ -55,7 +55,8 @@ func folding(name string, encode library, words func(values layout.Values, n int
 	return []fold.State{{
 		Name: name, Type: reflect.TypeFor[state](), Exact: true, Grows: 16,
 		Add: func(f exec.Folding, of []uintptr) {
-			words(f.Values().Field(of[0]), len(f.Fresh), func(i int, word uint64) { (*state)(f.Acc(i)).add(encode, word) })
+			_, _, values := f.Parts()
+			words(values.Field(of[0]), len(f.Fresh), func(i int, word uint64) { (*state)(f.Acc(i)).add(encode, word) })
 		},
 		Merge: exec.Each(func(s *state, other state, _ bool) { s.merge(encode, other) }),
 	}}

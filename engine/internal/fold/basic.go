@@ -102,9 +102,10 @@ func numbers[E number](sum exec.Folder, rounds bool) Basic {
 		}
 	}
 	all.Mean = func(f exec.Folding) {
-		for i := range f.Fresh {
-			acc := (*MeanSum)(f.Acc(i))
-			acc.Sum += float64(*(*E)(f.Value(i)))
+		at, accs, values := f.Parts()
+		for i, place := range at {
+			acc := (*MeanSum)(accs.At(int(place)))
+			acc.Sum += float64(*(*E)(values.At(i)))
 			acc.Count++
 		}
 	}
