@@ -108,7 +108,8 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	return out
 }
 
-// Limit returns the first n records, in the order of the input. Each task stops reading once it has n records.
+// Limit returns the first n records, in the order of the input. Each task stops reading once it has n records, but the functions before Limit
+// may be called for a few hundred more.
 func Limit[T any](in Dataset[T], n int) Dataset[T] {
 	return Dataset[T]{d: in.d.limit(reflect.TypeFor[T](), n)}
 }

@@ -39,7 +39,7 @@ func (t *Task) blame(err error, stack []byte) error {
 func (t *Task) blameFunction(err error, stack []byte) error {
 	err = t.blame(err, stack)
 	if e, ok := errors.AsType[*OperatorError](err); ok {
-		e.ofRecord = t.source != nil && t.op != t.root
+		e.ofRecord = t.source != nil && t.op != t.root && (t.op >= len(t.program) || t.program[t.op].Kind != plan.Join) // however the join runs
 	}
 	return err
 }

@@ -47,7 +47,29 @@ func (l *linker) consumersOf(node int) Stream {
 	if len(all) == 1 {
 		return all[0]
 	}
+	if l.rejoin(l.users[node]) && !l.task.anyOrder { // the order must not show where vectors end, which depends on the memory
+		return Stream{Consume: l.task.each(l.program[node].Out, tee(all).Consume)}
+	}
 	return tee(all)
+}
+
+// rejoin reports whether two of some nodes are the same, or lead to the same node: a union.
+func (l *linker) rejoin(nodes []int) bool {
+	reached := map[int]int{} // by node: from which of nodes
+	var meets func(node, from int) bool
+	meets = func(node, from int) bool {
+		if first, ok := reached[node]; ok {
+			return first != from
+		}
+		reached[node] = from
+		return slices.ContainsFunc(l.users[node], func(user int) bool { return meets(user, from) })
+	}
+	for from, node := range nodes {
+		if meets(node, from) {
+			return true
+		}
+	}
+	return false
 }
 
 // consumer returns the consumer of a node's input, without Finish: the linker keeps that.

@@ -96,3 +96,19 @@ func TestQuantilesInLittleMemory(t *testing.T) {
 		}
 	}
 }
+
+func TestSelectNth(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 1))
+	for range 2000 {
+		values := make([]uint64, 1+random.IntN(200))
+		different := 1 + random.Uint64N(100)
+		for i := range values {
+			values[i] = math.MaxUint64 - random.Uint64N(different)
+		}
+		n, sorted := random.IntN(len(values)), slices.Sorted(slices.Values(values))
+		selectNth(values, n)
+		if values[n] != sorted[n] || slices.Max(values[:n+1]) != sorted[n] || slices.Min(values[n:]) != sorted[n] {
+			t.Fatalf("rank %d is not in its place in %v", n, values)
+		}
+	}
+}

@@ -57,6 +57,8 @@ type Task struct {
 	// CountedElsewhere are the nodes whose records are counted by another stage with the same root. User code cannot change
 	// its counters there.
 	CountedElsewhere []int
+	// CountsForLater is set if a later stage with the same root relies on this one to count the records of some nodes.
+	CountsForLater bool
 	// Progress counts rows and bytes while the attempt runs. Other goroutines may read it.
 	Progress *Progress
 	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count.
@@ -96,6 +98,7 @@ type run struct {
 	labels      map[int]context.Context // of the nodes, for profiles
 	root        int                     // the node that records come from
 	op          int                     // the node whose code is running
+	singly      bool                    // functions get no record before the results of the last one were taken
 	anyOrder    bool                    // no result depends on the order in which records leave the root
 	source      Source                  // that the current record came from
 	row         int                     // of the current record, in the last batch of source; negative if there is no current record

@@ -88,7 +88,7 @@ func (t *Task) vectorLimit(typ *Type) int {
 // blamedRows is the size of vectors for an operator that calls functions of the job. In a search or a checked run, a failure has to
 // belong to the current record.
 func (t *Task) blamedRows() int {
-	if t.Search != nil || t.Check {
+	if t.Search != nil || t.Check || t.singly {
 		return 1
 	}
 	return vectorRows
