@@ -74,7 +74,7 @@ linters:
         batch:
           list-mode: lax
           files: ["${config-path}/engine/batch/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/fault, fletch/engine/batch]
+          allow: [fletch/internal/convert, fletch/fault, fletch/engine/batch, fletch/engine/internal/layout]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
         coro:

@@ -3,7 +3,7 @@
 //
 //	job := engine.NewJob("wordcount")
 //	lines := textio.Read(job, "*.txt")
-//	words := engine.FlatMap(lines, textio.Words)
+//	words := engine.FlatMap(lines, strings.FieldsSeq)
 //	csvio.Write(engine.Count(words), "counts")
 //
 // # Records

@@ -80,6 +80,14 @@ func ExampleFlatMap() {
 	// red
 }
 
+func ExampleWords() {
+	job := engine.NewJob("example")
+	show(engine.Words(engine.FromSlice(job, []string{" two\twords "})))
+	// Output:
+	// two
+	// words
+}
+
 func ExampleProcess() {
 	job := engine.NewJob("example")
 	fields := engine.FromSlice(job, []string{"7", "seven", "8"})

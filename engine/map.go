@@ -48,7 +48,7 @@ func (in dataset) filter(name string, typ reflect.Type, keep exec.Selector, isGi
 	return out
 }
 
-// FlatMap calls f with each record and returns everything that f yields. Functions such as textio.Words, strings.FieldsSeq and
+// FlatMap calls f with each record and returns everything that f yields. Functions of the standard library such as strings.FieldsSeq and
 // slices.Values can be passed directly.
 func FlatMap[T, U any](in Dataset[T], f func(T) iter.Seq[U]) Dataset[U] {
 	return Dataset[U]{d: in.d.flatMap("FlatMap", reflect.TypeFor[U](), exec.Sequences(f), f != nil)}
@@ -58,6 +58,13 @@ func (in dataset) flatMap(name string, typ reflect.Type, f exec.Expander, isGive
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f, to)
 	})
+}
+
+// Words returns the words of each string, which white space separates. It is FlatMap with strings.FieldsSeq, but faster.
+func Words(in Dataset[string]) Dataset[string] {
+	return Dataset[string]{d: in.d.narrow("Words", reflect.TypeFor[string](), plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return exec.Words(t, out.node, to)
+	})}
 }
 
 // KeyBy pairs each record with its key.

@@ -24,8 +24,8 @@ const (
 	datafusion = "datafusion"
 	gnuSort    = "sort"
 	fletch     = "fletch"
-	// withWords is the word count of the README, which splits lines with textio.Words.
-	withWords = fletch + ", textio.Words"
+	// withWords is the word count of the README, which splits lines with engine.Words.
+	withWords = fletch + ", engine.Words"
 )
 
 // Config says what to measure and where.

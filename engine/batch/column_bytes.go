@@ -134,9 +134,9 @@ func (r *entryReader) reset(arr arrow.Array) {
 	}
 	data := arr.Data()
 	if r.indices = valuesOf[int32](data, 1)[data.Offset():][:data.Len()]; data.Dictionary() != r.dictionary {
-		r.dictionary, r.entries = data.Dictionary(), make([]string, data.Dictionary().Len())
+		r.dictionary, r.entries = data.Dictionary(), make([]string, data.Dictionary().Len()+1) // nulls may have the index 0 in an empty dictionary
 		r.stringReader.reset(coded.Dictionary())
-		r.stringReader.read(unsafe.Pointer(unsafe.SliceData(r.entries)), unsafe.Sizeof(""), 0, len(r.entries))
+		r.stringReader.read(unsafe.Pointer(unsafe.SliceData(r.entries)), unsafe.Sizeof(""), 0, len(r.entries)-1)
 	}
 }
 

@@ -8,6 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine/internal/layout"
 )
 
 // nest builds array data with children. It takes ownership of valid and of the children.
@@ -123,7 +125,7 @@ func (c optionalColumn) appender(mem memory.Allocator) appender {
 }
 
 func (c optionalColumn) reader() reader {
-	return &optionalReader{column: c, value: c.value.reader(), zero: reflect.Zero(c.valueType)}
+	return &optionalReader{column: c, value: c.value.reader(), layout: layout.Of(c.valueType)}
 }
 
 type optionalAppender struct {
@@ -160,7 +162,7 @@ func (a *optionalAppender) take(n int) *array.Data {
 type optionalReader struct {
 	column optionalColumn
 	value  reader
-	zero   reflect.Value
+	layout *layout.Layout // of the value
 	valid  validity
 }
 
@@ -176,7 +178,7 @@ func (r *optionalReader) read(base unsafe.Pointer, stride uintptr, from, n int) 
 		valid := r.valid.at(from + i)
 		*(*bool)(unsafe.Add(p, r.column.validOffset)) = valid
 		if !valid {
-			reflect.NewAt(r.column.valueType, p).Elem().Set(r.zero)
+			r.layout.Clear(p, 1)
 		}
 	}
 }

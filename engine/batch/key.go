@@ -35,8 +35,8 @@ type keyPlan struct {
 	exact  bool
 	offset uintptr // of the key from the addresses that the keyer gets
 	code   keyCode
-	part   keyCode // of a key that others may follow
-	layout layout  // of code
+	part   keyCode   // of a key that others may follow
+	layout keyLayout // of code
 }
 
 // kind selects the loops that know a key's representation.
@@ -86,7 +86,7 @@ func RowKeyerOfFields(fields []KeyField) (RowKeyer, error) {
 		t := fields[0].Type
 		p.kind, p.offset, p.code, p.part = kindOf(t), fields[0].Offset, compileKey(t, true), compileKey(t, false)
 	}
-	p.layout = layoutOf(p.code)
+	p.layout = keyLayoutOf(p.code)
 	return RowKeyer{keyPlan: p}, nil
 }
 

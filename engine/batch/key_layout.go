@@ -11,9 +11,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
 
-// layout encodes and decodes a vector of keys a field at a time, so that each loop knows its type and makes no calls. The bytes are those of
+// keyLayout encodes and decodes a vector of keys a field at a time, so that each loop knows its type and makes no calls. The bytes are those of
 // the keyCode that it was made from.
-type layout struct {
+type keyLayout struct {
 	fields structCode
 	texts  []uintptr // the offsets of the strings
 	room   int       // that a key needs besides the bytes of its strings, with slack; zero if that has no bound
@@ -27,15 +27,15 @@ type span struct{ start, end int }
 // slack is the number of spare bytes after each key, which lets the loops load and store whole words.
 const slack = 16
 
-func layoutOf(code keyCode) layout {
-	l := layout{fields: structCode(nil).with(code, 0), room: slack}
+func keyLayoutOf(code keyCode) keyLayout {
+	l := keyLayout{fields: structCode(nil).with(code, 0), room: slack}
 	for _, f := range l.fields {
 		n := mostBytes(f.code)
 		if f.kind == fieldText {
 			l.texts, n = append(l.texts, f.offset), 2
 		}
 		if n == 0 {
-			return layout{fields: l.fields}
+			return keyLayout{fields: l.fields}
 		}
 		l.room += n
 	}
@@ -60,7 +60,7 @@ func mostBytes(code keyCode) int {
 
 // encode encodes a key for each span into buf, or into a larger buffer, and returns the buffer. ok is false if it can't tell the room that
 // the keys need, as for slices and for strings with zero bytes.
-func (l *layout) encode(buf []byte, spans []span, base unsafe.Pointer, stride uintptr) (_ []byte, ok bool) {
+func (l *keyLayout) encode(buf []byte, spans []span, base unsafe.Pointer, stride uintptr) (_ []byte, ok bool) {
 	if l.room == 0 {
 		return buf, false
 	}
@@ -79,7 +79,7 @@ func (l *layout) encode(buf []byte, spans []span, base unsafe.Pointer, stride ui
 }
 
 // place gives each key its room, and returns the sum.
-func (l *layout) place(spans []span, base unsafe.Pointer, stride uintptr) (size int) {
+func (l *keyLayout) place(spans []span, base unsafe.Pointer, stride uintptr) (size int) {
 	texts, room := l.texts, l.room
 	for i := range spans {
 		spans[i] = span{size, size}
@@ -166,7 +166,7 @@ func (c keyColumn) putTexts(spans []span) bool {
 }
 
 // decode decodes keys to zero values. The integers with which they begin are at known places; the other fields are decoded a key at a time.
-func (l *layout) decode(encoded []string, first unsafe.Pointer, stride uintptr) {
+func (l *keyLayout) decode(encoded []string, first unsafe.Pointer, stride uintptr) {
 	rest, from := l.fields, 0
 	for ; len(rest) > 0; rest = rest[1:] {
 		code, ok := rest[0].code.(intCode)

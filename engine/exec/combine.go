@@ -41,6 +41,7 @@ type combiner struct {
 	benefit    benefit
 	pointed    pointedBytes
 	frequent   frequent
+	places     [vectorRows]uint32 // that are being written
 
 	// Of the current vector:
 	keys  batch.Vector
@@ -164,15 +165,21 @@ func (c *combiner) empty(others bool) error {
 
 // write sends the table's accumulators to their partitions.
 func (c *combiner) write() error {
-	for place := range uint32(c.table.Slots()) {
-		if !c.table.Has(place) {
-			continue
+	for from := 0; from < c.table.Slots(); {
+		var places []uint32
+		places, from = c.table.Used(c.places[:], from)
+		accs, longBytes := c.table.Accs(), 0
+		for _, place := range places {
+			rec, key := c.out.recs.At(c.out.n), c.table.Key(place)
+			*(*string)(rec) = key
+			c.acc.Copy(unsafe.Add(rec, accOffset), accs.At(int(place)))
+			c.out.parts = append(c.out.parts, batch.Partition(c.table.Hash(place), c.partitions))
+			if longBytes += len(key); c.pointed.acc != nil || longBytes >= vectorBytes || c.out.n == vectorRows-1 {
+				c.out.added()
+			} else {
+				c.out.n++
+			}
 		}
-		c.out.parts = append(c.out.parts, batch.Partition(c.table.Hash(place), c.partitions))
-		rec := c.out.recs.At(c.out.n)
-		*(*string)(rec) = c.table.Key(place)
-		c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
-		c.out.added()
 	}
 	return c.out.finish()
 }

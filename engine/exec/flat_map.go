@@ -21,7 +21,12 @@ func Yielding[U any](f *Feed) func(U) bool {
 		f.at = inConsumer
 		n := f.n
 		recs[n] = u // checked, as a wrong job may emit from several goroutines
-		f.n, f.bytes = n+1, f.bytes+textBytes(unsafe.Pointer(&recs[n]), texts)
+		f.n = n + 1
+		if unsafe.Sizeof(u) == unsafe.Sizeof("") && len(texts) > 0 { // it is a string; the compiler decides the first condition
+			f.bytes += len(*(*string)(unsafe.Pointer(&recs[n])))
+		} else {
+			f.bytes += textBytes(unsafe.Pointer(&recs[n]), texts)
+		}
 		if n+1 == len(recs) || f.bytes >= vectorBytes {
 			return f.pass()
 		}

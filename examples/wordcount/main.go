@@ -20,7 +20,7 @@ func Job(args []string) (*engine.Job, error) {
 	}
 	job := engine.NewJob("wordcount")
 	lines := textio.Read(job, *input)
-	words := engine.FlatMap(lines, textio.Words)
+	words := engine.Words(lines) // for a tokenizer of your own, use engine.FlatMap
 	csvio.Write(engine.Count(words), *output)
 	return job, nil
 }

@@ -223,6 +223,12 @@ func (p *pages) dictionary(c *source, h *parquet.PageHeader, at, skip int64) err
 	} else if n, err := decoder.Decode(stored, h.Values, math.MaxInt32); err != nil || n < h.Values {
 		return errors.Join(errCut, err)
 	}
+	if size := h.Values * c.codec.width; c.codec.convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
+		if err := p.stream.file.memory.take(size, "to read a page"); err != nil {
+			return err
+		}
+		p.dictHeld += size
+	}
 	p.dict = newChunkDictionary(stored)
 	return nil
 }

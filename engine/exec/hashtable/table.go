@@ -248,8 +248,16 @@ func (t *Table) place(old slots) {
 	}
 }
 
-// Has reports whether there is a key at a place.
-func (t *Table) Has(place uint32) bool { return t.slots.at(int(place)).hi != 0 }
+// Used fills a buffer with the places that have keys, from one on. It returns these, and the place at which to continue.
+func (t *Table) Used(buffer []uint32, from int) (places []uint32, next int) {
+	n := 0
+	for next = from; next < t.slots.n && n < len(buffer); next++ {
+		hi := t.slots.at(next).hi
+		buffer[n] = uint32(next)
+		n += int((hi | -hi) >> 63) // a branch would be unpredictable
+	}
+	return buffer[:n], next
+}
 
 // Key returns the normalised key at a place. It is a view of the table, which must not change while the key is in use.
 func (t *Table) Key(place uint32) string { return t.slots.at(int(place)).key(&t.long) }

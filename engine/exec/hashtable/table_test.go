@@ -70,7 +70,7 @@ func (c *counter) add(keys []string) {
 func (c *counter) counts() (keys []string, counts map[string]int64) {
 	counts = map[string]int64{}
 	for place := range uint32(c.table.Slots()) {
-		if c.table.Has(place) {
+		if c.table.slots.at(int(place)).hi != 0 {
 			key := strings.Clone(c.table.Key(place))
 			keys = append(keys, key)
 			counts[key] = *countAt(c.table.Accs(), int(place))

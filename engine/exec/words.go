@@ -1,0 +1,125 @@
+package exec
+
+import (
+	"math/bits"
+	"strings"
+	"unicode/utf8"
+	"unsafe"
+)
+
+// Words returns the stream that feeds the words of strings to another stream. It makes no call for each word, as a FlatMap has to.
+func Words(t *Task, node int, to Stream) Stream {
+	s := &wordSplitter{out: func(words []string, rows []int32) bool {
+		t.maybeYield()
+		return to.Consume(Vector{unsafe.Pointer(&words[0]), rows})
+	}}
+	return Stream{Consume: func(v Vector) bool {
+		t.op = node
+		return s.vector(unsafe.Slice((*string)(v.First), len(v.Rows)), v.Rows)
+	}}
+}
+
+// searchBytes is how much of a line is searched at a time: one bit of a uint64 for each byte.
+const searchBytes = 64
+
+// wordSplitter splits lines as strings.Fields does.
+type wordSplitter struct {
+	out  func(words []string, rows []int32) bool
+	more bool
+	n    int
+	// A block may add its words to a vector that is nearly full.
+	words [vectorRows + searchBytes]string
+	rows  [vectorRows + searchBytes]int32
+}
+
+func (s *wordSplitter) vector(lines []string, rows []int32) bool {
+	s.n, s.more = 0, true // a failure downstream may have left words
+	for i := 0; i < len(lines) && s.more; i++ {
+		s.split(lines[i], rows[i])
+	}
+	return s.more && (s.n == 0 || s.out(s.words[:s.n], s.rows[:s.n]))
+}
+
+// split adds the words of a line. It finds all separators in a block first, which avoids a mispredicted branch for each word.
+func (s *wordSplitter) split(line string, row int32) {
+	start := 0 // of the current word
+	for at := 0; at < len(line) && s.more; at += searchBytes {
+		n := s.n
+		for ends := separatorMask(line, at); ends != 0; ends &= ends - 1 {
+			end := at + bits.TrailingZeros64(ends)
+			if c := line[end]; c >= utf8.RuneSelf {
+				s.added(n)
+				s.splitRunes(line[start:], row)
+				return
+			} else if !asciiSpace[c] {
+				continue
+			}
+			if end > start {
+				s.words[n], s.rows[n] = line[start:end], row
+				n++
+			}
+			start = end + 1
+		}
+		s.added(n)
+	}
+	if start < len(line) {
+		s.add(line[start:], row)
+	}
+}
+
+// splitRunes looks at each rune, as white space may be outside of ASCII.
+func (s *wordSplitter) splitRunes(line string, row int32) {
+	for word := range strings.FieldsSeq(line) {
+		if s.add(word, row); !s.more {
+			return
+		}
+	}
+}
+
+func (s *wordSplitter) add(word string, row int32) {
+	s.words[s.n], s.rows[s.n] = word, row
+	s.added(s.n + 1)
+}
+
+// added notes that there are n words, and passes on a full vector.
+func (s *wordSplitter) added(n int) {
+	if s.n = n; n >= vectorRows {
+		s.pass()
+	}
+}
+
+func (s *wordSplitter) pass() {
+	s.more = s.more && s.out(s.words[:vectorRows], s.rows[:vectorRows])
+	copy(s.rows[:], s.rows[vectorRows:s.n])
+	s.n = copy(s.words[:], s.words[vectorRows:s.n])
+}
+
+// separatorMask returns a bit for each byte of the block that begins at the given place. It is set if the byte may end a word.
+//
+// It loads a whole block, also beyond the line's end, to avoid a branch on the length. The extra bytes may belong to another
+// object, which the race detector and checkptr would report. They are readable because they are in the same page.
+//
+//go:norace
+//go:nocheckptr
+func separatorMask(line string, at int) uint64 {
+	const page = 4 << 10
+	rest := line[at:]
+	p := unsafe.Pointer(unsafe.StringData(rest))
+	if len(rest) < searchBytes && uintptr(p)%page > page-searchBytes {
+		var short [searchBytes]byte
+		copy(short[:], rest)
+		p = unsafe.Pointer(&short)
+	}
+	w := (*[searchBytes / 8]uint64)(p)
+	ends := separatorBits(w[0]) | separatorBits(w[1])<<8 | separatorBits(w[2])<<16 | separatorBits(w[3])<<24 | separatorBits(w[4])<<32 | separatorBits(w[5])<<40 | separatorBits(w[6])<<48 | separatorBits(w[7])<<56
+	return ends & (1<<uint(len(rest)) - 1)
+}
+
+// separatorBits returns a bit for each of eight bytes. It is set for control characters, spaces, and bytes outside of ASCII.
+func separatorBits(b uint64) uint64 {
+	const ones, tops = 0x0101010101010101, 0x8080808080808080
+	const gather = 0x0002040810204081 // moves the top bit of each byte to the highest byte
+	return ((^((b &^ tops) + (0x7f-' ')*ones) | b) & tops) * gather >> 56
+}
+
+var asciiSpace = [256]bool{'\t': true, '\n': true, '\v': true, '\f': true, '\r': true, ' ': true}
