@@ -397,7 +397,7 @@ func ExampleJob_Err() {
 	job := engine.NewJob("example")
 	engine.Distinct(engine.Map(engine.Range(job, 0, 3), func(n int64) struct{ F func() } { return struct{ F func() }{} }))
 	fmt.Println(strings.Split(job.Err().Error(), "\n")[0])
-	// Output: Map (engine/example_test.go:390): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
+	// Output: Map (engine/example_test.go:398): type struct { F func() }: field F has type func(), which is not supported, because its values mean nothing in another process; leave it out with the tag `fletch:"-"`
 }
 
 func ExampleBroadcast() {
