@@ -9,28 +9,34 @@ import (
 	"fletch/test/seed"
 )
 
-// grouped adds values to states and merges these, in a random tree.
-func grouped(r *rand.Rand, encode library, values []uint64, leaf int) (s state) {
+type accumulator[S any] interface {
+	*S
+	add(word uint64)
+	merge(other S)
+}
+
+// grouped adds values to accumulators and merges these, in a random tree.
+func grouped[S any, P accumulator[S]](r *rand.Rand, values []uint64, leaf int) (s S) {
 	if len(values) <= leaf {
 		for _, v := range values {
-			s.add(encode, v)
+			P(&s).add(v)
 		}
 		return s
 	}
 	cut := r.IntN(len(values) + 1)
-	s.merge(encode, grouped(r, encode, values[:cut], leaf))
-	s.merge(encode, grouped(r, encode, values[cut:], leaf))
+	P(&s).merge(grouped[S, P](r, values[:cut], leaf))
+	P(&s).merge(grouped[S, P](r, values[cut:], leaf))
 	return s
 }
 
-// sameInAnyOrder checks that all orders and groupings of values have the result of the library for their given order.
-func sameInAnyOrder(t *testing.T, r *rand.Rand, encode library, values []uint64, result func(state) []uint64) {
+// sameInAnyOrder checks that all orders and groupings of values have the result of a reference.
+func sameInAnyOrder[S any, P accumulator[S]](t *testing.T, r *rand.Rand, values []uint64, reference S, result func(S) []uint64) {
 	t.Helper()
-	want := result(state{Recent: values})
+	want := result(reference)
 	for _, leaf := range []int{len(values), 3000, 300, 20} {
 		values = slices.Clone(values)
 		r.Shuffle(len(values), func(i, j int) { values[i], values[j] = values[j], values[i] })
-		if got := result(grouped(r, encode, values, leaf)); !slices.Equal(got, want) {
+		if got := result(grouped[S, P](r, values, leaf)); !slices.Equal(got, want) {
 			t.Errorf("%d values in groups of up to %d come to %v, want %v", len(values), leaf, got, want)
 		}
 	}
@@ -41,17 +47,12 @@ func TestDistinctInAnyOrder(t *testing.T) {
 	for i := range hashes {
 		hashes[i] = r.Uint64()
 	}
-	border, _ := slices.BinarySearchFunc(hashes, 0, func(hash uint64, _ int) int {
-		s := ofHashes(state{Recent: hashes[:slices.Index(hashes, hash)]})
-		s.Estimate()
-		encoded, _ := s.MarshalBinary()
-		return -int(encoded[3]) // 1 if it is sparse
-	})
-	if border < 5000 || border > 10_000 {
-		t.Fatalf("the sketch is dense from %d values", border)
-	}
-	for _, n := range []int{0, 1, 255, 256, 257, 2000, border - 100, border - 1, border, border + 1, border + 100, border + 200, len(hashes)} {
-		sameInAnyOrder(t, r, encodeHashes, slices.Concat(hashes[:n], hashes[:n/3]), func(s state) []uint64 { return []uint64{ofHashes(s).Estimate()} })
+	for _, n := range []int{0, 1, 2, 3, 300, exactLimit - 1, exactLimit, exactLimit + 1, exactLimit + 100, 2*exactLimit + 1, len(hashes)} {
+		reference := distinct{N: n}
+		if n > exactLimit {
+			reference.encode((&distinct{Recent: hashes[:n]}).sketch())
+		}
+		sameInAnyOrder(t, r, slices.Concat(hashes[:n], hashes[:n/3]), reference, func(d distinct) []uint64 { return []uint64{uint64(d.estimate())} })
 	}
 }
 
@@ -68,7 +69,7 @@ func TestQuantilesInAnyOrder(t *testing.T) {
 			for i := range values {
 				values[i] = math.Float64bits(draw())
 			}
-			sameInAnyOrder(t, r, encodeFloats, values, func(s state) (all []uint64) {
+			sameInAnyOrder(t, r, values, samples{Recent: values}, func(s samples) (all []uint64) {
 				for p := range 21 {
 					v, _ := ofFloats(s).GetValueAtQuantile(float64(p) / 20)
 					all = append(all, math.Float64bits(v))

@@ -33,12 +33,39 @@ func quantile(into, of field.Pointer, p float64) agg.Column {
 		}
 	}
 	return agg.Column{
-		Name: "sketch.Quantile", Into: into, Of: []field.Pointer{of}, Err: fold.CheckFraction(p), States: folding("ddsketch", encodeFloats, bits),
+		Name: "sketch.Quantile", Into: into, Of: []field.Pointer{of}, Err: fold.CheckFraction(p),
+		States: folding("ddsketch", (*samples).add, (*samples).merge, bits),
 		Finish: func(into, acc unsafe.Pointer, states []uintptr) bool {
-			v, empty := ofFloats(*(*state)(unsafe.Add(acc, states[0]))).GetValueAtQuantile(p) // NaN if it is empty
+			v, empty := ofFloats(*(*samples)(unsafe.Add(acc, states[0]))).GetValueAtQuantile(p) // NaN if it is empty
 			*(*float64)(into) = restored(v)
 			return empty == nil
 		},
+	}
+}
+
+// samples is the accumulator of Quantile.
+type samples struct {
+	Encoded []byte   // a sketch of the earlier values; it may be a view of a batch, and is replaced instead of changed
+	Recent  []uint64 // the bits of the others
+}
+
+// add adds a value. It encodes the values once there are enough to pay for decoding the sketch.
+func (s *samples) add(bits uint64) {
+	if s.Recent = append(s.Recent, bits); len(s.Recent) >= max(256, len(s.Encoded)/8) {
+		*s = samples{Encoded: encodeFloats(*s)}
+	}
+}
+
+func (s *samples) merge(other samples) {
+	if len(s.Encoded) > 0 && len(other.Encoded) > 0 {
+		*s = samples{Encoded: encodeFloats(*s, other)}
+		return
+	}
+	if len(other.Encoded) > 0 {
+		s.Encoded = other.Encoded
+	}
+	for _, bits := range other.Recent {
+		s.add(bits)
 	}
 }
 
@@ -68,7 +95,7 @@ func restored(v float64) float64 {
 var bins, _ = mapping.NewLogarithmicMapping(0.01) //nolint:errcheck // the accuracy is valid
 
 // ofFloats returns the sketch of some states. Its stores never collapse bins, so the error has the same bound for all quantiles.
-func ofFloats(states ...state) *ddsketch.DDSketch {
+func ofFloats(states ...samples) *ddsketch.DDSketch {
 	all := ddsketch.NewDDSketchFromStoreProvider(bins, store.BufferedPaginatedStoreConstructor)
 	for _, s := range states {
 		must(all.DecodeAndMergeWith(s.Encoded))
@@ -79,7 +106,7 @@ func ofFloats(states ...state) *ddsketch.DDSketch {
 	return all
 }
 
-func encodeFloats(states ...state) (encoded []byte) {
+func encodeFloats(states ...samples) (encoded []byte) {
 	ofFloats(states...).Encode(&encoded, true)
 	return encoded
 }

@@ -21,44 +21,18 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// state is the accumulator of a sketch. It holds no objects of a library, so the engine moves, spills and measures it as any record, and a
-// key with few values takes a few words.
-type state struct {
-	Encoded []byte   // a sketch of the earlier values; it may be a view of a batch, and is replaced instead of changed
-	Recent  []uint64 // the hashes or bits of the others
-}
-
-// library returns the encoding of a sketch that has the contents of some states.
-type library func(states ...state) []byte
-
-// add adds values. It encodes them once there are enough to pay for decoding the sketch.
-func (s *state) add(encode library, values ...uint64) {
-	if s.Recent = append(s.Recent, values...); len(s.Recent) >= max(256, len(s.Encoded)/8) {
-		*s = state{Encoded: encode(*s)}
-	}
-}
-
-func (s *state) merge(encode library, other state) {
-	switch {
-	case len(other.Encoded) == 0:
-		s.add(encode, other.Recent...)
-	case len(s.Encoded) == 0:
-		s.Encoded = other.Encoded
-		s.add(encode, other.Recent...)
-	default:
-		*s = state{Encoded: encode(*s, other)}
-	}
-}
-
 // folding returns the fold of a sketch. The function words calls add with the number of each value, and with what the sketch keeps of it.
-func folding(name string, encode library, words func(values layout.Values, n int, add func(i int, word uint64))) []fold.State {
+//
+// An accumulator holds no objects of a library, so the engine moves, spills and measures it as any record, and a key with few values takes
+// a few words.
+func folding[S any](name string, add func(*S, uint64), merge func(*S, S), words func(values layout.Values, n int, add func(i int, word uint64))) []fold.State {
 	return []fold.State{{
-		Name: name, Type: reflect.TypeFor[state](), Exact: true, Grows: 16,
+		Name: name, Type: reflect.TypeFor[S](), Exact: true, Grows: 32,
 		Add: func(f exec.Folding, of []uintptr) {
 			_, _, values := f.Parts()
-			words(values.Field(of[0]), len(f.Fresh), func(i int, word uint64) { (*state)(f.Acc(i)).add(encode, word) })
+			words(values.Field(of[0]), len(f.Fresh), func(i int, word uint64) { add((*S)(f.Acc(i)), word) })
 		},
-		Merge: exec.Each(func(s *state, other state, _ bool) { s.merge(encode, other) }),
+		Merge: exec.Each(func(s *S, other S, _ bool) { merge(s, other) }),
 	}}
 }
 

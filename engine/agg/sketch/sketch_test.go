@@ -61,7 +61,7 @@ func TestErrors(t *testing.T) {
 	r, fractions := seed.Rand(t), []float64{0, 0.3, 0.99}
 	var records []record
 	values := map[int64][]float64{}
-	for _, size := range []int64{1, 2, 10, 300, 5000, 9000, 60_000} {
+	for _, size := range []int64{1, 2, 10, 300, 1024, 5000, 9000, 60_000} {
 		for i := range size + size/2 {
 			v := r.NormFloat64() * math.Exp(3*r.NormFloat64())
 			records = append(records, record{size, i % size, engine.Pair("user "+strconv.Itoa(int(i%size/2)), []int8{int8(i % size % 2)}), v})
@@ -88,8 +88,8 @@ func TestErrors(t *testing.T) {
 	}
 	for _, r := range first {
 		size, bound := float64(r.Size), 0.025
-		if r.Size <= 5000 {
-			bound = 0.001
+		if r.Size <= 1024 {
+			bound = 0
 		}
 		if slices.ContainsFunc(r.Distinct[:], func(n int64) bool { return math.Abs(float64(n)-size) > bound*size }) {
 			t.Errorf("%d values are counted as %v", r.Size, r.Distinct)
