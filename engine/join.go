@@ -127,6 +127,7 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 		return out // the job has an error
 	}
 	j := &exec.Join{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
+	j.RightFromSource = in.sides[1].fromSource()
 	op := out.op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
 	for side, exchange := range op.Inputs {
@@ -135,6 +136,15 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 		}
 	}
 	return out
+}
+
+// fromSource reports whether the records come from a source, without a shuffle or a side input in between.
+func (in dataset) fromSource() bool {
+	op := in.op()
+	for op.Kind == plan.Narrow && len(op.Inputs) == 1 && len(op.Sides) == 0 {
+		op = in.job.ops[op.Inputs[0]]
+	}
+	return op.Kind == plan.Source
 }
 
 // meet adds the two exchanges that bring the records of a key together, and the node that reads both. A side is nil if it has a mistake.

@@ -19,6 +19,8 @@ type Join struct {
 	Result func(out, left, right unsafe.Pointer)
 	// Keyed is set if results begin with their key. Equal keys may differ, such as 0 and -0, so that of a pair is normalised.
 	Keyed bool
+	// RightFromSource is set if each task gets the same right records in every run, in the same order.
+	RightFromSource bool
 
 	Pairs   bool    // each left record makes a result with each right record of its key
 	Matched bool    // each left record whose key is on the right makes one result

@@ -30,15 +30,22 @@ func newPartSets(t *Task, side *Side, in *joinInput) (sets []*keyset.Set) {
 }
 
 // Scatter returns the stream that writes one input of the join to its exchange. If the plan says so, it drops most records whose keys are
-// not in the other input. It drops those without a key in any case, because they would all go to one partition.
+// not in the other input. It drops those without a key in any case, because they would all go to one partition. If only the keys of
+// the input matter, it drops those that it has just seen, provided that these are the same in every run: see joinFilter.
 func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 	exchanges := t.program[j.Node].Inputs
 	to := Scatter(t, exchanges[side], port, partitions, j.In[side])
 	filters := t.FiltersJoin && slices.Contains(t.stage.Sides, exchanges[1-side])
-	if j.Alone[side] || !filters && j.In[side].valid == nil {
+	keysOnly := side == rightSide && !j.Pairs && j.RightFromSource
+	if j.Alone[side] || !filters && j.In[side].valid == nil && !keysOnly {
 		return to
 	}
 	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].keyer.Clone()}
+	if keysOnly {
+		f.recent = new(recentKeys)
+		t.Share.Must(recentBytes)
+		t.atEnd = append(t.atEnd, func() { t.Share.Give(recentBytes) })
+	}
 	kept := f.in.Type.Make(vectorRows).First
 	return Stream{Finish: to.Finish, Wants: f.wants, Consume: func(v Vector) bool {
 		numbers := f.matching(v)
@@ -56,11 +63,12 @@ func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 // are cut, so that must not depend on the memory.
 type joinFilter struct {
 	task        *Task
-	filters     bool // otherwise it drops only the records without a key
+	filters     bool // by the keys of the other input
 	node, other int  // the exchanges
 	in, of      *Side
 	keyer       *batch.RowKeyer
 	set         *keyset.Set // nil before its first use
+	recent      *recentKeys // nil if records with equal keys are needed
 
 	// Of the current vector:
 	vector  batch.Vector
@@ -92,10 +100,22 @@ func (f *joinFilter) matching(v Vector) []int32 {
 			numbers[i] = int32(i)
 		}
 	}
-	if f.in.valid == nil {
+	if f.in.valid != nil {
+		numbers = slices.DeleteFunc(numbers, func(i int32) bool { return !f.in.hasKey(f.in.Type.values(v.First).At(int(i))) })
+	}
+	if f.recent == nil || len(numbers) == 0 {
 		return numbers
 	}
-	return slices.DeleteFunc(numbers, func(i int32) bool { return !f.in.hasKey(f.in.Type.values(v.First).At(int(i))) })
+	if !f.filters || f.in.integer != reflect.Invalid { // otherwise inSet has done so
+		f.keyer.Normalise(&f.vector, v.First, f.in.Type.Size, len(v.Rows))
+	}
+	kept := numbers[:0]
+	for _, i := range numbers {
+		if f.recent.add(&f.vector, int(i)) {
+			kept = append(kept, i)
+		}
+	}
+	return kept
 }
 
 func (f *joinFilter) inSet(v Vector) []int32 {
