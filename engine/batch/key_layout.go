@@ -33,6 +33,8 @@ func keyLayoutOf(code keyCode) keyLayout {
 		n := mostBytes(f.code)
 		if f.kind == fieldText {
 			l.texts, n = append(l.texts, f.offset), 2
+		} else if isOptionalText(f.code) {
+			l.texts, n = append(l.texts, f.offset), 3
 		}
 		if n == 0 {
 			return keyLayout{fields: l.fields}
@@ -43,6 +45,12 @@ func keyLayoutOf(code keyCode) keyLayout {
 		l.integerBytes = l.room - slack
 	}
 	return l
+}
+
+func isOptionalText(code keyCode) bool {
+	o, _ := code.(optionalCode)
+	text, ok := o.value.(textCode)
+	return ok && !text.slice
 }
 
 // mostBytes returns the greatest size of a value, or zero if there is none.
@@ -69,9 +77,16 @@ func (l *keyLayout) encode(buf []byte, spans []span, base unsafe.Pointer, stride
 	for i := range l.fields {
 		f := &l.fields[i]
 		c := keyColumn{unsafe.Pointer(unsafe.SliceData(buf)), unsafe.Add(base, f.offset), stride}
-		if f.kind != fieldText {
+		switch {
+		case f.kind == fieldText:
+			ok = c.putTexts(spans, 0)
+		case isOptionalText(f.code):
+			ok = c.putTexts(spans, f.code.(optionalCode).validOffset)
+		default:
 			c.put(f, buf, spans)
-		} else if !c.putTexts(spans) {
+			continue
+		}
+		if !ok {
 			return buf, false
 		}
 	}
@@ -139,13 +154,22 @@ func (c keyColumn) put(f *fieldCode, buf []byte, spans []span) {
 	}
 }
 
-// putTexts appends a string to each key. It returns false if one has a zero byte. It loads short strings as Vector.strings does.
+// putTexts appends a string to each key. It returns false if one has a zero byte. It loads short strings as Vector.strings does. If valid is
+// not zero, the strings are in Optionals, whose flags have that offset.
 //
 //go:norace
 //go:nocheckptr
-func (c keyColumn) putTexts(spans []span) bool {
+func (c keyColumn) putTexts(spans []span, valid uintptr) bool {
 	for i := range spans {
 		s, end := *(*string)(c.at(i)), spans[i].end
+		if valid != 0 {
+			present := *(*bool)(unsafe.Add(c.at(i), valid))
+			*(*bool)(unsafe.Add(c.buf, end)) = present
+			if end++; !present {
+				spans[i].end = end
+				continue
+			}
+		}
 		p, n, to := unsafe.Pointer(unsafe.StringData(s)), len(s), unsafe.Add(c.buf, end)
 		spans[i].end = end + n + 2
 		if uint(n-1) < 15 && uintptr(p)%page <= page-16 {

@@ -97,7 +97,7 @@ func recordVectors(
 	if err := d.Reset(rec); err != nil {
 		return false, t.blame(err, nil)
 	}
-	t.decoded += batch.SizeOf(rec)
+	t.countDecoded(rec)
 	for from := 0; from < d.Len(); from += vectorRows {
 		t.advance()
 		n := min(vectorRows, d.Len()-from)
@@ -122,6 +122,20 @@ func recordVectors(
 		}
 	}
 	return true, nil
+}
+
+// countDecoded counts the bytes of a batch. A dictionary counts with the first batch that has it.
+func (t *Task) countDecoded(rec arrow.Record) {
+	t.decoded += batch.SizeOf(rec)
+	for i, column := range rec.Columns() {
+		if coded, ok := column.(*array.Dictionary); ok && t.dictionaries[i] != coded.Data().Dictionary() {
+			if t.dictionaries == nil {
+				t.dictionaries = map[int]arrow.ArrayData{}
+			}
+			t.dictionaries[i] = coded.Data().Dictionary()
+			t.decoded += batch.SizeOfArray(t.dictionaries[i])
+		}
+	}
 }
 
 // tryDecode calls decode, which runs methods of the job's types, and returns their error or panic.

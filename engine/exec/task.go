@@ -5,6 +5,7 @@ import (
 	"log/slog"
 	"sync/atomic"
 
+	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/budget"
@@ -83,13 +84,14 @@ type Task struct {
 	counters               map[string]int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
-	steps                  int64          // finished so far
-	published              int64          // those of them that Progress.Steps has
-	decoded                int64          // bytes of the batches whose records have been decoded
-	unreadable             []FailedRecord // quarantined by sources
-	sideCache              map[int]any    // what operators have built from side inputs, cached until the attempt ends, by node
-	sideBytes              int64          // taken from the share for sideCache
-	sourceBytes, sinkBytes atomic.Int64   // see Buffers
+	steps                  int64                   // finished so far
+	published              int64                   // those of them that Progress.Steps has
+	decoded                int64                   // bytes of the batches whose records have been decoded
+	dictionaries           map[int]arrow.ArrayData // the last of each column that decoded has
+	unreadable             []FailedRecord          // quarantined by sources
+	sideCache              map[int]any             // what operators have built from side inputs, cached until the attempt ends, by node
+	sideBytes              int64                   // taken from the share for sideCache
+	sourceBytes, sinkBytes atomic.Int64            // see Buffers
 }
 
 // run is the state of one run of a stage. Program.Run begins and ends it.

@@ -17,6 +17,7 @@ type chunkDictionary struct {
 	stored  *parquet.Values
 	longest int // of the strings
 
+	sharing  int             // rows that have asked for that
 	used     int             // rows that were converted
 	fields   *parquet.Values // the entries as the records have them; nil before that, or if some can't be converted
 	strings  *array.Data     // the entries for dictionary arrays; nil until one is made
@@ -63,6 +64,15 @@ func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
 		}
 	}
 	return d.fields
+}
+
+// maxSharedBytes limits a dictionary that batches refer to, because any string of a record keeps all of it in memory.
+const maxSharedBytes = 1280 << 10
+
+// shares reports whether n more rows should refer to the dictionary's strings, instead of getting copies.
+func (d *chunkDictionary) shares(n int) bool {
+	d.sharing += n
+	return d.stored.Size() <= 4*n || d.stored.Size() <= maxSharedBytes && 2*d.sharing > d.stored.Len()
 }
 
 var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: arrow.BinaryTypes.String}

@@ -127,14 +127,13 @@ func (p *columnBatch) recycle(v *parquet.Values) {
 	}
 }
 
-// finish returns some rows as the records need them. p may lose its values. If coded is set, indices stay, unless the dictionary is larger
-// than they are: any string of a record keeps all of it in memory, and the engine counts only the indices.
+// finish returns some rows as the records need them. p may lose its values. If coded is set, indices stay if that is worth it.
 func (p *columnBatch) finish(rows []uint32, c *source, coded bool) *columnBatch {
 	out, at := p.only(rows)
 	switch {
 	case c.as == nil:
 		out.Values = parquet.NewValues(0)
-	case coded && p.dict != nil && p.dict.stored.Size() <= 4*len(rows):
+	case coded && p.dict != nil && p.dict.shares(len(rows)):
 		out.Values, out.dict = p.pick(at), p.dict
 	default:
 		out.Values = p.converted(at, c.codec, func(i int, why string) { out.bad = append(out.bad, badValue{i, why}) })

@@ -19,7 +19,7 @@ func (t *Table) Locate(keys *batch.Vector, at []uint32, fresh []bool) {
 	slots, factor, shift := t.slots.Values, t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(words, i)
+			t.warm(keys, i)
 		}
 		w := &words[i]
 		place := w.Hash * factor >> shift
@@ -42,7 +42,7 @@ func (t *Table) Count(keys *batch.Vector) {
 	slots, factor, shift := unsafe.Slice((*counted)(t.slots.First), t.slots.n), t.factor, t.shift&63
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(words, i)
+			t.warm(keys, i)
 		}
 		w := &words[i]
 		if s := &slots[w.Hash*factor>>shift]; s.lo == w.Lo && s.hi == w.Hi {
@@ -60,7 +60,7 @@ func (t *Table) Find(keys *batch.Vector, at []uint32, found []bool) {
 	at, found = at[:len(words)], found[:len(words)]
 	for i := range words {
 		if i%warmKeys == 0 {
-			t.warm(words, i)
+			t.warm(keys, i)
 		}
 		at[i], found[i] = t.find(&words[i], keys.Long[i])
 	}
@@ -85,13 +85,37 @@ const (
 
 // warm precedes the searches for warmKeys words, from the given one on. It loads the slots where those for the next warmKeys begin
 // into the processor's cache, so that their cache misses overlap with each other and with these searches.
-func (t *Table) warm(words []batch.Words, from int) {
+func (t *Table) warm(keys *batch.Vector, from int) {
 	size := t.slots.Stride
 	if uintptr(t.slots.n)*size <= cachedBytes {
 		return
 	}
-	words = toWarm(words, from)
+	words := toWarm(keys.Words, from)
 	prefetch(unsafe.SliceData(words), len(words), (*byte)(t.slots.First), size, t.factor, t.shift)
+	if keys.LongBytes > 4*int64(len(keys.Words)) { // a few long keys are not worth it
+		t.warmLong(keys.Words[from:min(from+warmKeys, len(keys.Words))])
+	}
+}
+
+// warmLong loads the bytes of the long keys that the searches for words are going to compare. Each is a second cache miss.
+func (t *Table) warmLong(words []batch.Words) {
+	var texts [warmKeys]string
+	n, mask := 0, uint64(t.slots.n-1)
+	for i := range words {
+		w := &words[i]
+		for place := t.begin(w.Hash); w.Hi == batch.LongTag; place = (place + 1) & mask {
+			s := t.slots.at(int(place))
+			if s.hi == 0 {
+				break
+			}
+			if s.lo == w.Lo && s.hi > batch.LongTag {
+				texts[n] = t.long.begin(s.hi)
+				n++
+				break
+			}
+		}
+	}
+	prefetchTexts(&texts[0], n)
 }
 
 // toWarm returns the keys whose memory is loaded before those from the given one on are used.
