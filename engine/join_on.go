@@ -29,7 +29,7 @@ func (m Match) And(other Match) Match { return Match{slices.Concat(m.pairs, othe
 //		func(o *order, c *customer) engine.Match { return engine.Equal(&o.Customer, &c.ID) },
 //		func(o order, c customer) sale { return sale{c.Country, o.Total} })
 //
-// The function on only names fields. It is called once, with empty records. To join by a computed key, Map the records first.
+// The function on only names fields. It is called once, with placeholders. To join by a computed key, Map the records first.
 //
 // In each partition, the smaller input is held in memory while the other one streams past it. If neither fits, both are spilled in buckets
 // that do. If one input is small as a whole, each process builds one table from it, and the other input is not shuffled. Records that can't
@@ -77,19 +77,20 @@ func (in *inputs) findKeys(isGiven bool, on func(l, r unsafe.Pointer) Match) {
 	recs := [2]field.Record{field.New(in.sides[0].records), field.New(in.sides[1].records)}
 	var m Match
 	if in.wrong = given(isGiven); isGiven {
-		in.wrong = field.Describe(func() { m = on(recs[0].Address, recs[1].Address) })
+		in.wrong = field.Describe(func() { m = on(recs[0].Address, recs[1].Address) }, recs[:]...)
 	}
 	if len(m.pairs) == 0 {
 		in.wrong = cmp.Or(in.wrong, errors.New("the condition is empty: return engine.Equal of two fields"))
 	}
-	for _, pair := range m.pairs {
+	for n, pair := range m.pairs {
 		if recs[1].Has(pair[0]) {
 			pair[0], pair[1] = pair[1], pair[0]
 		}
 		for i, p := range pair {
 			place, err := recs[i].Find(p)
 			if err != nil {
-				in.wrong = fmt.Errorf("engine.Equal needs a field of each record: %w", err)
+				in.wrong = fmt.Errorf("engine.Equal %d of the condition needs a field of each record, and has none of the %s one (to compare with a constant, use a Filter): %w",
+					n+1, [...]string{"left", "right"}[i], err)
 				return
 			}
 			side := &in.sides[i]

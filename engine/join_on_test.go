@@ -3,11 +3,15 @@ package engine_test
 import (
 	"fmt"
 	"math"
+	"path/filepath"
 	"runtime"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"fletch/engine"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -88,6 +92,31 @@ func TestAbsentKeysAfterLookup(t *testing.T) {
 	}
 }
 
+// TestRepeatedKeysMoveOnce has more keys than the cache of recent ones, of which some are too long for it, each in five records in a row.
+func TestRepeatedKeysMoveOnce(t *testing.T) {
+	const keys = 30_000
+	name := func(n int64) string { return strings.Repeat("k", int(n%70)) + strconv.FormatInt(n, 10) }
+	job := engine.NewJob("join")
+	left := engine.Map(engine.Range(job, 0, 2*keys), name)
+	right := engine.Map(engine.Range(job, 0, 5*keys), func(n int64) string { return name(n / 5 * 2) })
+	got := collect(t, engine.AntiJoinOn(left, right, engine.Equal))
+	if len(got) != keys || slices.ContainsFunc(got, func(s string) bool { return s[len(s)-1]%2 == 0 }) {
+		t.Errorf("%d records, want the %d odd ones", len(got), keys)
+	}
+
+	textio.Write(engine.SemiJoinOn(left, right, engine.Equal), filepath.Join(t.TempDir(), "out"))
+	report, err := local.Run(t.Context(), job, local.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, stage := range report.Stages {
+		if m := stage.Metrics; m.RowsIn == 5*keys && m.RowsOut < 2*keys {
+			return
+		}
+	}
+	t.Errorf("no stage has dropped most of the right records: %+v", report.Stages)
+}
+
 // joinMistake checks that the only error of a join has a text, and the line that calls joinMistake.
 func joinMistake[L any](t *testing.T, want string, on func(*L, *person) engine.Match, result func(L, person) int) {
 	t.Helper()
@@ -111,9 +140,13 @@ func TestMistakesOfJoinOn(t *testing.T) {
 	joinMistake(t, "the function is nil", nil, ok)
 	joinMistake(t, "the function is nil", func(l *cached, r *person) match { return engine.Equal(&l.ID, &r.ID) }, nil)
 	joinMistake(t, "the condition is empty", func(*cached, *person) match { return match{} }, ok)
-	joinMistake(t, "needs a field of each record", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &l.ID) }, ok)
+	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &l.ID) }, ok)
 	joinMistake(t, "needs a field of each record", func(_ *cached, r *person) match { return engine.Equal(&r.ID, &r.ID) }, ok)
 	joinMistake(t, "compute other values with a Map first", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &id) }, ok)
+	joinMistake(t, "has assigned to its engine_test.person", func(l *cached, r *person) match {
+		r.Name = strings.ToLower(r.Name)
+		return engine.Equal(&l.ID, &r.ID)
+	}, ok)
 	joinMistake(t, "field Cache of", func(l *cached, r *person) match { return engine.Equal(&l.Cache, &r.ID) }, ok)
 	joinMistake(t, "behind a pointer", func(l **cached, r *person) match { return engine.Equal(&(*l).ID, &r.ID) }, func(*cached, person) int { return 0 })
 	joinMistake(t, "chan int", func(l *engine.KV[int64, chan int], r *person) match { return engine.Equal(&l.Key, &r.ID) },

@@ -37,11 +37,11 @@ func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bo
 
 // Filter returns the records for which keep is true.
 func Filter[T any](in Dataset[T], keep func(T) bool) Dataset[T] {
-	return Dataset[T]{d: in.d.filter("Filter", reflect.TypeFor[T](), exec.Selecting(keep), keep != nil)}
+	return Dataset[T]{d: in.d.filter(reflect.TypeFor[T](), exec.Selecting(keep), keep != nil)}
 }
 
-func (in dataset) filter(name string, typ reflect.Type, keep exec.Selector, isGiven bool) dataset {
-	out := in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+func (in dataset) filter(typ reflect.Type, keep exec.Selector, isGiven bool) dataset {
+	out := in.narrow("Filter", typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return exec.Filter(t, out.node, out.typ, keep, to)
 	})
 	out.op().Reduces = 1

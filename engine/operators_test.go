@@ -40,7 +40,7 @@ func TestOrderOfOperators(t *testing.T) {
 		FullJoinOn(ints, ints, on, func(_, _ Optional[pair]) int { return 0 }).d.node:  plan.LosesOrder,
 		SemiJoinOn(ints, ints, on).d.node:                                              plan.LosesOrder, AntiJoinOn(ints, ints, on).d.node: plan.LosesOrder,
 
-		total(agg.Key): plan.MakesOrder, total(agg.Sum): plan.MakesOrder, total(agg.CountPresent): plan.MakesOrder,
+		total(agg.Key): plan.MakesOrder, total(agg.Sum): plan.MakesOrder,
 		total(agg.CountDistinct): plan.MakesOrder, statistic(agg.Min): plan.MakesOrder, statistic(agg.Median): plan.MakesOrder,
 		statistic(agg.Sum): plan.Rounds, statistic(agg.Mean): plan.Rounds, statistic(agg.Variance): plan.Rounds,
 		total(func(into, of *int64) agg.Column { return agg.MinBy(into, of, of) }):                                            plan.UsesOrder,

@@ -20,7 +20,7 @@ import (
 //		return agg.Columns{agg.Key(&r.Country, &s.Country), agg.Count(&r.Sales), agg.Sum(&r.Revenue, &s.Total)}
 //	})
 //
-// The function only names fields. It is called once, with empty records, and must set each field of the result. To aggregate a computed
+// The function only names fields. It is called once, with placeholders, and must name each field of the result. To aggregate a computed
 // value, Map the records first. Package agg has the aggregates.
 func Summarize[T, R any](in Dataset[T], columns func(in *T, result *R) agg.Columns, opts ...Option) Dataset[R] {
 	describe := func(in, result unsafe.Pointer) agg.Columns { return columns((*T)(in), (*R)(result)) }
@@ -33,7 +33,7 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 	var s *fold.Summary
 	err := given(isGiven)
 	if err == nil {
-		err = field.Describe(func() { columns = describe(from.Address, to.Address) })
+		err = field.Describe(func() { columns = describe(from.Address, to.Address) }, from, to)
 	}
 	if err == nil {
 		s, err = fold.NewSummary(from, to, columns)
@@ -59,11 +59,10 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 // last aggregation merges these.
 type partials struct {
 	*fold.Summary
-	in      dataset
-	keyType reflect.Type
-	typ     reflect.Type // the key, the accumulator, and room for what distinct counts are computed from
-	key     []batch.KeyField
-	acc     batch.KeyField
+	in  dataset
+	typ reflect.Type // the key, the accumulator, and room for what distinct counts are computed from
+	key []batch.KeyField
+	acc batch.KeyField
 }
 
 func newPartials(in dataset, s *fold.Summary) *partials {
@@ -71,11 +70,8 @@ func newPartials(in dataset, s *fold.Summary) *partials {
 	for _, f := range s.Key {
 		keys = append(keys, f.Type)
 	}
-	p := &partials{Summary: s, in: in, keyType: fold.StructOf(keys...)}
-	if len(keys) == 0 {
-		p.keyType = reflect.TypeFor[bool]() // a group needs a key
-	}
-	types := []reflect.Type{p.keyType, s.Acc}
+	p, keyType := &partials{Summary: s, in: in}, fold.StructOf(keys...)
+	types := []reflect.Type{keyType, s.Acc}
 	for _, state := range s.States {
 		if state.Distinct {
 			types = append(types, state.Of[0].Type, reflect.ArrayOf(len(state.Valid)+1, reflect.TypeFor[bool]()))
@@ -83,7 +79,7 @@ func newPartials(in dataset, s *fold.Summary) *partials {
 	}
 	p.typ = fold.StructOf(types...)
 	for i, t := range keys {
-		p.key = append(p.key, batch.KeyField{Offset: p.keyType.Field(i).Offset, Type: t})
+		p.key = append(p.key, batch.KeyField{Offset: keyType.Field(i).Offset, Type: t})
 	}
 	p.acc = batch.KeyField{Offset: p.typ.Field(1).Offset, Type: s.Acc}
 	return p
@@ -137,45 +133,22 @@ func (p *partials) distinct(s fold.Placed, value, flags uintptr) dataset {
 
 // quantiles returns a record for each key with the quantiles of one field.
 func (p *partials) quantiles(states []fold.Placed) dataset {
-	in, of, valid := p.in, states[0].Of[0], states[0].Valid
-	if valid != nil {
-		in = in.filter("Summarize.present", in.typ.Type, exec.SelectingAt(in.typ, func(rec unsafe.Pointer) bool { return fold.Has(rec, valid) }), true)
-	}
-	kv, key := fold.StructOf(p.keyType, reflect.TypeFor[float64]()), layout.Of(p.keyType)
-	in = in.mapTo("Summarize.values", kv, p.valuesOf(of, kv), true)
+	of := states[0].Of[0]
 	var probabilities []float64
 	for _, s := range states {
 		probabilities = append(probabilities, s.Quantile)
 	}
-	return in.group("Summarize.quantiles", kv, p.typ, func(feed *exec.Feed) func(unsafe.Pointer, exec.Values, exec.Values) {
-		q, result := exec.NewQuantiles(feed, probabilities), reflect.New(p.typ).UnsafePointer()
-		return func(k unsafe.Pointer, values, _ exec.Values) {
-			key.Copy(result, k)
-			for i, v := range q.Of(values) {
-				*(*fold.QuantileState)(unsafe.Add(result, p.acc.Offset+states[i].At)) = fold.QuantileState{Value: v, Known: true}
-			}
-			feed.Add(result)
+	store := func(result unsafe.Pointer, quantiles []float64) {
+		for i, v := range quantiles {
+			*(*fold.QuantileState)(unsafe.Add(result, p.acc.Offset+states[i].At)) = fold.QuantileState{Value: v, Known: true}
 		}
-	}, nil, []Option{Unordered()})
-}
-
-// valuesOf returns the Mapper that makes a KV of each record's key and of a field as a float.
-func (p *partials) valuesOf(of batch.KeyField, kv reflect.Type) exec.Mapper {
-	var keys []*layout.Layout
-	for _, f := range p.Key {
-		keys = append(keys, layout.Of(f.Type))
 	}
-	floats, size, value := fold.Of(of.Type).Floats, p.in.typ.Size, kv.Field(1).Offset
-	return func(_ *exec.Task, in exec.Vector, out unsafe.Pointer, _ []uintptr) (n, bytes int) {
-		from, to, n := layout.Values{First: in.First, Stride: size}, layout.Values{First: out, Stride: kv.Size()}, len(in.Rows)
-		for k, key := range keys {
-			key.CopyEach(to.Field(p.key[k].Offset), from.Field(p.Key[k].Offset), n)
-		}
-		values := make([]float64, n)
-		floats(values, from.Field(of.Offset))
-		for i, v := range values {
-			*(*float64)(unsafe.Add(to.At(i), value)) = v
-		}
-		return n, 0 // the keys are views of the input
+	a := aggregation{op: "Summarize.quantiles", exact: true, acc: reflect.TypeFor[exec.Bundle](), out: p.typ}
+	a.fold = exec.Bundling(fold.Of(of.Type).Floats, of.Offset, states[0].Valid)
+	x := &exec.Keyed{Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key}
+	out := p.in.aggregate(a, x, []Option{Unordered()})
+	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.PullQuantiles(t, src, x, probabilities, store, to)
 	}
+	return out
 }

@@ -66,10 +66,12 @@ func Count(into *int64) Column { return simple("Count", field.To(into), fold.Cou
 
 // CountPresent is the number of records in which an Optional has a value: agg.CountPresent(&r.Rated, &film.Stars.Value).
 func CountPresent[V any](into *int64, of *V) Column {
-	return simple("CountPresent", field.To(into), fold.Count, field.To(of))
+	c := simple("CountPresent", field.To(into), fold.Count, field.To(of))
+	c.NeedsOptional = true
+	return c
 }
 
-// CountDistinct is the exact number of different values.
+// CountDistinct is the exact number of different values. If it is given an Optional instead of the value inside, being absent counts as one.
 func CountDistinct[V any](into *int64, of *V) Column {
 	state := fold.State{Name: "distinct", Type: fold.Count.Type, Merge: fold.Count.Merge, Exact: true, Distinct: true}
 	return simple("CountDistinct", field.To(into), state, field.To(of))

@@ -24,7 +24,8 @@ func Bottom[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
 	return first("Bottom", into, of, by, n, false)
 }
 
-// Top is MaxBy for the n greatest, in decreasing order: agg.Top(&r.Films, &f.Title, &f.Stars, 3).
+// Top is MaxBy for the n greatest, in decreasing order: agg.Top(&r.Films, &f.Title, &f.Stars, 3). Ties keep the order of the input. To order by
+// several fields, use engine.GroupSorted.
 func Top[V any, B Ordered](into *[]V, of *V, by *B, n int) Column {
 	return first("Top", into, of, by, n, true)
 }

@@ -63,9 +63,9 @@ func (c *combiner) consume(first unsafe.Pointer, n int) {
 
 // take folds n records into the table, or lets them bypass it.
 func (c *combiner) take(recs layout.Values, n int) {
-	values := recs.Field(c.keyed.Value.Offset)
-	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !c.keyed.Fold.Counts { // c.at has the place of the only key
-		c.keyed.Fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values})
+	values, fold := recs.Field(c.keyed.Value.Offset), &c.keyed.Fold
+	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Counts && !fold.sends { // c.at has the place of the only key
+		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values})
 		return
 	}
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
@@ -93,8 +93,14 @@ func (c *combiner) add(values layout.Values, n int) {
 	} else {
 		c.table.Locate(&c.keys, c.at[:], c.fresh[:])
 		f := Folding{Fresh: c.fresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values}
+		if fold.sends {
+			f.send = c.send
+		}
 		fold.Add(f)
 		c.pointed.count(c.table, &f)
+	}
+	if c.out.n > 0 {
+		c.task.check(c.out.flush())
 	}
 	if len(c.keyed.Key) == 0 {
 		for i := range c.at {
@@ -104,6 +110,22 @@ func (c *combiner) add(values layout.Values, n int) {
 	if c.benefit.tooSmall(n, c.table.Len()) {
 		c.task.check(c.empty(false))
 	}
+}
+
+// send is Folding.send. The encoder has room for a vector.
+func (c *combiner) send(place uint32) {
+	c.stage(place)
+	c.out.n++
+	c.acc.Clear(c.table.Accs().At(int(place)), 1)
+}
+
+// stage makes the key and the accumulator at a place the encoder's next record, and returns the key's length.
+func (c *combiner) stage(place uint32) int {
+	rec, key := c.out.recs.At(c.out.n), c.table.Key(place)
+	*(*string)(rec) = key
+	c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
+	c.out.parts = append(c.out.parts, batch.Partition(c.table.Hash(place), c.partitions))
+	return len(key)
 }
 
 // bypass writes n records without the table, each as an accumulator of one value.
@@ -168,13 +190,9 @@ func (c *combiner) write() error {
 	for from := 0; from < c.table.Slots(); {
 		var places []uint32
 		places, from = c.table.Used(c.places[:], from)
-		accs, longBytes := c.table.Accs(), 0
+		longBytes := 0
 		for _, place := range places {
-			rec, key := c.out.recs.At(c.out.n), c.table.Key(place)
-			*(*string)(rec) = key
-			c.acc.Copy(unsafe.Add(rec, accOffset), accs.At(int(place)))
-			c.out.parts = append(c.out.parts, batch.Partition(c.table.Hash(place), c.partitions))
-			if longBytes += len(key); c.pointed.acc != nil || longBytes >= vectorBytes || c.out.n == vectorRows-1 {
+			if longBytes += c.stage(place); c.pointed.acc != nil || longBytes >= vectorBytes || c.out.n == vectorRows-1 {
 				c.out.added()
 			} else {
 				c.out.n++

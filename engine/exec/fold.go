@@ -19,6 +19,8 @@ type Fold struct {
 	Grows int64
 	// Custom is the part of the fold that the job supplies, if there is another part. CheckFold tests only that.
 	Custom *Fold
+
+	sends bool // Add calls Folding.send
 }
 
 // Folder folds each value of a vector into its accumulator, in their order. It knows the types of both.
@@ -31,6 +33,8 @@ type Folding struct {
 	at     []uint32 // the place of each value's accumulator in accs
 	accs   layout.Values
 	values layout.Values
+	// send writes the accumulator at a place to the shuffle and clears it. A fold must not call it after only one value.
+	send func(place uint32)
 }
 
 // Acc returns the address of a value's accumulator.

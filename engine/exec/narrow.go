@@ -87,20 +87,6 @@ func Selecting[T any](keep func(T) bool) Selector {
 	}
 }
 
-// SelectingAt is Selecting for a function that takes the address of a record.
-func SelectingAt(typ *Type, keep func(rec unsafe.Pointer) bool) Selector {
-	return func(_ *Task, in Vector, out unsafe.Pointer, rows []int32) (n int) {
-		for i, row := range in.Rows {
-			if rec := typ.values(in.First).At(i); keep(rec) {
-				typ.Copy(typ.values(out).At(n), rec)
-				rows[n] = row
-				n++
-			}
-		}
-		return n
-	}
-}
-
 // Filter returns the stream that feeds the records that keep selects to another stream.
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 	keep = checkRepeatableSelector(t, node, keep)

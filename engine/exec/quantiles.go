@@ -10,9 +10,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// Quantiles computes exact quantiles of groups of floats. It selects them in memory if the task's share has room for a group, and otherwise
+// quantiles computes exact quantiles of groups of floats. It selects them in memory if the task's share has room for a group, and otherwise
 // from a merge of sorted runs.
-type Quantiles struct {
+type quantiles struct {
 	task          *Task
 	probabilities []float64
 	results       []float64
@@ -21,14 +21,14 @@ type Quantiles struct {
 	runs          runs
 }
 
-// NewQuantiles returns what computes the quantiles of some probabilities for the function of a feed.
-func NewQuantiles(f *Feed, probabilities []float64) *Quantiles {
+// newQuantiles returns what computes the quantiles of some probabilities for the function of a feed.
+func newQuantiles(f *Feed, probabilities []float64) *quantiles {
 	t := f.task
 	typ, err := TypeOf(reflect.TypeFor[uint64]())
 	t.check(err) // cannot fail
 	keyer, err := batch.RowKeyerOf(typ.Type)
 	t.check(err)
-	q := &Quantiles{task: t, probabilities: probabilities, runs: newRuns(t, f.node, typ, keyer.Append, nil)}
+	q := &quantiles{task: t, probabilities: probabilities, runs: newRuns(t, f.node, typ, keyer.Append, nil)}
 	t.atEnd = append(t.atEnd, func() { t.Share.Give(q.taken) })
 	return q
 }
@@ -46,19 +46,27 @@ func floatOf(ordered uint64) float64 {
 	return math.Float64frombits(ordered ^ (uint64(int64(^ordered)>>63) | 1<<63))
 }
 
-// Of returns the quantiles of at least one value. They are valid until the next call. Each lies between the two nearest values, in
-// proportion to its rank (definition 7 of Hyndman and Fan: Sample Quantiles in Statistical Packages, 1996).
-func (q *Quantiles) Of(values Values) []float64 {
+// of returns the quantiles of Bundles, or none if these are empty. They are valid until the next call. Each lies between the two nearest values,
+// in proportion to its rank (definition 7 of Hyndman and Fan: Sample Quantiles in Statistical Packages, 1996).
+func (q *quantiles) of(bundles Values) []float64 {
 	n := 0
 	q.values, q.results = q.values[:0], q.results[:0]
-	values.each(func(v unsafe.Pointer) bool {
-		if len(q.values) == cap(q.values) {
-			q.makeRoom()
+	bundles.each(func(b unsafe.Pointer) bool {
+		for _, v := range (*Bundle)(b) {
+			if v == 0 {
+				break
+			}
+			if len(q.values) == cap(q.values) {
+				q.makeRoom()
+			}
+			q.values = append(q.values, v)
+			n++
 		}
-		q.values = append(q.values, orderedBits(*(*float64)(v)))
-		n++
 		return true
 	})
+	if n == 0 {
+		return nil
+	}
 	var ranks []int
 	for _, p := range q.probabilities {
 		rank := p * float64(n-1)
@@ -76,7 +84,7 @@ func (q *Quantiles) Of(values Values) []float64 {
 }
 
 // makeRoom doubles the room for values, or spills them.
-func (q *Quantiles) makeRoom() {
+func (q *quantiles) makeRoom() {
 	const least = 1 << 10
 	room := max(2*cap(q.values), least)
 	granted, err := q.task.grant(8*int64(room), q.taken)
@@ -89,7 +97,7 @@ func (q *Quantiles) makeRoom() {
 	q.taken = 8 * int64(room)
 }
 
-func (q *Quantiles) spill() {
+func (q *quantiles) spill() {
 	slices.Sort(q.values)
 	q.task.check(q.runs.spill(func(add func(rec unsafe.Pointer)) {
 		for i := range q.values {
@@ -100,7 +108,7 @@ func (q *Quantiles) spill() {
 }
 
 // find returns the values that have some ranks.
-func (q *Quantiles) find(ranks []int) []uint64 {
+func (q *quantiles) find(ranks []int) []uint64 {
 	found := make([]uint64, len(ranks))
 	if len(q.runs.all) == 0 {
 		done := 0 // the values before it are not greater than the others

@@ -18,22 +18,22 @@ var probabilities = []float64{0.5, 0, 1, 0.5, 0.25, 0.999, 1.0 / 3}
 
 // quantilesOf returns the quantiles of each group, and how many runs they have spilled themselves.
 func quantilesOf(t *Task, groups [][]float64) (out [][]float64, runs int, err error) {
-	var records []batch.KV[int32, float64]
+	var records []batch.KV[int32, Bundle]
 	for key, values := range groups {
 		for _, v := range values {
-			records = append(records, batch.KV[int32, float64]{Key: int32(key), Value: v})
+			records = append(records, batch.KV[int32, Bundle]{Key: int32(key), Value: Bundle{orderedBits(v)}})
 		}
 	}
-	codec, spill := codecOf[batch.KV[int32, float64]](nil), t.Spill.(*MemorySpill)
+	codec, spill := codecOf[batch.KV[int32, Bundle]](nil), t.Spill.(*MemorySpill)
 	g := Group{In: []*Side{sideOf(codec)}, Out: TypeFor[int64](), Ordered: true, Call: func(f *Feed) func(unsafe.Pointer, Values, Values) {
-		q := NewQuantiles(f, probabilities)
+		q := newQuantiles(f, probabilities)
 		return func(_ unsafe.Pointer, values, _ Values) {
 			before := spill.Runs
-			out = append(out, slices.Clone(q.Of(values)))
+			out = append(out, slices.Clone(q.of(values)))
 			runs += spill.Runs - before
 		}
 	}}
-	err = g.Run(t, Stream{}, &recordsSource[batch.KV[int32, float64]]{arriving(t), codec, records, 2000})
+	err = g.Run(t, Stream{}, &recordsSource[batch.KV[int32, Bundle]]{arriving(t), codec, records, 2000})
 	return out, runs, err
 }
 

@@ -100,7 +100,8 @@ func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
 	}
 	for _, v := range c.Values {
 		if v.Kind != where.Null && !v.Comparable(where.Value{Kind: sides[0].kind}) {
-			return nil, fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type", c.Column, v.Kind, nodes[0])
+			return nil, fmt.Errorf("the condition on column %q compares it with %v, but it is %v: give Where a value of the column's type, "+
+				"and a time.Time or an engine.Date for times and dates", c.Column, v.Kind, nodes[0])
 		}
 	}
 	for _, s := range sides {

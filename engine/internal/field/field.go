@@ -1,4 +1,4 @@
-// Package field finds out which field of a record a pointer points to. Operators call a function of the job once, with empty records, and
+// Package field finds out which field of a record a pointer points to. Operators call a function of the job once, with placeholders, and
 // that names fields by their addresses. So the compiler checks names and types, and the engine works on offsets instead of calling a
 // function for each record.
 package field
@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"reflect"
 	"strings"
+	"time"
 	"unsafe"
 
 	"fletch/engine/batch"
@@ -29,11 +30,38 @@ type Place struct {
 	Valid []uintptr
 }
 
-// Record is an empty record whose fields can be pointed to.
+// Record is a placeholder: a record whose fields can be pointed to.
 type Record Pointer
 
-// New returns an empty record of a type.
-func New(t reflect.Type) Record { return Record{reflect.New(t).UnsafePointer(), t} }
+// New returns a record of a type.
+func New(t reflect.Type) Record {
+	v := reflect.New(t)
+	fill(v.Elem())
+	return Record{v.UnsafePointer(), t}
+}
+
+// fill stores values that most computations change, such as trimming and rounding, so that Describe notices an assignment.
+func fill(v reflect.Value) {
+	switch {
+	case v.Type() == reflect.TypeFor[time.Time]() && v.CanSet():
+		v.Set(reflect.ValueOf(time.Date(2001, 2, 3, 4, 5, 6, 7, time.FixedZone("", 60))))
+	case v.Kind() == reflect.Struct:
+		for i := range v.NumField() {
+			fill(v.Field(i))
+		}
+	case !v.CanSet():
+	case v.Kind() == reflect.String:
+		v.SetString(" A placeholder/1.é ")
+	case v.CanInt():
+		v.SetInt(-117)
+	case v.CanUint():
+		v.SetUint(117)
+	case v.CanFloat():
+		v.SetFloat(-117.0625)
+	}
+}
+
+func (r Record) bytes() []byte { return unsafe.Slice((*byte)(r.Address), r.Type.Size()) }
 
 // Has reports whether a pointer points into the record.
 func (r Record) Has(p Pointer) bool { return uintptr(p.Address)-uintptr(r.Address) < r.Type.Size() }
@@ -115,14 +143,24 @@ func unset(t reflect.Type, at uintptr, name string, places []Place) string {
 	return ""
 }
 
-// Describe calls a function of the job that names fields. It returns a panic as an error.
-func Describe(f func()) (err error) {
+// Describe calls a function of the job that names fields. It returns an error if that panics or changes one of the records.
+func Describe(f func(), records ...Record) (err error) {
 	defer func() {
 		if v := recover(); v != nil {
-			err = fmt.Errorf("the function that names fields is called once, with empty records, and has panicked: %v; "+
+			err = fmt.Errorf("the function that names fields is called once, with placeholders, and has panicked: %v; "+
 				"for a field behind a pointer, in a slice or in a map, use a Map first", v)
 		}
 	}()
+	before := make([]string, len(records))
+	for i, r := range records {
+		before[i] = string(r.bytes())
+	}
 	f()
+	for i, r := range records {
+		if before[i] != string(r.bytes()) {
+			return fmt.Errorf("the function that names fields has assigned to its %v; it is called once, with placeholders, so that has no effect: "+
+				"compute values with a Map", r.Type)
+		}
+	}
 	return nil
 }

@@ -19,6 +19,8 @@ type Column struct {
 	Into field.Pointer
 	// Of are the fields of the input that it is computed from. It skips records in which one of them is in an Optional without a value.
 	Of []field.Pointer
+	// NeedsOptional is set if the column makes no sense otherwise.
+	NeedsOptional bool
 	// Key is set if the field is a part of the key. There are no states then.
 	Key    bool
 	States []State

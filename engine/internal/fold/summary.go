@@ -33,9 +33,9 @@ type Placed struct {
 type placedColumn struct {
 	finish func(into, acc unsafe.Pointer, states []uintptr) bool
 	into   field.Place
-	// states are numbers in Summary.States until the accumulator's type is known, and then offsets. If the result is in an Optional, the
-	// last one counts the values.
-	states []uintptr
+	// states are numbers in Summary.States until the accumulator's type is known, and then offsets.
+	states  []uintptr
+	counted bool // the last state counts the values, without which the result is absent
 }
 
 // NewSummary places columns whose fields are those of two records. The error says what is wrong with them.
@@ -114,11 +114,14 @@ func (s *Summary) add(in, out field.Record, c Column) (into field.Place, err err
 		s.Key, s.OutKey = append(s.Key, of...), append(s.OutKey, into.KeyField)
 		return into, nil
 	}
+	if c.NeedsOptional && valid == nil {
+		return into, errors.New("it would count every record: name the value inside an Optional, such as &rec.Field.Value")
+	}
 	states := c.States
-	if into.Valid != nil || valid != nil && states[0].Add == nil { // a key must not vanish because all its values are absent
+	placed := placedColumn{finish: c.Finish, into: into, counted: into.Valid != nil && (states[0].Add != nil || states[0].Distinct)}
+	if placed.counted {
 		states = append(slices.Clip(states), Count)
 	}
-	placed := placedColumn{finish: c.Finish, into: into}
 	for _, state := range states {
 		placed.states = append(placed.states, s.share(Placed{State: state, Of: of, Valid: valid}))
 	}
@@ -195,7 +198,7 @@ func (s *Summary) Merge(f exec.Folding) {
 func (s *Summary) Finish(result, acc unsafe.Pointer) {
 	for i := range s.columns {
 		c := &s.columns[i]
-		if c.into.Valid != nil && *(*int64)(unsafe.Add(acc, c.states[len(c.states)-1])) == 0 {
+		if c.counted && *(*int64)(unsafe.Add(acc, c.states[len(c.states)-1])) == 0 {
 			continue
 		}
 		ok := c.finish(unsafe.Add(result, c.into.Offset), acc, c.states)
