@@ -73,7 +73,7 @@ func New(column, comparison string, values []any) (Condition, error) {
 		return c, fmt.Errorf("the condition on column %q %s", column, fmt.Sprintf(format, args...))
 	}
 	if !slices.Contains(comparisons, c.Is) {
-		return fail("compares with %q: use one of %s %s %s", comparison, strings.Join(words(comparisons), " "), between, prefix)
+		return fail("compares with %q: use one of %s %s %s (= with several values is SQL's IN)", comparison, strings.Join(words(comparisons), " "), between, prefix)
 	}
 	many := c.Is == Equal || c.Is == NotEqual
 	if len(values) == 0 || len(values) > 1 && !many {
@@ -81,6 +81,9 @@ func New(column, comparison string, values []any) (Condition, error) {
 	}
 	for _, v := range values {
 		value, ok := valueOf(v)
+		if !ok && reflect.ValueOf(v).Kind() == reflect.Slice {
+			return fail("compares with a %T: pass each value as an argument, or a []any followed by three dots", v)
+		}
 		if !ok || value.Kind == Null && !many {
 			return fail("compares with %v of type %T: use numbers, engine.Decimals, strings, []byte, bools, dates, times and types with MarshalText, and nil for = and !=", v, v)
 		}
