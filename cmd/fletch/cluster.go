@@ -40,7 +40,7 @@ func (s *clusterSettings) section() config.Section {
 		{Name: "masters", Usage: "start `N` masters: 1, 3 or 5 (default: 3; fixed once the cluster exists)", Value: config.Count(&s.masters, 1, 9)},
 		{Name: "workers", Usage: "start `N` workers (default: the previous number; at first 4)", Value: config.Count(&s.workers, 1, 256)},
 		{Name: "memory", Usage: "let all workers together use `SIZE` (default: the previous value; at first half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
-		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each core of the worker's share)", Value: config.Count(&s.slots, 1, 1<<14)},
+		{Name: "slots", Usage: "run up to `N` attempts on a worker (default: the previous value; at first 2 for each core of the worker's share, or 1 if workers share cores)", Value: config.Count(&s.slots, 1, 1<<14)},
 	}}
 }
 

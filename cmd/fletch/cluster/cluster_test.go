@@ -300,6 +300,11 @@ func TestPlan(t *testing.T) {
 	if usage, ok := errors.AsType[*UsageError](err); !ok || !strings.Contains(usage.Error(), "255 MiB of memory are not enough for 4 workers: give them at least 256 MiB") {
 		t.Errorf("too little memory: %v", err)
 	}
+	for cores, one := range map[int]bool{3: true, 4: false} {
+		if args := strings.Join(s.workerArgs(Config{Cores: cores}, s.Workers[0], 4), " "); strings.Contains(args, "--slots 1") != one {
+			t.Errorf("4 workers on %d cores get %s", cores, args)
+		}
+	}
 	if s, err = plan(s, Config{Workers: 4, MemoryBytes: 256 << 20, Slots: 3}); err != nil {
 		t.Fatal(err)
 	}

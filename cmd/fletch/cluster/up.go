@@ -254,8 +254,12 @@ func (s *state) workerArgs(config Config, w *Process, workers int) []string {
 		"--hide", s.hidden(config), "--memory", strconv.FormatInt(s.share(workers), 10),
 		"--parallelism", strconv.Itoa(max(1, config.Cores/workers)),
 	}
-	if s.Slots > 0 {
-		args = append(args, "--slots", strconv.Itoa(s.Slots))
+	slots := s.Slots
+	if slots == 0 && workers > config.Cores {
+		slots = 1 // a worker's default is for a whole core, and the tables of more attempts would compete for the caches
+	}
+	if slots > 0 {
+		args = append(args, "--slots", strconv.Itoa(slots))
 	}
 	return args
 }
