@@ -56,8 +56,7 @@ func TestFailureAfterLimitIsNotReached(t *testing.T) {
 // TestResultOfJoinIsNeverQuarantined has a small input, so the join is a lookup. It must fail as it would if both inputs were shuffled.
 func TestResultOfJoinIsNeverQuarantined(t *testing.T) {
 	job := engine.NewJob("test")
-	joined := engine.JoinOn(engine.Range(job, 0, 1000), engine.Range(job, 0, 10), func(l, r *int64) engine.Match { return engine.Equal(l, r) },
-		func(l, _ int64) int64 { return 1 / (l - 5) })
+	joined := engine.JoinOn(engine.Range(job, 0, 1000), engine.Range(job, 0, 10), engine.Equal, func(l, _ int64) int64 { return 1 / (l - 5) })
 	_, err := local.CollectWith(t.Context(), engine.Count(joined), local.Config{MaxFailedRecords: 1})
 	if err == nil || !strings.Contains(err.Error(), "divide by zero") {
 		t.Errorf("the error is %v", err)

@@ -10,15 +10,13 @@ func (t *Task) label(node int) {
 	if !t.Profile {
 		return
 	}
-	ctx, ok := t.labels[node]
-	if !ok {
+	if t.labels[node] == nil {
 		if t.labels == nil {
 			t.labels = map[int]context.Context{}
 		}
-		ctx = pprof.WithLabels(t.Context, pprof.Labels("operator", t.program[node].String()))
-		t.labels[node] = ctx
+		t.labels[node] = pprof.WithLabels(t.Context, pprof.Labels("operator", t.program[node].String())) //nolint:fatcontext // each is made once, from the task's
 	}
-	pprof.SetGoroutineLabels(ctx)
+	pprof.SetGoroutineLabels(t.labels[node])
 }
 
 // labelled returns the consumer of a node that gets the vectors of another one, with its label.

@@ -15,11 +15,11 @@ import (
 	"fletch/internal/convert"
 )
 
-// Source and Sink are for records of any type. A format converts them to those of its records at the end, so that little of it is generic.
-type (
-	Source = engine.Source[struct{}]
-	Sink   = engine.Sink[struct{}]
-)
+// Source is for records of any type. A format converts it to that of its records at the end, so that little of the format is generic.
+type Source = engine.Source[struct{}]
+
+// Sink is like Source.
+type Sink = engine.Sink[struct{}]
 
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
 func Read(t reflect.Type, source *Source, natural bool, option string) (_ *batch.RowCodec, err error) {
