@@ -46,8 +46,8 @@ func fill(v reflect.Value) {
 	case v.Type() == reflect.TypeFor[time.Time]() && v.CanSet():
 		v.Set(reflect.ValueOf(time.Date(2001, 2, 3, 4, 5, 6, 7, time.FixedZone("", 60))))
 	case v.Kind() == reflect.Struct:
-		for i := range v.NumField() {
-			fill(v.Field(i))
+		for _, f := range v.Fields() {
+			fill(f)
 		}
 	case !v.CanSet():
 	case v.Kind() == reflect.String:
