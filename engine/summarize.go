@@ -125,7 +125,7 @@ func (p *partials) distinct(s fold.Placed, value, flags uintptr) dataset {
 	}
 	a := aggregation{op: "Summarize.distinct", exact: true, fold: exec.DistinctFold, acc: noValue.Type, out: p.typ}
 	return p.in.aggregate(a, &exec.Keyed{Key: key, Value: noValue, OutKey: outKey, Finish: func(result, _ unsafe.Pointer) {
-		if fold.Has(result, valid) {
+		if exec.Present(result, valid) {
 			*(*int64)(unsafe.Add(result, p.acc.Offset+s.At)) = 1
 		}
 	}}, []Option{Unordered()})

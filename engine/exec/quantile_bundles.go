@@ -15,12 +15,11 @@ type Bundle [8]uint64
 // Bundling returns the fold that puts a field of records into Bundles. It skips records in which one of the flags at the offsets valid is
 // not set, but their keys remain.
 func Bundling(floats func(dst []float64, values layout.Values), of uintptr, valid []uintptr) Fold {
-	present := Side{valid: valid}
 	return Fold{sends: true, Add: func(f Folding) {
 		values := make([]float64, len(f.Fresh))
 		floats(values, f.values.Field(of))
 		for i, v := range values {
-			if !present.hasKey(f.Value(i)) {
+			if !Present(f.Value(i), valid) {
 				continue
 			}
 			b := (*Bundle)(f.Acc(i))

@@ -60,8 +60,11 @@ func (s *Side) addParts(f batch.KeyField) {
 }
 
 // hasKey reports whether all fields of a record's key have values.
-func (s *Side) hasKey(rec unsafe.Pointer) bool {
-	for _, offset := range s.valid {
+func (s *Side) hasKey(rec unsafe.Pointer) bool { return Present(rec, s.valid) }
+
+// Present reports whether the Optionals of a record whose flags are at the offsets valid all have values.
+func Present(rec unsafe.Pointer, valid []uintptr) bool {
+	for _, offset := range valid {
 		if !*(*bool)(unsafe.Add(rec, offset)) {
 			return false
 		}

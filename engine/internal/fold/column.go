@@ -80,7 +80,7 @@ func MergeQuantiles(f exec.Folding) {
 func Present(f exec.Folding, valid []uintptr, fold func(exec.Folding)) {
 	from := 0
 	for i := range f.Fresh {
-		if !Has(f.Value(i), valid) {
+		if !exec.Present(f.Value(i), valid) {
 			if from < i {
 				fold(f.Cut(from, i))
 			}
@@ -90,16 +90,6 @@ func Present(f exec.Folding, valid []uintptr, fold func(exec.Folding)) {
 	if from < len(f.Fresh) {
 		fold(f.Cut(from, len(f.Fresh)))
 	}
-}
-
-// Has reports whether all flags at the offsets valid of a record are set.
-func Has(rec unsafe.Pointer, valid []uintptr) bool {
-	for _, offset := range valid {
-		if !*(*bool)(unsafe.Add(rec, offset)) {
-			return false
-		}
-	}
-	return true
 }
 
 // CheckAccumulator returns what is wrong with a type as an accumulator. A record may have unexported fields, which are left out; an
