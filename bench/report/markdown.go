@@ -10,7 +10,7 @@ import (
 // fletch is the contestant that the Markdown table compares with the peers.
 const fletch = "fletch"
 
-// WriteMarkdown writes the times and memory peaks as a table for docs/benchmarks.md. It has a line for each benchmark and a column for
+// WriteMarkdown writes the times and memory peaks as a Markdown table. It has a line for each benchmark and a column for
 // each contestant, the last contestant first. A contestant named "NAME, VARIANT" gets a separate line, and uses the column of NAME.
 // The first column has Fletch's time divided by that of the benchmark's fastest peer, in bold if Fletch is slower.
 func WriteMarkdown(w io.Writer, rows []Row) error {
