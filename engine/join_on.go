@@ -82,12 +82,19 @@ func (in *inputs) findKeys(isGiven bool, on func(l, r unsafe.Pointer) Match) {
 	if len(m.pairs) == 0 {
 		in.wrong = cmp.Or(in.wrong, errors.New("the condition is empty: return engine.Equal of two fields"))
 	}
+	if in.wrong != nil {
+		return
+	}
 	for n, pair := range m.pairs {
-		if recs[1].Has(pair[0]) {
+		if recs[1].Has(pair[0]) || !recs[0].Has(pair[0]) && recs[0].Has(pair[1]) {
 			pair[0], pair[1] = pair[1], pair[0]
 		}
 		for i, p := range pair {
 			place, err := recs[i].Find(p)
+			if err != nil && recs[i].Has(p) {
+				in.wrong = fmt.Errorf("engine.Equal %d of the condition: %w", n+1, err)
+				return
+			}
 			if err != nil {
 				in.wrong = fmt.Errorf("engine.Equal %d of the condition needs a field of each record, and has none of the %s one (to compare with a constant, use a Filter): %w",
 					n+1, [...]string{"left", "right"}[i], err)

@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"path/filepath"
@@ -92,6 +93,57 @@ func TestAbsentKeysAfterLookup(t *testing.T) {
 	}
 }
 
+// airport is a key that refuses to encode its zero value.
+type airport struct{ code string }
+
+func (a airport) MarshalText() ([]byte, error) {
+	if a.code == "" {
+		return nil, errors.New("the code is empty")
+	}
+	return []byte(a.code), nil
+}
+
+func (a *airport) UnmarshalText(text []byte) error {
+	a.code = string(text)
+	return nil
+}
+
+// TestAbsentKeysAreNotEncoded has absent keys in the table and in the stream of a lookup, and on both sides of a shuffle.
+func TestAbsentKeysAreNotEncoded(t *testing.T) {
+	type key = engine.Optional[airport]
+	on := func(l, r *key) engine.Match { return engine.Equal(&l.Value, &r.Value) }
+	job := engine.NewJob("join")
+	keys := func(n int) engine.Dataset[key] {
+		return engine.FromSlice(job, slices.Repeat([]key{{}, {Value: airport{"Charles de Gaulle"}, Valid: true}, {Value: airport{"Orly"}, Valid: true}}, n))
+	}
+	small, large := keys(2), keys(1000)
+	for i, c := range []struct {
+		in   engine.Dataset[key]
+		want int
+	}{
+		{engine.JoinOn(small, large, on, func(l, _ key) key { return l }), 4000},
+		{engine.SemiJoinOn(large, small, on), 2000}, {engine.SemiJoinOn(small, large, on), 4}, {engine.AntiJoinOn(small, large, on), 2},
+		{engine.FullJoinOn(small, large, on, func(l, _ engine.Optional[key]) key { return l.Value }), 5002},
+	} {
+		if got := collect(t, c.in); len(got) != c.want {
+			t.Errorf("join %d has %d records, want %d", i, len(got), c.want)
+		}
+	}
+}
+
+// TestBadKeyIsQuarantined has a small input, so the join is a lookup. It must skip the record as it would if both inputs were shuffled.
+func TestBadKeyIsQuarantined(t *testing.T) {
+	job := engine.NewJob("join")
+	airports := func(from, to int64) engine.Dataset[airport] {
+		return engine.Map(engine.Range(job, from, to), func(n int64) airport { return airport{strings.Repeat("a", int(n))} })
+	}
+	joined := engine.JoinOn(airports(0, 1000), airports(1, 4), engine.Equal, func(l, _ airport) bool { return true })
+	got, err := local.CollectWith(t.Context(), engine.Count(joined), local.Config{MaxFailedRecords: 1})
+	if err != nil || len(got) != 1 || got[0].Value != 3 {
+		t.Errorf("got %v, %v", got, err)
+	}
+}
+
 // TestRepeatedKeysMoveOnce has more keys than the cache of recent ones, of which some are too long for it, each in five records in a row.
 func TestRepeatedKeysMoveOnce(t *testing.T) {
 	const keys = 30_000
@@ -141,13 +193,19 @@ func TestMistakesOfJoinOn(t *testing.T) {
 	joinMistake(t, "the function is nil", func(l *cached, r *person) match { return engine.Equal(&l.ID, &r.ID) }, nil)
 	joinMistake(t, "the condition is empty", func(*cached, *person) match { return match{} }, ok)
 	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &l.ID) }, ok)
+	joinMistake(t, "has none of the right one", func(l *cached, _ *person) match { return engine.Equal(&id, &l.ID) }, ok)
 	joinMistake(t, "needs a field of each record", func(_ *cached, r *person) match { return engine.Equal(&r.ID, &r.ID) }, ok)
 	joinMistake(t, "compute other values with a Map first", func(l *cached, _ *person) match { return engine.Equal(&l.ID, &id) }, ok)
 	joinMistake(t, "has assigned to its engine_test.person", func(l *cached, r *person) match {
 		r.Name = strings.ToLower(r.Name)
 		return engine.Equal(&l.ID, &r.ID)
 	}, ok)
-	joinMistake(t, "field Cache of", func(l *cached, r *person) match { return engine.Equal(&l.Cache, &r.ID) }, ok)
+	type prices = [2]engine.Decimal[engine.Places2]
+	joinMistake(t, "has assigned to its [2]", func(l *prices, r *person) match {
+		l[1] = l[1].Add(l[1])
+		return engine.Equal(&id, &r.ID)
+	}, func(prices, person) int { return 0 })
+	joinMistake(t, "of the condition: field Cache of", func(l *cached, r *person) match { return engine.Equal(&l.Cache, &r.ID) }, ok)
 	joinMistake(t, "behind a pointer", func(l **cached, r *person) match { return engine.Equal(&(*l).ID, &r.ID) }, func(*cached, person) int { return 0 })
 	joinMistake(t, "chan int", func(l *engine.KV[int64, chan int], r *person) match { return engine.Equal(&l.Key, &r.ID) },
 		func(engine.KV[int64, chan int], person) int { return 0 })

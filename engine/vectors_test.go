@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"iter"
 	"slices"
 	"strings"
 	"testing"
@@ -37,6 +38,23 @@ func TestLimitLeavesCountersWhole(t *testing.T) {
 	report, err := local.Run(t.Context(), job, local.Config{})
 	if err != nil || report.Counters["rows"] != n {
 		t.Errorf("the counters are %v, want %d rows; %v", report.Counters, n, err)
+	}
+}
+
+func TestLimitStopsWhatOnlyItReads(t *testing.T) {
+	const most = 100_000
+	job, made := engine.NewJob("test"), 0
+	rows := engine.Range(job, 0, 3)
+	endless := engine.FlatMap(rows, func(n int64) iter.Seq[int64] {
+		return func(yield func(int64) bool) {
+			for made < most && yield(n) {
+				made++
+			}
+		}
+	})
+	csvio.Write(engine.MapWith(rows, engine.Limit(endless, 1), func(n, first int64) int64 { return n - first }), location(t).Path)
+	if _, err := local.Run(t.Context(), job, local.Config{}); err != nil || made >= most {
+		t.Errorf("%d records were made for a limit of 1; %v", made, err)
 	}
 }
 

@@ -206,10 +206,24 @@ type Vector struct {
 }
 
 func (v *Vector) resize(n int) {
-	if cap(v.Words) < n {
+	if min(cap(v.Words), cap(v.Long)) < n {
 		v.Words, v.Long = make([]Words, n), make([]string, n)
 	}
 	v.Words, v.Long, v.LongBytes = v.Words[:n], v.Long[:n], 0
+}
+
+// Spread makes the vector n keys long. Its keys move to the given places, which increase, and the other places get the empty key.
+func (v *Vector) Spread(places []int32, n int) {
+	v.Words, v.Long = slices.Grow(v.Words, n-len(places))[:n], slices.Grow(v.Long, n-len(places))[:n]
+	empty, from := wordsOfString(""), len(places)-1
+	for i := n - 1; i >= 0; i-- {
+		if from >= 0 && int(places[from]) == i {
+			v.Words[i], v.Long[i] = v.Words[from], v.Long[from]
+			from--
+		} else {
+			v.Words[i] = empty
+		}
+	}
 }
 
 // Key returns the bytes of a key. They are a view of the vector, or of what the vector was filled from.

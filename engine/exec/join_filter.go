@@ -40,7 +40,7 @@ func (j *Join) Scatter(t *Task, side int, port Port, partitions int) Stream {
 	if j.Alone[side] || !filters && j.In[side].valid == nil && !keysOnly {
 		return to
 	}
-	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].keyer.Clone()}
+	f := &joinFilter{task: t, filters: filters, node: exchanges[side], other: exchanges[1-side], in: j.In[side], of: j.In[1-side], keyer: j.In[side].newKeyer()}
 	if keysOnly {
 		f.recent = new(recentKeys)
 		t.Share.Must(recentBytes)
@@ -66,7 +66,7 @@ type joinFilter struct {
 	filters     bool // by the keys of the other input
 	node, other int  // the exchanges
 	in, of      *Side
-	keyer       *batch.RowKeyer
+	keyer       *sideKeyer
 	set         *keyset.Set // nil before its first use
 	recent      *recentKeys // nil if records with equal keys are needed
 
@@ -77,13 +77,13 @@ type joinFilter struct {
 }
 
 // keysOf returns the keys of n records as integers. Other keys are hashed.
-func (f *joinFilter) keysOf(in *Side, keyer *batch.RowKeyer, first unsafe.Pointer, n int) []int64 {
-	keys := f.keys[:n]
+func (f *joinFilter) keysOf(keyer *sideKeyer, first unsafe.Pointer, n int) []int64 {
+	in, keys := keyer.side, f.keys[:n]
 	if in.integer != reflect.Invalid {
 		in.integers(keys, first)
 		return keys
 	}
-	keyer.Normalise(&f.vector, first, in.Type.Size, n)
+	keyer.normalise(&f.vector, first, n)
 	for i := range keys {
 		keys[i] = int64(f.vector.Words[i].Hash)
 	}
@@ -107,7 +107,7 @@ func (f *joinFilter) matching(v Vector) []int32 {
 		return numbers
 	}
 	if !f.filters || f.in.integer != reflect.Invalid { // otherwise inSet has done so
-		f.keyer.Normalise(&f.vector, v.First, f.in.Type.Size, len(v.Rows))
+		f.keyer.normalise(&f.vector, v.First, len(v.Rows))
 	}
 	kept := numbers[:0]
 	for _, i := range numbers {
@@ -123,7 +123,7 @@ func (f *joinFilter) inSet(v Vector) []int32 {
 	if set.Min > set.Max {
 		return nil
 	}
-	for i, k := range f.keysOf(f.in, f.keyer, v.First, len(v.Rows)) {
+	for i, k := range f.keysOf(f.keyer, v.First, len(v.Rows)) {
 		f.numbers[n] = int32(i)
 		if uint64(k)-uint64(set.Min) <= uint64(set.Max)-uint64(set.Min) {
 			n += int(set.Has(k))
@@ -179,9 +179,9 @@ func (f *joinFilter) read() (any, error) {
 			src.Close() //nolint:errcheck // the run is being unwound
 		}
 	}()
-	set, keyer := keyset.New(filterLog), f.of.keyer.Clone()
+	set, keyer := keyset.New(filterLog), f.of.newKeyer()
 	err = vectors(t, src, f.of.Type, func(first unsafe.Pointer, _, n int) bool {
-		for _, k := range f.keysOf(f.of, keyer, first, n) {
+		for _, k := range f.keysOf(keyer, first, n) {
 			set.Add(k)
 		}
 		return true

@@ -74,7 +74,7 @@ func (l *lookupJoin) begin() {
 	if table != nil {
 		p, err := l.join.newProber(t, table.(*joinTable), l.out)
 		t.check(t.withOperator(err))
-		l.prober = p
+		l.prober, p.keyNode = p, t.program[node].Inputs[1-l.side] // as if the records were shuffled
 		return
 	}
 	in := l.join.In[1-l.side]

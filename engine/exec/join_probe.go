@@ -15,7 +15,8 @@ type prober struct {
 	task    *Task
 	join    *Join
 	in      *Side // of the records that stream
-	keyer   *batch.RowKeyer
+	keyer   *sideKeyer
+	keyNode int // which is to blame if a key can't be encoded
 	out     *output
 	hashed  hashtable.Table // a copy of table
 	matched []bool          // by group; nil if no result depends on it
@@ -42,7 +43,7 @@ type prober struct {
 
 func (j *Join) newProber(t *Task, table *joinTable, out *output) (*prober, error) {
 	in, build := j.In[1-table.side], j.In[table.side].Type
-	p := &prober{joinTable: table, task: t, join: j, in: in, keyer: in.keyer.Clone(), out: out, decoded: build.Make(1).First, pending: table.groups}
+	p := &prober{joinTable: table, task: t, join: j, in: in, keyer: in.newKeyer(), keyNode: j.Node, out: out, decoded: build.Make(1).First, pending: table.groups}
 	if table.table != nil {
 		p.hashed = *table.table
 	}
@@ -65,8 +66,9 @@ func (j *Join) newProber(t *Task, table *joinTable, out *output) (*prober, error
 // probe joins a vector of records. It returns false if no more are wanted.
 func (p *prober) probe(v Vector) bool {
 	j, side := p.join, 1-p.side
-	p.task.op = j.Node
+	p.task.op = p.keyNode
 	n := p.find(v)
+	p.task.op = j.Node
 	for i := 0; i < n && p.matched != nil; i++ {
 		if group := p.hits[i]; !p.matched[group] {
 			p.matched[group] = true
@@ -160,7 +162,7 @@ func (p *prober) search(recs layout.Values, rows int) (n int) {
 		p.in.integers(keys, recs.First)
 		normaliseIntegers(&p.vector, keys)
 	} else {
-		p.keyer.Normalise(&p.vector, recs.First, recs.Stride, rows)
+		p.keyer.normalise(&p.vector, recs.First, rows)
 	}
 	p.hashed.Find(&p.vector, p.at[:], p.found[:])
 	accs := p.hashed.Accs()
@@ -271,10 +273,10 @@ func (p *prober) normalise(result unsafe.Pointer) {
 	if cap(p.keyBytes) < largeBytes {
 		p.keyBytes = make([]byte, 0, 16*largeBytes)
 	}
-	key := p.keyer.Append(p.keyBytes, result)
+	key := p.keyer.keyer.Append(p.keyBytes, result)
 	p.keyBytes = key[len(key):]
 	p.outKey.Clear(result, 1)
-	p.keyer.DecodeAll([]string{unsafe.String(unsafe.SliceData(key), len(key))}, result, 0)
+	p.keyer.keyer.DecodeAll([]string{unsafe.String(unsafe.SliceData(key), len(key))}, result, 0)
 }
 
 // finish emits the results that the records of the table make by themselves.

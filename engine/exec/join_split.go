@@ -67,7 +67,8 @@ type joinSplitter struct {
 	held  *buckets
 	bytes int64 // of held
 
-	keyer   *batch.RowKeyer
+	keyer   *sideKeyer
+	keyless uint64 // records
 	decoder *batch.RowDecoder
 	recs    layout.Values
 	keys    batch.Vector
@@ -77,7 +78,7 @@ type joinSplitter struct {
 func newJoinSplitter(t *Task, in *Side, by bucketing, to *joinBucketSet) (*joinSplitter, error) {
 	typ := in.Type
 	held, err := newBuckets(t, typ.codec.Schema(), spillBytes)
-	return &joinSplitter{task: t, to: to, by: by, held: held, keyer: in.keyer.Clone(), decoder: typ.codec.NewDecoder(), recs: typ.Make(vectorRows)}, err
+	return &joinSplitter{task: t, to: to, by: by, held: held, keyer: in.newKeyer(), decoder: typ.codec.NewDecoder(), recs: typ.Make(vectorRows)}, err
 }
 
 // add retains a batch, and spills if it then holds room bytes.
@@ -91,9 +92,13 @@ func (s *joinSplitter) add(rec arrow.Record, room int64) error {
 		s.task.advance()
 		n := min(vectorRows, s.decoder.Len()-from)
 		s.decoder.Read(s.recs.First, from, n)
-		s.keyer.Normalise(&s.keys, s.recs.First, s.recs.Stride, n)
+		s.keyer.normalise(&s.keys, s.recs.First, n)
 		for i := range s.keys.Words {
 			hash := s.keys.Words[i].Hash
+			if !s.keyer.side.hasKey(s.recs.At(i)) { // any bucket will do, and in one they would meet each other a chunk at a time
+				s.keyless++
+				hash = hashtable.Combining.Rank(s.keyless)
+			}
 			number := s.by.of(hash, use)
 			s.to[number].vote(hash)
 			s.numbers = append(s.numbers, number)

@@ -69,7 +69,7 @@ func indexBytes(rows int64) int64 { return int64(hashtable.SlotsFor(rows+vectorR
 
 // newTable makes the table of an input, whose memory has been taken. The result is not nil even if there is an error.
 func (j *Join) newTable(t *Task, side int, in *joinInput) (*joinTable, error) {
-	b := &tableBuilder{joinTable: &joinTable{side: side}, task: t, in: j.In[side], keyer: j.In[side].keyer.Clone(), rows: in.rows}
+	b := &tableBuilder{joinTable: &joinTable{side: side}, task: t, in: j.In[side], keyer: j.In[side].newKeyer(), rows: in.rows}
 	b.group = make([]uint32, 0, in.rows)
 	decoded, batches := j.keeps(side)
 	if decoded {
@@ -117,7 +117,7 @@ type tableBuilder struct {
 	*joinTable
 	task     *Task
 	in       *Side
-	keyer    *batch.RowKeyer
+	keyer    *sideKeyer
 	rows     int64
 	integers []int64 // the keys of the rows that have one; nil unless they are integers
 
@@ -174,7 +174,7 @@ func (b *tableBuilder) add(first unsafe.Pointer, from, n int) bool {
 		b.integers = b.integers[:known+n]
 		b.in.integers(b.integers[known:], first)
 	} else {
-		b.keyer.Normalise(&b.vector, first, typ.Size, n)
+		b.keyer.normalise(&b.vector, first, n)
 		b.number(group)
 	}
 	if b.in.valid == nil {

@@ -44,13 +44,20 @@ func (l *linker) consumersOf(node int) Stream {
 		}
 		all = append(all, out)
 	}
+	out := tee(all)
 	if len(all) == 1 {
-		return all[0]
+		out = all[0]
+	} else if l.rejoin(l.users[node]) && !l.task.anyOrder { // the order must not show where vectors end, which depends on the memory
+		out.Consume = l.task.each(l.program[node].Out, out.Consume)
 	}
-	if l.rejoin(l.users[node]) && !l.task.anyOrder { // the order must not show where vectors end, which depends on the memory
-		return Stream{Consume: l.task.each(l.program[node].Out, tee(all).Consume)}
+	if out.Consume != nil && slices.Contains(l.task.CountedForLater, node) {
+		consume, more := out.Consume, true
+		out.Consume = func(v Vector) bool {
+			more = more && consume(v)
+			return true
+		}
 	}
-	return tee(all)
+	return out
 }
 
 // rejoin reports whether two of some nodes are the same, or lead to the same node: a union.

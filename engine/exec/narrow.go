@@ -103,15 +103,14 @@ func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 	}}
 }
 
-// Limit returns the stream that feeds its first n records to another stream, and then wants no more, unless the
-// run has to count all records.
+// Limit returns the stream that feeds its first n records to another stream, and then wants no more.
 func Limit(t *Task, n int64, to Stream) Stream {
 	restoreOnFailure(t, &n)
 	t.singly = t.MaxFailed > 0 // a search would not find a record that fails after the last one that is wanted
 	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
 		v.Rows = v.Rows[:min(int64(len(v.Rows)), n)]
 		n -= int64(len(v.Rows))
-		return len(v.Rows) > 0 && to.Consume(v) && n > 0 || t.CountsForLater
+		return len(v.Rows) > 0 && to.Consume(v) && n > 0
 	}}
 }
 

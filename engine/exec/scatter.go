@@ -24,11 +24,11 @@ func RoundRobin(t *Task, node int, port Port, typ *Type, partitions int) Stream 
 
 // Scatter returns the stream that sends records to the partitions of their keys' hashes, without combining them.
 func Scatter(t *Task, node int, port Port, partitions int, in *Side) Stream {
-	out, keyer := newBatcher(t, node, port, in.Type.codec), in.keyer.Clone()
+	out, keyer := newBatcher(t, node, port, in.Type.codec), in.newKeyer()
 	var keys batch.Vector
 	var seen frequent
 	return collect(t, in.Type, loosely, func(first unsafe.Pointer, n int) {
-		keyer.Normalise(&keys, first, in.Type.Size, n)
+		keyer.normalise(&keys, first, n)
 		seen.add(&keys)
 		out.partition(&keys, partitions)
 		t.check(out.addRows(first, n))

@@ -58,8 +58,9 @@ type Task struct {
 	// CountedElsewhere are the nodes whose records are counted by another stage with the same root. User code cannot change
 	// its counters there.
 	CountedElsewhere []int
-	// CountsForLater is set if a later stage with the same root relies on this one to count the records of some nodes.
-	CountsForLater bool
+	// CountedForLater are the nodes whose records this stage counts for a later one with the same root. They get all records, even if
+	// no consumer wants more.
+	CountedForLater []int
 	// Progress counts rows and bytes while the attempt runs. Other goroutines may read it.
 	Progress *Progress
 	// Quarantined is how many occurrences of each record to skip in the input. Skipping one decrements its count.

@@ -17,7 +17,7 @@ type chunkDictionary struct {
 	stored  *parquet.Values
 	longest int // of the strings
 
-	sharing  int             // rows that have asked for that
+	sharing  int             // rows for which shares was called
 	used     int             // rows that were converted
 	fields   *parquet.Values // the entries as the records have them; nil before that, or if some can't be converted
 	strings  *array.Data     // the entries for dictionary arrays; nil until one is made
@@ -66,13 +66,16 @@ func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
 	return d.fields
 }
 
-// maxSharedBytes limits a dictionary that batches refer to, because any string of a record keeps all of it in memory.
-const maxSharedBytes = 1280 << 10
+// The limits of a dictionary that batches refer to. Any string of a record keeps all of it in memory, and a task makes a Go string of each entry.
+const (
+	maxSharedBytes   = 1280 << 10
+	maxSharedEntries = 64 << 10
+)
 
 // shares reports whether n more rows should refer to the dictionary's strings, instead of getting copies.
 func (d *chunkDictionary) shares(n int) bool {
 	d.sharing += n
-	return d.stored.Size() <= 4*n || d.stored.Size() <= maxSharedBytes && 2*d.sharing > d.stored.Len()
+	return d.stored.Size() <= 4*n || d.stored.Size() <= maxSharedBytes && d.stored.Len() <= maxSharedEntries && 2*d.sharing > d.stored.Len()
 }
 
 var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: arrow.BinaryTypes.String}

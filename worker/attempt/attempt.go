@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"slices"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -126,7 +125,11 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)
-	r.task.CountsForLater = !stage.Sampled && slices.ContainsFunc(j.Stages, func(o plan.Stage) bool { return o.Root == stage.Root && o.Pass > stage.Pass })
+	for i := range j.Stages {
+		if o := &j.Stages[i]; o.Root == stage.Root && o.Pass > stage.Pass && !stage.Sampled {
+			r.task.CountedForLater = append(r.task.CountedForLater, o.Nodes...)
+		}
+	}
 	r.task.Writers, r.task.Tables, r.task.FiltersJoin = spec.writers, a.tables, spec.Task.FiltersJoin
 	return r
 }

@@ -11,6 +11,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
+	"fletch/engine/batch/decimal"
 	"fletch/internal/convert"
 )
 
@@ -45,6 +46,12 @@ func fill(v reflect.Value) {
 	switch {
 	case v.Type() == reflect.TypeFor[time.Time]() && v.CanSet():
 		v.Set(reflect.ValueOf(time.Date(2001, 2, 3, 4, 5, 6, 7, time.FixedZone("", 60))))
+	case decimal.Is(v.Type()):
+		*(*int64)(v.Addr().UnsafePointer()) = 11706257
+	case v.Kind() == reflect.Array:
+		for i := range v.Len() {
+			fill(v.Index(i))
+		}
 	case v.Kind() == reflect.Struct:
 		for _, f := range v.Fields() {
 			fill(f)
