@@ -9,12 +9,17 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"fletch/test/harness"
 )
 
 // lastRelease is the commit of version 1.7.0.
 const lastRelease = "e85ef1ec"
+
+// readersWait is how long a task waits for the blocks of a worker that is away, whatever --lost-after says. On a busy machine, the job that
+// runs meanwhile may take longer, and then the worker's tasks run again.
+const readersWait = 30 * time.Second
 
 // TestUpgrade is a rolling upgrade from the last release: one process after the other is shut down gracefully and started from this tree, the
 // workers first. Each time a job is half done, and it must end before the next process stops, so it waits for at most one restart. A second
@@ -44,16 +49,18 @@ func TestUpgrade(t *testing.T) {
 		output := filepath.Join(dir, p.ID)
 		id := one.Detach(t, "--single-attempts", "--partitions", "3", one.job, "--wait", output+".free", "--output", output)
 		harness.Eventually(t, "the job is half done", func() bool { return halfDone(one.Job(t, id)) })
+		stopped := time.Now()
 		harness.Must(t, syscall.Kill(p.PID, syscall.SIGTERM))
 		harness.Must(t, os.WriteFile(output+".free", nil, 0o600)) // a worker finishes what it runs
 		fletch.Gone(t, p.PID)
 		other.Run(t, 0, "submit", "--quiet", other.job, "--output", output+".meanwhile")
 		harness.Must(t, after.Up())
+		outwaited := i < len(before.Workers) && time.Since(stopped) >= readersWait
 		one.Run(t, 0, "job", "wait", "--quiet", id)
 
 		wantDigits(t, output)
 		wantDigits(t, output+".meanwhile")
-		if j := one.Job(t, id); repeated(j) > 0 {
+		if j := one.Job(t, id); repeated(j) > 0 && !outwaited {
 			t.Errorf("%s was restarted: %d attempts of the job were made again: %+v", p.ID, repeated(j), j.Events)
 		}
 	}
