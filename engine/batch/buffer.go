@@ -8,12 +8,12 @@ import (
 )
 
 // buffer is a growing array of E in memory of an Arrow allocator. The method take hands its bytes to an Arrow buffer. It then starts again,
-// using the last capacity as a hint.
+// using the last length as a hint.
 type buffer[E any] struct {
 	mem  memory.Allocator
 	raw  []byte // as allocated
 	data []E    // the used part of raw
-	hint int    // the capacity of the array that was taken last
+	hint int    // a little more than the length of the array that was taken last
 }
 
 func (b *buffer[E]) size() int {
@@ -47,7 +47,7 @@ func (b *buffer[E]) bytes() int { return len(b.data) * b.size() }
 
 // take hands over the contents. The caller owns the Arrow buffer.
 func (b *buffer[E]) take() *memory.Buffer {
-	b.hint = cap(b.data)
+	b.hint = len(b.data) + len(b.data)/8
 	out := memory.NewBufferWithAllocator(b.raw, b.mem)
 	out.ResizeNoShrink(b.bytes()) // the allocator gets back all that it gave
 	b.raw, b.data = nil, nil

@@ -3,6 +3,8 @@ package exec
 import (
 	"bytes"
 	"math"
+	"math/bits"
+	"sort"
 	"unsafe"
 
 	"fletch/engine/exec/mergesort"
@@ -90,14 +92,15 @@ func newRanges(bounds []Bound) *ranges {
 // partition returns the number of bounds that are not greater than the key.
 func (r *ranges) partition(key []byte) uint32 {
 	prefix := mergesort.Prefix(key)
-	lo, n := 0, len(r.prefixes)
-	for n > 0 {
+	lo := 0
+	for n := len(r.prefixes); n > 0; { // without a branch, which would be unpredictable
 		half := n / 2
-		if middle := lo + half; r.prefixes[middle] < prefix || r.prefixes[middle] == prefix && bytes.Compare(r.bounds[middle].Key, key) <= 0 {
-			lo, n = middle+1, n-half-1
-		} else {
-			n = half
-		}
+		_, less := bits.Sub64(r.prefixes[lo+half], prefix, 0)
+		lo, n = lo+(n-half)&-int(less), half
+	}
+	if lo < len(r.prefixes) && r.prefixes[lo] == prefix {
+		rest := r.bounds[lo:]
+		lo += sort.Search(len(rest), func(i int) bool { return bytes.Compare(rest[i].Key, key) > 0 })
 	}
 	return uint32(lo)
 }

@@ -74,7 +74,7 @@ func TestSort(t *testing.T) {
 	checkFraction(t, 5, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		n := rapid.OneOf(rapid.Just(20_000), rapid.IntRange(0, 20_000)).Draw(rt, "n") // IntRange mostly draws numbers that fit into memory
-		in := words(r, n, rapid.SampledFrom([]int{0, 3, 8, 30}).Draw(rt, "longest"))
+		in := words(r, n, rapid.SampledFrom([]int{0, 3, 8, 30, 90}).Draw(rt, "longest"))
 		step := rapid.IntRange(1, 700).Draw(rt, "step")
 		share := rapid.SampledFrom([]int64{600 << 10, 1 << 20, 1 << 30}).Draw(rt, "share")
 		stop := rapid.SampledFrom([]int{1 << 30, 17}).Draw(rt, "stop")

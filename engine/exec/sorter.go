@@ -24,6 +24,7 @@ type sorter struct {
 	bytes   int64             // of held
 	taken   int64             // from the task's share for pending
 
+	tied    bool // the tails of long keys have been needed
 	counted bool // the batches are from the task's allocator, which has taken their bytes, and not from its source
 
 	vector  layout.Values   // where up to vectorRows records are decoded
@@ -87,13 +88,22 @@ func (s *sorter) add(rec arrow.Record) error {
 	return nil
 }
 
+// longTail is the length from which it pays to leave out tails. If prefixes differ, no tail is ever read.
+const longTail = 24
+
 // readKeys adds the rows of the last batch to pending.
 func (s *sorter) readKeys(b *heldBatch) {
 	t, n := s.task, b.decoder.Len()
 	at := uint64(len(s.held)-1) << 32
+	if typ := s.runs.typ; typ.small() {
+		b.values = layout.Values{First: unsafe.Pointer(unsafe.SliceData(make([]uint64, (uintptr(n)*typ.Size+7)/8))), Stride: typ.Size}
+	}
 	for from := 0; from < n; from += vectorRows {
 		rows := min(vectorRows, n-from)
 		b.decoder.Read(s.vector.First, from, rows)
+		if size := uintptr(rows) * b.values.Stride; size > 0 {
+			copy(unsafe.Slice((*byte)(b.values.At(from)), size), unsafe.Slice((*byte)(s.vector.First), size))
+		}
 		for i := range rows {
 			t.advance()
 			if !s.counted {
@@ -101,9 +111,24 @@ func (s *sorter) readKeys(b *heldBatch) {
 			}
 			s.scratch = s.runs.key(s.scratch[:0], s.vector.At(i))
 			s.pending = append(s.pending, mergesort.Row{Prefix: mergesort.Prefix(s.scratch), At: at | uint64(from+i)})
-			b.addTail(s.scratch)
+			tail := max(len(s.scratch)-mergesort.PrefixBytes, 0)
+			if b.omitted > 0 || from+i == 0 && tail >= longTail && b.values.First != nil && !s.tied {
+				b.omitted += tail
+			} else {
+				b.addTail(from+i, s.scratch)
+			}
 		}
 	}
+}
+
+// restoreTails makes the tails that were left out. Later batches are likely to need theirs, too.
+func (s *sorter) restoreTails(b *heldBatch) {
+	op := s.task.op
+	for row := range b.decoder.Len() {
+		s.scratch = s.runs.key(s.scratch[:0], b.values.At(row))
+		b.addTail(row, s.scratch)
+	}
+	b.omitted, s.tied, s.task.op = 0, true, op
 }
 
 // takePending takes the bytes that the list of pending rows has grown by.
@@ -132,10 +157,16 @@ func (s *sorter) cut() {
 
 // tails returns the function that finds the tail of a row's key. It is nil if no key is longer than its prefix.
 func (s *sorter) tails() func(at uint64) []byte {
-	if !slices.ContainsFunc(s.held, func(b heldBatch) bool { return b.ends != nil }) {
+	if !slices.ContainsFunc(s.held, func(b heldBatch) bool { return b.ends != nil || b.omitted > 0 }) {
 		return nil
 	}
-	return func(at uint64) []byte { return s.held[at>>32].tail(uint32(at)) }
+	return func(at uint64) []byte {
+		b := &s.held[at>>32]
+		if b.omitted > 0 {
+			s.restoreTails(b)
+		}
+		return b.tail(uint32(at))
+	}
 }
 
 // sorted returns all rows in memory in order.
@@ -147,10 +178,21 @@ func (s *sorter) sorted() *mergesort.Lists {
 // decode decodes the next rows to vector and returns their number; zero after the last row.
 func (s *sorter) decode(rows *mergesort.Lists) int {
 	n := rows.Read(s.some)
-	for i, row := range s.some[:n] {
-		s.held[row.At>>32].decoder.Read(s.vector.At(i), int(uint32(row.At)), 1)
+	if typ := s.runs.typ; typ.small() {
+		sum := byte(0)
+		for _, row := range s.some[:n] { // in a loop of their own, the cache misses overlap
+			sum += *(*byte)(s.held[row.At>>32].values.At(int(uint32(row.At))))
+		}
+		for i, row := range s.some[:n] {
+			typ.Copy(s.vector.At(i), s.held[row.At>>32].values.At(int(uint32(row.At))))
+		}
+		s.loaded = sum
+	} else {
+		for i, row := range s.some[:n] {
+			s.held[row.At>>32].decoder.Read(s.vector.At(i), int(uint32(row.At)), 1)
+		}
 	}
-	s.loaded = s.runs.typ.size.Load(s.vector.First, s.vector.Stride, uintptr(n))
+	s.loaded += s.runs.typ.size.Load(s.vector.First, s.vector.Stride, uintptr(n))
 	return n
 }
 
@@ -202,48 +244,4 @@ func (s *sorter) release() {
 	s.releaseBatches(s.held)
 	s.held, s.pieces = nil, nil
 	s.dropPending()
-}
-
-// heldBatch is a batch of a sorter, with the tails of its rows' keys: what follows their prefixes.
-type heldBatch struct {
-	rec     arrow.Record
-	decoder *batch.RowDecoder
-	taken   int64 // from the task's share
-	rows    int   // whose tails have been added
-	// tails has the tails of all rows one after another, and ends where each of them ends. Both are empty if no key is longer
-	// than its prefix. Shorter keys still compare correctly by their padded prefixes, as no key is a prefix of another one.
-	tails []byte
-	ends  []uint32
-}
-
-// addTail adds the tail of the next row's key.
-func (b *heldBatch) addTail(key []byte) {
-	b.rows++
-	if len(key) <= mergesort.PrefixBytes && b.ends == nil {
-		return
-	}
-	tail := key[min(mergesort.PrefixBytes, len(key)):]
-	if b.ends == nil {
-		n := b.decoder.Len()
-		b.ends, b.tails = make([]uint32, b.rows-1, n), make([]byte, 0, min(n*len(tail), int(batch.SizeOf(b.rec))))
-	}
-	b.tails = append(b.tails, tail...)
-	b.ends = append(b.ends, uint32(len(b.tails)))
-}
-
-// tail returns the tail of a row's key.
-func (b *heldBatch) tail(row uint32) []byte {
-	if b.ends == nil {
-		return nil
-	}
-	start := uint32(0)
-	if row > 0 {
-		start = b.ends[row-1]
-	}
-	return b.tails[start:b.ends[row]]
-}
-
-// bytes returns the memory of the batch and of sorting it, without its rows in pending.
-func (b *heldBatch) bytes() int64 {
-	return batch.SizeOf(b.rec) + int64(b.rows*mergesort.RowBytes+cap(b.tails)+4*cap(b.ends))
 }

@@ -49,6 +49,11 @@ func (r *Type) Schema() *arrow.Schema {
 	return r.codec.Schema()
 }
 
+// small reports whether an operator that holds batches may as well keep their records decoded.
+func (r *Type) small() bool {
+	return r.plain && r.Size > 0 && r.Size <= smallValue && !r.codec.Converts()
+}
+
 // values returns adjacent records.
 func (r *Type) values(first unsafe.Pointer) layout.Values {
 	return layout.Values{First: first, Stride: r.Size}

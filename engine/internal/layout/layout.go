@@ -73,7 +73,10 @@ func pointerAt(p unsafe.Pointer, offset uintptr) *unsafe.Pointer {
 
 // Copy assigns one value.
 func (l *Layout) Copy(dst, src unsafe.Pointer) {
-	if len(l.pointers) == 0 && l.Size-word <= 3*word { // calling memmove would take longer than these few bytes
+	for _, offset := range l.pointers {
+		*pointerAt(dst, offset) = *pointerAt(src, offset)
+	}
+	if l.Size-word <= 3*word { // calling memmove would take longer than these few bytes
 		last := l.Size - word
 		if l.Size >= 2*word {
 			last -= word
@@ -82,9 +85,6 @@ func (l *Layout) Copy(dst, src unsafe.Pointer) {
 			*(*[word]byte)(dst), *(*[word]byte)(unsafe.Add(dst, last)) = *(*[word]byte)(src), *(*[word]byte)(unsafe.Add(src, last))
 		}
 		return
-	}
-	for _, offset := range l.pointers {
-		*pointerAt(dst, offset) = *pointerAt(src, offset)
 	}
 	copy(unsafe.Slice((*byte)(dst), l.Size), unsafe.Slice((*byte)(src), l.Size))
 }
