@@ -41,6 +41,7 @@ type combiner struct {
 	benefit    benefit
 	pointed    pointedBytes
 	frequent   frequent
+	codes      *keyCodes          // nil if they are of no use, or not yet
 	places     [vectorRows]uint32 // that are being written
 
 	// Of the current vector:
@@ -53,6 +54,9 @@ type combiner struct {
 func (c *combiner) consume(first unsafe.Pointer, n int) {
 	row := c.task.enterMany(c.keyed.Node)
 	recs := c.keyed.In.values(first)
+	if before := c.benefit.all; before < codedAfter && before+int64(n) >= codedAfter {
+		c.codes = newKeyCodes(c.task, c.keyed.Key)
+	}
 	head := c.benefit.before(n, c.table.Len())
 	c.take(recs, head)
 	if head < n {
@@ -68,6 +72,20 @@ func (c *combiner) take(recs layout.Values, n int) {
 		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values})
 		return
 	}
+	coding := uncoded
+	if c.codes != nil && c.benefit.bypassing <= 0 {
+		coding = c.codes.code(recs, n)
+	}
+	if coding == hopeless {
+		c.codes = nil
+	}
+	if coding == coded && c.table.Slots() > 0 && c.table.Reserve(&batch.Vector{}) && c.codes.find(c.table, c.at[:n]) {
+		c.keyer.Normalise(&c.keys, recs.At(c.frequent.next(n)), recs.Stride, 1)
+		c.frequent.count(&c.keys, 0)
+		c.fold(values, noneFresh[:n])
+		c.added(n)
+		return
+	}
 	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
 	c.frequent.add(&c.keys)
 	for !c.benefit.bypass(n) {
@@ -76,7 +94,7 @@ func (c *combiner) take(recs layout.Values, n int) {
 			c.pointed.reset()
 		}
 		if c.table.Reserve(&c.keys) {
-			c.add(values, n)
+			c.add(values, n, coding == coded)
 			return
 		}
 		if !c.task.emptyLargest(c) {
@@ -86,19 +104,32 @@ func (c *combiner) take(recs layout.Values, n int) {
 	c.bypass(values, n)
 }
 
-// add folds n records into the table.
-func (c *combiner) add(values layout.Values, n int) {
-	if fold := &c.keyed.Fold; fold.Counts {
+// add folds n records into the table. If they have codes, it remembers their places.
+func (c *combiner) add(values layout.Values, n int, hasCodes bool) {
+	if c.keyed.Fold.Counts && !hasCodes {
 		c.table.Count(&c.keys)
 	} else {
 		c.table.Locate(&c.keys, c.at[:], c.fresh[:])
-		f := Folding{Fresh: c.fresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values}
-		if fold.sends {
-			f.send = c.send
+		if hasCodes {
+			c.codes.remember(c.table, c.at[:n])
 		}
-		fold.Add(f)
-		c.pointed.count(c.table, &f)
+		c.fold(values, c.fresh[:n])
 	}
+	c.added(n)
+}
+
+// fold adds values to the accumulators at c.at.
+func (c *combiner) fold(values layout.Values, fresh []bool) {
+	f := Folding{Fresh: fresh, at: c.at[:len(fresh)], accs: c.table.Accs(), values: values}
+	if c.keyed.Fold.sends {
+		f.send = c.send
+	}
+	c.keyed.Fold.Add(f)
+	c.pointed.count(c.table, &f)
+}
+
+// added follows the folding of n records.
+func (c *combiner) added(n int) {
 	if c.out.n > 0 {
 		c.task.check(c.out.flush())
 	}

@@ -36,9 +36,13 @@ const (
 	frequentText  = 60
 )
 
-// add counts one key of a vector, each time at another place.
-func (f *frequent) add(keys *batch.Vector) {
-	i := int(uint64(f.seen) * 97 % uint64(len(keys.Words)))
+// add counts one key of a vector.
+func (f *frequent) add(keys *batch.Vector) { f.count(keys, f.next(len(keys.Words))) }
+
+// next returns which of n keys is counted: each time another one.
+func (f *frequent) next(n int) int { return int(uint64(f.seen) * 97 % uint64(n)) }
+
+func (f *frequent) count(keys *batch.Vector, i int) {
 	hash := keys.Words[i].Hash
 	f.seen++
 	rarest := 0

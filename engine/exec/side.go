@@ -77,15 +77,19 @@ func (s *Side) integers(dst []int64, first unsafe.Pointer) { s.integersOf(s.fiel
 
 // integersOf is integers for one field of the key.
 func (s *Side) integersOf(f batch.KeyField, dst []int64, first unsafe.Pointer) {
-	keys := s.Type.values(first).Field(f.Offset)
-	switch f.Type.Kind() {
+	widenAs(f.Type.Kind(), dst, s.Type.values(first).Field(f.Offset))
+}
+
+// widenAs converts as many integers or bools of a kind as dst has room for.
+func widenAs(kind reflect.Kind, dst []int64, keys layout.Values) {
+	switch kind {
 	case reflect.Int8:
 		widen[int8](dst, keys)
 	case reflect.Int16:
 		widen[int16](dst, keys)
 	case reflect.Int32:
 		widen[int32](dst, keys)
-	case reflect.Uint8:
+	case reflect.Uint8, reflect.Bool:
 		widen[uint8](dst, keys)
 	case reflect.Uint16:
 		widen[uint16](dst, keys)

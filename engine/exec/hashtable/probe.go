@@ -187,6 +187,7 @@ func (t *Table) scatter() {
 	keys := used.make(used.n)
 	used.layout.CopyAll(keys.First, used.First, used.n)
 	used.clear()
+	t.moves++
 	t.factor, t.clustered = mix(t.factor), false
 	t.place(keys)
 }

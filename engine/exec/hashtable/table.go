@@ -43,6 +43,7 @@ type Table struct {
 	sparse int64         // see sparseBytes; less if the share is small
 	ready  bool          // Grow has made room for the next call of Reserve
 
+	moves     int   // see Moves
 	probes    int64 // see Probes
 	clustered bool  // a search has passed more than maxProbes slots
 }
@@ -144,6 +145,7 @@ func (t *Table) resize(n int) {
 }
 
 func (t *Table) setSlots(s slots) {
+	t.moves++
 	t.slots, t.shift = s, uint(64-bits.TrailingZeros(uint(s.n)))
 }
 
@@ -152,6 +154,9 @@ func (t *Table) Len() int { return t.used }
 
 // Slots returns the number of slots; zero after Release. Places are below it.
 func (t *Table) Slots() int { return t.slots.n }
+
+// Moves returns a number that changes whenever Reserve, Locate, Clear or Release take a key from its place.
+func (t *Table) Moves() int { return t.moves }
 
 // Accs returns the accumulators by their places. They are valid until the next Reserve, Locate, Sort or Clear.
 func (t *Table) Accs() layout.Values { return t.slots.accs() }
@@ -289,5 +294,6 @@ func (t *Table) empty(old slots, n int) {
 // Release gives back all memory. Only Clear makes the table usable again.
 func (t *Table) Release() {
 	t.give(t.taken)
+	t.moves++
 	t.slots, t.used, t.long, t.ready, t.clustered = slots{layout: t.slots.layout}, 0, longKeys{}, false, false
 }
