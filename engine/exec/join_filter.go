@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"errors"
 	"math/bits"
 	"reflect"
@@ -15,12 +16,25 @@ import (
 // filterLog is the logarithm of the most bits of a set of keys: 4 MiB, in which 1.5 million keys let 5% of the others pass.
 const filterLog = 25
 
+// partLog is that of a set which is exact for keys that are up to 8 million apart.
+const partLog = 23
+
+// filterSets are the keys of the other input of a join.
+type filterSets struct {
+	whole *keyset.Set
+	// part has their first integers, if they are hashed. A source can test these. It is nil if there are none.
+	part *keyset.Set
+}
+
+// filtersByPart reports whether filterSets.part is used.
+func (s *Side) filtersByPart() bool { return s.integer == reflect.Invalid && len(s.parts) > 0 }
+
 // newPartSets returns an empty set for each part of a lookup table's keys, as far as there is memory.
 func newPartSets(t *Task, side *Side, in *joinInput) (sets []*keyset.Set) {
 	const ample = 64 << 20
 	log := uint(bits.Len64(uint64(in.rows))) + 6
-	if t.Share.Sure() >= ample { // exact for keys that are up to 8 million apart
-		log = max(log, 23)
+	if t.Share.Sure() >= ample {
+		log = max(log, partLog)
 	}
 	log = min(log, filterLog)
 	for len(sets) < len(side.parts) && in.take(keyset.Bytes(log)) {
@@ -67,7 +81,7 @@ type joinFilter struct {
 	node, other int  // the exchanges
 	in, of      *Side
 	keyer       *sideKeyer
-	set         *keyset.Set // nil before its first use
+	sets        *filterSets // nil before its first use
 	recent      *recentKeys // nil if records with equal keys are needed
 
 	// Of the current vector:
@@ -119,7 +133,7 @@ func (f *joinFilter) matching(v Vector) []int32 {
 }
 
 func (f *joinFilter) inSet(v Vector) []int32 {
-	set, n := f.load(), 0
+	set, n := f.load().whole, 0
 	if set.Min > set.Max {
 		return nil
 	}
@@ -129,44 +143,51 @@ func (f *joinFilter) inSet(v Vector) []int32 {
 			n += int(set.Has(k))
 		}
 	}
+	if part := f.sets.part; part != nil { // what is dropped must not depend on whether the source could do so
+		f.in.integersOf(f.in.parts[0], f.keys[:len(v.Rows)], v.First)
+		return slices.DeleteFunc(f.numbers[:n], func(i int32) bool { k := f.keys[i]; return k < part.Min || k > part.Max || part.Has(k) == 0 })
+	}
 	return f.numbers[:n]
 }
 
 func (f *joinFilter) wants() []Wanted {
-	if !f.filters || f.in.integer == reflect.Invalid || len(f.in.parts) == 0 {
+	if !f.filters || len(f.in.parts) == 0 {
 		return nil
 	}
-	return []Wanted{{f.in.fields[0].Offset, f.load()}}
+	return []Wanted{{f.in.parts[0].Offset, cmp.Or(f.load().part, f.load().whole)}}
 }
 
-// load returns the set of the other input's keys. The attempts of a process share it if there is common memory.
-func (f *joinFilter) load() *keyset.Set {
-	if f.set != nil {
-		return f.set
+// load returns the other input's keys. The attempts of a process share them if there is common memory.
+func (f *joinFilter) load() *filterSets {
+	if f.sets != nil {
+		return f.sets
 	}
-	t := f.task
+	t, bytes := f.task, keyset.Bytes(filterLog)
+	if f.of.filtersByPart() {
+		bytes += keyset.Bytes(partLog)
+	}
 	made, ok := t.sideCache[f.node]
 	if !ok {
 		defer t.aside(f.node)()
 		var err error
 		made, err = t.Tables.get(t, tableID{f.node, t.Writers(f.other)}, func(memory *budget.Common) (any, error) {
-			if !memory.Take(keyset.Bytes(filterLog)) {
+			if !memory.Take(bytes) {
 				return nil, nil
 			}
 			return f.read()
 		})
 		if made == nil && err == nil {
-			t.check(t.takeForSideInput(keyset.Bytes(filterLog)))
+			t.check(t.takeForSideInput(bytes))
 			made, err = f.read()
 		}
 		t.check(t.withOperator(err))
 		t.cacheSide(f.node, made)
 	}
-	f.set = made.(*keyset.Set)
-	return f.set
+	f.sets = made.(*filterSets)
+	return f.sets
 }
 
-// read returns a *keyset.Set, or nil after an error.
+// read returns a *filterSets, or nil after an error.
 func (f *joinFilter) read() (any, error) {
 	t := f.task
 	src, err := t.SideInput(f.other, 0, t.Partitions(f.other))
@@ -179,10 +200,19 @@ func (f *joinFilter) read() (any, error) {
 			src.Close() //nolint:errcheck // the run is being unwound
 		}
 	}()
-	set, keyer := keyset.New(filterLog), f.of.newKeyer()
+	sets, keyer := &filterSets{whole: keyset.New(filterLog)}, f.of.newKeyer()
+	if f.of.filtersByPart() {
+		sets.part = keyset.New(partLog)
+	}
 	err = vectors(t, src, f.of.Type, func(first unsafe.Pointer, _, n int) bool {
 		for _, k := range f.keysOf(keyer, first, n) {
-			set.Add(k)
+			sets.whole.Add(k)
+		}
+		if sets.part != nil {
+			f.of.integersOf(f.of.parts[0], f.keys[:n], first)
+			for _, k := range f.keys[:n] {
+				sets.part.Add(k)
+			}
 		}
 		return true
 	})
@@ -190,5 +220,5 @@ func (f *joinFilter) read() (any, error) {
 	if err = errors.Join(err, src.Close()); err != nil {
 		return nil, err
 	}
-	return set, nil
+	return sets, nil
 }
