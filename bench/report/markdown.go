@@ -12,9 +12,9 @@ const fletch = "fletch"
 
 // WriteMarkdown writes the times and memory peaks as a Markdown table. It has a line for each benchmark and a column for
 // each contestant, the last contestant first. A contestant named "NAME, VARIANT" gets a separate line, and uses the column of NAME.
-// The first column has Fletch's time divided by that of the benchmark's fastest peer, in bold if Fletch is slower.
+// The first two columns have Fletch's time divided by that of DuckDB and of the benchmark's fastest peer, in bold if Fletch is slower.
 func WriteMarkdown(w io.Writer, rows []Row) error {
-	const ratio = fletch + " / fastest peer"
+	const toDuckDB, toFastest = "/ duckdb", "/ fastest peer"
 	var lines, columns []string
 	cells := map[[2]string]string{}
 	for _, r := range rows {
@@ -29,10 +29,11 @@ func WriteMarkdown(w io.Writer, rows []Row) error {
 		columns = slices.Insert(slices.DeleteFunc(columns, func(c string) bool { return c == column }), 0, column)
 		cells[[2]string{line, column}] = strings.TrimSuffix(measure(r)+", "+number("%.0f MB", r.PeakMB), ", ")
 		if column == fletch {
-			cells[[2]string{line, ratio}] = relativeToPeers(r, rows)
+			cells[[2]string{line, toDuckDB}] = relativeToPeers(r, slices.DeleteFunc(slices.Clone(rows), func(r Row) bool { return r.Contestant != "duckdb" }))
+			cells[[2]string{line, toFastest}] = relativeToPeers(r, rows)
 		}
 	}
-	columns = slices.Insert(columns, 0, ratio)
+	columns = slices.Insert(columns, 0, toDuckDB, toFastest)
 	var table strings.Builder
 	fmt.Fprintf(&table, "| | %s |\n|---|%s\n", strings.Join(columns, " | "), strings.Repeat("---|", len(columns)))
 	for _, line := range lines {

@@ -19,15 +19,15 @@ var withPeers = []Row{
 }
 
 const markdown = `
-| | fletch / fastest peer | fletch | polars | duckdb | limit |
-|---|---|---|---|---|---|
-| word count 1 GB |  | 7.00 s, 512 MB |  |  | 3.50 s, 1255 MB |
-| 1 KB |  | 12.3 ms |  |  |  |
-| Yield |  | 120.0 ns |  |  |  |
-| Parked |  | 2900 B |  |  |  |
-| count | 0.50 | 4.00 s | 10.00 s | 8.00 s | 1.00 s |
-| count, tuned | 0.25 | 2.00 s |  |  |  |
-| q1 | **3.00** | 300 ms | 100 ms | 500 ms |  |
+| | / duckdb | / fastest peer | fletch | polars | duckdb | limit |
+|---|---|---|---|---|---|---|
+| word count 1 GB |  |  | 7.00 s, 512 MB |  |  | 3.50 s, 1255 MB |
+| 1 KB |  |  | 12.3 ms |  |  |  |
+| Yield |  |  | 120.0 ns |  |  |  |
+| Parked |  |  | 2900 B |  |  |  |
+| count | 0.50 | 0.50 | 4.00 s | 10.00 s | 8.00 s | 1.00 s |
+| count, tuned | 0.25 | 0.25 | 2.00 s |  |  |  |
+| q1 | 0.60 | **3.00** | 300 ms | 100 ms | 500 ms |  |
 `
 
 func TestMarkdown(t *testing.T) {

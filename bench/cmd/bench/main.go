@@ -39,7 +39,7 @@ func run(ctx context.Context, args []string, stdout, stderr io.Writer) error {
 	timeout := flags.Duration("timeout", 10*time.Minute, "time limit for one run of one contestant")
 	names := flags.String("run", strings.Join(suite.Default, ","), "benchmarks to run:\n"+suite.List())
 	asJSON := flags.Bool("json", false, "print JSON instead of the table")
-	asMarkdown := flags.Bool("markdown", false, "print the times, memory peaks and ratios to the fastest peer in Markdown instead of the table")
+	asMarkdown := flags.Bool("markdown", false, "print the times, memory peaks and ratios to the peers in Markdown instead of the table")
 	if err := flags.Parse(args); err != nil {
 		return err
 	}
