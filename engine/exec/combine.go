@@ -77,6 +77,7 @@ func (c *combiner) take(recs layout.Values, n int) {
 		coding = c.codes.code(recs, n)
 	}
 	if coding == hopeless {
+		c.codes.release()
 		c.codes = nil
 	}
 	if coding == coded && c.table.Slots() > 0 && c.table.Reserve(&batch.Vector{}) && c.codes.find(c.table, c.at[:n]) {

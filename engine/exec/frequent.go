@@ -21,7 +21,7 @@ type frequentKey struct {
 	hash  uint64
 	count int64  // at least as often as the key was seen
 	over  int64  // how much count may be too large
-	key   string // normalised; empty if it is too long to show
+	key   string // normalised; it is cut if it is too long to show
 }
 
 const (
@@ -55,11 +55,9 @@ func (f *frequent) count(keys *batch.Vector, i int) {
 		}
 	}
 	k := &f.known[rarest]
-	k.hash, k.over, k.key = hash, k.count, ""
+	key := keys.Key(i)
+	k.hash, k.over, k.key = hash, k.count, strings.Clone(key[:min(len(key), frequentBytes+1)])
 	k.count++
-	if key := keys.Key(i); len(key) <= frequentBytes {
-		k.key = strings.Clone(key)
-	}
 }
 
 // top returns the most frequent key and its share of the records. The share is zero if no key is frequent.
@@ -83,7 +81,9 @@ func reportFrequent(t *Task, exchange int, f *frequent, fields []batch.KeyField)
 		return
 	}
 	text := "a long key"
-	if key != "" {
+	if key == "" {
+		text = "an empty or absent key"
+	} else if len(key) <= frequentBytes {
 		value := decodeKey(fields, key)
 		if value.Kind() == reflect.Pointer && !value.IsNil() && value.NumMethod() == 0 { // not its address
 			value = value.Elem()

@@ -19,6 +19,8 @@ type keyCodes struct {
 	places []uint32 // by code: the place plus one, or zero
 	moves  int      // of the table, when places were found
 	codes  [vectorRows]uint32
+	taken  int64 // from the task's share
+	missed int   // vectors in a row that had no codes
 }
 
 // codedField numbers the values of one field from 0 to size-1.
@@ -39,6 +41,8 @@ const (
 	maxCodedDictionary = 16 << 10
 	// codedAfter is the number of records from which the cache may be worth its memory.
 	codedAfter = 16 * vectorRows
+	// maxMissed is the number of vectors in a row without codes after which no more are expected.
+	maxMissed = 1 << 10
 	// codedFieldBytes is the most memory of a field of strings.
 	codedFieldBytes = 5*maxCodedDictionary + maxCodedStrings*(256+48)
 )
@@ -55,8 +59,14 @@ func newKeyCodes(t *Task, key []batch.KeyField) *keyCodes {
 	if len(k.fields) == 0 || bytes > t.Share.Sure()/32 || !t.Share.Take(bytes) {
 		return nil
 	}
-	t.atEnd = append(t.atEnd, func() { t.Share.Give(bytes) })
+	k.taken = bytes
+	t.atEnd = append(t.atEnd, k.release)
 	return k
+}
+
+func (k *keyCodes) release() {
+	k.task.Share.Give(k.taken)
+	*k = keyCodes{task: k.task}
 }
 
 func (k *keyCodes) addField(f batch.KeyField) bool {
@@ -78,7 +88,7 @@ type coding int
 const (
 	coded    coding = iota
 	uncoded         // these records have no codes, but later ones may
-	hopeless        // there are too many values
+	hopeless        // there are too many values, or no dictionaries
 )
 
 // code computes the codes of n records.
@@ -100,10 +110,13 @@ func (k *keyCodes) code(recs layout.Values, n int) coding {
 			return hopeless
 		}
 		if result != coded {
+			if k.missed++; k.missed == maxMissed {
+				return hopeless
+			}
 			return result
 		}
 	}
-	if len(k.places) == 0 {
+	if k.missed = 0; len(k.places) == 0 {
 		k.places = append(k.places, make([]uint32, all)...)
 	}
 	return coded

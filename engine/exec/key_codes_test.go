@@ -37,7 +37,8 @@ func newDictionary(t *Task, r *rand.Rand, column, names int) (views []string) {
 
 // TestKeyCodesChangeNoCount counts keys whose dictionaries change, whose integers drift, and whose table is emptied now and then.
 func TestKeyCodesChangeNoCount(t *testing.T) {
-	checkFraction(t, 5, func() bool { return true }, func(rt *rapid.T) {
+	hits := 0
+	checkFraction(t, 5, func() bool { return hits > 0 }, func(rt *rapid.T) {
 		r := rand.New(rand.NewPCG(rapid.Uint64().Draw(rt, "seed"), 0))
 		origin := rapid.SampledFrom([]int64{0, math.MinInt64, math.MaxInt64}).Draw(rt, "origin")
 		names, drift := rapid.SampledFrom([]int{3, 20, 1500}).Draw(rt, "names"), rapid.Int64Range(-3, 3).Draw(rt, "drift")
@@ -61,6 +62,9 @@ func TestKeyCodesChangeNoCount(t *testing.T) {
 					want[key]++
 					Send(s, batch.KV[category, string]{Key: key})
 				}
+				if len(task.combiners[0].keys.Words) == 1 { // only the sample of the last vector was normalised
+					hits++
+				}
 			}
 			return s.Finish()
 		})
@@ -72,4 +76,7 @@ func TestKeyCodesChangeNoCount(t *testing.T) {
 			rt.Fatalf("%d keys, want %d, or their counts differ; %v", len(got), len(want), err)
 		}
 	})
+	if hits == 0 {
+		t.Error("no vector was found by its codes")
+	}
 }

@@ -21,7 +21,8 @@ const rangeBytes = 4 << 20
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
 // the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
 func Bounds(t *Task, node int, src Source, samples *Type, partitions int, to Stream) error {
-	total, size, collecting := 0.0, 0.0, true // a key is computed once while records are collected, and again when runs are merged
+	// A Sampled is not small, so its key is computed once while records are collected, and again when runs are merged.
+	total, size, collecting := 0.0, 0.0, true
 	s := newSorter(t, node, samples, func(dst []byte, p unsafe.Pointer) []byte {
 		rec := (*Sampled)(p)
 		if collecting {

@@ -88,7 +88,7 @@ func (s *sorter) add(rec arrow.Record) error {
 	return nil
 }
 
-// longTail is the length from which it pays to leave out tails. If prefixes differ, no tail is ever read.
+// longTail is the length from which it pays to leave out tails. Rows whose prefixes differ early need none.
 const longTail = 24
 
 // readKeys adds the rows of the last batch to pending.

@@ -58,7 +58,7 @@ type Task struct {
 	// CountedElsewhere are the nodes whose records are counted by another stage with the same root. User code cannot change
 	// its counters there.
 	CountedElsewhere []int
-	// CountedForLater are the nodes whose records this stage counts for a later one with the same root. They get all records, even if
+	// CountedForLater are the nodes whose records this stage counts for a later one with the same root. They go on even if
 	// no consumer wants more.
 	CountedForLater []int
 	// Progress counts rows and bytes while the attempt runs. Other goroutines may read it.

@@ -66,7 +66,8 @@ func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
 	return d.fields
 }
 
-// The limits of a dictionary that batches refer to. Any string of a record keeps all of it in memory, and a task makes a Go string of each entry.
+// The limits of a dictionary that batches refer to, unless it is smaller than their indices. Any string of a record keeps all of it in memory,
+// and a task makes a Go string of each entry.
 const (
 	maxSharedBytes   = 1280 << 10
 	maxSharedEntries = 64 << 10

@@ -49,19 +49,22 @@ func NewLists(lists [][]Row, tail func(at uint64) []byte) *Lists {
 // sharedBytes returns how many bytes all keys begin with. The lists are sorted, so their ends tell.
 func (l *Lists) sharedBytes() int {
 	first := l.lists[0][0]
-	differ, rest := uint64(0), l.tail(first.At)
+	differ := uint64(0)
+	for _, list := range l.lists {
+		differ |= (first.Prefix ^ list[0].Prefix) | (first.Prefix ^ list[len(list)-1].Prefix)
+	}
+	if differ != 0 {
+		return bits.LeadingZeros64(differ) / 8
+	}
+	rest := l.tail(first.At)
 	for _, list := range l.lists {
 		for _, row := range []Row{list[0], list[len(list)-1]} {
-			differ |= first.Prefix ^ row.Prefix
 			tail, n := l.tail(row.At), 0
 			for n < min(len(rest), len(tail)) && rest[n] == tail[n] {
 				n++
 			}
 			rest = rest[:n]
 		}
-	}
-	if differ != 0 {
-		return bits.LeadingZeros64(differ) / 8
 	}
 	return PrefixBytes + len(rest)
 }
