@@ -97,7 +97,8 @@ func (k *keyCodes) code(recs layout.Values, n int) coding {
 	clear(codes)
 	for i := range k.fields {
 		f := &k.fields[i]
-		size, result := f.size, coded
+		size := f.size
+		var result coding
 		if f.Type.Kind() == reflect.String {
 			result = f.strings(k.task, recs.Field(f.Offset), codes, uint32(all))
 		} else {
