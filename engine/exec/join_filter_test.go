@@ -24,7 +24,7 @@ func (s restricting) Restrict(column int, keys *keyset.Set) {
 	src := s.Source.(*recordsSource[item])
 	name := src.codec.Schema().Field(column).Name
 	src.rows = slices.DeleteFunc(src.rows, func(it item) bool {
-		k := map[string]int64{"Dense": int64(it.Dense), "Sparse": it.Sparse}[name]
+		k := map[string]int64{"Dense": int64(it.Dense), "Sparse": it.Sparse, "Low": int64(it.Low)}[name]
 		return k < keys.Min || k > keys.Max || keys.Has(k) == 0
 	})
 }
@@ -85,7 +85,7 @@ func TestKeyFilter(t *testing.T) {
 			return Pull(t, t.source, in.Type, to)
 		}},
 	}
-	for _, key := range itemKeys {
+	for _, key := range append([][]string{{"Dense", "Text"}}, itemKeys...) { // a source can test the first part of that key
 		for side, other := range []int{300, 100} {
 			var in [2]*items
 			in[side], in[1-side] = drawItems(r, key, 1000, ""), drawItems(r, key, other, "")

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"math/rand/v2"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -101,6 +102,29 @@ func TestSort(t *testing.T) {
 	})
 	if spilled == 0 {
 		t.Error("nothing was ever spilled")
+	}
+}
+
+// TestSortLongKeys has keys whose tails are left out until they tie. The garbage collector runs while only the sorter holds the records.
+func TestSortLongKeys(t *testing.T) {
+	codec, err := batch.CodecOf[word]()
+	if err != nil {
+		t.Fatal(err)
+	}
+	in := words(rand.New(rand.NewPCG(1, 2)), 2*pieceRows, 90)
+	var got []word
+	mem := memory.NewGoAllocator()
+	err = runOnCoroutine(t, &Task{Memory: mem}, 1<<30, func(task *Task) error {
+		return Sort(task, 0, &recordsSource[word]{mem, codec, in, 500}, typeOf(codec), wordOrder, Consuming(func(w word) bool {
+			if got = append(got, word{strings.Clone(w.Text), w.Seq}); len(got) == 1 {
+				runtime.GC()
+			}
+			return true
+		}))
+	})
+	slices.SortStableFunc(in, func(a, b word) int { return cmp.Compare(a.Text, b.Text) })
+	if err != nil || !slices.Equal(got, in) {
+		t.Errorf("%d records of %d, or their order differs; %v", len(got), len(in), err)
 	}
 }
 
