@@ -94,6 +94,7 @@ type AttemptProgress struct {
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Rows          int64                  `protobuf:"varint,2,opt,name=rows,proto3" json:"rows,omitempty"`
 	Bytes         int64                  `protobuf:"varint,3,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Calls         *CallCounts            `protobuf:"bytes,4,opt,name=calls,proto3" json:"calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -149,6 +150,264 @@ func (x *AttemptProgress) GetBytes() int64 {
 	return 0
 }
 
+func (x *AttemptProgress) GetCalls() *CallCounts {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+// RateRequests is what an executor asks of the leader, which keeps the cluster's rate limits. See package ratelimit.
+type RateRequests struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // agents fill it in
+	Requests      []*RateRequest         `protobuf:"bytes,2,rep,name=requests,proto3" json:"requests,omitempty"`
+	Pauses        []*RatePause           `protobuf:"bytes,3,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RateRequests) Reset() {
+	*x = RateRequests{}
+	mi := &file_attempt_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RateRequests) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RateRequests) ProtoMessage() {}
+
+func (x *RateRequests) ProtoReflect() protoreflect.Message {
+	mi := &file_attempt_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RateRequests.ProtoReflect.Descriptor instead.
+func (*RateRequests) Descriptor() ([]byte, []int) {
+	return file_attempt_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *RateRequests) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *RateRequests) GetRequests() []*RateRequest {
+	if x != nil {
+		return x.Requests
+	}
+	return nil
+}
+
+func (x *RateRequests) GetPauses() []*RatePause {
+	if x != nil {
+		return x.Pauses
+	}
+	return nil
+}
+
+// RateRequest asks when a call may start that is charged to some buckets.
+type RateRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            uint64                 `protobuf:"fixed64,1,opt,name=id,proto3" json:"id,omitempty"`
+	Buckets       []uint64               `protobuf:"fixed64,2,rep,packed,name=buckets,proto3" json:"buckets,omitempty"`
+	CostNanos     []int64                `protobuf:"varint,3,rep,packed,name=cost_nanos,json=costNanos,proto3" json:"cost_nanos,omitempty"` // by bucket
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RateRequest) Reset() {
+	*x = RateRequest{}
+	mi := &file_attempt_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RateRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RateRequest) ProtoMessage() {}
+
+func (x *RateRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_attempt_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RateRequest.ProtoReflect.Descriptor instead.
+func (*RateRequest) Descriptor() ([]byte, []int) {
+	return file_attempt_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *RateRequest) GetId() uint64 {
+	if x != nil {
+		return x.Id
+	}
+	return 0
+}
+
+func (x *RateRequest) GetBuckets() []uint64 {
+	if x != nil {
+		return x.Buckets
+	}
+	return nil
+}
+
+func (x *RateRequest) GetCostNanos() []int64 {
+	if x != nil {
+		return x.CostNanos
+	}
+	return nil
+}
+
+type RatePause struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Bucket        uint64                 `protobuf:"fixed64,1,opt,name=bucket,proto3" json:"bucket,omitempty"`
+	ForNanos      int64                  `protobuf:"varint,2,opt,name=for_nanos,json=forNanos,proto3" json:"for_nanos,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RatePause) Reset() {
+	*x = RatePause{}
+	mi := &file_attempt_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RatePause) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RatePause) ProtoMessage() {}
+
+func (x *RatePause) ProtoReflect() protoreflect.Message {
+	mi := &file_attempt_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RatePause.ProtoReflect.Descriptor instead.
+func (*RatePause) Descriptor() ([]byte, []int) {
+	return file_attempt_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *RatePause) GetBucket() uint64 {
+	if x != nil {
+		return x.Bucket
+	}
+	return 0
+}
+
+func (x *RatePause) GetForNanos() int64 {
+	if x != nil {
+		return x.ForNanos
+	}
+	return 0
+}
+
+// RateGrants answers RateRequests.
+type RateGrants struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // empty: for all executors
+	Ids           []uint64               `protobuf:"fixed64,2,rep,packed,name=ids,proto3" json:"ids,omitempty"`
+	DelayNanos    []int64                `protobuf:"varint,3,rep,packed,name=delay_nanos,json=delayNanos,proto3" json:"delay_nanos,omitempty"` // by ID
+	Pauses        []*RatePause           `protobuf:"bytes,4,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	Resend        bool                   `protobuf:"varint,5,opt,name=resend,proto3" json:"resend,omitempty"` // there is a new connection to a leader, which knows none of the earlier requests and pauses
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RateGrants) Reset() {
+	*x = RateGrants{}
+	mi := &file_attempt_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RateGrants) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RateGrants) ProtoMessage() {}
+
+func (x *RateGrants) ProtoReflect() protoreflect.Message {
+	mi := &file_attempt_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RateGrants.ProtoReflect.Descriptor instead.
+func (*RateGrants) Descriptor() ([]byte, []int) {
+	return file_attempt_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *RateGrants) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *RateGrants) GetIds() []uint64 {
+	if x != nil {
+		return x.Ids
+	}
+	return nil
+}
+
+func (x *RateGrants) GetDelayNanos() []int64 {
+	if x != nil {
+		return x.DelayNanos
+	}
+	return nil
+}
+
+func (x *RateGrants) GetPauses() []*RatePause {
+	if x != nil {
+		return x.Pauses
+	}
+	return nil
+}
+
+func (x *RateGrants) GetResend() bool {
+	if x != nil {
+		return x.Resend
+	}
+	return false
+}
+
 // Epochs says which workers' epochs are valid. Any other epoch before the latest one has ended, and what its worker held
 // then is gone.
 type Epochs struct {
@@ -161,7 +420,7 @@ type Epochs struct {
 
 func (x *Epochs) Reset() {
 	*x = Epochs{}
-	mi := &file_attempt_proto_msgTypes[2]
+	mi := &file_attempt_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -173,7 +432,7 @@ func (x *Epochs) String() string {
 func (*Epochs) ProtoMessage() {}
 
 func (x *Epochs) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[2]
+	mi := &file_attempt_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -186,7 +445,7 @@ func (x *Epochs) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Epochs.ProtoReflect.Descriptor instead.
 func (*Epochs) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{2}
+	return file_attempt_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Epochs) GetStanding() []uint64 {
@@ -214,7 +473,7 @@ type ExchangeProducers struct {
 
 func (x *ExchangeProducers) Reset() {
 	*x = ExchangeProducers{}
-	mi := &file_attempt_proto_msgTypes[3]
+	mi := &file_attempt_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -226,7 +485,7 @@ func (x *ExchangeProducers) String() string {
 func (*ExchangeProducers) ProtoMessage() {}
 
 func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
-	mi := &file_attempt_proto_msgTypes[3]
+	mi := &file_attempt_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -239,7 +498,7 @@ func (x *ExchangeProducers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExchangeProducers.ProtoReflect.Descriptor instead.
 func (*ExchangeProducers) Descriptor() ([]byte, []int) {
-	return file_attempt_proto_rawDescGZIP(), []int{3}
+	return file_attempt_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *ExchangeProducers) GetExchange() int32 {
@@ -265,11 +524,32 @@ const file_attempt_proto_rawDesc = "" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12&\n" +
 	"\x05error\x18\x03 \x01(\v2\x10.fletch.v1.ErrorR\x05error\x12\x14\n" +
-	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"U\n" +
+	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\"\x82\x01\n" +
 	"\x0fAttemptProgress\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\"<\n" +
+	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12+\n" +
+	"\x05calls\x18\x04 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\x82\x01\n" +
+	"\fRateRequests\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x122\n" +
+	"\brequests\x18\x02 \x03(\v2\x16.fletch.v1.RateRequestR\brequests\x12,\n" +
+	"\x06pauses\x18\x03 \x03(\v2\x14.fletch.v1.RatePauseR\x06pauses\"V\n" +
+	"\vRateRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x18\n" +
+	"\abuckets\x18\x02 \x03(\x06R\abuckets\x12\x1d\n" +
+	"\n" +
+	"cost_nanos\x18\x03 \x03(\x03R\tcostNanos\"@\n" +
+	"\tRatePause\x12\x16\n" +
+	"\x06bucket\x18\x01 \x01(\x06R\x06bucket\x12\x1b\n" +
+	"\tfor_nanos\x18\x02 \x01(\x03R\bforNanos\"\x97\x01\n" +
+	"\n" +
+	"RateGrants\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x10\n" +
+	"\x03ids\x18\x02 \x03(\x06R\x03ids\x12\x1f\n" +
+	"\vdelay_nanos\x18\x03 \x03(\x03R\n" +
+	"delayNanos\x12,\n" +
+	"\x06pauses\x18\x04 \x03(\v2\x14.fletch.v1.RatePauseR\x06pauses\x12\x16\n" +
+	"\x06resend\x18\x05 \x01(\bR\x06resend\"<\n" +
 	"\x06Epochs\x12\x1a\n" +
 	"\bstanding\x18\x01 \x03(\x04R\bstanding\x12\x16\n" +
 	"\x06latest\x18\x02 \x01(\x04R\x06latest\"K\n" +
@@ -290,23 +570,32 @@ func file_attempt_proto_rawDescGZIP() []byte {
 	return file_attempt_proto_rawDescData
 }
 
-var file_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 4)
+var file_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_attempt_proto_goTypes = []any{
 	(*AttemptEnded)(nil),      // 0: fletch.v1.AttemptEnded
 	(*AttemptProgress)(nil),   // 1: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 2: fletch.v1.Epochs
-	(*ExchangeProducers)(nil), // 3: fletch.v1.ExchangeProducers
-	(*Result)(nil),            // 4: fletch.v1.Result
-	(*Error)(nil),             // 5: fletch.v1.Error
+	(*RateRequests)(nil),      // 2: fletch.v1.RateRequests
+	(*RateRequest)(nil),       // 3: fletch.v1.RateRequest
+	(*RatePause)(nil),         // 4: fletch.v1.RatePause
+	(*RateGrants)(nil),        // 5: fletch.v1.RateGrants
+	(*Epochs)(nil),            // 6: fletch.v1.Epochs
+	(*ExchangeProducers)(nil), // 7: fletch.v1.ExchangeProducers
+	(*Result)(nil),            // 8: fletch.v1.Result
+	(*Error)(nil),             // 9: fletch.v1.Error
+	(*CallCounts)(nil),        // 10: fletch.v1.CallCounts
 }
 var file_attempt_proto_depIdxs = []int32{
-	4, // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
-	5, // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
-	2, // [2:2] is the sub-list for method output_type
-	2, // [2:2] is the sub-list for method input_type
-	2, // [2:2] is the sub-list for extension type_name
-	2, // [2:2] is the sub-list for extension extendee
-	0, // [0:2] is the sub-list for field type_name
+	8,  // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
+	9,  // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
+	10, // 2: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
+	3,  // 3: fletch.v1.RateRequests.requests:type_name -> fletch.v1.RateRequest
+	4,  // 4: fletch.v1.RateRequests.pauses:type_name -> fletch.v1.RatePause
+	4,  // 5: fletch.v1.RateGrants.pauses:type_name -> fletch.v1.RatePause
+	6,  // [6:6] is the sub-list for method output_type
+	6,  // [6:6] is the sub-list for method input_type
+	6,  // [6:6] is the sub-list for extension type_name
+	6,  // [6:6] is the sub-list for extension extendee
+	0,  // [0:6] is the sub-list for field type_name
 }
 
 func init() { file_attempt_proto_init() }
@@ -322,7 +611,7 @@ func file_attempt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_attempt_proto_rawDesc), len(file_attempt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   4,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

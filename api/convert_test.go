@@ -233,8 +233,13 @@ func TestEmptyMessages(t *testing.T) {
 // TestMetrics forgets no field.
 func TestMetrics(t *testing.T) {
 	var every plan.Metrics // each field gets a different value
-	for i := range reflect.TypeFor[plan.Metrics]().NumField() {
-		reflect.ValueOf(&every).Elem().Field(i).SetInt(int64(i + 1))
+	next := int64(0)
+	for _, numbers := range []reflect.Value{reflect.ValueOf(&every).Elem(), reflect.ValueOf(&every.Calls).Elem()} {
+		for _, field := range numbers.Fields() {
+			if next++; field.CanInt() {
+				field.SetInt(next)
+			}
+		}
 	}
 	if m, err := MetricsOf(every).Plan(); m != every || err != nil {
 		t.Errorf("metrics come back as %+v, %v; they were %+v", m, err, every)

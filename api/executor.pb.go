@@ -30,6 +30,7 @@ type ExecutorMessage struct {
 	//	*ExecutorMessage_Ended
 	//	*ExecutorMessage_Progress
 	//	*ExecutorMessage_Log
+	//	*ExecutorMessage_Rates
 	Message       isExecutorMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -117,6 +118,15 @@ func (x *ExecutorMessage) GetLog() *LogRecord {
 	return nil
 }
 
+func (x *ExecutorMessage) GetRates() *RateRequests {
+	if x != nil {
+		if x, ok := x.Message.(*ExecutorMessage_Rates); ok {
+			return x.Rates
+		}
+	}
+	return nil
+}
+
 type isExecutorMessage_Message interface {
 	isExecutorMessage_Message()
 }
@@ -141,6 +151,10 @@ type ExecutorMessage_Log struct {
 	Log *LogRecord `protobuf:"bytes,5,opt,name=log,proto3,oneof"`
 }
 
+type ExecutorMessage_Rates struct {
+	Rates *RateRequests `protobuf:"bytes,6,opt,name=rates,proto3,oneof"`
+}
+
 func (*ExecutorMessage_Hello) isExecutorMessage_Message() {}
 
 func (*ExecutorMessage_Loaded) isExecutorMessage_Message() {}
@@ -150,6 +164,8 @@ func (*ExecutorMessage_Ended) isExecutorMessage_Message() {}
 func (*ExecutorMessage_Progress) isExecutorMessage_Message() {}
 
 func (*ExecutorMessage_Log) isExecutorMessage_Message() {}
+
+func (*ExecutorMessage_Rates) isExecutorMessage_Message() {}
 
 type ExecutorHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -415,6 +431,7 @@ type AgentMessage struct {
 	//	*AgentMessage_Start
 	//	*AgentMessage_Stop
 	//	*AgentMessage_Epochs
+	//	*AgentMessage_Rates
 	Message       isAgentMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -511,6 +528,15 @@ func (x *AgentMessage) GetEpochs() *Epochs {
 	return nil
 }
 
+func (x *AgentMessage) GetRates() *RateGrants {
+	if x != nil {
+		if x, ok := x.Message.(*AgentMessage_Rates); ok {
+			return x.Rates
+		}
+	}
+	return nil
+}
+
 type isAgentMessage_Message interface {
 	isAgentMessage_Message()
 }
@@ -539,6 +565,10 @@ type AgentMessage_Epochs struct {
 	Epochs *Epochs `protobuf:"bytes,6,opt,name=epochs,proto3,oneof"`
 }
 
+type AgentMessage_Rates struct {
+	Rates *RateGrants `protobuf:"bytes,7,opt,name=rates,proto3,oneof"` // only after the executor has sent RateRequests, because older programs refuse it
+}
+
 func (*AgentMessage_Load) isAgentMessage_Message() {}
 
 func (*AgentMessage_Limits) isAgentMessage_Message() {}
@@ -550,6 +580,8 @@ func (*AgentMessage_Start) isAgentMessage_Message() {}
 func (*AgentMessage_Stop) isAgentMessage_Message() {}
 
 func (*AgentMessage_Epochs) isAgentMessage_Message() {}
+
+func (*AgentMessage_Rates) isAgentMessage_Message() {}
 
 // Load names the executor's only job.
 type Load struct {
@@ -1234,13 +1266,14 @@ var File_executor_proto protoreflect.FileDescriptor
 
 const file_executor_proto_rawDesc = "" +
 	"\n" +
-	"\x0eexecutor.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\verror.proto\x1a\vgraph.proto\"\x8f\x02\n" +
+	"\x0eexecutor.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\verror.proto\x1a\vgraph.proto\"\xc0\x02\n" +
 	"\x0fExecutorMessage\x120\n" +
 	"\x05hello\x18\x01 \x01(\v2\x18.fletch.v1.ExecutorHelloH\x00R\x05hello\x12+\n" +
 	"\x06loaded\x18\x02 \x01(\v2\x11.fletch.v1.LoadedH\x00R\x06loaded\x12/\n" +
 	"\x05ended\x18\x03 \x01(\v2\x17.fletch.v1.AttemptEndedH\x00R\x05ended\x127\n" +
 	"\bprogress\x18\x04 \x01(\v2\x19.fletch.v1.ProgressReportH\x00R\bprogress\x12(\n" +
-	"\x03log\x18\x05 \x01(\v2\x14.fletch.v1.LogRecordH\x00R\x03logB\t\n" +
+	"\x03log\x18\x05 \x01(\v2\x14.fletch.v1.LogRecordH\x00R\x03log\x12/\n" +
+	"\x05rates\x18\x06 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
 	"\amessage\"=\n" +
 	"\rExecutorHello\x12\x10\n" +
 	"\x03pid\x18\x01 \x01(\x03R\x03pid\x12\x1a\n" +
@@ -1255,14 +1288,15 @@ const file_executor_proto_rawDesc = "" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x02 \x01(\x03R\rtimeUnixNanos\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xb2\x02\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\xe1\x02\n" +
 	"\fAgentMessage\x12%\n" +
 	"\x04load\x18\x01 \x01(\v2\x0f.fletch.v1.LoadH\x00R\x04load\x12.\n" +
 	"\x06limits\x18\x02 \x01(\v2\x14.fletch.v1.SetLimitsH\x00R\x06limits\x124\n" +
 	"\tproducers\x18\x03 \x01(\v2\x14.fletch.v1.ProducersH\x00R\tproducers\x12/\n" +
 	"\x05start\x18\x04 \x01(\v2\x17.fletch.v1.StartAttemptH\x00R\x05start\x12,\n" +
 	"\x04stop\x18\x05 \x01(\v2\x16.fletch.v1.StopAttemptH\x00R\x04stop\x12+\n" +
-	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochsB\t\n" +
+	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochs\x12-\n" +
+	"\x05rates\x18\a \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05ratesB\t\n" +
 	"\amessage\"\xc8\x03\n" +
 	"\x04Load\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
@@ -1353,13 +1387,15 @@ var file_executor_proto_goTypes = []any{
 	(*PutProfileRequest)(nil), // 16: fletch.v1.PutProfileRequest
 	(*PutProfileReply)(nil),   // 17: fletch.v1.PutProfileReply
 	(*AttemptEnded)(nil),      // 18: fletch.v1.AttemptEnded
-	(*Error)(nil),             // 19: fletch.v1.Error
-	(*AttemptProgress)(nil),   // 20: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 21: fletch.v1.Epochs
-	(*Graph)(nil),             // 22: fletch.v1.Graph
-	(*Stage)(nil),             // 23: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 24: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 25: fletch.v1.Task
+	(*RateRequests)(nil),      // 19: fletch.v1.RateRequests
+	(*Error)(nil),             // 20: fletch.v1.Error
+	(*AttemptProgress)(nil),   // 21: fletch.v1.AttemptProgress
+	(*Epochs)(nil),            // 22: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 23: fletch.v1.RateGrants
+	(*Graph)(nil),             // 24: fletch.v1.Graph
+	(*Stage)(nil),             // 25: fletch.v1.Stage
+	(*ExchangeProducers)(nil), // 26: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 27: fletch.v1.Task
 }
 var file_executor_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.ExecutorMessage.hello:type_name -> fletch.v1.ExecutorHello
@@ -1367,32 +1403,34 @@ var file_executor_proto_depIdxs = []int32{
 	18, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
 	4,  // 3: fletch.v1.ExecutorMessage.progress:type_name -> fletch.v1.ProgressReport
 	5,  // 4: fletch.v1.ExecutorMessage.log:type_name -> fletch.v1.LogRecord
-	19, // 5: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
-	20, // 6: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
-	7,  // 7: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
-	8,  // 8: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
-	9,  // 9: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
-	10, // 10: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
-	11, // 11: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
-	21, // 12: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
-	22, // 13: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
-	23, // 14: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
-	8,  // 15: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
-	24, // 16: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
-	25, // 17: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
-	0,  // 18: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
-	12, // 19: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
-	14, // 20: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
-	16, // 21: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
-	6,  // 22: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
-	13, // 23: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
-	15, // 24: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
-	17, // 25: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
-	22, // [22:26] is the sub-list for method output_type
-	18, // [18:22] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	19, // 5: fletch.v1.ExecutorMessage.rates:type_name -> fletch.v1.RateRequests
+	20, // 6: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
+	21, // 7: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
+	7,  // 8: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
+	8,  // 9: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
+	9,  // 10: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
+	10, // 11: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
+	11, // 12: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
+	22, // 13: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
+	23, // 14: fletch.v1.AgentMessage.rates:type_name -> fletch.v1.RateGrants
+	24, // 15: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
+	25, // 16: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
+	8,  // 17: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
+	26, // 18: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
+	27, // 19: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
+	0,  // 20: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
+	12, // 21: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
+	14, // 22: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
+	16, // 23: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
+	6,  // 24: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
+	13, // 25: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
+	15, // 26: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
+	17, // 27: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
+	24, // [24:28] is the sub-list for method output_type
+	20, // [20:24] is the sub-list for method input_type
+	20, // [20:20] is the sub-list for extension type_name
+	20, // [20:20] is the sub-list for extension extendee
+	0,  // [0:20] is the sub-list for field type_name
 }
 
 func init() { file_executor_proto_init() }
@@ -1409,6 +1447,7 @@ func file_executor_proto_init() {
 		(*ExecutorMessage_Ended)(nil),
 		(*ExecutorMessage_Progress)(nil),
 		(*ExecutorMessage_Log)(nil),
+		(*ExecutorMessage_Rates)(nil),
 	}
 	file_executor_proto_msgTypes[6].OneofWrappers = []any{
 		(*AgentMessage_Load)(nil),
@@ -1417,6 +1456,7 @@ func file_executor_proto_init() {
 		(*AgentMessage_Start)(nil),
 		(*AgentMessage_Stop)(nil),
 		(*AgentMessage_Epochs)(nil),
+		(*AgentMessage_Rates)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -53,11 +53,14 @@ func nodeOf(n *plan.Node) *Node {
 	if x := n.Exchange; x != nil {
 		m.Exchange = &Shuffle{
 			Partitioning: uint32(x.Partitioning), Partitions: narrow(x.Partitions), Combine: x.Combine, Ordered: x.Ordered,
-			Thin: x.Thin,
+			Thin: x.Thin, Optional: x.Optional,
 		}
 	}
 	if l := n.Sink; l != nil {
 		m.Sink = LocationOf(*l)
+	}
+	if c := n.Calls; c != nil {
+		m.Calls = &Calls{Concurrency: narrow(c.Concurrency), Saved: []byte(c.Saved)}
 	}
 	return m
 }
@@ -115,6 +118,7 @@ func (c *checker) node(m *Node) plan.Node {
 			Combine:      x.GetCombine(),
 			Ordered:      x.GetOrdered(),
 			Thin:         x.GetThin(),
+			Optional:     x.GetOptional(),
 		}
 	}
 	if l := m.GetSink(); l != nil {
@@ -123,6 +127,9 @@ func (c *checker) node(m *Node) plan.Node {
 		}
 		location := l.Plan()
 		n.Sink = &location
+	}
+	if calls := m.GetCalls(); calls != nil {
+		n.Calls = &plan.Calls{Concurrency: int(calls.GetConcurrency()), Saved: string(calls.GetSaved())}
 	}
 	return n
 }

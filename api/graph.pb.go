@@ -124,6 +124,7 @@ type Node struct {
 	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
 	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
 	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
+	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"` // since protocol 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -263,6 +264,65 @@ func (x *Node) GetReduces() uint32 {
 	return 0
 }
 
+func (x *Node) GetCalls() *Calls {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+type Calls struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Concurrency   int32                  `protobuf:"varint,1,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	Saved         []byte                 `protobuf:"bytes,2,opt,name=saved,proto3" json:"saved,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Calls) Reset() {
+	*x = Calls{}
+	mi := &file_graph_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Calls) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Calls) ProtoMessage() {}
+
+func (x *Calls) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Calls.ProtoReflect.Descriptor instead.
+func (*Calls) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Calls) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
+func (x *Calls) GetSaved() []byte {
+	if x != nil {
+		return x.Saved
+	}
+	return nil
+}
+
 type Input struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Patterns      [][]byte               `protobuf:"bytes,1,rep,name=patterns,proto3" json:"patterns,omitempty"` // a path need not be UTF-8
@@ -279,7 +339,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -291,7 +351,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -304,7 +364,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{2}
+	return file_graph_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -375,7 +435,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -387,7 +447,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -400,7 +460,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -438,13 +498,14 @@ type Shuffle struct {
 	Combine       bool                   `protobuf:"varint,3,opt,name=combine,proto3" json:"combine,omitempty"`
 	Ordered       bool                   `protobuf:"varint,4,opt,name=ordered,proto3" json:"ordered,omitempty"`
 	Thin          bool                   `protobuf:"varint,5,opt,name=thin,proto3" json:"thin,omitempty"`
+	Optional      bool                   `protobuf:"varint,6,opt,name=optional,proto3" json:"optional,omitempty"` // false for programs before version 1.8, and unless all masters know it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -456,7 +517,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -469,7 +530,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -507,6 +568,13 @@ func (x *Shuffle) GetThin() bool {
 	return false
 }
 
+func (x *Shuffle) GetOptional() bool {
+	if x != nil {
+		return x.Optional
+	}
+	return false
+}
+
 type Location struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Path          []byte                 `protobuf:"bytes,1,opt,name=path,proto3" json:"path,omitempty"`
@@ -520,7 +588,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -532,7 +600,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -545,7 +613,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Location) GetPath() []byte {
@@ -599,7 +667,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -611,7 +679,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -624,7 +692,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -696,7 +764,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -708,7 +776,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -721,7 +789,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -770,7 +838,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -782,7 +850,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -795,7 +863,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -833,7 +901,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -845,7 +913,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -858,7 +926,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Stage) GetId() int32 {
@@ -962,7 +1030,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -974,7 +1042,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -987,7 +1055,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -1014,7 +1082,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +1094,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +1107,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -1067,7 +1135,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1079,7 +1147,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1092,7 +1160,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1131,7 +1199,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1143,7 +1211,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1156,7 +1224,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Task) GetStage() int32 {
@@ -1224,13 +1292,14 @@ type Metrics struct {
 	WaitNanos      int64                  `protobuf:"varint,12,opt,name=wait_nanos,json=waitNanos,proto3" json:"wait_nanos,omitempty"`
 	ReadNanos      int64                  `protobuf:"varint,13,opt,name=read_nanos,json=readNanos,proto3" json:"read_nanos,omitempty"`
 	WriteNanos     int64                  `protobuf:"varint,14,opt,name=write_nanos,json=writeNanos,proto3" json:"write_nanos,omitempty"`
+	Calls          *CallCounts            `protobuf:"bytes,15,opt,name=calls,proto3" json:"calls,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1242,7 +1311,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1255,7 +1324,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -1356,6 +1425,97 @@ func (x *Metrics) GetWriteNanos() int64 {
 	return 0
 }
 
+func (x *Metrics) GetCalls() *CallCounts {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
+}
+
+type CallCounts struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Done           int64                  `protobuf:"varint,1,opt,name=done,proto3" json:"done,omitempty"`
+	Reused         int64                  `protobuf:"varint,2,opt,name=reused,proto3" json:"reused,omitempty"`
+	Failed         int64                  `protobuf:"varint,3,opt,name=failed,proto3" json:"failed,omitempty"`
+	Retried        int64                  `protobuf:"varint,4,opt,name=retried,proto3" json:"retried,omitempty"`
+	InFlight       int64                  `protobuf:"varint,5,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
+	LimitWaitNanos int64                  `protobuf:"varint,6,opt,name=limit_wait_nanos,json=limitWaitNanos,proto3" json:"limit_wait_nanos,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *CallCounts) Reset() {
+	*x = CallCounts{}
+	mi := &file_graph_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CallCounts) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CallCounts) ProtoMessage() {}
+
+func (x *CallCounts) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
+func (*CallCounts) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *CallCounts) GetDone() int64 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
+func (x *CallCounts) GetReused() int64 {
+	if x != nil {
+		return x.Reused
+	}
+	return 0
+}
+
+func (x *CallCounts) GetFailed() int64 {
+	if x != nil {
+		return x.Failed
+	}
+	return 0
+}
+
+func (x *CallCounts) GetRetried() int64 {
+	if x != nil {
+		return x.Retried
+	}
+	return 0
+}
+
+func (x *CallCounts) GetInFlight() int64 {
+	if x != nil {
+		return x.InFlight
+	}
+	return 0
+}
+
+func (x *CallCounts) GetLimitWaitNanos() int64 {
+	if x != nil {
+		return x.LimitWaitNanos
+	}
+	return 0
+}
+
 type ShuffleOutput struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -1366,7 +1526,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1378,7 +1538,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1391,7 +1551,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -1423,7 +1583,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1595,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1608,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Part) GetSink() int32 {
@@ -1514,7 +1674,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1526,7 +1686,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1539,7 +1699,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -1595,7 +1755,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1607,7 +1767,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1620,7 +1780,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -1655,7 +1815,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1667,7 +1827,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1680,7 +1840,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -1716,7 +1876,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04zone\x18\x04 \x01(\tR\x04zone\x12\x1b\n" +
 	"\trow_bytes\x18\x05 \x01(\bR\browBytes\x12\x1d\n" +
 	"\n" +
-	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\"\x8d\x03\n" +
+	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\"\xb5\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -1733,7 +1893,11 @@ const file_graph_proto_rawDesc = "" +
 	"\x05order\x18\f \x01(\rR\x05order\x12\x14\n" +
 	"\x05given\x18\r \x03(\x06R\x05given\x12\x1a\n" +
 	"\bfiltered\x18\x0e \x03(\x05R\bfiltered\x12\x18\n" +
-	"\areduces\x18\x0f \x01(\rR\areduces\"\xee\x01\n" +
+	"\areduces\x18\x0f \x01(\rR\areduces\x12&\n" +
+	"\x05calls\x18\x10 \x01(\v2\x10.fletch.v1.CallsR\x05calls\"?\n" +
+	"\x05Calls\x12 \n" +
+	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
+	"\x05saved\x18\x02 \x01(\fR\x05saved\"\xee\x01\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -1748,7 +1912,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\x03R\aleftOut\x12\x18\n" +
-	"\aexample\x18\x04 \x01(\fR\aexample\"\x95\x01\n" +
+	"\aexample\x18\x04 \x01(\fR\aexample\"\xb1\x01\n" +
 	"\aShuffle\x12\"\n" +
 	"\fpartitioning\x18\x01 \x01(\rR\fpartitioning\x12\x1e\n" +
 	"\n" +
@@ -1756,7 +1920,8 @@ const file_graph_proto_rawDesc = "" +
 	"partitions\x12\x18\n" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
-	"\x04thin\x18\x05 \x01(\bR\x04thin\"y\n" +
+	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"y\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
@@ -1820,7 +1985,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x02lo\x18\x04 \x01(\x05R\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x05 \x01(\x05R\x02hi\x12\x16\n" +
 	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
-	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\"\xc1\x03\n" +
+	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\"\xee\x03\n" +
 	"\aMetrics\x12\x17\n" +
 	"\arows_in\x18\x01 \x01(\x03R\x06rowsIn\x12\x19\n" +
 	"\bbytes_in\x18\x02 \x01(\x03R\abytesIn\x12\x19\n" +
@@ -1840,7 +2005,16 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"read_nanos\x18\r \x01(\x03R\treadNanos\x12\x1f\n" +
 	"\vwrite_nanos\x18\x0e \x01(\x03R\n" +
-	"writeNanos\"A\n" +
+	"writeNanos\x12+\n" +
+	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xb1\x01\n" +
+	"\n" +
+	"CallCounts\x12\x12\n" +
+	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x16\n" +
+	"\x06reused\x18\x02 \x01(\x03R\x06reused\x12\x16\n" +
+	"\x06failed\x18\x03 \x01(\x03R\x06failed\x12\x18\n" +
+	"\aretried\x18\x04 \x01(\x03R\aretried\x12\x1b\n" +
+	"\tin_flight\x18\x05 \x01(\x03R\binFlight\x12(\n" +
+	"\x10limit_wait_nanos\x18\x06 \x01(\x03R\x0elimitWaitNanos\"A\n" +
 	"\rShuffleOutput\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x14\n" +
 	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\"\xa4\x01\n" +
@@ -1887,53 +2061,57 @@ func file_graph_proto_rawDescGZIP() []byte {
 	return file_graph_proto_rawDescData
 }
 
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 21)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_graph_proto_goTypes = []any{
 	(*Graph)(nil),         // 0: fletch.v1.Graph
 	(*Node)(nil),          // 1: fletch.v1.Node
-	(*Input)(nil),         // 2: fletch.v1.Input
-	(*Found)(nil),         // 3: fletch.v1.Found
-	(*Shuffle)(nil),       // 4: fletch.v1.Shuffle
-	(*Location)(nil),      // 5: fletch.v1.Location
-	(*FileRange)(nil),     // 6: fletch.v1.FileRange
-	(*Split)(nil),         // 7: fletch.v1.Split
-	(*NodeSplits)(nil),    // 8: fletch.v1.NodeSplits
-	(*Stage)(nil),         // 9: fletch.v1.Stage
-	(*KeyFilter)(nil),     // 10: fletch.v1.KeyFilter
-	(*Condition)(nil),     // 11: fletch.v1.Condition
-	(*Skew)(nil),          // 12: fletch.v1.Skew
-	(*Task)(nil),          // 13: fletch.v1.Task
-	(*Metrics)(nil),       // 14: fletch.v1.Metrics
-	(*ShuffleOutput)(nil), // 15: fletch.v1.ShuffleOutput
-	(*Part)(nil),          // 16: fletch.v1.Part
-	(*Result)(nil),        // 17: fletch.v1.Result
-	(*Frequent)(nil),      // 18: fletch.v1.Frequent
-	(*Quarantine)(nil),    // 19: fletch.v1.Quarantine
-	nil,                   // 20: fletch.v1.Result.CountersEntry
+	(*Calls)(nil),         // 2: fletch.v1.Calls
+	(*Input)(nil),         // 3: fletch.v1.Input
+	(*Found)(nil),         // 4: fletch.v1.Found
+	(*Shuffle)(nil),       // 5: fletch.v1.Shuffle
+	(*Location)(nil),      // 6: fletch.v1.Location
+	(*FileRange)(nil),     // 7: fletch.v1.FileRange
+	(*Split)(nil),         // 8: fletch.v1.Split
+	(*NodeSplits)(nil),    // 9: fletch.v1.NodeSplits
+	(*Stage)(nil),         // 10: fletch.v1.Stage
+	(*KeyFilter)(nil),     // 11: fletch.v1.KeyFilter
+	(*Condition)(nil),     // 12: fletch.v1.Condition
+	(*Skew)(nil),          // 13: fletch.v1.Skew
+	(*Task)(nil),          // 14: fletch.v1.Task
+	(*Metrics)(nil),       // 15: fletch.v1.Metrics
+	(*CallCounts)(nil),    // 16: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil), // 17: fletch.v1.ShuffleOutput
+	(*Part)(nil),          // 18: fletch.v1.Part
+	(*Result)(nil),        // 19: fletch.v1.Result
+	(*Frequent)(nil),      // 20: fletch.v1.Frequent
+	(*Quarantine)(nil),    // 21: fletch.v1.Quarantine
+	nil,                   // 22: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	2,  // 1: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	4,  // 2: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	5,  // 3: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	3,  // 4: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	6,  // 5: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	7,  // 6: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	11, // 7: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	10, // 8: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	7,  // 9: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	15, // 10: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	16, // 11: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	20, // 12: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	14, // 13: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	19, // 14: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	18, // 15: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	16, // 16: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	17, // [17:17] is the sub-list for method output_type
-	17, // [17:17] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	3,  // 1: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	5,  // 2: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	6,  // 3: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	2,  // 4: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	4,  // 5: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	7,  // 6: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	8,  // 7: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	12, // 8: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	11, // 9: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	8,  // 10: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	16, // 11: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	17, // 12: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	18, // 13: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	22, // 14: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	15, // 15: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	21, // 16: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	20, // 17: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	18, // 18: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	19, // [19:19] is the sub-list for method output_type
+	19, // [19:19] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -1947,7 +2125,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   21,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

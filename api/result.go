@@ -81,6 +81,7 @@ func MetricsOf(m plan.Metrics) *Metrics {
 		ShuffleBytes: m.ShuffleBytes, SpilledBytes: m.SpilledBytes, Spills: m.Spills, SpillWaitNanos: m.SpillWaitNanos,
 		GrantedBytes: m.GrantedBytes, PeakBytes: m.PeakBytes,
 		RunNanos: m.RunNanos, WaitNanos: m.WaitNanos, ReadNanos: m.ReadNanos, WriteNanos: m.WriteNanos,
+		Calls: CallCountsOf(m.Calls),
 	}
 }
 
@@ -102,8 +103,25 @@ func (m *Metrics) Plan() (plan.Metrics, error) {
 		WaitNanos:      c.size("the time of waiting", m.GetWaitNanos()),
 		ReadNanos:      c.size("the time of reading", m.GetReadNanos()),
 		WriteNanos:     c.size("the time of writing", m.GetWriteNanos()),
+		Calls:          m.GetCalls().Plan(),
 	}
 	return out, c.err
+}
+
+// CallCountsOf returns the message for counts, or nil if all are zero.
+func CallCountsOf(c plan.CallCounts) *CallCounts {
+	if c == (plan.CallCounts{}) {
+		return nil
+	}
+	return &CallCounts{Done: c.Done, Reused: c.Reused, Failed: c.Failed, Retried: c.Retried, InFlight: c.InFlight, LimitWaitNanos: c.LimitWaitNanos}
+}
+
+// Plan returns the counts in a message, which may be nil. They are only shown, so a negative one becomes zero.
+func (m *CallCounts) Plan() plan.CallCounts {
+	return plan.CallCounts{
+		Done: max(m.GetDone(), 0), Reused: max(m.GetReused(), 0), Failed: max(m.GetFailed(), 0), Retried: max(m.GetRetried(), 0),
+		InFlight: max(m.GetInFlight(), 0), LimitWaitNanos: max(m.GetLimitWaitNanos(), 0),
+	}
 }
 
 // countersOf makes the names of the user's counters valid for a message. If two names become equal, their values are

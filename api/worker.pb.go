@@ -27,6 +27,7 @@ type WorkerMessage struct {
 	//
 	//	*WorkerMessage_Hello
 	//	*WorkerMessage_Heartbeat
+	//	*WorkerMessage_Rates
 	Message       isWorkerMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -87,6 +88,15 @@ func (x *WorkerMessage) GetHeartbeat() *Heartbeat {
 	return nil
 }
 
+func (x *WorkerMessage) GetRates() *RateRequests {
+	if x != nil {
+		if x, ok := x.Message.(*WorkerMessage_Rates); ok {
+			return x.Rates
+		}
+	}
+	return nil
+}
+
 type isWorkerMessage_Message interface {
 	isWorkerMessage_Message()
 }
@@ -99,9 +109,15 @@ type WorkerMessage_Heartbeat struct {
 	Heartbeat *Heartbeat `protobuf:"bytes,2,opt,name=heartbeat,proto3,oneof"`
 }
 
+type WorkerMessage_Rates struct {
+	Rates *RateRequests `protobuf:"bytes,3,opt,name=rates,proto3,oneof"` // only if the Welcome allows it
+}
+
 func (*WorkerMessage_Hello) isWorkerMessage_Message() {}
 
 func (*WorkerMessage_Heartbeat) isWorkerMessage_Message() {}
+
+func (*WorkerMessage_Rates) isWorkerMessage_Message() {}
 
 // Hello introduces a worker, with what it still has from earlier orders.
 type Hello struct {
@@ -393,6 +409,7 @@ type MasterMessage struct {
 	//	*MasterMessage_Leave
 	//	*MasterMessage_Released
 	//	*MasterMessage_Staging
+	//	*MasterMessage_Rates
 	Message       isMasterMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -534,6 +551,15 @@ func (x *MasterMessage) GetStaging() *StagingOrder {
 	return nil
 }
 
+func (x *MasterMessage) GetRates() *RateGrants {
+	if x != nil {
+		if x, ok := x.Message.(*MasterMessage_Rates); ok {
+			return x.Rates
+		}
+	}
+	return nil
+}
+
 type isMasterMessage_Message interface {
 	isMasterMessage_Message()
 }
@@ -582,6 +608,10 @@ type MasterMessage_Staging struct {
 	Staging *StagingOrder `protobuf:"bytes,11,opt,name=staging,proto3,oneof"`
 }
 
+type MasterMessage_Rates struct {
+	Rates *RateGrants `protobuf:"bytes,12,opt,name=rates,proto3,oneof"`
+}
+
 func (*MasterMessage_Welcome) isMasterMessage_Message() {}
 
 func (*MasterMessage_Job) isMasterMessage_Message() {}
@@ -604,6 +634,8 @@ func (*MasterMessage_Released) isMasterMessage_Message() {}
 
 func (*MasterMessage_Staging) isMasterMessage_Message() {}
 
+func (*MasterMessage_Rates) isMasterMessage_Message() {}
+
 // Welcome accepts a worker.
 type Welcome struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
@@ -612,6 +644,7 @@ type Welcome struct {
 	Epoch           uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	HeartbeatMillis int64                  `protobuf:"varint,4,opt,name=heartbeat_millis,json=heartbeatMillis,proto3" json:"heartbeat_millis,omitempty"` // how often to send a Heartbeat
 	SilenceMillis   int64                  `protobuf:"varint,5,opt,name=silence_millis,json=silenceMillis,proto3" json:"silence_millis,omitempty"`       // after how long without a message either side ends the connection
+	Rates           bool                   `protobuf:"varint,6,opt,name=rates,proto3" json:"rates,omitempty"`                                            // the leader keeps rate limits; false before version 1.8
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache
 }
@@ -679,6 +712,13 @@ func (x *Welcome) GetSilenceMillis() int64 {
 		return x.SilenceMillis
 	}
 	return 0
+}
+
+func (x *Welcome) GetRates() bool {
+	if x != nil {
+		return x.Rates
+	}
+	return false
 }
 
 // JobOrder describes a job before its first StartOrder on this stream.
@@ -1256,10 +1296,11 @@ var File_worker_proto protoreflect.FileDescriptor
 
 const file_worker_proto_rawDesc = "" +
 	"\n" +
-	"\fworker.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\vgraph.proto\"z\n" +
+	"\fworker.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\vgraph.proto\"\xab\x01\n" +
 	"\rWorkerMessage\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
-	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeatB\t\n" +
+	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
+	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
 	"\amessage\"\xb8\x03\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
@@ -1291,7 +1332,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x04kept\x18\x06 \x01(\bR\x04kept\x12\x1d\n" +
 	"\n" +
 	"disk_bytes\x18\a \x01(\x03R\tdiskBytes\x12&\n" +
-	"\x0fdisk_free_bytes\x18\b \x01(\x03R\rdiskFreeBytes\"\x9d\x04\n" +
+	"\x0fdisk_free_bytes\x18\b \x01(\x03R\rdiskFreeBytes\"\xcc\x04\n" +
 	"\rMasterMessage\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.fletch.v1.WelcomeH\x00R\awelcome\x12'\n" +
 	"\x03job\x18\x02 \x01(\v2\x13.fletch.v1.JobOrderH\x00R\x03job\x129\n" +
@@ -1304,14 +1345,16 @@ const file_worker_proto_rawDesc = "" +
 	"\x05leave\x18\t \x01(\v2\x10.fletch.v1.LeaveH\x00R\x05leave\x121\n" +
 	"\breleased\x18\n" +
 	" \x01(\v2\x13.fletch.v1.ReleasedH\x00R\breleased\x123\n" +
-	"\astaging\x18\v \x01(\v2\x17.fletch.v1.StagingOrderH\x00R\astagingB\t\n" +
-	"\amessage\"\x9f\x01\n" +
+	"\astaging\x18\v \x01(\v2\x17.fletch.v1.StagingOrderH\x00R\astaging\x12-\n" +
+	"\x05rates\x18\f \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05ratesB\t\n" +
+	"\amessage\"\xb5\x01\n" +
 	"\aWelcome\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x14\n" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
-	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\"\xa2\x02\n" +
+	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\x12\x14\n" +
+	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xa2\x02\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1390,42 +1433,46 @@ var file_worker_proto_goTypes = []any{
 	(*Released)(nil),          // 12: fletch.v1.Released
 	(*EndJob)(nil),            // 13: fletch.v1.EndJob
 	nil,                       // 14: fletch.v1.StagingOrder.OutputsEntry
-	(*AttemptEnded)(nil),      // 15: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 16: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 17: fletch.v1.Epochs
-	(*Graph)(nil),             // 18: fletch.v1.Graph
-	(*Stage)(nil),             // 19: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 20: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 21: fletch.v1.Task
+	(*RateRequests)(nil),      // 15: fletch.v1.RateRequests
+	(*AttemptEnded)(nil),      // 16: fletch.v1.AttemptEnded
+	(*AttemptProgress)(nil),   // 17: fletch.v1.AttemptProgress
+	(*Epochs)(nil),            // 18: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 19: fletch.v1.RateGrants
+	(*Graph)(nil),             // 20: fletch.v1.Graph
+	(*Stage)(nil),             // 21: fletch.v1.Stage
+	(*ExchangeProducers)(nil), // 22: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 23: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
 	2,  // 1: fletch.v1.WorkerMessage.heartbeat:type_name -> fletch.v1.Heartbeat
-	15, // 2: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
-	16, // 3: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
-	4,  // 4: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	5,  // 5: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	7,  // 6: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	8,  // 7: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	9,  // 8: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	10, // 9: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	13, // 10: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	17, // 11: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	11, // 12: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	12, // 13: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	6,  // 14: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	18, // 15: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	19, // 16: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	14, // 17: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	20, // 18: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	21, // 19: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 20: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	3,  // 21: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	21, // [21:22] is the sub-list for method output_type
-	20, // [20:21] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	15, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
+	16, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
+	17, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
+	4,  // 5: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	5,  // 6: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	7,  // 7: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	8,  // 8: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	9,  // 9: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	10, // 10: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	13, // 11: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	18, // 12: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	11, // 13: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	12, // 14: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	6,  // 15: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	19, // 16: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	20, // 17: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	21, // 18: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	14, // 19: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	22, // 20: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	23, // 21: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 22: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	3,  // 23: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	23, // [23:24] is the sub-list for method output_type
+	22, // [22:23] is the sub-list for method input_type
+	22, // [22:22] is the sub-list for extension type_name
+	22, // [22:22] is the sub-list for extension extendee
+	0,  // [0:22] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1438,6 +1485,7 @@ func file_worker_proto_init() {
 	file_worker_proto_msgTypes[0].OneofWrappers = []any{
 		(*WorkerMessage_Hello)(nil),
 		(*WorkerMessage_Heartbeat)(nil),
+		(*WorkerMessage_Rates)(nil),
 	}
 	file_worker_proto_msgTypes[3].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
@@ -1451,6 +1499,7 @@ func file_worker_proto_init() {
 		(*MasterMessage_Leave)(nil),
 		(*MasterMessage_Released)(nil),
 		(*MasterMessage_Staging)(nil),
+		(*MasterMessage_Rates)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{

@@ -141,8 +141,9 @@ type Progress struct {
 	Rows, Bytes atomic.Int64
 	// Steps grows as records, groups and values are finished. While it does not change, the same call of user code is running.
 	Steps atomic.Int64
-	// Waits is set while the attempt waits for memory that others hold.
+	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.
 	Waits atomic.Bool
+	Calls CallProgress
 }
 
 // Failure returns the error of the last run. It is for callers that do not return from Run because user code has ended the

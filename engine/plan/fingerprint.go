@@ -38,6 +38,9 @@ func (n *Node) bare() Node {
 	if b.Sink != nil {
 		b.Sink = &Location{Suffix: b.Sink.Suffix}
 	}
+	if b.Calls != nil {
+		b.Calls = &Calls{Concurrency: b.Calls.Concurrency}
+	}
 	return b
 }
 
@@ -87,6 +90,8 @@ func differs(w, h Node) string {
 		return fmt.Sprintf("input %s instead of %s", text(h.Source), text(w.Source))
 	case text(w.Exchange) != text(h.Exchange):
 		return fmt.Sprintf("shuffle %s instead of %s", text(h.Exchange), text(w.Exchange))
+	case text(w.Calls) != text(h.Calls):
+		return fmt.Sprintf("calls %s instead of %s", text(h.Calls), text(w.Calls))
 	case text(w.Sink) != text(h.Sink):
 		return fmt.Sprintf("output %s instead of %s", text(h.Sink), text(w.Sink))
 	}

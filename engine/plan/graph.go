@@ -79,6 +79,7 @@ type Node struct {
 	Source   *Input    `json:"source,omitempty"`   // set for a Source
 	Exchange *Shuffle  `json:"exchange,omitempty"` // set for an Exchange
 	Sink     *Location `json:"sink,omitempty"`     // set for a Sink
+	Calls    *Calls    `json:"calls,omitempty"`    // set for an Exchange whose readers wait for a service
 }
 
 // Partitioning is how an exchange chooses a record's partition.
@@ -100,4 +101,6 @@ type Shuffle struct {
 	Ordered      bool         `json:"ordered,omitempty"`    // keys come out in increasing order
 	// Thin marks a sampled exchange: one that needs only a sample of its input. The stages that write it have Stage.Sampled set.
 	Thin bool `json:"thin,omitempty"`
+	// Optional marks an exchange that only keeps its input, so that several stages can read it. Settle may leave it out.
+	Optional bool `json:"optional,omitempty"`
 }

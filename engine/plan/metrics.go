@@ -19,6 +19,8 @@ type Metrics struct {
 	WaitNanos  int64 `json:"wait_nanos"`  // until there was memory and a core
 	ReadNanos  int64 `json:"read_nanos"`  // reading and decoding the input
 	WriteNanos int64 `json:"write_nanos"` // encoding and writing the output
+	// Calls is zero unless the stage waits for a service.
+	Calls CallCounts `json:"calls,omitzero"`
 }
 
 // Add adds the counts of o. Of the two peaks it keeps the greater.
@@ -37,6 +39,7 @@ func (m *Metrics) Add(o Metrics) {
 	m.WaitNanos += o.WaitNanos
 	m.ReadNanos += o.ReadNanos
 	m.WriteNanos += o.WriteNanos
+	m.Calls.Add(o.Calls)
 }
 
 // Sub subtracts the counts of o. The peak stays.
@@ -54,4 +57,5 @@ func (m *Metrics) Sub(o Metrics) {
 	m.WaitNanos -= o.WaitNanos
 	m.ReadNanos -= o.ReadNanos
 	m.WriteNanos -= o.WriteNanos
+	m.Calls.Sub(o.Calls)
 }

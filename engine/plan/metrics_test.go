@@ -7,20 +7,32 @@ import (
 
 // TestMetrics adds and takes away every field, of which none may be forgotten. A peak is the greatest one, and stays.
 func TestMetrics(t *testing.T) {
-	var one, two Metrics
-	for i := range reflect.TypeFor[Metrics]().NumField() {
-		reflect.ValueOf(&one).Elem().Field(i).SetInt(int64(i + 1))
-		reflect.ValueOf(&two).Elem().Field(i).SetInt(int64(i + 1))
-	}
-	sum := one
-	sum.Add(two)
-	for i := range reflect.TypeFor[Metrics]().NumField() {
-		want := int64(2 * (i + 1))
-		if reflect.TypeFor[Metrics]().Field(i).Name == "PeakBytes" {
-			want = int64(i + 1)
+	numbers := func(m *Metrics) map[string]reflect.Value {
+		all := map[string]reflect.Value{}
+		for _, part := range []reflect.Value{reflect.ValueOf(m).Elem(), reflect.ValueOf(&m.Calls).Elem()} {
+			for field, value := range part.Fields() {
+				if value.CanInt() {
+					all[field.Name] = value
+				}
+			}
 		}
-		if have := reflect.ValueOf(sum).Field(i).Int(); have != want {
-			t.Errorf("the sum of %s is %d, want %d", reflect.TypeFor[Metrics]().Field(i).Name, have, want)
+		return all
+	}
+	var one Metrics
+	next := int64(0)
+	for _, value := range numbers(&one) {
+		next++
+		value.SetInt(next)
+	}
+	sum, two := one, one
+	sum.Add(two)
+	for name, have := range numbers(&sum) {
+		want := numbers(&one)[name].Int()
+		if name != "PeakBytes" {
+			want *= 2
+		}
+		if have.Int() != want {
+			t.Errorf("the sum of %s is %d, want %d", name, have.Int(), want)
 		}
 	}
 	sum.Sub(two)

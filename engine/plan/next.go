@@ -143,6 +143,9 @@ func (f *Facts) tasks(g *Graph, s *Stage) ([]Task, error) {
 	if s.Sampled && s.Partitions > samples && evenlySpread(g, s) {
 		return spacedTasks(s), nil
 	}
+	if s.MakesCalls(g) {
+		return singleTasks(s), nil
+	}
 	bytes, err := f.bytes(g, s)
 	if err != nil {
 		return nil, err
@@ -216,6 +219,15 @@ func (f *Facts) sourceTasks(s *Stage, n *Node) ([]Task, error) {
 		tasks[i] = Task{Stage: s.ID, Index: i, Split: &splits[i]}
 	}
 	return tasks, nil
+}
+
+// singleTasks makes one task for each partition, even for an empty one.
+func singleTasks(s *Stage) []Task {
+	tasks := make([]Task, s.Partitions)
+	for p := range tasks {
+		tasks[p] = Task{Stage: s.ID, Index: p, Lo: p, Hi: p + 1}
+	}
+	return tasks
 }
 
 // rangeTasks groups neighbouring partitions into tasks. A group ends before the partition that would take it beyond a size or a number of

@@ -138,6 +138,11 @@ func (p *problems) descriptions(name string, n *Node) {
 			name, x.Partitions, MaxPartitions)
 		p.check(x.Partitioning != ByNothing || x.Partitions <= 1, "%s: %d partitions, but everything goes into one", name, x.Partitions)
 	}
+	if c := n.Calls; c != nil {
+		p.check(c.Concurrency >= 1 && c.Concurrency <= MaxConcurrency, "%s: the concurrency is %d: it takes 1 to %d", name, c.Concurrency, MaxConcurrency)
+		p.check(len(c.Saved) <= maxPath, "%s: the path of the saved results has %d bytes, more than %d", name, len(c.Saved), maxPath)
+		p.check(n.Exchange != nil && n.Exchange.Partitions >= 1 && n.Exchange.Partitions <= MaxCallTasks, "%s: calls take 1 to %d tasks", name, MaxCallTasks)
+	}
 	if l := n.Sink; l != nil {
 		p.text(name, "path to write", l.Path, maxPath)
 		p.check(len(l.Suffix) <= maxName && !strings.ContainsAny(l.Suffix, "/\\"), "%s: %.*q is not a valid file name suffix", name, maxName, l.Suffix)
