@@ -153,16 +153,23 @@ linters:
           allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
+        saved:
+          list-mode: lax
+          files: ["${config-path}/internal/saved/**", "!$test"]
+          allow: [fletch/fault, fletch/engine/batch, fletch/storage$]
+          deny:
+            - { pkg: fletch, desc: "saved results are batches in a folder: every job's plugin carries this package" }
+            - { pkg: "net", desc: "the packages of the stores have the network" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/failpoint, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/saved, fletch/internal/failpoint, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
+          allow: [fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:

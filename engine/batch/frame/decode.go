@@ -2,6 +2,7 @@ package frame
 
 import (
 	"encoding/binary"
+	"errors"
 	"fmt"
 	"math"
 
@@ -49,39 +50,52 @@ func split(b []byte) (header, []byte, error) {
 }
 
 // decode verifies payload, which is at offset in the stream, and builds the record over it.
-func (h header) decode(payload []byte, offset int64, schema *arrow.Schema) (rec arrow.Record, err error) {
+func (h header) decode(payload []byte, offset int64, schema *arrow.Schema) (arrow.Record, error) {
 	if err := h.verify(payload, offset); err != nil {
 		return nil, err
 	}
+	rec, rest, err := DecodeMessage(payload, schema)
+	switch {
+	case err != nil:
+		return nil, corrupt(offset, err.Error())
+	case len(rest) > 0 || rec.NumRows() != int64(h.rows):
+		return nil, corrupt(offset, "record batch does not agree with its frame")
+	}
+	return rec, nil
+}
+
+// DecodeMessage returns the record of the encapsulated Arrow message that b begins with, and the bytes after it. The record's columns are
+// views of b. The caller has verified a checksum of b: this only makes sure that every row can be read.
+func DecodeMessage(b []byte, schema *arrow.Schema) (rec arrow.Record, rest []byte, err error) {
 	// The checksum proves that these bytes were written, not that they fit this schema. If they don't, an index is out of range in the
 	// metadata or in Arrow's constructors.
 	defer func() {
 		if p := recover(); p != nil {
-			rec, err = nil, corrupt(offset, fmt.Sprintf("record batch: %v", p))
+			rec, rest, err = nil, nil, fmt.Errorf("record batch: %v", p)
 		}
 	}()
-	metaLength := binary.LittleEndian.Uint32(payload[4:])
-	if binary.LittleEndian.Uint32(payload) != continuation {
-		return nil, corrupt(offset, "no Arrow message")
+	metaLength := binary.LittleEndian.Uint32(b[4:])
+	if binary.LittleEndian.Uint32(b) != continuation {
+		return nil, nil, errors.New("no Arrow message")
 	}
-	meta, body := payload[8:8+uint64(metaLength)], payload[8+uint64(metaLength):]
+	meta, rest := b[8:8+uint64(metaLength)], b[8+uint64(metaLength):]
 	m := parseMessage(meta)
-	if m.kind != messageRecordBatch || m.version != metadataV5 || m.bodyLength != int64(len(body)) {
-		return nil, corrupt(offset, "an Arrow message that is not a record batch of this length")
+	if m.kind != messageRecordBatch || m.version != metadataV5 || m.bodyLength > int64(len(rest)) {
+		return nil, nil, errors.New("an Arrow message that is not a record batch of this length")
 	}
 	batch := m.batch()
-	if batch.compressed || batch.rows != int64(h.rows) {
-		return nil, corrupt(offset, "record batch does not agree with its frame")
+	if batch.compressed || batch.rows < 0 || batch.rows > math.MaxInt32 {
+		return nil, nil, errors.New("a record batch that is compressed or has an impossible length")
 	}
-	l := loader{nodes: batch.nodes, buffers: batch.buffers, body: body}
+	l := loader{nodes: batch.nodes, buffers: batch.buffers, body: rest[:m.bodyLength]}
 	columns := make([]arrow.Array, schema.NumFields())
 	for i := range columns {
-		columns[i] = array.MakeFromData(l.load(schema.Field(i).Type, h.rows))
+		columns[i] = array.MakeFromData(l.load(schema.Field(i).Type, int(batch.rows)))
 	}
 	if len(l.nodes) != 0 || len(l.buffers) != 0 {
-		return nil, corrupt(offset, "more columns than the schema has")
+		return nil, nil, errors.New("more columns than the schema has")
 	}
-	return array.NewRecord(schema, columns, int64(h.rows)), nil
+	return array.NewRecord(schema, columns, batch.rows), rest[m.bodyLength:], nil
 }
 
 // loader builds arrays over a record batch's body, depth first. It panics on what does not fit, so every row of the arrays that it returns

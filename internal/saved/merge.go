@@ -1,0 +1,71 @@
+package saved
+
+import (
+	"context"
+	"slices"
+
+	"github.com/apache/arrow/go/v15/arrow"
+)
+
+// isSmall reports whether so many bytes are worth merging with more.
+func (s *Store) isSmall(bytes int) bool { return bytes < s.cfg.PieceBytes/2 }
+
+// add notes the small ones among pieces, and merges each level that fills up.
+func (s *Store) add(ctx context.Context, pieces ...piece) error {
+	for _, p := range pieces {
+		if p.level == topLevel || !s.isSmall(p.bytes) || slices.Contains(s.small[p.level], p) { // tidy may list what it has just written
+			continue
+		}
+		level := append(s.small[p.level], p)
+		if s.small[p.level] = level; len(level) < fanIn && s.isSmall(bytesOf(level)) {
+			continue
+		}
+		s.small[p.level] = nil
+		merged, err := s.merge(ctx, level)
+		if err == nil {
+			err = s.add(ctx, merged...)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// merge replaces pieces below the top level. It reads them again, so that results that a user has deleted or another job has merged are not
+// brought back.
+func (s *Store) merge(ctx context.Context, pieces []piece) ([]piece, error) {
+	ctx, cancel := context.WithCancel(ctx)
+	var loads []*load
+	defer func() { abandon(cancel, loads) }()
+	for _, p := range pieces {
+		loads = append(loads, s.startLoad(ctx, p))
+	}
+	var batches []arrow.Record
+	var names []string
+	level := 0
+	for _, l := range loads {
+		found, err := s.finishLoad(ctx, l)
+		if err != nil {
+			return nil, err
+		}
+		if len(found) > 0 {
+			batches, names, level = append(batches, found...), append(names, l.name()), max(level, l.level+1)
+		}
+	}
+	if len(names) < 2 {
+		return nil, nil
+	}
+	merged, err := s.write(ctx, level, batches...)
+	if err != nil {
+		return nil, err
+	}
+	return merged, s.folder.Delete(ctx, names...)
+}
+
+func bytesOf(pieces []piece) (n int) {
+	for _, p := range pieces {
+		n += p.bytes
+	}
+	return n
+}

@@ -1,0 +1,132 @@
+// Package saved stores the results of calls in a directory or an object store, as immutable Arrow files called pieces. A Store saves results
+// and merges small pieces, and a Reader reads them back. It knows keys and batches, not calls. Layout: docs/format/saved.md.
+//
+// Any number of processes may do all of this at once, without locks, because of two invariants:
+//
+//  1. A piece is deleted only after its rows are durable in pieces of a higher level.
+//  2. No name is used twice.
+//
+// So some piece always has a saved row, and a reader that finishes each level before it lists the next one finds it.
+package saved
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/fault"
+	"fletch/storage"
+)
+
+// Config describes the saved results of one operator, and the task that uses them.
+type Config struct {
+	// The results are in Root/Name/Version. Root is a path or the URL of an object store.
+	Root, Name, Version string
+	// Schema is that of a result. Its first column is the key, a string of 32 lower-case hexadecimal digits.
+	Schema *arrow.Schema
+	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
+	First, Last uint64
+	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about twice as much.
+	PieceBytes int
+	// Warn reports a damaged piece. It is called by the goroutine that uses the Store or the Reader.
+	Warn func(text string)
+}
+
+const (
+	minPieceBytes = 256 << 10
+	maxPieceBytes = 8 << 20
+	// fanIn is how many small pieces of a level are merged. A row is written once for each level that it passes.
+	fanIn = 8
+)
+
+// Store is one task's access to saved results. One goroutine may use it at a time.
+type Store struct {
+	cfg    Config
+	folder storage.Folder
+	types  uint64            // see typesOf
+	small  [topLevel][]piece // that wait to be merged, by level
+}
+
+// Open makes the directory, and checks that it is writable and has no results of other types. It merges the small pieces that earlier
+// tasks have left in the range.
+func Open(ctx context.Context, cfg Config) (*Store, error) {
+	for _, part := range []string{cfg.Name, cfg.Version} {
+		if part == "" || part[0] == '.' || strings.ContainsAny(part, "/\\\x00") {
+			return nil, permanentf("%q can't name a directory of saved results: choose a Name and a Version without a slash or a leading dot", part)
+		}
+	}
+	cfg.PieceBytes = min(max(cfg.PieceBytes, minPieceBytes), maxPieceBytes)
+	s := &Store{cfg: cfg, types: typesOf(cfg.Schema)}
+	var err error
+	if s.folder, err = storage.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
+		err = s.probe(ctx)
+	}
+	if err == nil {
+		err = s.tidy(ctx)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open saved results: %w", err)
+	}
+	return s, nil
+}
+
+// probe writes and deletes a file. The task's next attempt uses the same name, and so removes what a crash has left.
+func (s *Store) probe(ctx context.Context) error {
+	name := fmt.Sprintf(".probe-%016x", s.cfg.First)
+	if err := s.folder.Put(ctx, name, []byte{'\n'}); err != nil {
+		return err
+	}
+	return s.folder.Delete(ctx, name)
+}
+
+// tidy merges the small pieces that begin in the range. So each piece is one task's to merge, whichever range it was written for.
+func (s *Store) tidy(ctx context.Context) error {
+	for p, err := range s.list(ctx, namePrefix, func(p piece) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
+		if err == nil {
+			err = s.add(ctx, p)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	clear(s.small[:]) // or the Close of each small job would write the rest again, one level higher
+	return nil
+}
+
+func (s *Store) overlaps(first, last uint64) bool { return first <= s.cfg.Last && last >= s.cfg.First }
+
+// Save stores the rows of rec, which still belongs to the caller. They are durable when it returns.
+func (s *Store) Save(ctx context.Context, rec arrow.Record) error {
+	written, err := s.write(ctx, 0, rec)
+	if err == nil {
+		err = s.add(ctx, written...)
+	}
+	if err != nil {
+		return fmt.Errorf("save results: %w", err)
+	}
+	return nil
+}
+
+// Close merges the small pieces that Save has left. It does nothing if ctx has ended.
+func (s *Store) Close(ctx context.Context) error {
+	rest := slices.Concat(s.small[:]...)
+	clear(s.small[:])
+	for len(rest) > 1 && ctx.Err() == nil {
+		n := 2
+		for n < len(rest) && bytesOf(rest[:n+1]) <= s.cfg.PieceBytes {
+			n++
+		}
+		if _, err := s.merge(ctx, rest[:n]); err != nil && ctx.Err() == nil {
+			return fmt.Errorf("merge saved results: %w", err)
+		}
+		rest = rest[n:]
+	}
+	return nil
+}
+
+func permanentf(format string, args ...any) error {
+	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+}

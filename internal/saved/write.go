@@ -1,0 +1,109 @@
+package saved
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"hash/crc32"
+	"math"
+	"math/rand/v2"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/ipc"
+
+	"fletch/engine/batch/gather"
+)
+
+// batchBytes is the size at which a batch ends.
+const batchBytes = 1 << 20
+
+// writer cuts rows into batches and pieces.
+type writer struct {
+	*Store
+	level   int // of small pieces
+	rows    *gather.Builder
+	file    *ipc.FileWriter // nil between pieces
+	content buffer
+	piece   piece
+	written []piece
+}
+
+// write stores the rows of batches in new pieces. Those that are small get the level.
+func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) ([]piece, error) {
+	rows, err := gather.NewBuilder(s.cfg.Schema)
+	if err != nil {
+		return nil, err
+	}
+	w, from := writer{Store: s, level: level, rows: rows}, gather.NewSource(s.cfg.Schema)
+	for _, rec := range batches {
+		if err := from.Reset(rec); err != nil {
+			return nil, err
+		}
+		for row := []uint32{0}; int64(row[0]) < rec.NumRows(); row[0]++ {
+			before := rows.Bytes()
+			if rows.Append(from, row); rows.Bytes() < batchBytes && w.content.Len()+int(rows.Bytes()) < s.cfg.PieceBytes {
+				continue
+			}
+			if err := w.endBatch(rows.Bytes()-before > batchBytes/8); err != nil {
+				return nil, err
+			}
+			if w.content.Len() >= s.cfg.PieceBytes {
+				if err := w.endPiece(ctx); err != nil {
+					return nil, err
+				}
+			}
+		}
+	}
+	if err = w.endBatch(false); err == nil && w.file != nil {
+		err = w.endPiece(ctx)
+	}
+	return w.written, err
+}
+
+// endBatch moves the collected rows to the file. If the last one is large, it gets a batch of its own.
+func (w *writer) endBatch(lastIsLarge bool) (err error) {
+	n := int64(w.rows.Rows())
+	if n == 0 {
+		return nil
+	}
+	if w.rows.Bytes() > maxBytes-2*maxPieceBytes {
+		return permanentf("a request and its result have %d MiB, but at most %d MiB can be saved: store large values elsewhere, and return their names",
+			w.rows.Bytes()>>20, (maxBytes-2*maxPieceBytes)>>20)
+	}
+	w.content.Grow(int(w.rows.Bytes()) + 8<<10) // with room for the metadata, so that it seldom has to double
+	if w.file == nil {
+		w.piece = piece{first: math.MaxUint64, types: w.types, id: rand.Uint64()}
+		if w.file, err = ipc.NewFileWriter(&w.content, ipc.WithSchema(w.cfg.Schema)); err != nil {
+			return err
+		}
+	}
+	defer w.rows.Reset()
+	rec := w.rows.Record()
+	first, last, err := keyRange(rec)
+	if err != nil {
+		return err
+	}
+	w.piece.first, w.piece.last = min(w.piece.first, first), max(w.piece.last, last)
+	if lastIsLarge && n > 1 {
+		return errors.Join(w.file.Write(rec.NewSlice(0, n-1)), w.file.Write(rec.NewSlice(n-1, n)))
+	}
+	return w.file.Write(rec)
+}
+
+func (w *writer) endPiece(ctx context.Context) error {
+	if err := w.file.Close(); err != nil {
+		return err
+	}
+	p, content := w.piece, w.content.Bytes()
+	p.level, p.bytes, p.sum = w.level, len(content), crc32.Checksum(content, castagnoli)
+	if !w.isSmall(p.bytes) {
+		p.level = topLevel
+	}
+	w.file, w.content, w.written = nil, buffer{}, append(w.written, p)
+	return w.folder.Put(ctx, p.name(), content)
+}
+
+// buffer holds a file. Arrow's writer seeks only to learn its position.
+type buffer struct{ bytes.Buffer }
+
+func (b *buffer) Seek(int64, int) (int64, error) { return int64(b.Len()), nil }

@@ -1,0 +1,180 @@
+package storage
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/fault"
+	"fletch/internal/regular"
+	"fletch/internal/sealed"
+)
+
+// Folder is a directory, or a prefix in a store, whose files are written and read as a whole. Any number of goroutines, processes and
+// machines may use it at once. The names of its files have no slash.
+type Folder interface {
+	// String returns the folder's path, or its URL without options.
+	String() string
+	// List yields the files whose names begin with prefix and are wanted, in any order. It may miss only those that are put or deleted meanwhile.
+	List(ctx context.Context, prefix string, wanted func(name string) bool) iter.Seq2[Info, error]
+	// Get returns at most the first file.Size bytes of a file, in new memory. If the file is gone, the error matches fs.ErrNotExist.
+	Get(ctx context.Context, file Info) ([]byte, error)
+	// Put makes or replaces a file in one step. The file is durable when Put returns.
+	Put(ctx context.Context, name string, content []byte) error
+	// Delete removes files. Missing files are not an error.
+	Delete(ctx context.Context, names ...string) error
+}
+
+// FolderProvider is a Provider that has folders.
+type FolderProvider interface {
+	Provider
+	// Folder is OpenFolder for this provider's scheme.
+	Folder(ctx context.Context, root, below string) (Folder, error)
+}
+
+// OpenFolder returns the folder at the relative path below in root, which is a path or a URL. It makes the directories that are missing.
+func OpenFolder(ctx context.Context, root, below string) (Folder, error) {
+	p, err := providerOf("directory", root)
+	if err != nil {
+		return nil, err
+	}
+	if p, ok := p.(FolderProvider); ok {
+		return p.Folder(ctx, root, below)
+	}
+	return nil, permanentf("Fletch can't write to %s://: give a path, or the URL of an object store", schemeOf(root))
+}
+
+// localFolder is a Folder in the file system.
+type localFolder string
+
+const (
+	// unfinishedPrefix begins the name of a file that Put is writing. Readers of inputs ignore it, too.
+	unfinishedPrefix = ".fletch-unfinished-"
+	// abandonedAfter is the age at which such a file is removed. It allows for machines whose clocks differ.
+	abandonedAfter = 24 * time.Hour
+)
+
+// Folder implements FolderProvider.
+func (local) Folder(_ context.Context, root, below string) (Folder, error) {
+	root, err := localPath(root)
+	if err != nil {
+		return nil, err
+	}
+	f := localFolder(filepath.Join(root, below))
+	err = os.MkdirAll(string(f), 0o777)
+	// Another process may have made any of the directories, and died before it synced them.
+	for dir := string(f); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if err = sealed.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
+			return f, nil
+		}
+	}
+	return f, f.explain(err)
+}
+
+func (f localFolder) String() string { return string(f) }
+
+func (f localFolder) path(name string) string { return filepath.Join(string(f), name) }
+
+// List also removes the abandoned files of Put.
+func (f localFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[Info, error] {
+	return func(yield func(Info, error) bool) {
+		dir, err := os.Open(string(f))
+		if err == nil {
+			defer dir.Close()
+		}
+		for err == nil {
+			var names []string
+			names, err = dir.Readdirnames(256)
+			for _, name := range names {
+				unfinished := strings.HasPrefix(name, unfinishedPrefix)
+				if !strings.HasPrefix(name, prefix) || !unfinished && !wanted(name) {
+					continue
+				}
+				switch info, err := os.Lstat(f.path(name)); {
+				case isGone(err):
+				case err != nil:
+					yield(Info{}, f.explain(err))
+					return
+				case unfinished && time.Since(info.ModTime()) > abandonedAfter:
+					os.Remove(f.path(name)) //nolint:errcheck // it may be another user's, and does no harm
+				case !unfinished && info.Mode().IsRegular() && !yield(Info{name, info.Size()}, nil):
+					return
+				}
+			}
+			if err == nil {
+				err = ctx.Err()
+			}
+		}
+		if !errors.Is(err, io.EOF) {
+			yield(Info{}, f.explain(err))
+		}
+	}
+}
+
+func (f localFolder) Get(_ context.Context, file Info) (content []byte, err error) {
+	opened, err := regular.Open(f.path(file.Name))
+	if err == nil {
+		defer opened.Close()
+		content = make([]byte, file.Size)
+		var n int
+		if n, err = opened.ReadAt(content, 0); errors.Is(err, io.EOF) {
+			return content[:n], nil
+		}
+	}
+	if isGone(err) {
+		return nil, fs.ErrNotExist
+	}
+	return content, f.explain(err)
+}
+
+func (f localFolder) Put(_ context.Context, name string, content []byte) error {
+	file, err := systemDisk.create(f.path(unfinishedPrefix + rand.Text()))
+	if err != nil {
+		return f.explain(err)
+	}
+	if _, err = file.Write(content); err == nil {
+		err = file.Sync()
+	}
+	if err = errors.Join(err, file.Close()); err == nil {
+		err = os.Rename(file.Name(), f.path(name))
+	}
+	if err != nil {
+		return f.explain(errors.Join(err, file.Remove()))
+	}
+	return f.explain(sealed.SyncDir(string(f)))
+}
+
+func (f localFolder) Delete(_ context.Context, names ...string) error {
+	for _, name := range names {
+		if err := os.Remove(f.path(name)); err != nil && !isGone(err) {
+			return f.explain(err)
+		}
+	}
+	return nil
+}
+
+// isGone reports whether a file was removed. NFS says ESTALE if another machine has done that.
+func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, unix.ESTALE) }
+
+// explain gives an error its class, and says what to do. It returns nil if err is nil.
+func (f localFolder) explain(err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
+		return fault.OfMachine(permanentf("the job may not read and write %s: grant the permission, or name another directory: %w", f, err))
+	case errors.Is(err, unix.ENOTDIR), errors.Is(err, fs.ErrExist), errors.Is(err, unix.ENAMETOOLONG):
+		return permanentf("%s can't be a directory: name another one: %w", f, err)
+	}
+	return ofMachine(fmt.Errorf("use the directory %s: %w", f, err))
+}
