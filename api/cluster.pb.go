@@ -1004,9 +1004,10 @@ type SubmitRequest struct {
 	Args          []string               `protobuf:"bytes,3,rep,name=args,proto3" json:"args,omitempty"`
 	Graph         *Graph                 `protobuf:"bytes,4,opt,name=graph,proto3" json:"graph,omitempty"`
 	Settings      *Settings              `protobuf:"bytes,5,opt,name=settings,proto3" json:"settings,omitempty"`
-	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`          // as the client says
-	Program       string                 `protobuf:"bytes,7,opt,name=program,proto3" json:"program,omitempty"`    // SHA-256 of the program that opens the plugin; empty if the client names none: then it is the workers' own
-	Protocol      uint32                 `protobuf:"varint,8,opt,name=protocol,proto3" json:"protocol,omitempty"` // api.Protocol of the client
+	User          string                 `protobuf:"bytes,6,opt,name=user,proto3" json:"user,omitempty"`               // as the client says
+	Program       string                 `protobuf:"bytes,7,opt,name=program,proto3" json:"program,omitempty"`         // SHA-256 of the program that opens the plugin; empty if the client names none: then it is the workers' own
+	Protocol      uint32                 `protobuf:"varint,8,opt,name=protocol,proto3" json:"protocol,omitempty"`      // the version that masters and workers must know: see api.ProtocolFor
+	Environment   *Environment           `protobuf:"bytes,9,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1095,6 +1096,13 @@ func (x *SubmitRequest) GetProtocol() uint32 {
 		return x.Protocol
 	}
 	return 0
+}
+
+func (x *SubmitRequest) GetEnvironment() *Environment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
 }
 
 // Settings are what a submitter chooses for a job. Zero means the default.
@@ -2817,7 +2825,7 @@ var File_cluster_proto protoreflect.FileDescriptor
 
 const file_cluster_proto_rawDesc = "" +
 	"\n" +
-	"\rcluster.proto\x12\tfletch.v1\x1a\rreplica.proto\x1a\vgraph.proto\"\r\n" +
+	"\rcluster.proto\x12\tfletch.v1\x1a\x11environment.proto\x1a\rreplica.proto\x1a\vgraph.proto\"\r\n" +
 	"\vPingRequest\"\xdd\x01\n" +
 	"\tPingReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
@@ -2890,7 +2898,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x14HandleOutputsRequest\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04step\x18\x02 \x01(\rR\x04step\"\x14\n" +
-	"\x12HandleOutputsReply\"\xee\x01\n" +
+	"\x12HandleOutputsReply\"\xa8\x02\n" +
 	"\rSubmitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -2899,7 +2907,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\bsettings\x18\x05 \x01(\v2\x13.fletch.v1.SettingsR\bsettings\x12\x12\n" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\a \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\b \x01(\rR\bprotocol\"\x85\x02\n" +
+	"\bprotocol\x18\b \x01(\rR\bprotocol\x128\n" +
+	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\x85\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -3124,9 +3133,10 @@ var file_cluster_proto_goTypes = []any{
 	nil,                          // 44: fletch.v1.Job.CountersEntry
 	(*Graph)(nil),                // 45: fletch.v1.Graph
 	(*NodeSplits)(nil),           // 46: fletch.v1.NodeSplits
-	(*Metrics)(nil),              // 47: fletch.v1.Metrics
-	(*Skew)(nil),                 // 48: fletch.v1.Skew
-	(*Token)(nil),                // 49: fletch.v1.Token
+	(*Environment)(nil),          // 47: fletch.v1.Environment
+	(*Metrics)(nil),              // 48: fletch.v1.Metrics
+	(*Skew)(nil),                 // 49: fletch.v1.Skew
+	(*Token)(nil),                // 50: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
@@ -3137,67 +3147,68 @@ var file_cluster_proto_depIdxs = []int32{
 	45, // 5: fletch.v1.ListInputsReply.graph:type_name -> fletch.v1.Graph
 	45, // 6: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	16, // 7: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	21, // 8: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	23, // 9: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	24, // 10: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	44, // 11: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	22, // 12: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	47, // 13: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	48, // 14: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	37, // 15: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	49, // 16: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	49, // 17: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	2,  // 18: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 19: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 20: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 21: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 22: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 23: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 24: fletch.v1.Cluster.ListInputs:input_type -> fletch.v1.ListInputsRequest
-	13, // 25: fletch.v1.Cluster.HandleOutputs:input_type -> fletch.v1.HandleOutputsRequest
-	15, // 26: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	18, // 27: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	20, // 28: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	20, // 29: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	25, // 30: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	20, // 31: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	27, // 32: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	28, // 33: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	31, // 34: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	33, // 35: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	34, // 36: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	35, // 37: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	38, // 38: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	40, // 39: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	42, // 40: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	3,  // 41: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 42: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 43: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 44: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 45: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 46: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	12, // 47: fletch.v1.Cluster.ListInputs:output_type -> fletch.v1.ListInputsReply
-	14, // 48: fletch.v1.Cluster.HandleOutputs:output_type -> fletch.v1.HandleOutputsReply
-	17, // 49: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	19, // 50: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	21, // 51: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	21, // 52: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	21, // 53: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	26, // 54: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	30, // 55: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	29, // 56: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	32, // 57: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 58: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 59: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	36, // 60: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	39, // 61: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	41, // 62: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	43, // 63: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	41, // [41:64] is the sub-list for method output_type
-	18, // [18:41] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	47, // 8: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	21, // 9: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
+	23, // 10: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	24, // 11: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	44, // 12: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	22, // 13: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	48, // 14: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	49, // 15: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	37, // 16: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	50, // 17: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	50, // 18: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	2,  // 19: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 20: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 21: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 22: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 23: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 24: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 25: fletch.v1.Cluster.ListInputs:input_type -> fletch.v1.ListInputsRequest
+	13, // 26: fletch.v1.Cluster.HandleOutputs:input_type -> fletch.v1.HandleOutputsRequest
+	15, // 27: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	18, // 28: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	20, // 29: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	20, // 30: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	25, // 31: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	20, // 32: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	27, // 33: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	28, // 34: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	31, // 35: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	33, // 36: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	34, // 37: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	35, // 38: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	38, // 39: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	40, // 40: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	42, // 41: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	3,  // 42: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 43: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 44: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 45: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 46: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 47: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	12, // 48: fletch.v1.Cluster.ListInputs:output_type -> fletch.v1.ListInputsReply
+	14, // 49: fletch.v1.Cluster.HandleOutputs:output_type -> fletch.v1.HandleOutputsReply
+	17, // 50: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	19, // 51: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	21, // 52: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	21, // 53: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	21, // 54: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	26, // 55: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	30, // 56: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	29, // 57: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	32, // 58: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 59: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 60: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	36, // 61: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	39, // 62: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	41, // 63: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	43, // 64: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	42, // [42:65] is the sub-list for method output_type
+	19, // [19:42] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3205,6 +3216,7 @@ func file_cluster_proto_init() {
 	if File_cluster_proto != nil {
 		return
 	}
+	file_environment_proto_init()
 	file_replica_proto_init()
 	file_graph_proto_init()
 	type x struct{}

@@ -170,7 +170,7 @@ func (*ExecutorMessage_Rates) isExecutorMessage_Message() {}
 type ExecutorHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pid           int64                  `protobuf:"varint,1,opt,name=pid,proto3" json:"pid,omitempty"`
-	Protocol      uint32                 `protobuf:"varint,2,opt,name=protocol,proto3" json:"protocol,omitempty"` // api.Protocol of the program
+	Protocol      uint32                 `protobuf:"varint,2,opt,name=protocol,proto3" json:"protocol,omitempty"` // the version that the agent must know, whatever the job is
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -222,7 +222,7 @@ func (x *ExecutorHello) GetProtocol() uint32 {
 // Opened is what a program says when it has opened a plugin to describe its job.
 type Opened struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
-	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"` // api.Protocol of the program
+	Protocol      uint32                 `protobuf:"varint,1,opt,name=protocol,proto3" json:"protocol,omitempty"` // the version that the job needs; said again before the graph, if that needs a later one
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -743,8 +743,12 @@ func (x *Load) GetProfile() bool {
 }
 
 type SetLimits struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	MemoryBytes   int64                  `protobuf:"varint,1,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	state       protoimpl.MessageState `protogen:"open.v1"`
+	MemoryBytes int64                  `protobuf:"varint,1,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	// tickets and servers replace those of Load after the cluster's secret has changed; otherwise they are empty. They are part of this
+	// message because programs before version 1.8 ignore new fields, but refuse new messages.
+	Tickets       []string `protobuf:"bytes,2,rep,name=tickets,proto3" json:"tickets,omitempty"`
+	Servers       []string `protobuf:"bytes,3,rep,name=servers,proto3" json:"servers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -784,6 +788,20 @@ func (x *SetLimits) GetMemoryBytes() int64 {
 		return x.MemoryBytes
 	}
 	return 0
+}
+
+func (x *SetLimits) GetTickets() []string {
+	if x != nil {
+		return x.Tickets
+	}
+	return nil
+}
+
+func (x *SetLimits) GetServers() []string {
+	if x != nil {
+		return x.Servers
+	}
+	return nil
 }
 
 type Producers struct {
@@ -1314,9 +1332,11 @@ const file_executor_proto_rawDesc = "" +
 	"\x12max_failed_records\x18\f \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\atickets\x18\r \x03(\tR\atickets\x12\x18\n" +
 	"\aservers\x18\x0e \x03(\tR\aservers\x12\x18\n" +
-	"\aprofile\x18\x0f \x01(\bR\aprofile\".\n" +
+	"\aprofile\x18\x0f \x01(\bR\aprofile\"b\n" +
 	"\tSetLimits\x12!\n" +
-	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\"\xdf\x01\n" +
+	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12\x18\n" +
+	"\atickets\x18\x02 \x03(\tR\atickets\x12\x18\n" +
+	"\aservers\x18\x03 \x03(\tR\aservers\"\xdf\x01\n" +
 	"\tProducers\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x18\n" +

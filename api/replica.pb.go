@@ -91,6 +91,8 @@ type LogCommand struct {
 	//	*LogCommand_AddToken
 	//	*LogCommand_RevokeToken_
 	//	*LogCommand_SubmitWithFilters
+	//	*LogCommand_SubmitWithProtocol
+	//	*LogCommand_Reseal_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -296,6 +298,24 @@ func (x *LogCommand) GetSubmitWithFilters() *LogCommand_Submit {
 	return nil
 }
 
+func (x *LogCommand) GetSubmitWithProtocol() *LogCommand_Submit {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_SubmitWithProtocol); ok {
+			return x.SubmitWithProtocol
+		}
+	}
+	return nil
+}
+
+func (x *LogCommand) GetReseal() *LogCommand_Reseal {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_Reseal_); ok {
+			return x.Reseal
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -382,6 +402,15 @@ type LogCommand_SubmitWithFilters struct {
 	SubmitWithFilters *LogCommand_Submit `protobuf:"bytes,19,opt,name=submit_with_filters,json=submitWithFilters,proto3,oneof"`
 }
 
+type LogCommand_SubmitWithProtocol struct {
+	// A job of protocol 2: earlier masters would drop its calls and its environment.
+	SubmitWithProtocol *LogCommand_Submit `protobuf:"bytes,20,opt,name=submit_with_protocol,json=submitWithProtocol,proto3,oneof"`
+}
+
+type LogCommand_Reseal_ struct {
+	Reseal *LogCommand_Reseal `protobuf:"bytes,21,opt,name=reseal,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -417,6 +446,10 @@ func (*LogCommand_AddToken) isLogCommand_Command() {}
 func (*LogCommand_RevokeToken_) isLogCommand_Command() {}
 
 func (*LogCommand_SubmitWithFilters) isLogCommand_Command() {}
+
+func (*LogCommand_SubmitWithProtocol) isLogCommand_Command() {}
+
+func (*LogCommand_Reseal_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -705,6 +738,67 @@ func (x *ReplicatedSettings) GetProfile() bool {
 	return false
 }
 
+// ReplicatedEnvironment is state.Environment.
+type ReplicatedEnvironment struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Variables     [][]byte               `protobuf:"bytes,1,rep,name=variables,proto3" json:"variables,omitempty"`
+	Sealed        [][]byte               `protobuf:"bytes,2,rep,name=sealed,proto3" json:"sealed,omitempty"`
+	Files         string                 `protobuf:"bytes,3,opt,name=files,proto3" json:"files,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *ReplicatedEnvironment) Reset() {
+	*x = ReplicatedEnvironment{}
+	mi := &file_replica_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *ReplicatedEnvironment) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*ReplicatedEnvironment) ProtoMessage() {}
+
+func (x *ReplicatedEnvironment) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use ReplicatedEnvironment.ProtoReflect.Descriptor instead.
+func (*ReplicatedEnvironment) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *ReplicatedEnvironment) GetVariables() [][]byte {
+	if x != nil {
+		return x.Variables
+	}
+	return nil
+}
+
+func (x *ReplicatedEnvironment) GetSealed() [][]byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
+func (x *ReplicatedEnvironment) GetFiles() string {
+	if x != nil {
+		return x.Files
+	}
+	return ""
+}
+
 // SnapshotMeta is what Raft knows about a snapshot.
 type SnapshotMeta struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -718,7 +812,7 @@ type SnapshotMeta struct {
 
 func (x *SnapshotMeta) Reset() {
 	*x = SnapshotMeta{}
-	mi := &file_replica_proto_msgTypes[5]
+	mi := &file_replica_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -730,7 +824,7 @@ func (x *SnapshotMeta) String() string {
 func (*SnapshotMeta) ProtoMessage() {}
 
 func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[5]
+	mi := &file_replica_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -743,7 +837,7 @@ func (x *SnapshotMeta) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotMeta.ProtoReflect.Descriptor instead.
 func (*SnapshotMeta) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{5}
+	return file_replica_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *SnapshotMeta) GetIndex() uint64 {
@@ -791,6 +885,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_JobWithProgram
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_JobWithFilters
+	//	*SnapshotRecord_JobWithProtocol
 	//	*SnapshotRecord_End_
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
@@ -799,7 +894,7 @@ type SnapshotRecord struct {
 
 func (x *SnapshotRecord) Reset() {
 	*x = SnapshotRecord{}
-	mi := &file_replica_proto_msgTypes[6]
+	mi := &file_replica_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -811,7 +906,7 @@ func (x *SnapshotRecord) String() string {
 func (*SnapshotRecord) ProtoMessage() {}
 
 func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[6]
+	mi := &file_replica_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -824,7 +919,7 @@ func (x *SnapshotRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6}
+	return file_replica_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *SnapshotRecord) GetRecord() isSnapshotRecord_Record {
@@ -933,6 +1028,15 @@ func (x *SnapshotRecord) GetJobWithFilters() *SnapshotRecord_Job {
 	return nil
 }
 
+func (x *SnapshotRecord) GetJobWithProtocol() *SnapshotRecord_Job {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_JobWithProtocol); ok {
+			return x.JobWithProtocol
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotRecord_End {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_End_); ok {
@@ -990,6 +1094,10 @@ type SnapshotRecord_JobWithFilters struct {
 	JobWithFilters *SnapshotRecord_Job `protobuf:"bytes,11,opt,name=job_with_filters,json=jobWithFilters,proto3,oneof"` // a job of submit_with_filters that has not ended: earlier masters would plan other tasks
 }
 
+type SnapshotRecord_JobWithProtocol struct {
+	JobWithProtocol *SnapshotRecord_Job `protobuf:"bytes,12,opt,name=job_with_protocol,json=jobWithProtocol,proto3,oneof"` // a job of submit_with_protocol that has not ended
+}
+
 type SnapshotRecord_End_ struct {
 	End *SnapshotRecord_End `protobuf:"bytes,15,opt,name=end,proto3,oneof"`
 }
@@ -1016,26 +1124,31 @@ func (*SnapshotRecord_Token) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_JobWithFilters) isSnapshotRecord_Record() {}
 
+func (*SnapshotRecord_JobWithProtocol) isSnapshotRecord_Record() {}
+
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
 type LogCommand_Submit struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Graph         *Graph                 `protobuf:"bytes,2,opt,name=graph,proto3" json:"graph,omitempty"`
-	Splits        []*NodeSplits          `protobuf:"bytes,3,rep,name=splits,proto3" json:"splits,omitempty"` // in the order of nodes
-	Settings      *ReplicatedSettings    `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
-	Plugin        string                 `protobuf:"bytes,5,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256
-	Args          [][]byte               `protobuf:"bytes,6,rep,name=args,proto3" json:"args,omitempty"`     // any bytes, as command lines have
-	User          string                 `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
-	Program       string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`    // SHA-256
-	Protocol      uint32                 `protobuf:"varint,9,opt,name=protocol,proto3" json:"protocol,omitempty"` // of the program
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Id       string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Graph    *Graph                 `protobuf:"bytes,2,opt,name=graph,proto3" json:"graph,omitempty"`
+	Splits   []*NodeSplits          `protobuf:"bytes,3,rep,name=splits,proto3" json:"splits,omitempty"` // in the order of nodes
+	Settings *ReplicatedSettings    `protobuf:"bytes,4,opt,name=settings,proto3" json:"settings,omitempty"`
+	Plugin   string                 `protobuf:"bytes,5,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256
+	Args     [][]byte               `protobuf:"bytes,6,rep,name=args,proto3" json:"args,omitempty"`     // any bytes, as command lines have
+	User     string                 `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
+	Program  string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`    // SHA-256
+	Protocol uint32                 `protobuf:"varint,9,opt,name=protocol,proto3" json:"protocol,omitempty"` // that masters and workers must know
+	// Only in submit_with_protocol:
+	Lookups       bool                   `protobuf:"varint,10,opt,name=lookups,proto3" json:"lookups,omitempty"` // as if it were submit_with_lookups
+	Environment   *ReplicatedEnvironment `protobuf:"bytes,11,opt,name=environment,proto3" json:"environment,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Submit) Reset() {
 	*x = LogCommand_Submit{}
-	mi := &file_replica_proto_msgTypes[7]
+	mi := &file_replica_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1047,7 +1160,7 @@ func (x *LogCommand_Submit) String() string {
 func (*LogCommand_Submit) ProtoMessage() {}
 
 func (x *LogCommand_Submit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[7]
+	mi := &file_replica_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1126,6 +1239,72 @@ func (x *LogCommand_Submit) GetProtocol() uint32 {
 	return 0
 }
 
+func (x *LogCommand_Submit) GetLookups() bool {
+	if x != nil {
+		return x.Lookups
+	}
+	return false
+}
+
+func (x *LogCommand_Submit) GetEnvironment() *ReplicatedEnvironment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
+type LogCommand_Reseal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Sealed        [][]byte               `protobuf:"bytes,2,rep,name=sealed,proto3" json:"sealed,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Reseal) Reset() {
+	*x = LogCommand_Reseal{}
+	mi := &file_replica_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Reseal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Reseal) ProtoMessage() {}
+
+func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
+func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 1}
+}
+
+func (x *LogCommand_Reseal) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *LogCommand_Reseal) GetSealed() [][]byte {
+	if x != nil {
+		return x.Sealed
+	}
+	return nil
+}
+
 type LogCommand_Plan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1137,7 +1316,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_replica_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1149,7 +1328,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[8]
+	mi := &file_replica_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1162,7 +1341,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 1}
+	return file_replica_proto_rawDescGZIP(), []int{1, 2}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1199,7 +1378,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1390,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1403,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 2}
+	return file_replica_proto_rawDescGZIP(), []int{1, 3}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -1278,7 +1457,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1290,7 +1469,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1303,7 +1482,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 3}
+	return file_replica_proto_rawDescGZIP(), []int{1, 4}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -1371,7 +1550,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1383,7 +1562,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1396,7 +1575,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_replica_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -1415,7 +1594,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1427,7 +1606,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1440,7 +1619,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_replica_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -1461,7 +1640,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1473,7 +1652,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1486,7 +1665,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_replica_proto_rawDescGZIP(), []int{1, 7}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -1522,7 +1701,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1534,7 +1713,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1547,7 +1726,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_replica_proto_rawDescGZIP(), []int{1, 8}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -1589,7 +1768,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1780,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1793,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_replica_proto_rawDescGZIP(), []int{1, 9}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -1650,7 +1829,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1662,7 +1841,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1675,7 +1854,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_replica_proto_rawDescGZIP(), []int{1, 10}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -1719,7 +1898,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1731,7 +1910,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1744,7 +1923,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_replica_proto_rawDescGZIP(), []int{1, 11}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -1792,7 +1971,7 @@ type LogCommand_Note struct {
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1804,7 +1983,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1817,7 +1996,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_replica_proto_rawDescGZIP(), []int{1, 12}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -1844,7 +2023,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1856,7 +2035,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1869,7 +2048,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_replica_proto_rawDescGZIP(), []int{1, 13}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -1897,7 +2076,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1909,7 +2088,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1922,7 +2101,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_replica_proto_rawDescGZIP(), []int{1, 14}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -1956,7 +2135,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1968,7 +2147,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1981,7 +2160,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_replica_proto_rawDescGZIP(), []int{1, 15}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2007,7 +2186,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2019,7 +2198,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2032,7 +2211,7 @@ func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Head.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Head) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 0}
+	return file_replica_proto_rawDescGZIP(), []int{7, 0}
 }
 
 func (x *SnapshotRecord_Head) GetEpoch() uint64 {
@@ -2056,7 +2235,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2068,7 +2247,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2081,7 +2260,7 @@ func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Worker.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Worker) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 1}
+	return file_replica_proto_rawDescGZIP(), []int{7, 1}
 }
 
 func (x *SnapshotRecord_Worker) GetId() string {
@@ -2138,7 +2317,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2150,7 +2329,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2163,7 +2342,7 @@ func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Audit.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 2}
+	return file_replica_proto_rawDescGZIP(), []int{7, 2}
 }
 
 func (x *SnapshotRecord_Audit) GetUser() string {
@@ -2216,13 +2395,14 @@ type SnapshotRecord_Job struct {
 	Quarantined   []*SnapshotRecord_Quarantined `protobuf:"bytes,16,rep,name=quarantined,proto3" json:"quarantined,omitempty"`
 	Program       string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
 	Protocol      uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Environment   *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2234,7 +2414,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2247,7 +2427,7 @@ func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Job.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Job) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 3}
+	return file_replica_proto_rawDescGZIP(), []int{7, 3}
 }
 
 func (x *SnapshotRecord_Job) GetId() string {
@@ -2376,6 +2556,13 @@ func (x *SnapshotRecord_Job) GetProtocol() uint32 {
 	return 0
 }
 
+func (x *SnapshotRecord_Job) GetEnvironment() *ReplicatedEnvironment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
+}
+
 type SnapshotRecord_Quarantined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
@@ -2387,7 +2574,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2399,7 +2586,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2412,7 +2599,7 @@ func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Quarantined.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Quarantined) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 4}
+	return file_replica_proto_rawDescGZIP(), []int{7, 4}
 }
 
 func (x *SnapshotRecord_Quarantined) GetStage() int32 {
@@ -2446,7 +2633,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2458,7 +2645,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2471,7 +2658,7 @@ func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Event.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Event) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 5}
+	return file_replica_proto_rawDescGZIP(), []int{7, 5}
 }
 
 func (x *SnapshotRecord_Event) GetAtUnixNanos() int64 {
@@ -2500,7 +2687,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2512,7 +2699,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2525,7 +2712,7 @@ func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Output.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Output) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 6}
+	return file_replica_proto_rawDescGZIP(), []int{7, 6}
 }
 
 func (x *SnapshotRecord_Output) GetSink() int32 {
@@ -2569,7 +2756,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2581,7 +2768,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2594,7 +2781,7 @@ func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Failure.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Failure) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 7}
+	return file_replica_proto_rawDescGZIP(), []int{7, 7}
 }
 
 func (x *SnapshotRecord_Failure) GetAttempt() *ReplicatedAttempt {
@@ -2650,7 +2837,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2662,7 +2849,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2675,7 +2862,7 @@ func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Stage.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Stage) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 8}
+	return file_replica_proto_rawDescGZIP(), []int{7, 8}
 }
 
 func (x *SnapshotRecord_Stage) GetStage() *Stage {
@@ -2759,7 +2946,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2771,7 +2958,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2784,7 +2971,7 @@ func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Exchange.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Exchange) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 9}
+	return file_replica_proto_rawDescGZIP(), []int{7, 9}
 }
 
 func (x *SnapshotRecord_Exchange) GetNode() int32 {
@@ -2810,7 +2997,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2822,7 +3009,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2835,7 +3022,7 @@ func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Tasks.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Tasks) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 10}
+	return file_replica_proto_rawDescGZIP(), []int{7, 10}
 }
 
 func (x *SnapshotRecord_Tasks) GetTasks() []*SnapshotRecord_Task {
@@ -2865,7 +3052,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2877,7 +3064,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2890,7 +3077,7 @@ func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Task.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Task) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 11}
+	return file_replica_proto_rawDescGZIP(), []int{7, 11}
 }
 
 func (x *SnapshotRecord_Task) GetTask() *Task {
@@ -2987,7 +3174,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2999,7 +3186,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3012,7 +3199,7 @@ func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Holder.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Holder) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 12}
+	return file_replica_proto_rawDescGZIP(), []int{7, 12}
 }
 
 func (x *SnapshotRecord_Holder) GetWorker() string {
@@ -3039,7 +3226,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3051,7 +3238,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3064,7 +3251,7 @@ func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_End.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_End) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{6, 13}
+	return file_replica_proto_rawDescGZIP(), []int{7, 13}
 }
 
 func (x *SnapshotRecord_End) GetRecords() uint64 {
@@ -3080,7 +3267,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x89\x17\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xa5\x19\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3101,8 +3288,10 @@ const file_replica_proto_rawDesc = "" +
 	"\x13submit_with_lookups\x18\x10 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithLookups\x12/\n" +
 	"\tadd_token\x18\x11 \x01(\v2\x10.fletch.v1.TokenH\x00R\baddToken\x12F\n" +
 	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x12N\n" +
-	"\x13submit_with_filters\x18\x13 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithFilters\x12\"\n" +
-	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xa0\x02\n" +
+	"\x13submit_with_filters\x18\x13 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithFilters\x12P\n" +
+	"\x14submit_with_protocol\x18\x14 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithProtocol\x126\n" +
+	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x12\"\n" +
+	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xfe\x02\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x12-\n" +
@@ -3112,7 +3301,13 @@ const file_replica_proto_rawDesc = "" +
 	"\x04args\x18\x06 \x03(\fR\x04args\x12\x12\n" +
 	"\x04user\x18\a \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\b \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\t \x01(\rR\bprotocol\x1aS\n" +
+	"\bprotocol\x18\t \x01(\rR\bprotocol\x12\x18\n" +
+	"\alookups\x18\n" +
+	" \x01(\bR\alookups\x12B\n" +
+	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x1a2\n" +
+	"\x06Reseal\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
+	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1aS\n" +
 	"\x04Plan\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05tasks\x18\x02 \x03(\v2\x0f.fletch.v1.TaskR\x05tasks\x12\x12\n" +
@@ -3200,12 +3395,16 @@ const file_replica_proto_rawDesc = "" +
 	"\x0edeadline_nanos\x18\x06 \x01(\x03R\rdeadlineNanos\x12'\n" +
 	"\x0fsingle_attempts\x18\a \x01(\bR\x0esingleAttempts\x12,\n" +
 	"\x12max_failed_records\x18\b \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
-	"\aprofile\x18\t \x01(\bR\aprofile\"w\n" +
+	"\aprofile\x18\t \x01(\bR\aprofile\"c\n" +
+	"\x15ReplicatedEnvironment\x12\x1c\n" +
+	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x16\n" +
+	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x12\x14\n" +
+	"\x05files\x18\x03 \x01(\tR\x05files\"w\n" +
 	"\fSnapshotMeta\x12\x14\n" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xce\x1a\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xdf\x1b\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -3218,7 +3417,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x10job_with_program\x18\t \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithProgram\x12(\n" +
 	"\x05token\x18\n" +
 	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
-	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x121\n" +
+	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
+	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x121\n" +
 	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a\x1c\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x1a\xab\x01\n" +
@@ -3233,7 +3433,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xb1\x06\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xf5\x06\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -3253,7 +3453,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x06events\x18\x0f \x03(\v2\x1f.fletch.v1.SnapshotRecord.EventR\x06events\x12G\n" +
 	"\vquarantined\x18\x10 \x03(\v2%.fletch.v1.SnapshotRecord.QuarantinedR\vquarantined\x12\x18\n" +
 	"\aprogram\x18\x11 \x01(\tR\aprogram\x12\x1a\n" +
-	"\bprotocol\x18\x12 \x01(\rR\bprotocol\x1a;\n" +
+	"\bprotocol\x18\x12 \x01(\rR\bprotocol\x12B\n" +
+	"\venvironment\x18\x13 \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1an\n" +
@@ -3330,123 +3531,130 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 37)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
 	(*Token)(nil),                      // 2: fletch.v1.Token
 	(*ReplicatedAttempt)(nil),          // 3: fletch.v1.ReplicatedAttempt
 	(*ReplicatedSettings)(nil),         // 4: fletch.v1.ReplicatedSettings
-	(*SnapshotMeta)(nil),               // 5: fletch.v1.SnapshotMeta
-	(*SnapshotRecord)(nil),             // 6: fletch.v1.SnapshotRecord
-	(*LogCommand_Submit)(nil),          // 7: fletch.v1.LogCommand.Submit
-	(*LogCommand_Plan)(nil),            // 8: fletch.v1.LogCommand.Plan
-	(*LogCommand_Commit)(nil),          // 9: fletch.v1.LogCommand.Commit
-	(*LogCommand_Fail)(nil),            // 10: fletch.v1.LogCommand.Fail
-	(*LogCommand_Publish)(nil),         // 11: fletch.v1.LogCommand.Publish
-	(*LogCommand_Published)(nil),       // 12: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 13: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 14: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 15: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 16: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 17: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 18: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 19: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 20: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 21: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 22: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 23: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 24: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 25: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Quarantined)(nil), // 26: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 27: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 28: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 29: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 30: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 31: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 32: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 33: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 34: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 35: fletch.v1.SnapshotRecord.End
-	nil,                                // 36: fletch.v1.SnapshotRecord.Job.CountersEntry
-	(*NodeSplits)(nil),                 // 37: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 38: fletch.v1.Graph
-	(*Task)(nil),                       // 39: fletch.v1.Task
-	(*Result)(nil),                     // 40: fletch.v1.Result
-	(*Quarantine)(nil),                 // 41: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 42: fletch.v1.Stage
-	(*Metrics)(nil),                    // 43: fletch.v1.Metrics
-	(*Skew)(nil),                       // 44: fletch.v1.Skew
+	(*ReplicatedEnvironment)(nil),      // 5: fletch.v1.ReplicatedEnvironment
+	(*SnapshotMeta)(nil),               // 6: fletch.v1.SnapshotMeta
+	(*SnapshotRecord)(nil),             // 7: fletch.v1.SnapshotRecord
+	(*LogCommand_Submit)(nil),          // 8: fletch.v1.LogCommand.Submit
+	(*LogCommand_Reseal)(nil),          // 9: fletch.v1.LogCommand.Reseal
+	(*LogCommand_Plan)(nil),            // 10: fletch.v1.LogCommand.Plan
+	(*LogCommand_Commit)(nil),          // 11: fletch.v1.LogCommand.Commit
+	(*LogCommand_Fail)(nil),            // 12: fletch.v1.LogCommand.Fail
+	(*LogCommand_Publish)(nil),         // 13: fletch.v1.LogCommand.Publish
+	(*LogCommand_Published)(nil),       // 14: fletch.v1.LogCommand.Published
+	(*LogCommand_Abort)(nil),           // 15: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 16: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 17: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 18: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 19: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 20: fletch.v1.LogCommand.Note
+	(*LogCommand_Expire)(nil),          // 21: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 22: fletch.v1.LogCommand.Audit
+	(*LogCommand_RevokeToken)(nil),     // 23: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 24: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 25: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 26: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 27: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Quarantined)(nil), // 28: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 29: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 30: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 31: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 32: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 33: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 34: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 35: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 36: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 37: fletch.v1.SnapshotRecord.End
+	nil,                                // 38: fletch.v1.SnapshotRecord.Job.CountersEntry
+	(*NodeSplits)(nil),                 // 39: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 40: fletch.v1.Graph
+	(*Task)(nil),                       // 41: fletch.v1.Task
+	(*Result)(nil),                     // 42: fletch.v1.Result
+	(*Quarantine)(nil),                 // 43: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 44: fletch.v1.Stage
+	(*Metrics)(nil),                    // 45: fletch.v1.Metrics
+	(*Skew)(nil),                       // 46: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
-	7,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	8,  // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	9,  // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	10, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	11, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	12, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	13, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	14, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	15, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	16, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	20, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	18, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	19, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
-	7,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
-	7,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
+	8,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
+	10, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	11, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	12, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	13, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	14, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	15, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	16, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	17, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	18, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	22, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	20, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	21, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	8,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
+	8,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	21, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
-	7,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
-	22, // 19: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	23, // 20: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	24, // 21: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	25, // 22: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	37, // 23: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	30, // 24: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	32, // 25: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	31, // 26: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	25, // 27: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 28: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	25, // 29: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	35, // 30: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	38, // 31: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	37, // 32: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 33: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	39, // 34: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 35: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	40, // 36: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 37: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 38: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	17, // 39: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	17, // 40: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	17, // 41: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 42: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	17, // 43: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	38, // 44: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 45: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	29, // 46: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	36, // 47: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	28, // 48: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	27, // 49: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	26, // 50: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	41, // 51: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 52: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 53: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	43, // 54: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	44, // 55: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	33, // 56: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	39, // 57: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	34, // 58: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 59: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	34, // 60: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	40, // 61: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	29, // 62: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	63, // [63:63] is the sub-list for method output_type
-	63, // [63:63] is the sub-list for method input_type
-	63, // [63:63] is the sub-list for extension type_name
-	63, // [63:63] is the sub-list for extension extendee
-	0,  // [0:63] is the sub-list for field type_name
+	23, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	8,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
+	8,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
+	9,  // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	24, // 21: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	25, // 22: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	26, // 23: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	27, // 24: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	39, // 25: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	32, // 26: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	34, // 27: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	33, // 28: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	27, // 29: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 30: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	27, // 31: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	27, // 32: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	37, // 33: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	40, // 34: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	39, // 35: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 36: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 37: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	41, // 38: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	3,  // 39: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 40: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 41: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 42: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	19, // 43: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	19, // 44: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	19, // 45: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 46: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	19, // 47: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	40, // 48: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 49: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	31, // 50: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	38, // 51: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	30, // 52: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	29, // 53: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	28, // 54: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 55: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	43, // 56: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 57: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	44, // 58: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	45, // 59: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	46, // 60: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	35, // 61: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	41, // 62: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	36, // 63: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 64: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	36, // 65: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	42, // 66: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	31, // 67: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	68, // [68:68] is the sub-list for method output_type
+	68, // [68:68] is the sub-list for method input_type
+	68, // [68:68] is the sub-list for extension type_name
+	68, // [68:68] is the sub-list for extension extendee
+	0,  // [0:68] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -3474,8 +3682,10 @@ func file_replica_proto_init() {
 		(*LogCommand_AddToken)(nil),
 		(*LogCommand_RevokeToken_)(nil),
 		(*LogCommand_SubmitWithFilters)(nil),
+		(*LogCommand_SubmitWithProtocol)(nil),
+		(*LogCommand_Reseal_)(nil),
 	}
-	file_replica_proto_msgTypes[6].OneofWrappers = []any{
+	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
 		(*SnapshotRecord_Worker_)(nil),
 		(*SnapshotRecord_Audit_)(nil),
@@ -3487,6 +3697,7 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_JobWithProgram)(nil),
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_JobWithFilters)(nil),
+		(*SnapshotRecord_JobWithProtocol)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
 	type x struct{}
@@ -3495,7 +3706,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   37,
+			NumMessages:   39,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -121,26 +121,27 @@ func (*WorkerMessage_Rates) isWorkerMessage_Message() {}
 
 // Hello introduces a worker, with what it still has from earlier orders.
 type Hello struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                   // kept in its directory
-	Incarnation   string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // new whenever its process starts without everything that the previous one held
-	Cluster       string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`         // the cluster that its directory belongs to; empty the first time
-	Address       string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`         // of its shuffle service
-	Version       string                 `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
-	Pid           int64                  `protobuf:"varint,6,opt,name=pid,proto3" json:"pid,omitempty"`
-	Slots         int32                  `protobuf:"varint,7,opt,name=slots,proto3" json:"slots,omitempty"`
-	MemoryBytes   int64                  `protobuf:"varint,8,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
-	Running       []string               `protobuf:"bytes,9,rep,name=running,proto3" json:"running,omitempty"`        // attempts at work
-	Jobs          []string               `protobuf:"bytes,10,rep,name=jobs,proto3" json:"jobs,omitempty"`             // jobs of which it holds blocks or executors
-	Epoch         uint64                 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`          // of its last Welcome in this incarnation, which is also the epoch of what it runs; zero before the first
-	Leaving       bool                   `protobuf:"varint,12,opt,name=leaving,proto3" json:"leaving,omitempty"`      // as in Heartbeat
-	Build         []byte                 `protobuf:"bytes,13,opt,name=build,proto3" json:"build,omitempty"`           // plugins.ThisProgram, to find out which plugins it can open; empty if unknown
-	Protocol      uint32                 `protobuf:"varint,14,opt,name=protocol,proto3" json:"protocol,omitempty"`    // api.Protocol; zero if it can't run the programs that jobs name
-	Confined      bool                   `protobuf:"varint,15,opt,name=confined,proto3" json:"confined,omitempty"`    // the code of jobs can't reach what belongs to the worker or to other jobs
-	Unconfined    string                 `protobuf:"bytes,16,opt,name=unconfined,proto3" json:"unconfined,omitempty"` // why it can
-	Limited       bool                   `protobuf:"varint,17,opt,name=limited,proto3" json:"limited,omitempty"`      // the kernel limits the memory of jobs
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	state             protoimpl.MessageState `protogen:"open.v1"`
+	Id                string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`                   // kept in its directory
+	Incarnation       string                 `protobuf:"bytes,2,opt,name=incarnation,proto3" json:"incarnation,omitempty"` // new whenever its process starts without everything that the previous one held
+	Cluster           string                 `protobuf:"bytes,3,opt,name=cluster,proto3" json:"cluster,omitempty"`         // the cluster that its directory belongs to; empty the first time
+	Address           string                 `protobuf:"bytes,4,opt,name=address,proto3" json:"address,omitempty"`         // of its shuffle service
+	Version           string                 `protobuf:"bytes,5,opt,name=version,proto3" json:"version,omitempty"`
+	Pid               int64                  `protobuf:"varint,6,opt,name=pid,proto3" json:"pid,omitempty"`
+	Slots             int32                  `protobuf:"varint,7,opt,name=slots,proto3" json:"slots,omitempty"`
+	MemoryBytes       int64                  `protobuf:"varint,8,opt,name=memory_bytes,json=memoryBytes,proto3" json:"memory_bytes,omitempty"`
+	Running           []string               `protobuf:"bytes,9,rep,name=running,proto3" json:"running,omitempty"`                                                // attempts at work
+	Jobs              []string               `protobuf:"bytes,10,rep,name=jobs,proto3" json:"jobs,omitempty"`                                                     // jobs of which it holds blocks or executors
+	Epoch             uint64                 `protobuf:"varint,11,opt,name=epoch,proto3" json:"epoch,omitempty"`                                                  // of its last Welcome in this incarnation, which is also the epoch of what it runs; zero before the first
+	Leaving           bool                   `protobuf:"varint,12,opt,name=leaving,proto3" json:"leaving,omitempty"`                                              // as in Heartbeat
+	Build             []byte                 `protobuf:"bytes,13,opt,name=build,proto3" json:"build,omitempty"`                                                   // plugins.ThisProgram, to find out which plugins it can open; empty if unknown
+	Protocol          uint32                 `protobuf:"varint,14,opt,name=protocol,proto3" json:"protocol,omitempty"`                                            // api.Protocol; zero if it can't run the programs that jobs name
+	Confined          bool                   `protobuf:"varint,15,opt,name=confined,proto3" json:"confined,omitempty"`                                            // the code of jobs can't reach what belongs to the worker or to other jobs
+	Unconfined        string                 `protobuf:"bytes,16,opt,name=unconfined,proto3" json:"unconfined,omitempty"`                                         // why it can
+	Limited           bool                   `protobuf:"varint,17,opt,name=limited,proto3" json:"limited,omitempty"`                                              // the kernel limits the memory of jobs
+	UnconfinedSecrets bool                   `protobuf:"varint,18,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"` // it may get the secrets of jobs even if it does not confine them
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Hello) Reset() {
@@ -288,6 +289,13 @@ func (x *Hello) GetUnconfined() string {
 func (x *Hello) GetLimited() bool {
 	if x != nil {
 		return x.Limited
+	}
+	return false
+}
+
+func (x *Hello) GetUnconfinedSecrets() bool {
+	if x != nil {
+		return x.UnconfinedSecrets
 	}
 	return false
 }
@@ -731,8 +739,9 @@ type JobOrder struct {
 	Stages           []*Stage               `protobuf:"bytes,5,rep,name=stages,proto3" json:"stages,omitempty"`
 	MaxLineBytes     int64                  `protobuf:"varint,6,opt,name=max_line_bytes,json=maxLineBytes,proto3" json:"max_line_bytes,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,7,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`  // SHA-256 of the program that opens the plugin; empty: the worker's own
-	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"` // as in Load
+	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`          // SHA-256 of the program that opens the plugin; empty: the worker's own
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`         // as in Load
+	Environment      *Environment           `protobuf:"bytes,10,opt,name=environment,proto3" json:"environment,omitempty"` // unset if the job has none
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -828,6 +837,13 @@ func (x *JobOrder) GetProfile() bool {
 		return x.Profile
 	}
 	return false
+}
+
+func (x *JobOrder) GetEnvironment() *Environment {
+	if x != nil {
+		return x.Environment
+	}
+	return nil
 }
 
 // StagingOrder tells every worker where a job has staged outputs, so that it hides them from other jobs. It holds until EndJob or the next Welcome.
@@ -1296,12 +1312,12 @@ var File_worker_proto protoreflect.FileDescriptor
 
 const file_worker_proto_rawDesc = "" +
 	"\n" +
-	"\fworker.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\vgraph.proto\"\xab\x01\n" +
+	"\fworker.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\x11environment.proto\x1a\vgraph.proto\"\xab\x01\n" +
 	"\rWorkerMessage\x12(\n" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\xb8\x03\n" +
+	"\amessage\"\xe7\x03\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1322,7 +1338,8 @@ const file_worker_proto_rawDesc = "" +
 	"\n" +
 	"unconfined\x18\x10 \x01(\tR\n" +
 	"unconfined\x12\x18\n" +
-	"\alimited\x18\x11 \x01(\bR\alimited\"\xa6\x02\n" +
+	"\alimited\x18\x11 \x01(\bR\alimited\x12-\n" +
+	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\"\xa6\x02\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1354,7 +1371,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05epoch\x18\x03 \x01(\x04R\x05epoch\x12)\n" +
 	"\x10heartbeat_millis\x18\x04 \x01(\x03R\x0fheartbeatMillis\x12%\n" +
 	"\x0esilence_millis\x18\x05 \x01(\x03R\rsilenceMillis\x12\x14\n" +
-	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xa2\x02\n" +
+	"\x05rates\x18\x06 \x01(\bR\x05rates\"\xdc\x02\n" +
 	"\bJobOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -1364,7 +1381,9 @@ const file_worker_proto_rawDesc = "" +
 	"\x0emax_line_bytes\x18\x06 \x01(\x03R\fmaxLineBytes\x12,\n" +
 	"\x12max_failed_records\x18\a \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
 	"\aprogram\x18\b \x01(\tR\aprogram\x12\x18\n" +
-	"\aprofile\x18\t \x01(\bR\aprofile\"\x9c\x01\n" +
+	"\aprofile\x18\t \x01(\bR\aprofile\x128\n" +
+	"\venvironment\x18\n" +
+	" \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\x9c\x01\n" +
 	"\fStagingOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12>\n" +
 	"\aoutputs\x18\x02 \x03(\v2$.fletch.v1.StagingOrder.OutputsEntryR\aoutputs\x1a:\n" +
@@ -1440,8 +1459,9 @@ var file_worker_proto_goTypes = []any{
 	(*RateGrants)(nil),        // 19: fletch.v1.RateGrants
 	(*Graph)(nil),             // 20: fletch.v1.Graph
 	(*Stage)(nil),             // 21: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 22: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 23: fletch.v1.Task
+	(*Environment)(nil),       // 22: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 23: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 24: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
@@ -1463,16 +1483,17 @@ var file_worker_proto_depIdxs = []int32{
 	19, // 16: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
 	20, // 17: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
 	21, // 18: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	14, // 19: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	22, // 20: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	23, // 21: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 22: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	3,  // 23: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	23, // [23:24] is the sub-list for method output_type
-	22, // [22:23] is the sub-list for method input_type
-	22, // [22:22] is the sub-list for extension type_name
-	22, // [22:22] is the sub-list for extension extendee
-	0,  // [0:22] is the sub-list for field type_name
+	22, // 19: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	14, // 20: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	23, // 21: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	24, // 22: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 23: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	3,  // 24: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	24, // [24:25] is the sub-list for method output_type
+	23, // [23:24] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1481,6 +1502,7 @@ func file_worker_proto_init() {
 		return
 	}
 	file_attempt_proto_init()
+	file_environment_proto_init()
 	file_graph_proto_init()
 	file_worker_proto_msgTypes[0].OneofWrappers = []any{
 		(*WorkerMessage_Hello)(nil),

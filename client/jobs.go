@@ -1,7 +1,6 @@
 package client
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +21,7 @@ type Submission struct {
 	Graph        *plan.Graph
 	Plugin       string // SHA-256 of a plugin that the cluster has
 	Program      string // SHA-256 of the program that opens the plugin, which the cluster has too; empty: the workers' own
-	Protocol     uint32 // the version of what the program says; zero: that of this package
+	Protocol     uint32 // the version that the program asks for; it counts only if this package does not know it
 	Args         []string
 	User         string
 	Partitions   int   // zero: depends on the input's size
@@ -52,11 +51,14 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 		}
 	}
 	request := &api.SubmitRequest{
-		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Protocol: cmp.Or(s.Protocol, api.Protocol), Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
+		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions: int32(s.Partitions), MaxLineBytes: s.MaxLineBytes, DeadlineMillis: s.Deadline.Milliseconds(), SingleAttempts: s.SingleAttempts,
 			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile,
 		},
+	}
+	if request.Protocol = api.ProtocolFor(s.Graph, request.GetEnvironment()); s.Protocol > api.Protocol {
+		request.Protocol = s.Protocol
 	}
 	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {

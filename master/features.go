@@ -14,6 +14,7 @@ type missingFeatures struct {
 	outputModes string // outputs that are not plain new directories, since 1.3
 	tokens      string // since 1.4
 	filters     string // the command submit_with_filters, since 1.8
+	protocol    string // jobs of api.Protocol, since 1.8
 }
 
 // negotiateFeatures asks the other masters what they support. One that does not answer counts as up to date: its failure must neither
@@ -26,7 +27,7 @@ func (m *Master) negotiateFeatures(ctx context.Context) (missing missingFeatures
 		}
 		for feature, has := range map[*string]bool{
 			&missing.programs: reply.GetProtocol() > 0, &missing.lookups: reply.GetLookups(), &missing.outputModes: reply.GetOutputs(), &missing.tokens: reply.GetTokens(),
-			&missing.filters: reply.GetFilters(),
+			&missing.filters: reply.GetFilters(), &missing.protocol: reply.GetProtocol() >= api.Protocol,
 		} {
 			if !has {
 				*feature = reply.GetId() + " at " + address
@@ -48,7 +49,7 @@ func (m *Master) featuresOf(ctx context.Context, address string) (*api.PingReply
 	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
 	defer cancel()
 	reply, err := peer.Ping(ctx, &api.PingRequest{})
-	if err == nil && reply.GetProtocol() > 0 && reply.GetLookups() && reply.GetOutputs() && reply.GetTokens() && reply.GetFilters() {
+	if err == nil && reply.GetProtocol() >= api.Protocol && reply.GetLookups() && reply.GetOutputs() && reply.GetTokens() && reply.GetFilters() {
 		m.upToDate.Store(address, reply)
 	}
 	return reply, err

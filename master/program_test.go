@@ -103,10 +103,10 @@ func TestPlansOfMixedVersions(t *testing.T) {
 		reply *api.PingReply
 		want  missingFeatures
 	}{
-		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true, Outputs: true, Tokens: true}, missingFeatures{filters: old}},
-		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, missingFeatures{outputModes: old, tokens: old, filters: old}},
-		{&api.PingReply{Id: "a", Protocol: 1}, missingFeatures{lookups: old, outputModes: old, tokens: old, filters: old}},
-		{&api.PingReply{Id: "a"}, missingFeatures{programs: old, lookups: old, outputModes: old, tokens: old, filters: old}},
+		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true, Outputs: true, Tokens: true}, missingFeatures{filters: old, protocol: old}},
+		{&api.PingReply{Id: "a", Protocol: 1, Lookups: true}, missingFeatures{outputModes: old, tokens: old, filters: old, protocol: old}},
+		{&api.PingReply{Id: "a", Protocol: 1}, missingFeatures{lookups: old, outputModes: old, tokens: old, filters: old, protocol: old}},
+		{&api.PingReply{Id: "a"}, missingFeatures{programs: old, lookups: old, outputModes: old, tokens: old, filters: old, protocol: old}},
 	} {
 		leader.upToDate.Store(other, test.reply)
 		if have := leader.negotiateFeatures(t.Context()); have != test.want {

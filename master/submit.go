@@ -45,10 +45,10 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	if err != nil {
 		return err
 	}
-	if r.GetProtocol() > api.Protocol {
-		return fault.WithClass(fault.Permanent, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first"))
+	code := state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()}
+	if code.Protocol, err = l.protocolOf(ctx, r, graph); err != nil {
+		return fault.WithClass(fault.Permanent, err)
 	}
-	code := state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram(), Protocol: r.GetProtocol()}
 	if err := l.ensureOnQuorum(ctx, code.Plugin); err != nil {
 		return err
 	}
@@ -101,6 +101,23 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(),
 		},
 	})
+}
+
+// protocolOf returns the version of the protocol that a job needs, or an error if its submitter or a master does not know it.
+func (l *leader) protocolOf(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (uint32, error) {
+	said, needed := r.GetProtocol(), api.ProtocolFor(graph, r.GetEnvironment())
+	switch {
+	case said > api.Protocol:
+		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
+	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
+		return 0, errors.New("the job makes calls, which this fletch does not support: submit it with version 1.8 or later")
+	case needed == api.BaseProtocol:
+		return said, nil
+	}
+	if old := l.negotiateFeatures(ctx).protocol; old != "" {
+		return 0, fmt.Errorf("master %s runs a fletch before version 1.8, which can't run jobs with calls, variables, secrets or files: upgrade all masters first", old)
+	}
+	return needed, nil
 }
 
 // dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.

@@ -85,6 +85,8 @@ func (l *Coordinator) incompatibility(j *job, w *worker) string {
 // incompatibilityOf returns why a worker can't run a job's code, or "".
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
 	switch {
+	case code.Protocol > api.BaseProtocol && hello.GetProtocol() <= api.BaseProtocol:
+		return "the job has calls, variables, secrets or files, which need version 1.8: upgrade the worker"
 	case code.Program == "" || hello.GetProtocol() == 0 && len(hello.GetBuild()) > 0: // the worker's own program opens the plugin
 		return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), true)
 	case code.Protocol > hello.GetProtocol():

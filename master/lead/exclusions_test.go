@@ -248,6 +248,9 @@ func TestProgram(t *testing.T) {
 		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{Build: []byte("old")}, incompatible},
 		{state.Code{Plugin: "x", Program: "y", Protocol: 1}, &api.Hello{}, "upgrade the worker"}, // commit 70b1589, which tells no build
 		{state.Code{Plugin: "x"}, &api.Hello{Protocol: 2}, incompatible},
+		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Protocol: 1}, "need version 1.8"},
+		{state.Code{Plugin: "x", Protocol: 2}, &api.Hello{Protocol: 1}, "need version 1.8"},
+		{state.Code{Plugin: "x", Program: "y", Protocol: 2}, &api.Hello{Build: []byte("old")}, "need version 1.8"},
 	}
 	for _, test := range tests {
 		if why := w.leader.incompatibilityOf(test.code, test.hello); (why == "") != (test.why == "") || !strings.Contains(why, test.why) {

@@ -22,6 +22,9 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		}
 		m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
 		switch {
+		case c.Code.Protocol > api.BaseProtocol:
+			submit.Lookups = c.Lookups
+			m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
 		case c.Lookups && c.Graph.Filters():
 			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
 		case c.Lookups:
@@ -104,6 +107,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return submit(c.SubmitWithLookups, at, true)
 	case *api.LogCommand_SubmitWithFilters:
 		return submit(c.SubmitWithFilters, at, true)
+	case *api.LogCommand_SubmitWithProtocol:
+		return submit(c.SubmitWithProtocol, at, c.SubmitWithProtocol.GetLookups())
 	case *api.LogCommand_Plan_:
 		tasks := make([]plan.Task, len(c.Plan.GetTasks()))
 		for i, t := range c.Plan.GetTasks() {

@@ -32,9 +32,12 @@ func commands() []state.Command {
 	running := []state.Ordered{{Attempt: commit.Attempt, At: at, Worker: "w1", Rows: 5, Bytes: 6}, {Attempt: commitOf("a", 0).Attempt}}
 	looking := submitOf("b", 1)
 	looking.Lookups = true
+	calling := looking
+	calling.Code.Protocol = 2
 	return []state.Command{
 		submit,
 		looking,
+		calling,
 		planOf(submit),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, At: at},
 		commit,

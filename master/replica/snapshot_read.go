@@ -71,6 +71,8 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		return l.job(m.JobWithProgram)
 	case *api.SnapshotRecord_JobWithFilters:
 		return l.job(m.JobWithFilters)
+	case *api.SnapshotRecord_JobWithProtocol:
+		return l.job(m.JobWithProtocol)
 	case *api.SnapshotRecord_Splits:
 		return l.splits(m.Splits)
 	case *api.SnapshotRecord_Stage_:

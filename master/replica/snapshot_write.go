@@ -103,6 +103,9 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	for _, e := range j.Events {
 		m.Events = append(m.Events, &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text})
 	}
+	if j.Code.Protocol > api.BaseProtocol && !j.Status.Ended() {
+		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
+	}
 	if j.Graph.Filters() && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithFilters{JobWithFilters: m}}
 	}

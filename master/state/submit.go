@@ -14,7 +14,7 @@ import (
 type Code struct {
 	Plugin  string // SHA-256 of the job's plugin, in hexadecimal digits
 	Program string // SHA-256 of the program that opens the plugin; empty if that is the worker's own
-	// Protocol is the program's protocol version: api.Protocol of the submitter.
+	// Protocol is the version of the protocol that masters and workers must know: see api.ProtocolFor.
 	Protocol uint32
 }
 

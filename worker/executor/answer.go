@@ -111,6 +111,11 @@ func Answer(w io.Writer, p Plugin, path, sha256 string, args []string) error {
 	}
 	graph, err := describe(w, p, path, sha256, args)
 	if err == nil {
+		if protocol := api.ProtocolFor(graph, nil); protocol > api.BaseProtocol { // an older fletch passes it on, so the job is refused
+			if err := writePart(w, partOpened, &api.Opened{Protocol: protocol}); err != nil {
+				return err
+			}
+		}
 		return writePart(w, partGraph, api.GraphOf(graph))
 	}
 	kind := byte(partFailed)
@@ -129,7 +134,7 @@ func describe(w io.Writer, p Plugin, path, sha256 string, args []string) (*plan.
 	if err != nil {
 		return nil, err
 	}
-	if err := writePart(w, partOpened, &api.Opened{Protocol: api.Protocol}); err != nil {
+	if err := writePart(w, partOpened, &api.Opened{Protocol: api.BaseProtocol}); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
 	job, err := engine.Declare(declare, args)

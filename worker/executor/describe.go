@@ -57,7 +57,7 @@ func (e *UsageError) Unwrap() error { return e.Err }
 // Description is what a program says about a job.
 type Description struct {
 	Graph    *plan.Graph
-	Protocol uint32 // api.Protocol of the program
+	Protocol uint32 // the version that the job needs
 }
 
 // Describe asks a plugin for the graph of its job, with absolute paths of inputs and outputs. The plugin's code runs in

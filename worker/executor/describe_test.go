@@ -140,7 +140,7 @@ func describes(t *testing.T, plugin string, args ...string) (graph *plan.Graph, 
 	if err != nil {
 		return nil, out.String(), err
 	}
-	if described.Protocol != api.Protocol {
+	if described.Protocol != api.BaseProtocol {
 		t.Errorf("the program says that its protocol is %d", described.Protocol)
 	}
 	return described.Graph, out.String(), nil
