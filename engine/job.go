@@ -26,6 +26,7 @@ type Job struct {
 	ops       exec.Program
 	errs      []error
 	running   atomic.Int64 // see exec.Operator
+	resources exec.Resources
 
 	untyped map[int]bool // the nodes whose type is wrong
 	sums    []func()     // each stores the hashes of the records that a source generates
@@ -149,7 +150,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
 			"not in those that the job runs", op.Op, caller()))
 	}
-	op.ID, op.Site, op.Running = len(j.ops), caller(), &j.running
+	op.ID, op.Site, op.Running, op.Resources = len(j.ops), caller(), &j.running, &j.resources
 	var err error
 	if op.Out, err = exec.TypeOf(out); err == nil {
 		op.Type = describe(op.Out.Schema())

@@ -146,6 +146,9 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
 	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
+		if p.job.Program().Opening() {
+			return
+		}
 		p.config.Log.Warn("an attempt has kept its core busy without a pause: other tasks continue on the remaining cores", "attempt", name, "running", running.Round(time.Second))
 	}})
 	if err != nil {
@@ -235,12 +238,16 @@ func abort(outputs map[int]storage.Output) error {
 func (l *loop) run(ctx context.Context) (report.Job, error) {
 	// The loop cancels the attempts one by one, so the scheduler outlives ctx.
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
+	closeResources := l.attempts.Program.Begin()
 	var g errgroup.Group
 	g.Go(func() error { return l.scheduler.Run(serving) })
 	err := l.loop(ctx)
 	l.freeing.Wait()
 	stop(errors.New("the job has ended"))
 	stuck := g.Wait()
+	if err := closeResources(30 * time.Second); err != nil {
+		l.config.Log.Warn("not all resources were closed", "error", err)
+	}
 	var s *coro.StuckError
 	if errors.As(stuck, &s) && err != nil {
 		stuck = nil

@@ -37,8 +37,9 @@ func (t *Task) blame(err error, stack []byte) error {
 
 // blameFunction is blame for a function of the job, which may have failed because of the current record.
 func (t *Task) blameFunction(err error, stack []byte) error {
+	ofResource := isOfResource(err)
 	err = t.blame(err, stack)
-	if e, ok := errors.AsType[*OperatorError](err); ok {
+	if e, ok := errors.AsType[*OperatorError](err); ok && !ofResource {
 		e.ofRecord = t.source != nil && t.op != t.root && (t.op >= len(t.program) || t.program[t.op].Kind != plan.Join) // however the join runs
 	}
 	return err

@@ -18,6 +18,8 @@ type Operator struct {
 	// Running is how many calls of the job's code run in this process. All operators of a job share it. None is added at run
 	// time.
 	Running *atomic.Int64
+	// Resources are those of the job. All its operators share them.
+	Resources *Resources
 	// Open opens a split of a source for reading.
 	Open func(t *Task, split plan.Split) (Source, error)
 	// Encode opens a part of a sink for writing; w takes its bytes.

@@ -183,7 +183,7 @@ func (x *executor) report(now time.Time) {
 	report := &api.ProgressReport{}
 	for _, r := range x.job.running {
 		rows, bytes, steps := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Steps.Load()
-		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || r.Progress.Waits.Load() || r.isStarved(now) {
+		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
 			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes})
 		}
 	}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/trust"
@@ -30,6 +32,10 @@ type job struct {
 	stopped   chan error         // receives the scheduler's result; capacity 1
 	producers map[int]producers  // by stage
 	running   map[string]*running
+
+	program        exec.Program
+	grace          time.Duration
+	closeResources func(limit time.Duration) error
 }
 
 // open prepares a job from its description.
@@ -42,7 +48,11 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	if err != nil {
 		return nil, err
 	}
-	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: cmp.Or(x.config.grace, grace), OnBlocked: x.blocked})
+	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: cmp.Or(x.config.grace, grace), OnBlocked: func(name string, running time.Duration) {
+		if !code.Program().Opening() {
+			x.blocked(name, running)
+		}
+	}})
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
@@ -61,6 +71,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	return &job{
 		description: d, fetch: fetch, scheduler: scheduler, stopped: make(chan error, 1),
 		producers: map[int]producers{}, running: map[string]*running{},
+		program: code.Program(), grace: cmp.Or(x.config.grace, grace), closeResources: code.Program().Begin(),
 		attempts: &attempt.Job{
 			Program: code.Program(), Stages: d.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
@@ -99,10 +110,15 @@ func (j *job) serve() {
 	go func() { j.stopped <- j.scheduler.Run(ctx) }()
 }
 
-// close cancels the coroutines, whose contexts have ended with the executor, and gives them a moment to unwind.
+// close cancels the coroutines, whose contexts have ended with the executor, and gives them a moment to unwind. Then it closes the resources.
 // Committed outputs stay with the agent.
 func (j *job) close() error {
+	killed := time.Now().Add(2 * j.grace) // by the agent
 	j.stop()
 	defer j.fetch.Close()
-	return errors.Join(<-j.stopped, j.attempts.Shuffle.Close())
+	stuck := <-j.stopped
+	if err := j.closeResources(time.Until(killed) - j.grace/4); err != nil {
+		fmt.Fprintln(os.Stderr, "not all resources were closed:", err) // the agent adds it to the job's log
+	}
+	return errors.Join(stuck, j.attempts.Shuffle.Close())
 }
