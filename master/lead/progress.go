@@ -105,7 +105,7 @@ func (l *Coordinator) waits(j *job) string {
 		return l.whyHeldBack()
 	case l.whyNoWorker(j) != "":
 		return l.whyNoWorker(j)
-	case len(l.running) >= slots:
+	case l.scheduler.Filled() >= slots:
 		return fmt.Sprintf("other jobs use all %s", units.Plural(slots, "slot"))
 	}
 	return "a failed task runs again in a moment, or some workers have not reported yet"

@@ -81,7 +81,7 @@ func (w *worker) endJob(id string) {
 	w.connection.send(&api.MasterMessage{Message: &api.MasterMessage_EndJob{EndJob: &api.EndJob{Job: id}}})
 }
 
-// forget drops an attempt that fills a slot.
+// forget drops a running attempt.
 func (l *Coordinator) forget(a *attempt) {
 	delete(l.running, a.id)
 	delete(a.worker.running, a.id)

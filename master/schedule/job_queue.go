@@ -15,10 +15,11 @@ type queue struct {
 	job      *state.Job // the latest snapshot; nil before the first, and once the job has ended
 	rank     int        // in the order of submission
 	round    uint64     // the last decision in which the job had not ended
-	running  int        // attempts that count
+	running  int        // attempts that count and fill a slot
 	attempts map[taskID]*attempt
 	stages   []stageQueue // by stage
 	rates    []rates      // by stage
+	calls    []int        // the stages that make calls
 
 	stage int  // where the current decision looks: later stages have nothing to start
 	open  bool // the decision has found that the stage can be started
@@ -32,6 +33,11 @@ func (q *queue) update(j *state.Job, d *Decision) {
 	q.job = j
 	if was == nil {
 		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
+		for i, s := range j.Stages {
+			if s.MakesCalls(j.Graph) {
+				q.calls = append(q.calls, i)
+			}
+		}
 	}
 	for i, s := range j.Stages {
 		if was == nil || was == j {
@@ -65,7 +71,7 @@ func (q *queue) end(d *Decision) {
 	if q.job == nil {
 		return
 	}
-	q.job, q.stages, q.rates = nil, nil, nil
+	q.job, q.stages, q.rates, q.calls = nil, nil, nil, nil
 	for _, a := range q.attempts {
 		for ; a != nil; a = a.next {
 			if a.counts {
@@ -94,14 +100,16 @@ func (q *queue) fence(a *attempt) error {
 
 func (q *queue) count(a *attempt) {
 	a.counts = true
-	q.running++
+	if !a.calls {
+		q.running++
+	}
 }
 
 func (q *queue) discount(a *attempt) {
-	if a.counts {
-		a.counts = false
+	if a.counts && !a.calls {
 		q.running--
 	}
+	a.counts = false
 }
 
 func (q *queue) stop(a *attempt, why error, d *Decision) {
@@ -145,7 +153,7 @@ func (q *queue) offer(stage, index int) {
 	}
 }
 
-// take returns the next task to start, or nil.
+// take returns the next task that needs a slot, or nil.
 func (q *queue) take(now time.Time) *state.Task {
 	for {
 		if q.open {
@@ -158,7 +166,7 @@ func (q *queue) take(now time.Time) *state.Task {
 			return nil
 		}
 		q.stage--
-		q.open = q.startable(q.stage)
+		q.open = q.startable(q.stage) && !q.makesCalls(q.stage)
 	}
 }
 
@@ -168,10 +176,10 @@ func (q *queue) startable(stage int) bool {
 	return s.Committed < s.Len() && q.job.Runnable(stage)
 }
 
-// wake returns when the first waiting task may be tried, or zero if none waits.
+// wake returns when the first waiting task that needs a slot may be tried, or zero if none waits.
 func (q *queue) wake() (at time.Time) {
 	for i, s := range q.job.Stages {
-		if len(q.stages[i].waiting) > 0 && q.startable(i) {
+		if len(q.stages[i].waiting) > 0 && q.startable(i) && !q.makesCalls(i) {
 			at = earlier(at, q.stages[i].wake(q, s))
 		}
 	}

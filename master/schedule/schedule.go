@@ -14,7 +14,7 @@ import (
 type Worker struct {
 	ID      string
 	Slots   int               // attempts that it may run at once
-	Running []state.AttemptID // ordered and not known to have ended; each fills a slot
+	Running []state.AttemptID // ordered and not known to have ended; each fills a slot, unless it makes calls
 }
 
 // Round holds the time and the other arguments of a decision.
@@ -46,6 +46,6 @@ type Decision struct {
 	Starts []Start // numbered from Round.Next
 	Stops  []Stop  // each attempt once, unless its worker is Put again
 	// Wake is when a waiting task may be tried again. Decide again by then, or earlier if a job or a worker changes. It
-	// is zero if no waiting task could use a free slot.
+	// is zero if no waiting task could be started then.
 	Wake time.Time
 }

@@ -25,7 +25,7 @@ type Scheduler struct {
 	added, removed []*attempt
 }
 
-// attempt fills a slot.
+// attempt fills a slot, unless it makes calls.
 type attempt struct {
 	id     state.AttemptID
 	worker *worker
@@ -36,6 +36,7 @@ type attempt struct {
 	started  time.Time
 	reported bool // it was reported, not started here
 	second   bool // it was started beside another one
+	calls    bool // its stage makes calls; if it was reported, the first decision after that finds out
 }
 
 // New returns a Scheduler without workers.
@@ -90,6 +91,14 @@ func (s *Scheduler) End(id state.AttemptID) {
 	}
 }
 
+// Filled returns how many slots are filled, on all workers.
+func (s *Scheduler) Filled() (slots int) {
+	for _, w := range s.workers {
+		slots += w.running
+	}
+	return slots
+}
+
 func (s *Scheduler) add(id state.AttemptID, w *worker) *attempt {
 	q := s.queue(id.Job)
 	task := taskID{id.Stage, id.Task}
@@ -101,7 +110,11 @@ func (s *Scheduler) add(id state.AttemptID, w *worker) *attempt {
 
 func (s *Scheduler) drop(a *attempt) {
 	delete(s.attempts, a.id)
-	a.worker.running--
+	if a.calls {
+		a.worker.calling--
+	} else {
+		a.worker.running--
+	}
 	if a.second {
 		s.speculative--
 	}
@@ -127,13 +140,16 @@ func (s *Scheduler) queue(job string) *queue {
 // The worker with the most free slots gets the task. A worker that the task avoids, because it failed there, gets it
 // only if the task avoids all workers: a broken worker always has free slots, while the others are busy. A running task
 // is not started again, unless it is slow and nothing else needs the slot. If all free workers are excluded from a job, the
-// job waits.
+// job waits. Tasks that make calls need no slot: see startCalls.
 //
 // The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
 // attempts that Assign starts count as running from then on.
 func (s *Scheduler) Assign(jobs []*state.Job, round Round) Decision {
 	var d Decision
 	order := s.update(jobs, round.Now, &d)
+	for _, j := range jobs {
+		s.startCalls(s.queues[j.ID], round, &d)
+	}
 	var retry []func() // put back tasks that avoid all workers with a free slot
 	for s.free.Len() > 0 && order.Len() > 0 {
 		q := order[0]
@@ -188,7 +204,7 @@ func (s *Scheduler) pick(t *state.Task, excluded map[string]bool) *worker {
 	return s.free.first(func(w *worker) bool { return !excluded[w.id] })
 }
 
-// start starts a task on a worker with a free slot.
+// start starts a task on a worker.
 func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *Decision) *attempt {
 	a := s.add(state.AttemptID{
 		Job: q.job.ID, Stage: t.Stage, StageAttempt: t.StageAttempt, Task: t.Index,
@@ -196,6 +212,7 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *De
 	}, w)
 	a.started = round.Now
 	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: t.Task})
+	s.exemptCalls(q, a)
 	q.count(a)
 	s.free.update(w)
 	return a
@@ -223,6 +240,7 @@ func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues
 	for _, a := range s.added {
 		a.started = now
 		if q := s.queues[a.id.Job]; q != nil && s.attempts[a.id] == a {
+			s.exemptCalls(q, a)
 			q.admit(a, d)
 		}
 	}

@@ -10,6 +10,7 @@ type worker struct {
 	id      string
 	slots   int
 	running int // attempts that fill a slot
+	calling int // attempts that make calls
 	index   int // among the free workers, or notInHeap
 }
 
