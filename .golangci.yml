@@ -63,6 +63,11 @@ linters:
           allow: [fletch/internal/flock, fletch/internal/failpoint]
           deny:
             - { pkg: fletch, desc: "whatever may crash passes failpoints: they know nothing of it" }
+        ratelimit:
+          list-mode: lax
+          files: ["${config-path}/internal/ratelimit/**", "!$test"]
+          deny:
+            - { pkg: fletch, desc: "ratelimit imports the standard library alone" }
         plan:
           list-mode: lax
           files: ["${config-path}/engine/plan/**", "!$test"]
@@ -92,7 +97,7 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec]
+          allow: [fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         engine:
@@ -163,19 +168,19 @@ linters:
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/saved, fletch/internal/failpoint, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/storage, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
@@ -183,7 +188,7 @@ linters:
         decisions:
           list-mode: lax
           files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "!$test"]
-          allow: [fletch/internal/units, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }
@@ -196,7 +201,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -205,7 +210,7 @@ linters:
         simulator:
           list-mode: lax
           files: ["${config-path}/test/sim/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
           deny:
             - { pkg: fletch, desc: "the simulator runs what decides, and simulates the rest" }
             - { pkg: "net", desc: "a schedule follows from its seed alone" }
@@ -225,7 +230,7 @@ linters:
         api:
           list-mode: lax
           files: ["${config-path}/api/**", "!$test"]
-          allow: [fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api]
           deny:
             - { pkg: fletch, desc: "messages mirror plans, reports and failures; who sends them is above" }
         serve:

@@ -163,6 +163,8 @@ type RateRequests struct {
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // agents fill it in
 	Requests      []*RateRequest         `protobuf:"bytes,2,rep,name=requests,proto3" json:"requests,omitempty"`
 	Pauses        []*RatePause           `protobuf:"bytes,3,rep,name=pauses,proto3" json:"pauses,omitempty"`
+	Withdrawn     []uint64               `protobuf:"fixed64,4,rep,packed,name=withdrawn,proto3" json:"withdrawn,omitempty"`                // the IDs of earlier requests whose calls wait no more
+	WithdrawAll   bool                   `protobuf:"varint,5,opt,name=withdraw_all,json=withdrawAll,proto3" json:"withdraw_all,omitempty"` // from agents: this goes for all earlier requests of the job on this worker
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -216,6 +218,20 @@ func (x *RateRequests) GetPauses() []*RatePause {
 		return x.Pauses
 	}
 	return nil
+}
+
+func (x *RateRequests) GetWithdrawn() []uint64 {
+	if x != nil {
+		return x.Withdrawn
+	}
+	return nil
+}
+
+func (x *RateRequests) GetWithdrawAll() bool {
+	if x != nil {
+		return x.WithdrawAll
+	}
+	return false
 }
 
 // RateRequest asks when a call may start that is charged to some buckets.
@@ -336,9 +352,10 @@ type RateGrants struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // empty: for all executors
 	Ids           []uint64               `protobuf:"fixed64,2,rep,packed,name=ids,proto3" json:"ids,omitempty"`
-	DelayNanos    []int64                `protobuf:"varint,3,rep,packed,name=delay_nanos,json=delayNanos,proto3" json:"delay_nanos,omitempty"` // by ID
+	DelayNanos    []int64                `protobuf:"varint,3,rep,packed,name=delay_nanos,json=delayNanos,proto3" json:"delay_nanos,omitempty"` // by ID, from clock_nanos on
 	Pauses        []*RatePause           `protobuf:"bytes,4,rep,name=pauses,proto3" json:"pauses,omitempty"`
-	Resend        bool                   `protobuf:"varint,5,opt,name=resend,proto3" json:"resend,omitempty"` // there is a new connection to a leader, which knows none of the earlier requests and pauses
+	Resend        bool                   `protobuf:"varint,5,opt,name=resend,proto3" json:"resend,omitempty"`                           // there is a new connection to a leader, which knows none of the earlier requests and pauses
+	ClockNanos    int64                  `protobuf:"varint,6,opt,name=clock_nanos,json=clockNanos,proto3" json:"clock_nanos,omitempty"` // how long the leader had led when it sent the IDs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -406,6 +423,13 @@ func (x *RateGrants) GetResend() bool {
 		return x.Resend
 	}
 	return false
+}
+
+func (x *RateGrants) GetClockNanos() int64 {
+	if x != nil {
+		return x.ClockNanos
+	}
+	return 0
 }
 
 // Epochs says which workers' epochs are valid. Any other epoch before the latest one has ended, and what its worker held
@@ -529,11 +553,13 @@ const file_attempt_proto_rawDesc = "" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
 	"\x04rows\x18\x02 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x03 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x04 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\x82\x01\n" +
+	"\x05calls\x18\x04 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xc3\x01\n" +
 	"\fRateRequests\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x122\n" +
 	"\brequests\x18\x02 \x03(\v2\x16.fletch.v1.RateRequestR\brequests\x12,\n" +
-	"\x06pauses\x18\x03 \x03(\v2\x14.fletch.v1.RatePauseR\x06pauses\"V\n" +
+	"\x06pauses\x18\x03 \x03(\v2\x14.fletch.v1.RatePauseR\x06pauses\x12\x1c\n" +
+	"\twithdrawn\x18\x04 \x03(\x06R\twithdrawn\x12!\n" +
+	"\fwithdraw_all\x18\x05 \x01(\bR\vwithdrawAll\"V\n" +
 	"\vRateRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x06R\x02id\x12\x18\n" +
 	"\abuckets\x18\x02 \x03(\x06R\abuckets\x12\x1d\n" +
@@ -541,7 +567,7 @@ const file_attempt_proto_rawDesc = "" +
 	"cost_nanos\x18\x03 \x03(\x03R\tcostNanos\"@\n" +
 	"\tRatePause\x12\x16\n" +
 	"\x06bucket\x18\x01 \x01(\x06R\x06bucket\x12\x1b\n" +
-	"\tfor_nanos\x18\x02 \x01(\x03R\bforNanos\"\x97\x01\n" +
+	"\tfor_nanos\x18\x02 \x01(\x03R\bforNanos\"\xb8\x01\n" +
 	"\n" +
 	"RateGrants\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x10\n" +
@@ -549,7 +575,9 @@ const file_attempt_proto_rawDesc = "" +
 	"\vdelay_nanos\x18\x03 \x03(\x03R\n" +
 	"delayNanos\x12,\n" +
 	"\x06pauses\x18\x04 \x03(\v2\x14.fletch.v1.RatePauseR\x06pauses\x12\x16\n" +
-	"\x06resend\x18\x05 \x01(\bR\x06resend\"<\n" +
+	"\x06resend\x18\x05 \x01(\bR\x06resend\x12\x1f\n" +
+	"\vclock_nanos\x18\x06 \x01(\x03R\n" +
+	"clockNanos\"<\n" +
 	"\x06Epochs\x12\x1a\n" +
 	"\bstanding\x18\x01 \x03(\x04R\bstanding\x12\x16\n" +
 	"\x06latest\x18\x02 \x01(\x04R\x06latest\"K\n" +

@@ -17,6 +17,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
+	"fletch/internal/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -168,7 +169,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		attempts: &attempt.Job{
 			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(pool, seats, seats), TempDir: temp, MaxLineBytes: p.config.MaxLineBytes,
-			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check, FewParts: p.config.Partitions == 0,
+			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check, FewParts: p.config.Partitions == 0, Limits: ratelimit.Local(),
 		},
 		running: map[state.AttemptID]*attempt.Running{},
 		reads:   map[state.AttemptID]attempt.Spec{},

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/ratelimit"
 	"fletch/shuffle"
 	"fletch/storage"
 )
@@ -37,6 +38,8 @@ type Job struct {
 	Check bool
 	// FewParts keeps a small result of a sort in one partition; see exec.Task.
 	FewParts bool
+	// Limits makes calls wait for their rate limits.
+	Limits *ratelimit.Client
 
 	tables sharedTables
 }

@@ -75,7 +75,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 		attempts: &attempt.Job{
 			Program: code.Program(), Stages: d.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
-			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty,
+			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
 	}, nil
 }

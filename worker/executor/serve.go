@@ -14,6 +14,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/coro"
+	"fletch/internal/ratelimit"
 )
 
 // Config configures an executor.
@@ -43,6 +44,7 @@ type executor struct {
 	agent   api.ExecutorsClient
 	out     *outbox
 	files   *descriptors
+	rates   *ratelimit.Client
 	serving context.Context // ends with the executor
 
 	orders chan *api.AgentMessage // unbuffered; never closed
@@ -72,7 +74,7 @@ func Serve(ctx context.Context, config Config) (err error) {
 	serving, end := context.WithCancelCause(ctx)
 	x := &executor{
 		config: config, agent: api.NewExecutorsClient(conn), out: newOutbox(), files: newDescriptors(config.Files), serving: serving,
-		orders: make(chan *api.AgentMessage), loaded: make(chan loaded, 1), ended: make(chan ended),
+		orders: make(chan *api.AgentMessage), loaded: make(chan loaded, 1), ended: make(chan ended), rates: ratelimit.New(),
 	}
 	var g errgroup.Group
 	defer func() {
