@@ -1680,6 +1680,7 @@ type JobStage struct {
 	Input         string                 `protobuf:"bytes,12,opt,name=input,proto3" json:"input,omitempty"` // as in report.Stage; these three since 1.8
 	Reads         []int32                `protobuf:"varint,13,rep,packed,name=reads,proto3" json:"reads,omitempty"`
 	Lookups       []int32                `protobuf:"varint,14,rep,packed,name=lookups,proto3" json:"lookups,omitempty"`
+	Concurrency   int32                  `protobuf:"varint,15,opt,name=concurrency,proto3" json:"concurrency,omitempty"` // of its calls; since 1.8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1810,6 +1811,13 @@ func (x *JobStage) GetLookups() []int32 {
 		return x.Lookups
 	}
 	return nil
+}
+
+func (x *JobStage) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
 }
 
 type JobOutput struct {
@@ -2965,7 +2973,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"F\n" +
 	"\bJobEvent\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x01 \x01(\x03R\rtimeUnixNanos\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\"\x99\x03\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"\xbb\x03\n" +
 	"\bJobStage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2981,7 +2989,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0efailed_records\x18\v \x01(\x03R\rfailedRecords\x12\x14\n" +
 	"\x05input\x18\f \x01(\tR\x05input\x12\x14\n" +
 	"\x05reads\x18\r \x03(\x05R\x05reads\x12\x18\n" +
-	"\alookups\x18\x0e \x03(\x05R\alookups\"_\n" +
+	"\alookups\x18\x0e \x03(\x05R\alookups\x12 \n" +
+	"\vconcurrency\x18\x0f \x01(\x05R\vconcurrency\"_\n" +
 	"\tJobOutput\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\tR\x04path\x12\x14\n" +
 	"\x05parts\x18\x02 \x01(\x03R\x05parts\x12\x12\n" +

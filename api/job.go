@@ -121,6 +121,7 @@ func jobStageOf(s *report.Stage) *JobStage {
 		Input:         Text(s.Input),
 		Reads:         narrowAll(s.Reads),
 		Lookups:       narrowAll(s.Lookups),
+		Concurrency:   narrow(s.Concurrency),
 	}
 }
 
@@ -143,6 +144,7 @@ func (c *checker) jobStage(m *JobStage) report.Stage {
 		Input:         m.GetInput(),
 		Reads:         c.nodes("stages that it reads", m.GetReads()),
 		Lookups:       c.nodes("stages that it looks up", m.GetLookups()),
+		Concurrency:   int(c.size("its concurrency", int64(m.GetConcurrency()))),
 		FailedRecords: c.size("its failed records", m.GetFailedRecords()),
 	}
 }

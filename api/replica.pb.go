@@ -1892,6 +1892,7 @@ type LogCommand_Ordered struct {
 	Worker        string                 `protobuf:"bytes,3,opt,name=worker,proto3" json:"worker,omitempty"`
 	Rows          int64                  `protobuf:"varint,4,opt,name=rows,proto3" json:"rows,omitempty"`
 	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
+	Calls         *CallCounts            `protobuf:"bytes,6,opt,name=calls,proto3" json:"calls,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1959,6 +1960,13 @@ func (x *LogCommand_Ordered) GetBytes() int64 {
 		return x.Bytes
 	}
 	return 0
+}
+
+func (x *LogCommand_Ordered) GetCalls() *CallCounts {
+	if x != nil {
+		return x.Calls
+	}
+	return nil
 }
 
 type LogCommand_Note struct {
@@ -3267,7 +3275,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xa5\x19\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd2\x19\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3348,13 +3356,14 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x12\x16\n" +
 	"\x06reason\x18\x03 \x01(\tR\x06reason\x127\n" +
-	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1a\xa7\x01\n" +
+	"\arunning\x18\x04 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1a\xd4\x01\n" +
 	"\aOrdered\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\"\n" +
 	"\rat_unix_nanos\x18\x02 \x01(\x03R\vatUnixNanos\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
-	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x1a,\n" +
+	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a,\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x1aS\n" +
@@ -3576,10 +3585,11 @@ var file_replica_proto_goTypes = []any{
 	(*Graph)(nil),                      // 40: fletch.v1.Graph
 	(*Task)(nil),                       // 41: fletch.v1.Task
 	(*Result)(nil),                     // 42: fletch.v1.Result
-	(*Quarantine)(nil),                 // 43: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 44: fletch.v1.Stage
-	(*Metrics)(nil),                    // 45: fletch.v1.Metrics
-	(*Skew)(nil),                       // 46: fletch.v1.Skew
+	(*CallCounts)(nil),                 // 43: fletch.v1.CallCounts
+	(*Quarantine)(nil),                 // 44: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 45: fletch.v1.Stage
+	(*Metrics)(nil),                    // 46: fletch.v1.Metrics
+	(*Skew)(nil),                       // 47: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -3629,32 +3639,33 @@ var file_replica_proto_depIdxs = []int32{
 	19, // 44: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
 	19, // 45: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
 	3,  // 46: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	19, // 47: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	40, // 48: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 49: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	31, // 50: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	38, // 51: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	30, // 52: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	29, // 53: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	28, // 54: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 55: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	43, // 56: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 57: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	44, // 58: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	45, // 59: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	46, // 60: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	35, // 61: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	41, // 62: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	36, // 63: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 64: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	36, // 65: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	42, // 66: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	31, // 67: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	68, // [68:68] is the sub-list for method output_type
-	68, // [68:68] is the sub-list for method input_type
-	68, // [68:68] is the sub-list for extension type_name
-	68, // [68:68] is the sub-list for extension extendee
-	0,  // [0:68] is the sub-list for field type_name
+	43, // 47: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	19, // 48: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	40, // 49: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 50: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	31, // 51: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	38, // 52: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	30, // 53: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	29, // 54: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	28, // 55: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 56: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	44, // 57: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 58: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	45, // 59: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	46, // 60: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	47, // 61: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	35, // 62: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	41, // 63: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	36, // 64: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 65: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	36, // 66: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	42, // 67: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	31, // 68: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	69, // [69:69] is the sub-list for method output_type
+	69, // [69:69] is the sub-list for method input_type
+	69, // [69:69] is the sub-list for extension type_name
+	69, // [69:69] is the sub-list for extension extendee
+	0,  // [0:69] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }

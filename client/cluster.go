@@ -34,7 +34,7 @@ type Worker struct {
 	PID          int     `json:"pid"`
 	Epoch        uint64  `json:"epoch"`
 	Slots        int     `json:"slots"`
-	Running      int     `json:"running"` // attempts
+	Running      int     `json:"running"` // attempts that fill a slot
 	MemoryBytes  int64   `json:"memory_bytes"`
 	Version      string  `json:"version"`
 	HeardSeconds float64 `json:"heard_seconds"`    // since its last message

@@ -287,7 +287,7 @@ func (l *loop) failure(e ended) state.Fail {
 func (l *loop) unfinished() (all []state.Ordered) {
 	for _, id := range slices.SortedFunc(maps.Keys(l.running), state.AttemptID.Compare) {
 		r := l.running[id]
-		all = append(all, state.Ordered{Attempt: id, At: r.Ordered, Rows: r.Progress.Rows.Load(), Bytes: r.Progress.Bytes.Load()})
+		all = append(all, state.Ordered{Attempt: id, At: r.Ordered, Rows: r.Progress.Rows.Load(), Bytes: r.Progress.Bytes.Load(), Calls: r.Progress.Calls.Load()})
 	}
 	return all
 }

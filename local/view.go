@@ -17,7 +17,9 @@ func (l *loop) view() report.Job {
 	}
 	var running []view.Attempt
 	for id, r := range l.running {
-		running = append(running, view.Attempt{Stage: id.Stage, Rows: r.Progress.Rows.Load(), Bytes: r.Progress.Bytes.Load()})
+		running = append(running, view.Attempt{
+			Stage: id.Stage, Task: id.Task, Rows: r.Progress.Rows.Load(), Bytes: r.Progress.Bytes.Load(), Calls: r.Progress.Calls.Load(),
+		})
 	}
 	out := view.Job(job, running, time.Now())
 	out.Parallelism, out.Seconds = l.config.Parallelism, time.Since(l.started).Seconds()

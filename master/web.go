@@ -23,6 +23,7 @@ import (
 	"fletch/internal/trust"
 	"fletch/master/archive"
 	"fletch/master/state"
+	"fletch/master/view"
 	"fletch/report"
 	"fletch/serve"
 )
@@ -246,7 +247,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			}
 			list = &older
 		}
-		answer := jobResponseOf(j, nil, "")
+		answer := jobResponseOf(j, s.calling(ctx, j), "")
 		answer.Stages = []report.Stage{} // each job has them in its own answer
 		*list = append(*list, answer)
 	}
@@ -255,6 +256,23 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		Older []jobResponse `json:"older"`
 		Total int           `json:"total"`
 	}{latest, older, total}, nil
+}
+
+// calling returns the running attempts of a job that makes calls, because its progress is in their counts. It returns none for other
+// jobs, and if the leader does not answer.
+func (s *web) calling(ctx context.Context, j *state.Job) []view.Attempt {
+	if j.Status != state.Running || !j.Graph.HasCalls() {
+		return nil
+	}
+	l, err := s.leader()
+	if err != nil {
+		return nil
+	}
+	_, running, _, err := l.inspectJob(ctx, j.ID)
+	if err != nil {
+		return nil
+	}
+	return running
 }
 
 // job answers with one job, and what runs of it now.
@@ -279,7 +297,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {
 		start := max(a.Ordered.Sub(known.Submitted).Microseconds(), 0)
-		out.Running = append(out.Running, attemptResponse{a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes})
+		out.Running = append(out.Running, attemptResponse{a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes, a.Calls})
 	}
 	return out, nil
 }

@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/engine/plan"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
@@ -20,12 +21,13 @@ type (
 	}
 	// attemptResponse is a running attempt.
 	attemptResponse struct {
-		Stage  int    `json:"stage"`
-		Task   int    `json:"task"`
-		Worker string `json:"worker"`
-		Start  int64  `json:"start"` // in microseconds after the submission
-		Rows   int64  `json:"rows"`
-		Bytes  int64  `json:"bytes"`
+		Stage  int             `json:"stage"`
+		Task   int             `json:"task"`
+		Worker string          `json:"worker"`
+		Start  int64           `json:"start"` // in microseconds after the submission
+		Rows   int64           `json:"rows"`
+		Bytes  int64           `json:"bytes"`
+		Calls  plan.CallCounts `json:"calls,omitzero"`
 	}
 	// logResponse is a line that a job has logged.
 	logResponse struct {
@@ -79,7 +81,7 @@ const maxRunning = 2000
 func jobResponseOf(s *state.Job, running []view.Attempt, waits string) jobResponse {
 	j := view.Job(s, running, time.Now())
 	j.Waits = waits
-	return jobResponse{j.WithLists(), s.User, s.Submitted, view.Done(s)}
+	return jobResponse{j.WithLists(), s.User, s.Submitted, view.Done(&j)}
 }
 
 func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -42,7 +43,7 @@ func (b *bars) update(now time.Time, j *Job) []byte {
 		if b.meters[s.ID] == nil {
 			b.meters[s.ID] = &meter{}
 		}
-		b.meters[s.ID].add(now, s.Metrics.BytesIn)
+		b.meters[s.ID].add(now, s)
 	}
 	if !b.drawn.IsZero() && now.Sub(b.drawn) < redraw {
 		return nil
@@ -115,10 +116,15 @@ func (b *bars) frame() []*line {
 	}
 	layout := b.style.layout(columns, b.job.Stages)
 	frame := make([]*line, 0, len(shown)+1)
+	spare := rows - len(shown) - min(left, 1)
 	for _, s := range shown {
 		l := b.style.line(columns)
 		layout.stage(l, s, b.meters[s.ID].speed(s))
 		frame = append(frame, l)
+		if s.makesCalls() && !s.ended() && spare > 0 {
+			spare--
+			frame = append(frame, b.calls(s, columns))
+		}
 	}
 	if left > 0 {
 		l := b.style.line(columns)
@@ -126,6 +132,17 @@ func (b *bars) frame() []*line {
 		frame = append(frame, l)
 	}
 	return frame
+}
+
+// calls returns the second line of a stage that makes calls, with the counts that fit.
+func (b *bars) calls(s *Stage, columns int) *line {
+	text := gap + callProgress(s, b.meters[s.ID].requestRate(s)) + ": " + callCounts(s)
+	for len(text) > columns && strings.Contains(text, ", ") {
+		text = text[:strings.LastIndex(text, ", ")]
+	}
+	l := b.style.line(columns)
+	l.add(plainText, text)
+	return l
 }
 
 // visible returns the stages that have started, in order. If they don't fit into the rows, it leaves some out, those

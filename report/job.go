@@ -74,6 +74,7 @@ type Stage struct {
 	Input         string       `json:"input,omitempty"`          // the files or items that it reads, if it begins with a source
 	Reads         []int        `json:"reads,omitempty"`          // the stages whose shuffled records its tasks divide among them
 	Lookups       []int        `json:"lookups,omitempty"`        // the stages that have written its side inputs
+	Concurrency   int          `json:"concurrency,omitempty"`    // the most calls that it has in flight; zero if it makes none
 }
 
 // Output describes what one sink has published.
@@ -141,6 +142,9 @@ func (s *Stage) ended() bool { return s.Tasks > 0 && s.Completed >= s.Tasks }
 func (s *Stage) done() float64 {
 	if s.ended() {
 		return 1
+	}
+	if s.makesCalls() {
+		return min(float64(s.answered())/max(s.requests(), 1), 0.99)
 	}
 	var share float64
 	if s.Tasks > 0 {

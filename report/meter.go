@@ -6,34 +6,40 @@ import (
 	"fletch/internal/units"
 )
 
-// A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateStep apart.
+// A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateStep apart. A single call may
+// take longer than rateSpan, so the rate of calls covers callRateSpan.
 const (
-	rateSpan    = 4 * time.Second
-	minRateSpan = time.Second
-	rateStep    = 250 * time.Millisecond
+	rateSpan     = 4 * time.Second
+	callRateSpan = time.Minute
+	minRateSpan  = time.Second
+	rateStep     = 250 * time.Millisecond
 )
 
-// meter measures how fast one stage reads.
+// meter measures how fast one stage reads, or answers requests if it makes calls.
 type meter struct {
-	samples []sample // the first is the latest one that is at least rateSpan old, if there is one
+	samples []sample // the first is the latest one that is at least a span old, if there is one
 }
 
 type sample struct {
 	at    time.Time
-	bytes int64
+	count int64 // bytes or requests
 }
 
-// add records the bytes read so far. If there are fewer than before, work was lost, and the measurement starts again.
-func (m *meter) add(now time.Time, bytes int64) {
+// add records how far the stage is. If that is less than before, work was lost, and the measurement starts again.
+func (m *meter) add(now time.Time, s *Stage) {
+	count, span := s.Metrics.BytesIn, rateSpan
+	if s.makesCalls() {
+		count, span = s.answered(), callRateSpan
+	}
 	n := len(m.samples)
-	if n > 0 && bytes < m.samples[n-1].bytes {
+	if n > 0 && count < m.samples[n-1].count {
 		m.samples, n = m.samples[:0], 0
 	}
 	if n > 0 && now.Sub(m.samples[n-1].at) < rateStep {
 		return
 	}
-	m.samples = append(m.samples, sample{now, bytes})
-	for len(m.samples) > 2 && now.Sub(m.samples[1].at) >= rateSpan {
+	m.samples = append(m.samples, sample{now, count})
+	for len(m.samples) > 2 && now.Sub(m.samples[1].at) >= span {
 		m.samples = m.samples[1:]
 	}
 }
@@ -41,16 +47,28 @@ func (m *meter) add(now time.Time, bytes int64) {
 // speed returns the rate of the last seconds. If the stage has ended, or there are too few samples, it returns the rate
 // of the whole stage.
 func (m *meter) speed(s *Stage) string {
+	if s.makesCalls() {
+		return callRate(m.requestRate(s))
+	}
 	n := len(m.samples)
 	if s.ended() || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
 		return speed(s.Metrics.BytesIn, s.Seconds)
 	}
 	first, last := m.samples[0], m.samples[n-1]
-	if last.bytes == 0 {
+	if last.count == 0 {
 		return ""
 	}
-	if first.bytes == last.bytes {
+	if first.count == last.count {
 		return units.Number(0) + " MB/s"
 	}
-	return speed(last.bytes-first.bytes, last.at.Sub(first.at).Seconds())
+	return speed(last.count-first.count, last.at.Sub(first.at).Seconds())
+}
+
+// requestRate is speed for a stage that makes calls, in requests a second.
+func (m *meter) requestRate(s *Stage) float64 {
+	first, last := m.samples[0], m.samples[len(m.samples)-1]
+	if span := last.at.Sub(first.at); !s.ended() && span >= minRateSpan {
+		return float64(last.count-first.count) / span.Seconds()
+	}
+	return float64(s.answered()) / max(s.Seconds, 0.001)
 }

@@ -54,7 +54,7 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 		p.stages[s.ID] = known
 		fmt.Fprintf(b, "stage %d started: %s, %s\n", s.ID, p.style.text(s.Name), units.Plural(s.Tasks, "task"))
 	}
-	known.meter.add(now, s.Metrics.BytesIn)
+	known.meter.add(now, s)
 	switch ended := s.ended(); {
 	case ended && !known.ended:
 		fmt.Fprintf(b, "stage %d done: %s\n", s.ID, p.facts(s, known))
@@ -72,6 +72,13 @@ func (p *plain) facts(s *Stage, known *stageState) string {
 	words := []string{units.Plural(s.Tasks, "task")}
 	if !s.ended() {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
+	}
+	if s.makesCalls() {
+		words = append(words, units.Plural(exact(s.Metrics.RowsIn), "request"), known.meter.speed(s), duration(s.Seconds))
+		if !s.ended() {
+			words = append(words, callProgress(s, known.meter.requestRate(s)))
+		}
+		return strings.Join(words, ", ") + "; calls: " + callCounts(s)
 	}
 	words = append(words, units.Plural(units.Count(s.Metrics.RowsIn), "row"))
 	if read := s.Metrics.BytesIn; read > 0 {

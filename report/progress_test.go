@@ -121,6 +121,7 @@ func drawJob(t *rapid.T) Job {
 		s.Name = rapid.StringMatching(`([A-Za-z.]{1,12} → ){0,6}[A-Za-zé]{0,30}`).Draw(t, "name")
 		s.Seconds = rapid.Float64Range(0, 1e6).Draw(t, "seconds")
 		s.Metrics.RowsIn, s.Metrics.BytesIn, s.ExpectedBytes = number.Draw(t, "rows"), number.Draw(t, "bytes"), number.Draw(t, "expected")
+		s.Concurrency, s.Metrics.Calls.Done = rapid.IntRange(0, 1).Draw(t, "concurrency"), number.Draw(t, "done")
 		j.Stages = append(j.Stages, s)
 	}
 	return j

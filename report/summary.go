@@ -34,6 +34,9 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprint(w, skew(&j.Stages[i]))
 	}
 	fmt.Fprintf(w, "\n%s\n", totals(&j))
+	for i := range j.Stages {
+		fmt.Fprint(w, callSummary(&j, &j.Stages[i]))
+	}
 	if j.LeftOut > 0 {
 		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", units.Plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/failpoint"
 )
@@ -19,6 +20,7 @@ type attempt struct {
 	sent       bool // to the executor
 	rows       int64
 	bytes      int64
+	calls      plan.CallCounts
 	progressAt time.Time // when it last made progress, or was sent
 	stopBy     time.Time // when it must have ended; zero unless it was stopped
 	stuck      bool      // it was stopped because it finished no record
@@ -98,6 +100,7 @@ func (a *agent) progressed(c *child, m *api.ProgressReport) {
 			continue
 		}
 		t.rows, t.bytes, t.progressAt = max(t.rows, p.GetRows()), max(t.bytes, p.GetBytes()), time.Now()
+		a.metrics.calls.advance(&t.calls, p.GetCalls().Plan())
 	}
 }
 
@@ -171,7 +174,7 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 	m := &api.Heartbeat{Ended: ended, ResidentBytes: a.residentBytes(), Leaving: a.leaving.begun(), Ending: a.leaving.ending, Kept: !a.leaving.savedAt.IsZero()}
 	for name, t := range a.attempts {
 		if t.sent {
-			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes})
+			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, Calls: api.CallCountsOf(t.calls)})
 		}
 	}
 	return beat{m, more}

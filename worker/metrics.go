@@ -17,6 +17,7 @@ type metrics struct {
 	started   prometheus.Counter
 	ended     *prometheus.CounterVec // by outcome
 	executors prometheus.Counter
+	calls     callMetrics
 
 	traffic struct { // of the attempts that have ended, with each object store
 		sync.Mutex
@@ -34,6 +35,7 @@ func newMetrics(a *agent) *metrics {
 	gauge := func(name, help string, value func() float64) prometheus.Collector {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
 	}
+	m.calls = newCallMetrics(m.registry)
 	m.traffic.byStore = map[string]storage.Traffic{}
 	m.registry.MustRegister(m.started, m.ended, m.executors, serve.Stores{Traffic: m.stores},
 		gauge("fletch_worker_connected", "1 while the worker is connected to a leader.", func() float64 {
@@ -48,6 +50,10 @@ func newMetrics(a *agent) *metrics {
 		}),
 		gauge("fletch_worker_resident_bytes", "Memory of the executors and of blocks.", func() float64 {
 			n, _ := ask(a, a.residentBytes)
+			return float64(n)
+		}),
+		gauge("fletch_worker_calls_in_flight", "Calls that are under way.", func() float64 {
+			n, _ := ask(a, a.callsInFlight)
 			return float64(n)
 		}),
 		gauge("fletch_worker_attempts_running", "Attempts that were ordered and have not ended.", func() float64 {

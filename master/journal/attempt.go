@@ -31,14 +31,15 @@ type Attempt struct {
 	ShuffledBytes int64
 	SpilledBytes  int64
 	PeakBytes     int64
-	Error         string // missing unless it failed
-	Undone        bool   // its output was lost later, and the task ran again; not in the line
+	Error         string          // missing or empty unless it failed
+	Calls         plan.CallCounts // missing if they are zero
+	Undone        bool            // its output was lost later, and the task ran again; not in the line
 }
 
 // columns names the values in the line of an attempt.
 var columns = [...]string{
 	"stage", "task", "run", "worker", "start", "time", "outcome", "wait", "read", "spill", "write",
-	"rows_in", "bytes_in", "rows_out", "bytes_out", "shuffled_bytes", "spilled_bytes", "peak_bytes", "error",
+	"rows_in", "bytes_in", "rows_out", "bytes_out", "shuffled_bytes", "spilled_bytes", "peak_bytes", "error", "calls",
 }
 
 // The outcomes of attempts.
@@ -101,7 +102,9 @@ func (w *Writer) unfinished(dst []byte, c state.Command, end state.Change) []byt
 	return dst
 }
 
-func readBy(o state.Ordered) *plan.Metrics { return &plan.Metrics{RowsIn: o.Rows, BytesIn: o.Bytes} }
+func readBy(o state.Ordered) *plan.Metrics {
+	return &plan.Metrics{RowsIn: o.Rows, BytesIn: o.Bytes, Calls: o.Calls}
+}
 
 // attempt describes an attempt that has ended at a time.
 func (w *Writer) attempt(id state.AttemptID, worker string, ordered, at time.Time, m *plan.Metrics) *Attempt {
@@ -113,7 +116,7 @@ func (w *Writer) attempt(id state.AttemptID, worker string, ordered, at time.Tim
 		Stage: id.Stage, Task: id.Task, Run: fmt.Sprintf("%d.%d.%d", id.StageAttempt, id.Term, id.Number), Worker: worker,
 		Start: w.at(at.Add(-took)), Time: took.Microseconds(), Read: m.ReadNanos / 1000, Spill: m.SpillWaitNanos / 1000, Write: m.WriteNanos / 1000,
 		RowsIn: m.RowsIn, BytesIn: m.BytesIn, RowsOut: m.RowsOut, BytesOut: m.BytesOut, ShuffledBytes: m.ShuffleBytes, SpilledBytes: m.SpilledBytes,
-		PeakBytes: m.PeakBytes,
+		PeakBytes: m.PeakBytes, Calls: m.Calls,
 	}
 	if m.RunNanos > 0 {
 		a.Wait = a.Time - (m.RunNanos-m.WaitNanos)/1000 // includes the time until the worker began with it
@@ -137,15 +140,15 @@ func (a *Attempt) append(dst []byte, outcome, message string) []byte {
 	text(outcome)
 	numbers(a.Wait, a.Read, a.Spill, a.Write, a.RowsIn, a.BytesIn, a.RowsOut, a.BytesOut, a.ShuffledBytes, a.SpilledBytes, a.PeakBytes)
 	dst = dst[:len(dst)-1]
-	if message != "" {
-		if len(message) > maxError {
-			message = strings.ToValidUTF8(message[:maxError], "") + " …"
-		}
-		quoted, err := json.Marshal(message)
-		if err != nil {
-			panic(err) // it is a text
-		}
-		dst = append(append(dst, ','), quoted...)
+	if len(message) > maxError {
+		message = strings.ToValidUTF8(message[:maxError], "") + " …"
+	}
+	hasCalls := a.Calls != plan.CallCounts{}
+	if message != "" || hasCalls {
+		dst = appendJSON(append(dst, ','), message)
+	}
+	if hasCalls {
+		dst = appendJSON(append(dst, ','), a.Calls)
 	}
 	return append(dst, "]\n"...)
 }
@@ -154,7 +157,7 @@ func (a *Attempt) append(dst []byte, outcome, message string) []byte {
 func parseAttempt(line []byte) (a Attempt, err error) {
 	values := []any{
 		&a.Stage, &a.Task, &a.Run, &a.Worker, &a.Start, &a.Time, &a.Outcome, &a.Wait, &a.Read, &a.Spill, &a.Write,
-		&a.RowsIn, &a.BytesIn, &a.RowsOut, &a.BytesOut, &a.ShuffledBytes, &a.SpilledBytes, &a.PeakBytes, &a.Error,
+		&a.RowsIn, &a.BytesIn, &a.RowsOut, &a.BytesOut, &a.ShuffledBytes, &a.SpilledBytes, &a.PeakBytes, &a.Error, &a.Calls,
 	}
 	return a, json.Unmarshal(line, &values)
 }

@@ -27,9 +27,10 @@ func TestUnfinished(t *testing.T) {
 		{ID: 1, Kind: plan.Sink, Op: "Write", Site: "test:2", Type: "value: int64", Inputs: []int{0}, Sink: &plan.Location{Path: "/out", Suffix: ".txt"}},
 	}}})
 	apply(m.Job("j").PlanNext(at))
+	calls := plan.CallCounts{Done: 1, Reused: 2, Failed: 3, Retried: 4, InFlight: 5, LimitWaitNanos: 6}
 	running := []state.Ordered{
 		{Attempt: state.AttemptID{Job: "j", Task: 0, Term: 1, Number: 1}, At: at},
-		{Attempt: state.AttemptID{Job: "j", Task: 1, Term: 1, Number: 2}, At: at, Worker: "w1", Rows: 7},
+		{Attempt: state.AttemptID{Job: "j", Task: 1, Term: 1, Number: 2}, At: at, Worker: "w1", Rows: 7, Calls: calls},
 	}
 	apply(state.Fail{Attempt: running[0].Attempt, Class: fault.Retryable, Message: "it fails", At: at})
 	apply(state.Cancel{Job: "j", At: at.Add(time.Second), Running: running})
@@ -37,7 +38,7 @@ func TestUnfinished(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	want := Attempt{Task: 1, Run: "0.1.2", Worker: "w1", Time: 1e6, Outcome: Unfinished, RowsIn: 7}
+	want := Attempt{Task: 1, Run: "0.1.2", Worker: "w1", Time: 1e6, Outcome: Unfinished, RowsIn: 7, Calls: calls}
 	if len(r.Attempts) != 2 || r.Attempts[0].Outcome != Failed || r.Attempts[1] != want {
 		t.Errorf("the attempts are %+v", r.Attempts)
 	}

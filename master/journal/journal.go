@@ -134,12 +134,14 @@ func newEvents(c state.Change) []state.Event {
 func (w *Writer) at(t time.Time) int64 { return max(t.Sub(w.submitted).Microseconds(), 0) }
 
 // line appends a value as a line.
-func line(dst []byte, value any) []byte {
+func line(dst []byte, value any) []byte { return append(appendJSON(dst, value), '\n') }
+
+func appendJSON(dst []byte, value any) []byte {
 	text, err := json.Marshal(value)
 	if err != nil {
 		panic(err) // all values are plain
 	}
-	return append(append(dst, text...), '\n')
+	return append(dst, text...)
 }
 
 // The lines, except those of attempts.
@@ -170,7 +172,8 @@ type (
 		Bytes  int64    `json:"bytes,omitempty"`
 		Writes string   `json:"writes,omitempty"`
 		// Of exchanges:
-		Combines bool `json:"combines,omitempty"`
+		Combines    bool `json:"combines,omitempty"`
+		Concurrency int  `json:"concurrency,omitempty"` // if its readers make calls
 	}
 	// Stage is a stage as the job was submitted.
 	Stage struct {
@@ -242,6 +245,9 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 			o.Writes = n.Sink.Path
 		}
 		o.Combines = n.Exchange != nil && n.Exchange.Combine
+		if n.Calls != nil {
+			o.Concurrency = n.Calls.Concurrency
+		}
 		b.Operators = append(b.Operators, o)
 	}
 	for _, s := range j.Stages {

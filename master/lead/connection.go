@@ -199,7 +199,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 	for _, p := range s.GetProgress() {
 		if id, err := state.ParseAttemptID(p.GetAttempt()); err == nil {
 			if a := c.worker.running[id]; a != nil {
-				a.rows, a.bytes = p.GetRows(), p.GetBytes()
+				a.rows, a.bytes, a.calls = p.GetRows(), p.GetBytes(), p.GetCalls().Plan()
 			}
 		}
 	}

@@ -17,7 +17,9 @@ func (l *Coordinator) Running(job string) []view.Attempt {
 	var running []view.Attempt
 	for id, a := range l.running {
 		if id.Job == job {
-			running = append(running, view.Attempt{Stage: id.Stage, Task: id.Task, Worker: a.worker.id, Ordered: a.since(), Rows: a.rows, Bytes: a.bytes})
+			running = append(running, view.Attempt{
+				Stage: id.Stage, Task: id.Task, Worker: a.worker.id, Ordered: a.since(), Rows: a.rows, Bytes: a.bytes, Calls: a.calls,
+			})
 		}
 	}
 	return running
@@ -41,7 +43,7 @@ const maxListedAttempts = 1000
 func oldestAttempts(running []*attempt) (all []state.Ordered) {
 	slices.SortFunc(running, func(a, b *attempt) int { return cmp.Or(a.since().Compare(b.since()), a.id.Compare(b.id)) })
 	for _, a := range running[:min(len(running), maxListedAttempts)] {
-		all = append(all, state.Ordered{Attempt: a.id, At: a.since(), Worker: a.worker.id, Rows: a.rows, Bytes: a.bytes})
+		all = append(all, state.Ordered{Attempt: a.id, At: a.since(), Worker: a.worker.id, Rows: a.rows, Bytes: a.bytes, Calls: a.calls})
 	}
 	return all
 }
@@ -51,10 +53,26 @@ func (l *Coordinator) Workers(now time.Time) []*api.Worker {
 	var workers []*api.Worker
 	for _, id := range sorted(l.workers) {
 		w := l.workers[id].describe(now)
+		w.Running = int32(l.busySlots(l.workers[id].running))
 		w.State, w.Reason = l.status(now, l.workers[id])
 		workers = append(workers, w)
 	}
 	return workers
+}
+
+// busySlots returns how many slots some attempts fill. Those that make calls fill none.
+func (l *Coordinator) busySlots(running map[state.AttemptID]*attempt) (n int) {
+	for id := range running {
+		if j := l.jobs[id.Job]; j == nil || !j.callsIn(id.Stage) {
+			n++
+		}
+	}
+	return n
+}
+
+// callsIn reports whether a stage makes calls. The number may come from a worker, so it need not be valid.
+func (j *job) callsIn(stage int) bool {
+	return j.state != nil && stage >= 0 && stage < len(j.state.Stages) && j.state.Stages[stage].MakesCalls(j.state.Graph)
 }
 
 // status returns a worker's state in a word, and the reason if other workers get its work. A worker that can't run
@@ -82,7 +100,7 @@ func (l *Coordinator) status(now time.Time, w *worker) (state, reason string) {
 }
 
 func (w *worker) describe(now time.Time) *api.Worker {
-	out := &api.Worker{Id: w.id, Address: w.address, Epoch: w.epoch, Running: int32(len(w.running)), HeardSeconds: now.Sub(w.gone).Seconds()}
+	out := &api.Worker{Id: w.id, Address: w.address, Epoch: w.epoch, HeardSeconds: now.Sub(w.gone).Seconds()}
 	if c := w.connection; c != nil {
 		out.Pid, out.Slots, out.Version, out.MemoryBytes = c.hello.GetPid(), c.hello.GetSlots(), c.hello.GetVersion(), c.hello.GetMemoryBytes()
 		out.Build, out.Confined, out.Unconfined = string(c.hello.GetBuild()), c.hello.GetConfined(), c.hello.GetUnconfined()

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"time"
 
+	"fletch/engine/plan"
 	"fletch/internal/units"
 	"fletch/master/state"
 )
@@ -23,7 +24,8 @@ type progress struct {
 type mark struct {
 	committed   int
 	next        state.Step
-	rows, bytes int64 // of the running attempts
+	rows, bytes int64           // of the running attempts
+	calls       plan.CallCounts // likewise; without InFlight
 }
 
 // watchJob ends a job at its deadline. If a job makes no progress, it notes what the job waits for.
@@ -40,14 +42,18 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	for _, stage := range s.Stages {
 		m.committed += stage.Committed
 	}
+	limited := false
 	for id, a := range l.running {
 		if id.Job == s.ID {
 			m.rows += a.rows
 			m.bytes += a.bytes
+			m.calls.Add(a.calls)
+			limited = limited || j.callsIn(id.Stage) && a.waitsToCall()
 		}
 	}
+	m.calls.InFlight = 0
 	p := &j.progress
-	if m != p.mark || p.since.IsZero() {
+	if m != p.mark || limited || p.since.IsZero() {
 		*p = progress{mark: m, since: now, noteAfter: stalledAfter}
 		return
 	}
@@ -55,6 +61,13 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 		p.noteAfter = 2 * still
 		l.note(s.ID, now, fmt.Sprintf("no progress for %v: %s", still.Round(time.Second), l.waits(j)))
 	}
+}
+
+// waitsToCall reports whether an attempt of a stage with calls has open requests but no call in flight. It then waits for a rate limit, or for
+// the end of a pause, either of which can take hours.
+func (a *attempt) waitsToCall() bool {
+	c := &a.calls
+	return a.worker.connection != nil && c.InFlight == 0 && c.Done+c.Reused+c.Failed < a.rows
 }
 
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
@@ -117,12 +130,18 @@ const maxNamed = 5
 // describeRunning names the running attempts of a job.
 func (l *Coordinator) describeRunning(job string) string {
 	var names []string
+	var inFlight int64
 	for _, w := range sorted(l.workers) {
 		for id, a := range l.workers[w].running {
 			if id.Job == job {
 				names = append(names, a.name+" on "+w)
+				inFlight += a.calls.InFlight
 			}
 		}
 	}
-	return fmt.Sprintf("%s running without finishing a record: %s", units.Plural(len(names), "attempt"), strings.Join(firstSorted(names, maxNamed), ", "))
+	attempts, named := units.Plural(len(names), "attempt"), strings.Join(firstSorted(names, maxNamed), ", ")
+	if inFlight > 0 {
+		return fmt.Sprintf("%s in flight without an answer, and %s running: %s", units.Plural(inFlight, "call"), attempts, named)
+	}
+	return fmt.Sprintf("%s running without finishing a record: %s", attempts, named)
 }

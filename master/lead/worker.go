@@ -4,6 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/engine/plan"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )
@@ -34,6 +35,7 @@ type attempt struct {
 	ordered     time.Time // zero if another leader ordered it
 	adopted     time.Time // if ordered is zero: when this leader learned of it
 	rows, bytes int64
+	calls       plan.CallCounts
 	deciding    bool // its end is proposed
 }
 

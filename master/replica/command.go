@@ -215,14 +215,18 @@ func attempt(m *api.ReplicatedAttempt) state.AttemptID {
 
 func runningOf(all []state.Ordered) (out []*api.LogCommand_Ordered) {
 	for _, o := range all {
-		out = append(out, &api.LogCommand_Ordered{Attempt: attemptOf(o.Attempt), AtUnixNanos: nanos(o.At), Worker: api.Text(o.Worker), Rows: o.Rows, Bytes: o.Bytes})
+		out = append(out, &api.LogCommand_Ordered{
+			Attempt: attemptOf(o.Attempt), AtUnixNanos: nanos(o.At), Worker: api.Text(o.Worker), Rows: o.Rows, Bytes: o.Bytes, Calls: api.CallCountsOf(o.Calls),
+		})
 	}
 	return out
 }
 
 func running(all []*api.LogCommand_Ordered) (out []state.Ordered) {
 	for _, m := range all {
-		out = append(out, state.Ordered{Attempt: attempt(m.GetAttempt()), At: timeOf(m.GetAtUnixNanos()), Worker: m.GetWorker(), Rows: m.GetRows(), Bytes: m.GetBytes()})
+		out = append(out, state.Ordered{
+			Attempt: attempt(m.GetAttempt()), At: timeOf(m.GetAtUnixNanos()), Worker: m.GetWorker(), Rows: m.GetRows(), Bytes: m.GetBytes(), Calls: m.GetCalls().Plan(),
+		})
 	}
 	return out
 }

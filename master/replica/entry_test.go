@@ -29,7 +29,7 @@ func commands() []state.Command {
 	commit.Result.Metrics.RunNanos, commit.Result.Metrics.WaitNanos, commit.Result.Metrics.ReadNanos, commit.Result.Metrics.WriteNanos = 4, 1, 2, 3
 	at := time.Unix(1_700_000_001, 999_999_999).UTC()
 	commit.Ordered = at
-	running := []state.Ordered{{Attempt: commit.Attempt, At: at, Worker: "w1", Rows: 5, Bytes: 6}, {Attempt: commitOf("a", 0).Attempt}}
+	running := []state.Ordered{{Attempt: commit.Attempt, At: at, Worker: "w1", Rows: 5, Bytes: 6, Calls: plan.CallCounts{Done: 4}}, {Attempt: commitOf("a", 0).Attempt}}
 	looking := submitOf("b", 1)
 	looking.Lookups = true
 	calling := looking

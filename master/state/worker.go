@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/engine/plan"
 	"fletch/fault"
 )
 
@@ -59,6 +60,7 @@ type Ordered struct {
 	At          time.Time // when it was ordered, or when a new leader has heard of it
 	Worker      string    // empty in one process, and in a Lose from before version 1.7
 	Rows, Bytes int64     // read so far
+	Calls       plan.CallCounts
 }
 
 const (

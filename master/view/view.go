@@ -18,6 +18,7 @@ type Attempt struct {
 	Worker      string    // empty in one process
 	Ordered     time.Time // or when a new leader has heard of it
 	Rows, Bytes int64     // read so far
+	Calls       plan.CallCounts
 }
 
 // Job describes a job at one moment.
@@ -56,19 +57,19 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	return out
 }
 
-// Done returns the finished share of a job: the mean of its stages.
-func Done(j *state.Job) float64 {
-	if j.Status == state.Succeeded {
+// Done returns the finished share of a job: the mean of its stages, or the answered share of its requests if it makes calls.
+func Done(j *report.Job) float64 {
+	if j.State == report.Succeeded {
 		return 1
 	}
-	done, stages := 0.0, 0
-	for _, s := range j.Stages {
-		if !s.Skipped {
-			stages++
-			done += float64(s.Committed) / float64(max(s.Len(), 1))
-		}
+	if share, ok := j.CallShare(); ok {
+		return share
 	}
-	return done / float64(max(stages, 1))
+	done := 0.0
+	for i := range j.Stages {
+		done += float64(j.Stages[i].Completed) / float64(max(j.Stages[i].Tasks, 1))
+	}
+	return done / float64(max(len(j.Stages), 1))
 }
 
 func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) report.Stage {
@@ -77,12 +78,17 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 		Attempts: s.Committed + s.Failed, Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
 		FailedRecords: j.FailedRecords(s.ID),
 	}
+	if s.MakesCalls(j.Graph) {
+		// Skew means many equal requests here, which share one call.
+		out.Concurrency, out.Skew = j.Graph.Nodes[s.Root].Calls.Concurrency, nil
+	}
 	for _, a := range running {
-		if a.Stage == s.ID {
+		if a.Stage == s.ID && (out.Concurrency == 0 || !committed(j, s, a.Task)) {
 			out.Running++
 			out.Attempts++
 			out.Metrics.RowsIn += a.Rows
 			out.Metrics.BytesIn += a.Bytes
+			out.Metrics.Calls.Add(a.Calls)
 		}
 	}
 	if !s.Started.IsZero() {
@@ -93,6 +99,11 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 		out.Seconds = between(s.Started, end, now)
 	}
 	return out
+}
+
+// committed reports whether a task has a winner. The leader lists the winner as running for a moment longer, and its calls must not count twice.
+func committed(j *state.Job, s *state.Stage, task int) bool {
+	return !j.Status.Ended() && task < s.Len() && s.Task(task).Committed
 }
 
 // between returns how long something has taken. A zero end means that it is not finished.

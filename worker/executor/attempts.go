@@ -23,6 +23,7 @@ type running struct {
 	name     string
 	log      *attemptLog
 	reported api.AttemptProgress // the progress that the agent knows
+	calls    plan.CallCounts     // likewise
 	turns    int64               // coroutine.Turns at the time since; see isStarved
 	since    time.Time
 	steps    int64 // the progress's steps that the agent knows: a report includes all attempts that have made progress
@@ -138,6 +139,10 @@ func (x *executor) end(e ended) {
 	r := x.job.running[e.name]
 	delete(x.job.running, e.name)
 	r.log.end()
+	if calls := r.Progress.Calls.Load(); calls != r.calls { // the agent's metrics count the calls of failed attempts, too
+		last := &api.ProgressReport{Attempts: []*api.AttemptProgress{{Attempt: e.name, Calls: api.CallCountsOf(calls)}}}
+		x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Progress{Progress: last}})
+	}
 	m := &api.AttemptEnded{Attempt: e.name}
 	if e.err == nil {
 		failpoint.Pass(failpoint.ExecutorCommitted)
@@ -182,9 +187,10 @@ func (x *executor) report(now time.Time) {
 	}
 	report := &api.ProgressReport{}
 	for _, r := range x.job.running {
-		rows, bytes, steps := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Steps.Load()
-		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
-			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes})
+		rows, bytes, steps, calls := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Steps.Load(), r.Progress.Calls.Load()
+		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || calls != r.calls ||
+			r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
+			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes, Calls: api.CallCountsOf(calls)})
 		}
 	}
 	if len(report.Attempts) == 0 || !x.out.addProgress(report) {
@@ -192,6 +198,6 @@ func (x *executor) report(now time.Time) {
 	}
 	for _, p := range report.Attempts {
 		r := x.job.running[p.Attempt]
-		r.reported.Rows, r.reported.Bytes, r.steps = p.Rows, p.Bytes, r.Progress.Steps.Load()
+		r.reported.Rows, r.reported.Bytes, r.steps, r.calls = p.Rows, p.Bytes, r.Progress.Steps.Load(), p.GetCalls().Plan()
 	}
 }

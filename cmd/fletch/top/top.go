@@ -90,6 +90,9 @@ func (v View) jobs() []string {
 		if tasks > 0 {
 			share, count = bar(percents, 100*len(j.Stages)), fmt.Sprintf("%d/%d", done, tasks)
 		}
+		if answered, ok := j.CallShare(); ok {
+			share = fmt.Sprintf("%s %d%%", bar(int(100*answered), 100), int(100*answered))
+		}
 		if at == "" {
 			at = cmp.Or(j.Waits, firstLine(j.Error))
 		}

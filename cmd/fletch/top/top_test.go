@@ -11,6 +11,16 @@ import (
 )
 
 // TestLines draws a cluster with more workers than the terminal has rows. Its job has finished the first of two stages, and the second is not planned.
+// The share of a job with calls is that of its requests, whatever its tasks and other stages have done.
+func TestCalls(t *testing.T) {
+	calls := report.Stage{ID: 1, Tasks: 16, Completed: 8, Running: 8, Concurrency: 100}
+	calls.Metrics.RowsIn, calls.Metrics.Calls.Done = 1000, 250
+	v := View{Jobs: []client.Job{{Job: report.Job{ID: "enrich", State: report.Running, Stages: []report.Stage{{Tasks: 1, Completed: 1}, calls, {ID: 2}}}}}}
+	if text := strings.Join(v.Lines(100, 20), "\n"); !strings.Contains(text, "[==        ] 25%") {
+		t.Error(text)
+	}
+}
+
 func TestLines(t *testing.T) {
 	v := View{Jobs: []client.Job{
 		{Job: report.Job{ID: "later", State: report.Failed, Error: "bad \x1b[2Jluck\nand more"}},

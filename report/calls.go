@@ -1,0 +1,100 @@
+package report
+
+import (
+	"fmt"
+	"strings"
+	"time"
+
+	"fletch/internal/units"
+)
+
+// A stage that makes calls reads all its requests at once and then waits for a service, so its progress is the share of them that is answered.
+
+// CallShare returns the answered share of a job's requests, in which each stage that makes calls counts the same. It returns false if
+// there is no such stage. The other stages are left out, because they usually take a small part of the time.
+func (j *Job) CallShare() (share float64, ok bool) {
+	stages := 0
+	for i := range j.Stages {
+		if s := &j.Stages[i]; s.makesCalls() {
+			stages++
+			share += s.done()
+		}
+	}
+	if j.State == Succeeded {
+		return 1, stages > 0
+	}
+	return min(share/float64(max(stages, 1)), 0.99), stages > 0
+}
+
+func (s *Stage) makesCalls() bool { return s.Concurrency > 0 }
+
+// answered returns the number of requests that have their result or have failed for good.
+func (s *Stage) answered() int64 {
+	c := &s.Metrics.Calls
+	return c.Done + c.Reused + c.Failed
+}
+
+// requests returns the number of the stage's requests. While some tasks are not running, it assumes that these have as many as the others.
+func (s *Stage) requests() float64 {
+	read := float64(max(s.Metrics.RowsIn, s.answered()))
+	if begun := s.Completed + s.Running; begun > 0 && begun < s.Tasks {
+		return read * float64(s.Tasks) / float64(begun)
+	}
+	return read
+}
+
+// callRate formats a number of requests a second.
+func callRate(rate float64) string {
+	switch {
+	case rate >= 999.5:
+		return units.Count(int64(rate+0.5)) + "/s"
+	case rate > 0 && rate < 1:
+		return units.Number(rate*60) + "/min"
+	}
+	return units.Number(rate) + "/s"
+}
+
+// callProgress says how far a stage is that answers rate requests a second.
+func callProgress(s *Stage, rate float64) string {
+	text := fmt.Sprintf("%d%%", int(100*s.done()))
+	if left := s.requests() - float64(s.answered()); left > 0 && rate > 0 {
+		const longest = 100_000 * time.Hour // well within a time.Duration
+		text += ", " + duration(min(left/rate, longest.Seconds())) + " left"
+	}
+	return text
+}
+
+// callCounts lists what has become of a stage's requests. It leaves out zeros.
+func callCounts(s *Stage) string {
+	c := &s.Metrics.Calls
+	words := []string{exact(c.Done) + " done"}
+	add := func(n int64, what string) {
+		if n > 0 {
+			words = append(words, exact(n)+" "+what)
+		}
+	}
+	add(c.Reused, "reused")
+	add(c.Failed, "failed")
+	add(c.InFlight, "in flight")
+	add(c.Retried, "retried")
+	if wait := time.Duration(c.LimitWaitNanos / max(c.Done+c.Failed+c.Retried+c.InFlight, 1)); wait >= time.Millisecond {
+		words = append(words, "mean limit wait "+duration(wait.Seconds()))
+	}
+	return strings.Join(words, ", ")
+}
+
+// callSummary returns the summary's line about a stage, or "" if it has made no calls.
+func callSummary(j *Job, s *Stage) string {
+	if !s.makesCalls() || s.Completed+s.Running == 0 {
+		return ""
+	}
+	text := callCounts(s)
+	switch {
+	case s.ended():
+	case j.State == Running:
+		text += "; " + callProgress(s, float64(s.answered())/max(s.Seconds, 1))
+	default: // the counts of attempts that did not finish are only in the journal
+		text += " in the " + units.Plural(s.Completed, "finished task")
+	}
+	return fmt.Sprintf("calls of stage %d: %s\n", s.ID, text)
+}
