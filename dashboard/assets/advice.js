@@ -1,7 +1,8 @@
 // What to do about a slow job, said only where its figures prove it. Each piece of advice has the stage that it is about.
 
+import { callRate, callsOf, concurrencyOf } from './calls.js';
 import { busy, figures, sorted, spread } from './journal.js';
-import { bytes, count, duration, percent } from './text.js';
+import { bytes, count, duration, percent, several } from './text.js';
 
 // matters is the share of the job's time from which something is worth a word.
 const matters = 0.1;
@@ -9,17 +10,34 @@ const matters = 0.1;
 // noise is by how many microseconds equal tasks may differ, as processes start and share the cores.
 const noise = 5e5;
 
-// advise looks at a job's journal and at the attempts that are running now.
-export function advise(journal, running) {
+// advise looks at a job's journal at the attempts that are running now, and at the master's answer if there is one.
+export function advise(journal, running, status) {
   const c = journal.column;
   const total = journal.ended?.at ?? running.reduce((latest, a) => Math.max(latest, a[c.start] + a[c.time]), journal.latest);
   if (!journal.job || total <= 0) return [];
-  const facts = journal.stages.map((stage) => factsOf(journal, stage, total, [...running, ...journal.unfinished]));
+  const facts = computing(journal).map((stage) => factsOf(journal, stage, total, [...running, ...journal.unfinished]));
   const cores = Math.max(journal.ended?.job.parallelism ?? 0, atOnce(journal));
   const worker = slowWorker(journal, total);
   const waits = (f) => [oneFile(f) ?? oneKey(f) ?? unevenly(f) ?? (worker?.stage === f.stage.id ? null : slowTask(f)), fewTasks(f, cores)];
   const folds = (f) => (oneKey(f) ? null : grouped(f)); // the advice about a key says the same
-  return [...facts.flatMap(waits), worker, spilled(facts), ...facts.map(folds)].filter(Boolean); // first what the job has waited for
+  const calls = journal.stages.filter(concurrencyOf).flatMap((stage) => boundOfCalls(stage, callsOf(journal, stage, status), total));
+  return [...calls, ...facts.flatMap(waits), worker, spilled(facts), ...facts.map(folds)].filter(Boolean); // first what the job has waited for
+}
+
+// computing returns the stages that make no calls. The time of the others says nothing about their input, their workers or the cores.
+const computing = (journal) => journal.stages.filter((stage) => !concurrencyOf(stage));
+
+// boundOfCalls says what keeps a stage from making its calls faster: a rate limit, errors, or else its concurrency.
+function boundOfCalls(stage, calls, total) {
+  if (calls.time < Math.max(2 * matters * total, 4 * noise)) return [];
+  const concurrency = concurrencyOf(stage);
+  const limited = calls.limit_wait_nanos / 1000 > matters * calls.time * Math.min(concurrency, Math.max(calls.made, 1));
+  const retries = calls.retried > matters * calls.made;
+  return [
+    limited && { kind: 'limit', text: `A rate limit bounds the calls of stage ${stage.id} to ${callRate(calls)}: a call waits ${duration(calls.meanWait)} on average for a limit, or for a pause that the service asked for. More concurrency or more workers will not help. Raise the limit if the service allows it, or run fewer jobs that share it.` },
+    retries && { kind: 'retries', text: `${percent(calls.retried / calls.made)} of the calls of stage ${stage.id} are retries after an error, and each waits before it starts. If the service is overloaded, set a lower rate limit or concurrency. If calls time out, give them more time.` },
+    !limited && !retries && calls.made > 2 * concurrency && { kind: 'concurrency', text: `Stage ${stage.id} makes at most ${several(concurrency, 'call')} at a time, which answer ${callRate(calls)} and hardly wait for a rate limit. If the service can take more and the cores are not busy, raise the concurrency of ${by(stage.operators[0])}.` },
+  ].filter(Boolean).map((advice) => ({ stage: stage.id, ...advice }));
 }
 
 // factsOf describes a stage. Its slowest attempt may be one of those that have not finished (open), and then the most time is that so far.
@@ -100,7 +118,7 @@ const times = (x) => (x < 10 ? `${x.toFixed(1)} times` : `${count(Math.round(x))
 // atOnce returns how many attempts ran at the same time.
 function atOnce(journal) {
   const c = journal.column;
-  const ran = journal.attempts.filter((a) => a[c.outcome] === 'ok'); // the others may only have waited
+  const ran = journal.attempts.filter((a) => a[c.outcome] === 'ok' && !concurrencyOf(journal.stages[a[c.stage]])); // the others may only have waited
   const begins = sorted(ran, (a) => a[c.start] + a[c.wait]);
   const ends = sorted(ran, (a) => a[c.start] + a[c.time]);
   let most = 0;
@@ -144,7 +162,7 @@ function grouped(f) {
 function slowWorker(journal, total) {
   const c = journal.column;
   let worst = null;
-  for (const stage of journal.stages) {
+  for (const stage of computing(journal)) {
     const perWorker = new Map();
     const usual = [[c.rows_in, spread(journal, stage, 'rows_in').median], [c.bytes_in, spread(journal, stage, 'bytes_in').median]].filter(([, n]) => n > 0);
     // A task with more input than usual may take longer by as much. An attempt that was stopped has no figures, but the one that won has.

@@ -1,5 +1,6 @@
 // The stages of a job as a graph that follows the data, one card for each.
 
+import { callsOf, concurrencyOf } from './calls.js';
 import { h } from './dom.js';
 import { elapsed, figures } from './journal.js';
 import { bytes, count, duration, percent, several } from './text.js';
@@ -20,7 +21,7 @@ export function graph({ journal, status, selected, picked, select }) {
   const cards = stages.map((s) => {
     const layer = layers.get(s.id);
     rows.set(layer, (rows.get(layer) ?? 0) + 1);
-    return card({ journal, stage: s, live: status?.stages?.find((l) => l.id === s.id), took: elapsed(journal, s, status), total, layer, row: rows.get(layer), chosen: s.id === selected, select });
+    return card({ journal, stage: s, calls: concurrencyOf(s) > 0 && callsOf(journal, s, status), live: status?.stages?.find((l) => l.id === s.id), took: elapsed(journal, s, status), total, layer, row: rows.get(layer), chosen: s.id === selected, select });
   });
   const edges = stages.flatMap((s) => s.after.filter((id) => layers.has(id)).map((id) => ({ from: id, to: s.id, bytes: moved(journal, journal.stages[id]) })));
   const arrange = (node) => {
@@ -34,7 +35,7 @@ export function graph({ journal, status, selected, picked, select }) {
 // moved returns what a stage has sent to the next one, or nothing if it writes several exchanges.
 const moved = (journal, stage) => (stage.writes.filter((id) => journal.operators.get(id).kind === 'exchange').length === 1 ? figures(journal, stage).shuffled : 0);
 
-function card({ journal, stage, live, took, total, layer, row, chosen, select }) {
+function card({ journal, stage, calls, live, took, total, layer, row, chosen, select }) {
   const sum = figures(journal, stage);
   const done = live?.completed ?? sum.done;
   const began = stage.planned !== null;
@@ -47,10 +48,11 @@ function card({ journal, stage, live, took, total, layer, row, chosen, select })
     began && h('span', { class: 'figures' },
       h('span', null, `${count(done)} of ${several(stage.tasks, 'task')}`),
       h('span', null, `${several(rowsIn, 'row')} in${sum.rowsOut ? `, ${count(sum.rowsOut)} out` : ''}`),
+      calls && h('span', null, `${count(calls.answered)} answered`),
       bytesIn > 0 && h('span', null, `${bytes(bytesIn)} read`),
       sum.spilled > 0 && h('span', { class: 'warn' }, `${bytes(sum.spilled)} spilled`)),
-    state === 'running' && h('progress', { max: '1', value: String(share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
-    sum.time > 0 && phases(sum));
+    state === 'running' && h('progress', { max: '1', value: String(calls ? Math.min(0.99, calls.share) : share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
+    sum.time > 0 && phases(sum, stage));
 }
 
 function share(live, stage) {
@@ -60,12 +62,15 @@ function share(live, stage) {
 
 export const parts = [['wait', 'waiting'], ['read', 'reading'], ['work', 'working'], ['spill', 'spilling'], ['write', 'writing']];
 
+// partsOf returns the parts with their names in a stage.
+export const partsOf = (stage) => parts.map(([part, name]) => [part, part === 'work' && concurrencyOf(stage) ? 'calling' : name]);
+
 // workOf returns the time that no other part takes.
 export const workOf = (sum) => Math.max(0, sum.time - sum.wait - sum.read - sum.spill - sum.write);
 
-function phases(sum) {
+function phases(sum, stage) {
   const all = { ...sum, work: workOf(sum) };
-  const text = parts.filter(([part]) => all[part] > 0).map(([part, name]) => `${name} ${percent(all[part] / sum.time)}`).join(', ');
+  const text = partsOf(stage).filter(([part]) => all[part] > 0).map(([part, name]) => `${name} ${percent(all[part] / sum.time)}`).join(', ');
   return h('span', { class: 'phases', role: 'img', 'aria-label': text, title: text }, parts.map(([part]) => h('span', { class: part, style: { 'flex-grow': all[part] } })));
 }
 

@@ -1,6 +1,7 @@
 // The page of one job. It shows what the journal says, and what the master knows of a job that is still running.
 
 import { advise, inputsOf } from './advice.js';
+import { callsTable, concurrencyOf } from './calls.js';
 import { h, inPlaces } from './dom.js';
 import { graph, parts } from './graph.js';
 import { elapsed, figures, runningAttempts } from './journal.js';
@@ -38,7 +39,7 @@ export class JobView {
       const running = this.running();
       requestAnimationFrame(() => setTimeout(() => {
         const began = performance.now();
-        const list = advise(journal, running);
+        const list = advise(journal, running, status);
         this.advising = false;
         this.advised = { of: journal, seen, ended: Boolean(journal.ended), list, until: began + Math.min((performance.now() - began) / adviceShare, advicePause) };
         this.redraw();
@@ -68,6 +69,7 @@ export class JobView {
       job?.error && h('section', { class: 'failure', 'aria-label': 'error' }, h('h2', null, state === 'cancelled' ? 'Why it was cancelled' : 'Why it failed'), h('pre', null, job.error)),
       begin && this.renderAdvice(state),
       this.summary(job),
+      begin && callsTable(journal, status),
       begin && h('section', null, h('h2', null, 'Stages'), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
       begin && this.renderTimeline(),
       begin && this.chosen() && this.renderTasks(this.chosen()),
@@ -159,7 +161,8 @@ export class JobView {
   renderTimeline() {
     const { journal } = this;
     const label = `Timeline: ${several(journal.attempts.length, 'attempt')} on ${several(journal.workers.size, 'worker')}. The slowest ones are in the table below. The arrow keys choose an attempt; plus, minus and 0 zoom.`;
-    const legend = [...parts, ['failed', 'failed'], ['lost', 'lost or repeated'], ...(this.status?.state === 'running' ? [['running', 'still running']] : journal.unfinished.length > 0 ? [['running', 'not finished']] : [])];
+    const calls = journal.stages.some(concurrencyOf);
+    const legend = [...parts.map(([part, name]) => [part, calls && part === 'work' ? 'working or calling' : name]), ['failed', 'failed'], ['lost', 'lost or repeated'], ...(this.status?.state === 'running' ? [['running', 'still running']] : journal.unfinished.length > 0 ? [['running', 'not finished']] : [])];
     return h('section', null,
       h('h2', null, 'Timeline'),
       h('p', { class: 'legend' }, legend.map(([part, name]) => h('span', null, h('i', { class: part }), name)),

@@ -1,7 +1,7 @@
 // How a stage's tasks differ: the least, the median and the most, a histogram, and the slowest ones by name.
 
 import { h } from './dom.js';
-import { parts, workOf } from './graph.js';
+import { partsOf, workOf } from './graph.js';
 import { spread } from './journal.js';
 import { bytes, count, duration, several } from './text.js';
 
@@ -61,7 +61,7 @@ export function where(journal, a) {
   const sum = { time: a[c.time], wait: a[c.wait], read: a[c.read], spill: a[c.spill], write: a[c.write] };
   if (sum.wait + sum.read + sum.spill + sum.write === 0) return '';
   sum.work = workOf(sum);
-  return parts.filter(([part]) => sum[part] >= 0.02 * sum.time).map(([part, name]) => `${name} ${duration(sum[part])}`.replaceAll(' ', '\u00a0')).join(', ');
+  return partsOf(journal.stages[a[c.stage]]).filter(([part]) => sum[part] >= 0.02 * sum.time).map(([part, name]) => `${name} ${duration(sum[part])}`.replaceAll(' ', '\u00a0')).join(', ');
 }
 
 const outcomes = { running: 'still running', ok: 'done', failed: 'failed', lost: 'lost with its worker', stopped: 'not needed: another attempt won', unfinished: 'still running when the job ended' };
