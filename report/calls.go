@@ -28,11 +28,12 @@ func (j *Job) CallShare() (share float64, ok bool) {
 
 func (s *Stage) makesCalls() bool { return s.Concurrency > 0 }
 
-// answered returns the number of requests that have their result or have failed for good.
-func (s *Stage) answered() int64 {
-	c := &s.Metrics.Calls
-	return c.Done + c.Reused + c.Failed
-}
+// called returns the number of requests whose calls have succeeded or have failed for good.
+func (s *Stage) called() int64 { return s.Metrics.Calls.Done + s.Metrics.Calls.Failed }
+
+func (s *Stage) answered() int64 { return s.called() + s.Metrics.Calls.Reused }
+
+func (s *Stage) meanCallRate() float64 { return float64(s.called()) / max(s.Seconds, 0.001) }
 
 // requests returns the number of the stage's requests. While some tasks are not running, it assumes that these have as many as the others.
 func (s *Stage) requests() float64 {
@@ -92,7 +93,7 @@ func callSummary(j *Job, s *Stage) string {
 	switch {
 	case s.ended():
 	case j.State == Running:
-		text += "; " + callProgress(s, float64(s.answered())/max(s.Seconds, 1))
+		text += "; " + callProgress(s, s.meanCallRate())
 	default: // the counts of attempts that did not finish are only in the journal
 		text += " in the " + units.Plural(s.Completed, "finished task")
 	}

@@ -29,6 +29,9 @@ type sample struct {
 func (m *meter) add(now time.Time, s *Stage) {
 	count, span := s.Metrics.BytesIn, rateSpan
 	if s.makesCalls() {
+		if s.called() == 0 {
+			return // saved results come first and all at once, so they say nothing about the rate
+		}
 		count, span = s.answered(), callRateSpan
 	}
 	n := len(m.samples)
@@ -66,9 +69,10 @@ func (m *meter) speed(s *Stage) string {
 
 // requestRate is speed for a stage that makes calls, in requests a second.
 func (m *meter) requestRate(s *Stage) float64 {
-	first, last := m.samples[0], m.samples[len(m.samples)-1]
-	if span := last.at.Sub(first.at); !s.ended() && span >= minRateSpan {
-		return float64(last.count-first.count) / span.Seconds()
+	n := len(m.samples)
+	if s.ended() || n == 0 || m.samples[n-1].at.Sub(m.samples[0].at) < minRateSpan {
+		return s.meanCallRate()
 	}
-	return float64(s.answered()) / max(s.Seconds, 0.001)
+	first, last := m.samples[0], m.samples[n-1]
+	return float64(last.count-first.count) / last.at.Sub(first.at).Seconds()
 }

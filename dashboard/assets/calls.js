@@ -19,13 +19,14 @@ export function callsOf(journal, stage, status) {
   const attempts = stage.attempts.filter((a) => journal.counts(a) || a[c.outcome] === 'unfinished');
   if (live) add(live.metrics.rows_in, live.metrics.calls);
   else for (const a of attempts) add(a[c.rows_in], a[c.calls]);
-  const answered = sum.done + sum.reused + sum.failed;
+  const called = sum.done + sum.failed; // saved results come all at once, so only these tell the rate
+  const answered = called + sum.reused;
   const made = sum.done + sum.failed + sum.retried + sum.in_flight;
   const begun = live ? live.completed + live.running : attempts.length;
   const all = sum.requests * Math.max(1, stage.tasks / Math.max(begun, 1)); // tasks that have not begun have about as many as the others
   return {
     ...sum, answered, made, share: answered / Math.max(all, 1), meanWait: sum.limit_wait_nanos / 1000 / Math.max(made, 1),
-    left: live && answered > 0 && answered < all ? (sum.time * (all - answered)) / answered : 0,
+    left: live && called > 0 ? (sum.time * (all - answered)) / called : 0,
   };
 }
 
