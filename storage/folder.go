@@ -27,13 +27,16 @@ type Folder interface {
 	String() string
 	// List yields the files whose names begin with prefix and are wanted, in any order. It may miss only those that are put or deleted meanwhile.
 	List(ctx context.Context, prefix string, wanted func(name string) bool) iter.Seq2[Info, error]
-	// Get returns at most the first file.Size bytes of a file, in new memory. If the file is gone, the error matches fs.ErrNotExist.
+	// Get returns at most the first file.Size bytes of a file, in new memory, or ErrGone.
 	Get(ctx context.Context, file Info) ([]byte, error)
 	// Put makes or replaces a file in one step. The file is durable when Put returns.
 	Put(ctx context.Context, name string, content []byte) error
 	// Delete removes files. Missing files are not an error.
 	Delete(ctx context.Context, names ...string) error
 }
+
+// ErrGone means that a Folder does not have a file. Other errors may match fs.ErrNotExist, such as that of missing credentials.
+var ErrGone = errors.New("the file was deleted")
 
 // FolderProvider is a Provider that has folders.
 type FolderProvider interface {
@@ -85,7 +88,7 @@ func (f localFolder) String() string { return string(f) }
 
 func (f localFolder) path(name string) string { return filepath.Join(string(f), name) }
 
-// List also removes the abandoned files of Put.
+// List also removes the abandoned files of Put, if the prefix is empty.
 func (f localFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[Info, error] {
 	return func(yield func(Info, error) bool) {
 		dir, err := os.Open(string(f))
@@ -132,7 +135,7 @@ func (f localFolder) Get(_ context.Context, file Info) (content []byte, err erro
 		}
 	}
 	if isGone(err) {
-		return nil, fs.ErrNotExist
+		return nil, ErrGone
 	}
 	return content, f.explain(err)
 }

@@ -4,8 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"hash/crc32"
-	"math"
 	"strconv"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -25,7 +25,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // decode verifies the content of a piece and returns its batches, which are views of it. It does not use Arrow's reader, which allocates
 // whatever the metadata asks for.
-func (p piece) decode(content []byte, schema *arrow.Schema) (batches []arrow.Record, err error) {
+func (s *Store) decode(p piece, content []byte) (batches []arrow.Record, err error) {
 	if crc32.Checksum(content, castagnoli) != p.sum {
 		return nil, errors.New("its checksum does not match")
 	}
@@ -41,39 +41,35 @@ func (p piece) decode(content []byte, schema *arrow.Schema) (batches []arrow.Rec
 	}
 	for rest := content[begin:end:end]; len(rest) > 0 && string(rest) != endMark; {
 		var rec arrow.Record
-		if rec, rest, err = frame.DecodeMessage(rest, schema); err != nil {
+		if rec, rest, err = frame.DecodeMessage(rest, s.stored); err != nil {
 			return nil, err
 		}
-		if first, last, err := keyRange(rec); err != nil || first > last || first < p.first || last > p.last {
+		if first, last, err := keyRange(rec); err != nil || first < p.first || last > p.last {
 			return nil, errors.New("its keys do not match its name")
 		}
-		if batches = append(batches, rec); len(batches) > maxBatches {
+		if batches = append(batches, fromFile(rec, s.cfg.Schema)); len(batches) > maxBatches {
 			return nil, errors.New("it has too many batches")
 		}
 	}
 	return batches, nil
 }
 
-// keyRange returns the smallest and the largest prefix of the keys of rec.
+// keyRange returns the smallest and the largest prefix of the keys of rec. It is an error if there are none.
 func keyRange(rec arrow.Record) (first, last uint64, err error) {
 	keys := rec.Column(0).(*array.String)
-	first = math.MaxUint64
+	var least, most string
 	for i := range keys.Len() {
 		key := keys.Value(i)
-		if len(key) != keyDigits || keys.IsNull(i) || !isHex(key) {
+		if len(key) != keyDigits || keys.IsNull(i) || strings.TrimLeft(key, "0123456789abcdef") != "" {
 			return 0, 0, errors.New("a key does not have 32 lower-case hexadecimal digits")
 		}
-		prefix, _ := strconv.ParseUint(key[:keyDigits/2], 16, 64) //nolint:errcheck // checked above
-		first, last = min(first, prefix), max(last, prefix)
-	}
-	return first, last, nil
-}
-
-func isHex(text string) bool {
-	for _, c := range []byte(text) {
-		if c-'0' > 9 && c-'a' > 5 {
-			return false
+		if key = key[:keyDigits/2]; i == 0 {
+			least, most = key, key
 		}
+		least, most = min(least, key), max(most, key)
 	}
-	return true
+	if first, err = strconv.ParseUint(least, 16, 64); err == nil {
+		last, err = strconv.ParseUint(most, 16, 64)
+	}
+	return first, last, err
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -29,7 +28,7 @@ func (s *Store) startLoad(ctx context.Context, p piece) *load {
 		if p.bytes > maxBytes {
 			l.damage = errors.New("it is larger than any that Fletch writes")
 		} else if l.content, l.err = s.folder.Get(ctx, storage.Info{Name: p.name(), Size: int64(p.bytes)}); l.err == nil {
-			l.batches, l.damage = p.decode(l.content, s.cfg.Schema)
+			l.batches, l.damage = s.decode(p, l.content)
 		}
 	}()
 	return l
@@ -39,7 +38,7 @@ func (s *Store) startLoad(ctx context.Context, p piece) *load {
 func (s *Store) finishLoad(ctx context.Context, l *load) ([]arrow.Record, error) {
 	<-l.done
 	switch {
-	case errors.Is(l.err, fs.ErrNotExist):
+	case errors.Is(l.err, storage.ErrGone):
 		return nil, nil
 	case l.damage != nil:
 		text := fmt.Sprintf("the saved results in %s/%s are damaged (%v), so their calls are made again", s.folder, l.name(), l.damage)

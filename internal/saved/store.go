@@ -11,6 +11,7 @@ package saved
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -25,11 +26,11 @@ import (
 type Config struct {
 	// The results are in Root/Name/Version. Root is a path or the URL of an object store.
 	Root, Name, Version string
-	// Schema is that of a result. Its first column is the key, a string of 32 lower-case hexadecimal digits.
+	// Schema is that of a result. It begins with the key, a string of 32 lower-case hexadecimal digits, and the time.Time of the call.
 	Schema *arrow.Schema
 	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
 	First, Last uint64
-	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about twice as much.
+	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds up to three times as much.
 	PieceBytes int
 	// Warn reports a damaged piece. It is called by the goroutine that uses the Store or the Reader.
 	Warn func(text string)
@@ -46,6 +47,7 @@ const (
 type Store struct {
 	cfg    Config
 	folder storage.Folder
+	stored *arrow.Schema     // of the pieces
 	types  uint64            // see typesOf
 	small  [topLevel][]piece // that wait to be merged, by level
 }
@@ -59,7 +61,8 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 		}
 	}
 	cfg.PieceBytes = min(max(cfg.PieceBytes, minPieceBytes), maxPieceBytes)
-	s := &Store{cfg: cfg, types: typesOf(cfg.Schema)}
+	s := &Store{cfg: cfg, stored: fileSchema(cfg.Schema)}
+	s.types = typesOf(s.stored)
 	var err error
 	if s.folder, err = storage.OpenFolder(ctx, cfg.Root, cfg.Name+"/"+cfg.Version); err == nil {
 		err = s.probe(ctx)
@@ -73,10 +76,13 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	return s, nil
 }
 
-// probe writes and deletes a file. The task's next attempt uses the same name, and so removes what a crash has left.
+// probe writes, reads and deletes a file. The task's next attempt uses the same name, and so removes what a crash has left.
 func (s *Store) probe(ctx context.Context) error {
 	name := fmt.Sprintf(".probe-%016x", s.cfg.First)
 	if err := s.folder.Put(ctx, name, []byte{'\n'}); err != nil {
+		return err
+	}
+	if _, err := s.folder.Get(ctx, storage.Info{Name: name, Size: 1}); err != nil && !errors.Is(err, storage.ErrGone) { // another job may probe, too
 		return err
 	}
 	return s.folder.Delete(ctx, name)
@@ -84,7 +90,7 @@ func (s *Store) probe(ctx context.Context) error {
 
 // tidy merges the small pieces that begin in the range. So each piece is one task's to merge, whichever range it was written for.
 func (s *Store) tidy(ctx context.Context) error {
-	for p, err := range s.list(ctx, namePrefix, func(p piece) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
+	for p, err := range s.list(ctx, "", func(p piece) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
 		if err == nil {
 			err = s.add(ctx, p)
 		}

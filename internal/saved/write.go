@@ -73,12 +73,12 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 	w.content.Grow(int(w.rows.Bytes()) + 8<<10) // with room for the metadata, so that it seldom has to double
 	if w.file == nil {
 		w.piece = piece{first: math.MaxUint64, types: w.types, id: rand.Uint64()}
-		if w.file, err = ipc.NewFileWriter(&w.content, ipc.WithSchema(w.cfg.Schema)); err != nil {
+		if w.file, err = ipc.NewFileWriter(&w.content, ipc.WithSchema(w.stored)); err != nil {
 			return err
 		}
 	}
 	defer w.rows.Reset()
-	rec := w.rows.Record()
+	rec := toFile(w.rows.Record(), w.stored)
 	first, last, err := keyRange(rec)
 	if err != nil {
 		return err

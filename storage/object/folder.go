@@ -3,7 +3,6 @@ package object
 import (
 	"context"
 	"errors"
-	"io/fs"
 	"iter"
 	"strings"
 
@@ -52,7 +51,7 @@ func (f folder) List(ctx context.Context, prefix string, wanted func(string) boo
 func (f folder) Get(ctx context.Context, file storage.Info) ([]byte, error) {
 	content, err := readBytes(ctx, f.client, f.name, Object{Key: f.key + file.Name}, 0, file.Size)
 	if errors.Is(err, ErrNotFound) {
-		return nil, fs.ErrNotExist
+		return nil, storage.ErrGone
 	}
 	return content, Failed(err)
 }

@@ -60,6 +60,17 @@ var quick = []file{
 	{"storage/part.go", []safeguard{
 		{"fsync of a part", `err = «w.file.Sync()»`, "nil", "TestOutputIsSyncedStepByStep TestLocalOutputIsSynced TestPartOnFailingDisk"},
 	}},
+	{"storage/folder.go", []safeguard{
+		{"fsync of saved results", `err = «file.Sync()»`, "nil", "internal/saved.TestIsSynced"},
+		{"fsync of their name", `return f.explain(«sealed.SyncDir(string(f))»)`, "nil", "internal/saved.TestIsSynced"},
+		{"fsync of their directories", `if err = «sealed.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "internal/saved.TestIsSynced"},
+	}},
+	{"internal/saved/decode.go", []safeguard{
+		{"a damaged piece", `if «crc32.Checksum(content, castagnoli) != p.sum» {`, "false", "TestEveryDamagedByteIsFound"},
+	}},
+	{"internal/saved/piece.go", []safeguard{
+		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherPieces"},
+	}},
 	{"storage/shared.go", []safeguard{
 		{"fsync of a part's name", `return «f.disk.syncDir(filepath.Dir(f.Name()))»`, "nil", "TestOutputIsSyncedStepByStep"},
 		{"fsync of a reservation", `if err := «syncUp(r.outer, synced, d)»; err != nil {`, "nil", "TestOutputIsSyncedStepByStep"},

@@ -23,6 +23,13 @@ func instants(a arrow.Array) func(int) time.Time {
 		case *array.Timestamp:
 			unit := perSecond[a.DataType().(*arrow.TimestampType).Unit]
 			return func(i int) time.Time { return time.Unix(int64(a.Value(i))/unit, int64(a.Value(i))%unit*(1e9/unit)) }
+		case *array.Struct: // Fletch's own form, as in saved results
+			if t := a.DataType().(*arrow.StructType); t.NumFields() == 2 && t.Field(0).Name == "sec" && t.Field(1).Name == "nano" {
+				seconds := instants(a.Field(0))
+				if nanos, ok := a.Field(1).(*array.Int32); ok && seconds != nil {
+					return func(i int) time.Time { return seconds(i).Add(time.Duration(nanos.Value(i))) }
+				}
+			}
 		case *array.Date32:
 			return func(i int) time.Time { return batch.Date(a.Value(i)).Time() }
 		case *array.Date64:
