@@ -19,7 +19,7 @@ import (
 //go:embed master/journal/*.go master/schedule/*.go master/state/*.go master/view/*.go shuffle/*.go shuffle/extent/*.go shuffle/spill/*.go shuffle/transfer/*.go storage/*.go storage/content/*.go storage/internal/glob/*.go storage/internal/manifest/*.go storage/internal/table/*.go worker/attempt/*.go worker/confine/*.go worker/executor/*.go
 //go:embed storage/az/*.go storage/gs/*.go storage/https/*.go storage/s3/*.go storage/object/*.go storage/object/retry/*.go storage/object/transport/*.go
 //go:embed format/internal/absent/*.go format/internal/form/*.go internal/convert/*.go format/internal/exact/*.go format/internal/names/*.go format/internal/strict/*.go internal/keyset/*.go internal/warning/*.go
-//go:embed engine/protobuf/*.go
+//go:embed engine/httpcall/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go
 //go:embed internal/probe/*.go internal/saved/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go

@@ -28,8 +28,9 @@ type Job struct {
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
 
-	untyped map[int]bool // the nodes whose type is wrong
-	sums    []func()     // each stores the hashes of the records that a source generates
+	callSites map[[2]string]string // of the operators that make calls, by name and version
+	untyped   map[int]bool         // the nodes whose type is wrong
+	sums      []func()             // each stores the hashes of the records that a source generates
 }
 
 // NewJob returns a job without datasets.
@@ -100,6 +101,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 		if given := submitted.Nodes[i].Given; len(given) == len(op.Given) {
 			op.Given = given
 		}
+		op.Calls = submitted.Nodes[i].Calls // its path is absolute
 	}
 	return nil
 }

@@ -174,7 +174,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		running: map[state.AttemptID]*attempt.Running{},
 		reads:   map[state.AttemptID]attempt.Spec{},
 		causes:  map[state.AttemptID]error{},
-		ended:   make(chan ended, slots+maxStoring),
+		ended:   make(chan ended, slots+maxStoring+p.callTasks()),
 		slots:   slots,
 		stores:  make(chan struct{}, 1),
 		journal: written,
@@ -183,6 +183,16 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		written.record(l)
 	}
 	return l.run(ctx)
+}
+
+// callTasks returns the number of tasks that wait for services, and so fill no slot.
+func (p *prepared) callTasks() (n int) {
+	for i := range p.stages {
+		if p.stages[i].MakesCalls(p.graph) {
+			n += p.stages[i].Partitions
+		}
+	}
+	return n
 }
 
 // tempDir makes a directory for intermediate data, which release removes.

@@ -19,9 +19,12 @@ func Absolute(name string) (string, error) {
 	return filepath.Abs(name)
 }
 
-// AbsoluteOutputs makes the paths of a graph's sinks independent of the working directory. It does not change URLs or -.
+// AbsoluteOutputs makes the paths of a graph's sinks and saved results independent of the working directory. It does not change URLs or -.
 func AbsoluteOutputs(g *plan.Graph) error {
 	for i := range g.Nodes {
+		if err := absoluteSaved(&g.Nodes[i]); err != nil {
+			return err
+		}
 		sink := g.Nodes[i].Sink
 		if sink == nil || sink.Path == plan.Stdio || strings.HasPrefix(sink.Path, memScheme) {
 			continue
@@ -37,6 +40,21 @@ func AbsoluteOutputs(g *plan.Graph) error {
 		moved.Path = path
 		g.Nodes[i].Sink = &moved
 	}
+	return nil
+}
+
+func absoluteSaved(n *plan.Node) (err error) {
+	if n.Calls == nil || n.Calls.Saved == "" {
+		return nil
+	}
+	if err := checkName("saved", n.Calls.Saved); err != nil {
+		return err
+	}
+	moved := *n.Calls // the original belongs to the job
+	if moved.Saved, err = Absolute(moved.Saved); err != nil {
+		return fmt.Errorf("saved results %s: %w", n.Calls.Saved, err)
+	}
+	n.Calls = &moved
 	return nil
 }
 

@@ -39,5 +39,6 @@
 // # Common memory
 //
 // What several attempts use together is a Common. As long as it is taken, it lowers the limit that the shares divide, by half at most, and
-// the rule above applies. Taking it never waits. This package is not an API.
+// the rule above applies. Taking it never waits. Attempts that wait for a service have no seats, and their shares count as common
+// memory too (Pool.JoinWaiting). This package is not an API.
 package budget

@@ -78,6 +78,14 @@ func (p *Pool) Join(c *coro.Coroutine) (*Share, error) {
 	return s, nil
 }
 
+// JoinWaiting returns an empty share for one of some attempts that all have to run at once, and mostly wait. It takes no seat. Together they
+// may have half of the limit, which counts as common memory.
+func (p *Pool) JoinWaiting(among int) *Share {
+	p.mu.Lock()
+	defer p.unlock() // sets most
+	return &Share{pool: p, among: int64(among)}
+}
+
 // Used returns the bytes that are taken, by shares and in common.
 func (p *Pool) Used() int64 {
 	p.mu.Lock()
@@ -110,7 +118,7 @@ func (p *Pool) settleLocked() (settled []*waiter) {
 		s := w.share
 		if w.granted = s.takeLocked(w.bytes); !w.granted {
 			switch {
-			case w.bytes <= sure-s.used:
+			case w.bytes <= sure-s.used && s.among == 0:
 				return false
 			case w.bytes <= p.mu.most-s.used:
 				s.addLocked(w.bytes)

@@ -12,6 +12,8 @@ import (
 // that a Share takes nothing, and Give does nothing.
 type Share struct {
 	pool *Pool
+	// among is zero unless the share has no seat: see Pool.JoinWaiting.
+	among int64
 	// Guarded by the pool's lock.
 	used, peak, granted int64
 	closed              bool
@@ -29,16 +31,27 @@ func (s *Share) takeLocked(n int64) bool {
 	p := s.pool
 	// Compare differences: a sum could wrap around if a damaged length asks for the bytes.
 	limit := p.forSharesLocked()
-	if s.closed || n > limit/p.mu.shares-s.used || n > limit-p.mu.used {
+	if s.closed || n > s.mostNowLocked()-s.used || s.among == 0 && n > limit-p.mu.used {
 		return false
 	}
 	s.addLocked(n)
 	return true
 }
 
+// mostNowLocked returns how much the share may hold if that is free.
+func (s *Share) mostNowLocked() int64 {
+	if s.among > 0 {
+		return s.pool.mu.limit / 2 / s.among
+	}
+	return s.pool.forSharesLocked() / s.pool.mu.shares
+}
+
 func (s *Share) addLocked(n int64) {
-	s.used += n
-	s.pool.mu.used += n
+	if s.used += n; s.among > 0 {
+		s.pool.mu.common += n
+	} else {
+		s.pool.mu.used += n
+	}
 	s.peak = max(s.peak, s.used)
 	s.granted += max(n, 0)
 }
@@ -114,6 +127,9 @@ func (s *Share) Await(c *coro.Coroutine, n int64) error {
 func (s *Share) Sure() int64 {
 	s.pool.mu.Lock()
 	defer s.pool.mu.Unlock()
+	if s.among > 0 {
+		return s.mostNowLocked()
+	}
 	return s.pool.minimumLocked()
 }
 
@@ -158,5 +174,10 @@ func (s *Share) Close() {
 func (s *Share) closeLocked() {
 	s.addLocked(-s.used)
 	s.closed = true
-	s.pool.mu.shares--
+	if s.among == 0 {
+		s.pool.mu.shares--
+	}
 }
+
+// Pool returns the pool that the share belongs to.
+func (s *Share) Pool() *Pool { return s.pool }

@@ -11,6 +11,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
+	"fletch/internal/ratelimit"
 	"fletch/internal/warning"
 )
 
@@ -55,6 +56,13 @@ type Task struct {
 	Writers func(exchange int) string
 	// Tables holds the lookup tables that all attempts at the stage share.
 	Tables *SharedTables
+	// Job is the ID of the job.
+	Job string
+	// Calls is what the attempts at a stage of calls share, and Limits makes the calls wait for their rate limits.
+	Calls  *SharedCalls
+	Limits *ratelimit.Client
+	// OpenSaved opens saved results. It blocks.
+	OpenSaved func(context.Context, SavedSpec) (SavedStore, error)
 	// CountedElsewhere are the nodes whose records are counted by another stage with the same root. User code cannot change
 	// its counters there.
 	CountedElsewhere []int

@@ -16,6 +16,8 @@ const (
 	// maxAutoPartitions ends the growth with the input, because more partitions make many small blocks. A job that needs more sets their
 	// number.
 	maxAutoPartitions = 1024
+	// answerPartitions is the least number for the results of calls, which may be much larger than their requests.
+	answerPartitions = 16
 )
 
 // settlePartitions returns the stages with the numbers of partitions that they read and write. For an exchange, the first of these that
@@ -34,6 +36,9 @@ func settlePartitions(g *Graph, stages []Stage, setting int, upstream []int64) [
 		switch n := &g.Nodes[i]; n.Kind {
 		case Exchange:
 			counts[i] = partitions(n.Exchange, setting, upstream[i])
+			if g.Nodes[n.Inputs[0]].Calls != nil && n.Exchange.Partitioning == ByRange && setting == 0 {
+				counts[i] = max(counts[i], answerPartitions)
+			}
 		case Join:
 			for _, in := range n.Inputs {
 				counts[in] = partitions(g.Nodes[in].Exchange, setting, upstream[i])

@@ -199,6 +199,16 @@ func (p *problems) overlaps(g *Graph) {
 			outputs = append(outputs, output{strings.TrimSuffix(path.Clean(n.Sink.Path), "/") + "/", n})
 		}
 	}
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Calls == nil || n.Calls.Saved == "" {
+			continue
+		}
+		for _, o := range outputs {
+			p.check(!strings.HasPrefix(path.Clean(n.Calls.Saved)+"/", o.dir), "%s saves results in %s, inside the output %s of %s: choose another directory, "+
+				"because an output must not exist before its job has succeeded", n, n.Calls.Saved, o.node.Sink.Path, o.node)
+		}
+	}
 	slices.SortStableFunc(outputs, func(a, b output) int { return strings.Compare(a.dir, b.dir) })
 	for i, outer := 1, 0; i < len(outputs); i++ {
 		a, b := outputs[outer], outputs[i]

@@ -41,8 +41,10 @@ type Job struct {
 	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
 
-	tables sharedTables
+	shared sharedStates
 }
+
+func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }
 
 // Spec describes one attempt.
 type Spec struct {
@@ -55,12 +57,14 @@ type Spec struct {
 	Ordered     time.Time // when the attempt was requested
 	// Storing is called when the attempt has released its memory, and only waits until its parts are stored. It may be nil.
 	Storing func()
+
+	job string // its ID, which Start sets
 }
 
 // Run runs an attempt on coroutine c, and calls done once with its outcome, even if user code ends the goroutine. After an
 // error nothing of the attempt is left. The context is the one that user code gets. It ends when the attempt is cancelled.
 func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(plan.Result, error)) {
-	a := &attempt{job: j, ctx: ctx, coroutine: c, spec: spec, tables: j.join(spec.Task.Stage), since: spec.Ordered}
+	a := &attempt{job: j, ctx: ctx, coroutine: c, spec: spec, shared: j.join(spec.Task.Stage), since: spec.Ordered}
 	defer func() {
 		j.leave(spec.Task.Stage)
 		done(a.result, a.err)
@@ -76,7 +80,7 @@ type attempt struct {
 	ctx       context.Context //nolint:containedctx // the context of Job.Run; the attempt lives as long as that call
 	coroutine *coro.Coroutine
 	spec      Spec
-	tables    *exec.SharedTables
+	shared    *sharedState
 
 	since  time.Time           // when its last run ended, or when it was asked for
 	failed []exec.FailedRecord // found by this attempt
@@ -89,6 +93,10 @@ func (a *attempt) run() {
 	for {
 		a.runOnce(a.newRun(nil))
 		failure := exec.OfRecord(a.err)
+		if a.job.makesCalls(&a.job.Stages[a.spec.Task.Stage]) && fault.ClassOf(a.err) == fault.User {
+			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
+			return
+		}
 		if failure == nil || a.job.MaxFailed == 0 && failure.Record != "" {
 			return
 		}
@@ -133,7 +141,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 			r.task.CountedForLater = append(r.task.CountedForLater, o.Nodes...)
 		}
 	}
-	r.task.Writers, r.task.Tables, r.task.FiltersJoin = spec.writers, a.tables, spec.Task.FiltersJoin
+	r.task.Writers, r.task.Tables, r.task.FiltersJoin = spec.writers, a.shared.tables, spec.Task.FiltersJoin
+	r.task.Job, r.task.Calls, r.task.Limits, r.task.OpenSaved = spec.job, &a.shared.calls, j.Limits, openSaved
 	return r
 }
 

@@ -10,6 +10,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
@@ -53,9 +54,7 @@ func (r *run) execute() (plan.Result, error) {
 
 // join waits for a share of the memory.
 func (r *run) join() error {
-	r.spec.Progress.Waits.Store(true)
-	share, err := r.job.Pool.Join(r.coroutine)
-	r.spec.Progress.Waits.Store(false)
+	share, err := r.share()
 	r.waited = time.Since(r.since)
 	if err != nil {
 		return err
@@ -64,6 +63,15 @@ func (r *run) join() error {
 	r.task.Share, r.task.Spill = share, spillFile{r.spill}
 	r.task.Memory = exec.Counted(r.job.Memory, share)
 	return nil
+}
+
+func (r *run) share() (*budget.Share, error) {
+	if r.job.makesCalls(r.stage) {
+		return r.job.Pool.JoinWaiting(r.stage.Partitions), nil
+	}
+	r.spec.Progress.Waits.Store(true)
+	defer r.spec.Progress.Waits.Store(false)
+	return r.job.Pool.Join(r.coroutine)
 }
 
 // openBlocks creates the shuffle file, with a port for each exchange. The ports of a search drop what they get.
@@ -218,7 +226,7 @@ func (r *run) commit() (plan.Result, error) {
 			return plan.Result{}, err
 		}
 	}
-	m.GrantedBytes, m.PeakBytes = r.task.Share.Granted(), r.task.Share.Peak()
+	m.GrantedBytes, m.PeakBytes = r.task.Share.Granted(), max(m.PeakBytes, r.task.Share.Peak())
 	m.WaitNanos, m.WriteNanos = r.waited.Nanoseconds(), (r.wrote + time.Since(began)).Nanoseconds()
 	if r.blocks != nil {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory

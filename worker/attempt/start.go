@@ -23,7 +23,7 @@ type Running struct {
 func (j *Job) Start(ctx context.Context, scheduler *coro.Scheduler, id string, spec Spec, ended func(plan.Result, error)) *Running {
 	ctx, cancel := context.WithCancelCause(labelled(ctx, spec.Task.Stage))
 	r := &Running{Ordered: time.Now(), cancel: cancel}
-	spec.Progress, spec.Ordered = &r.Progress, r.Ordered
+	spec.Progress, spec.Ordered, spec.job = &r.Progress, r.Ordered, id
 	var result plan.Result
 	var failure error
 	r.Coroutine = scheduler.Spawn(coro.Spec{Name: spec.Name, Job: id, Stage: spec.Task.Stage, Labels: ctx}, func(c *coro.Coroutine) error {

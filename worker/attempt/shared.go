@@ -7,44 +7,45 @@ import (
 	"fletch/engine/exec"
 )
 
-// sharedTables holds the lookup tables that the attempts of a job share, for each stage with started attempts. They include those that wait
-// for a seat in the pool, so the tables outlast the change from one attempt to the next.
-type sharedTables struct {
+// sharedStates holds what the attempts of a job share, for each stage with started attempts. They include those that wait for a seat in the
+// pool, so lookup tables outlast the change from one attempt to the next.
+type sharedStates struct {
 	sync.Mutex
-	stages map[int]*usedTables
+	stages map[int]*sharedState
 }
 
-type usedTables struct {
-	*exec.SharedTables
-	users int
+type sharedState struct {
+	tables *exec.SharedTables
+	calls  exec.SharedCalls
+	users  int
 }
 
-// join returns the tables of a stage for one more attempt, which calls leave when it has ended.
-func (j *Job) join(stage int) *exec.SharedTables {
-	s := &j.tables
+// join returns the state of a stage for one more attempt, which calls leave when it has ended.
+func (j *Job) join(stage int) *sharedState {
+	s := &j.shared
 	s.Lock()
 	defer s.Unlock()
 	u := s.stages[stage]
 	if u == nil {
 		if s.stages == nil {
-			s.stages = map[int]*usedTables{}
+			s.stages = map[int]*sharedState{}
 		}
-		u = &usedTables{SharedTables: exec.NewSharedTables(j.Pool)}
+		u = &sharedState{tables: exec.NewSharedTables(j.Pool)}
 		s.stages[stage] = u
 	}
 	u.users++
-	return u.SharedTables
+	return u
 }
 
 // leave ends the use by one attempt. The last one gives back the memory.
 func (j *Job) leave(stage int) {
-	s := &j.tables
+	s := &j.shared
 	s.Lock()
 	defer s.Unlock()
 	u := s.stages[stage]
 	if u.users--; u.users == 0 {
 		delete(s.stages, stage)
-		u.Close()
+		u.tables.Close()
 	}
 }
 

@@ -1,0 +1,148 @@
+package engine
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"time"
+	"unsafe"
+
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// Call applies a function that waits for a service to each record, many records at once. It returns the results in the order of the input,
+// and the records whose calls have failed for good. See docs/guide/calls.md.
+//
+// The record is the request. It must hold everything that determines the answer, because equal records share one call, one saved result and
+// one IdempotencyKey. f runs on many goroutines at once, and must return when its context ends. If it returns an error, it is called again
+// after a pause: see Final and RetryAfter.
+//
+// If no operator reads the failures, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it.
+func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, error), opts CallOptions[T]) (Dataset[U], Dataset[Failure[T]]) {
+	each := func(ctx context.Context, request unsafe.Pointer, _ int) (unsafe.Pointer, error) {
+		result, err := f(ctx, *(*T)(request))
+		return unsafe.Pointer(&result), err
+	}
+	results, failures := in.d.call("Call", callOf[T, U](each, 1, &opts), opts.untyped(), f != nil)
+	return Dataset[U]{d: results}, Dataset[Failure[T]]{d: failures}
+}
+
+// CallBatch is Call for a function that takes up to n requests at once, and returns one result for each, in the same order. If a call fails
+// for good, all its requests do. Concurrency and rate limits count calls, and a call weighs as much as its requests together. A limit can't
+// have a key.
+func CallBatch[T, U any](
+	in Dataset[T], n int, f func(ctx context.Context, requests []T) ([]U, error), opts CallOptions[T],
+) (Dataset[U], Dataset[Failure[T]]) {
+	some := func(ctx context.Context, first unsafe.Pointer, n int) (unsafe.Pointer, error) {
+		results, err := f(ctx, slices.Clone(unsafe.Slice((*T)(first), n))) // f may reorder it
+		if err == nil && len(results) != n {
+			err = Final(fmt.Errorf("the function returned %d results for %d requests: it must return one for each", len(results), n))
+		}
+		return unsafe.Pointer(unsafe.SliceData(results)), err
+	}
+	results, failures := in.d.call("CallBatch", callOf[T, U](some, n, &opts), opts.untyped(), f != nil)
+	return Dataset[U]{d: results}, Dataset[Failure[T]]{d: failures}
+}
+
+// Failure is a request whose call has failed for good, with the text of its last error.
+type Failure[T any] struct {
+	Request T
+	Error   string
+}
+
+// Final marks an error of a Call's function as one that no retry can fix. It returns nil if err is nil.
+func Final(err error) error {
+	if err == nil {
+		return nil
+	}
+	return &exec.CallError{Err: err, Final: true}
+}
+
+// RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate limit with this one
+// pause for d, in the whole cluster. If the call has limits with a key, only those pause. If it has no limit, the operator pauses. The call is
+// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all.
+// RetryAfter returns nil if err is nil.
+func RetryAfter(err error, d time.Duration) error {
+	if err == nil {
+		return nil
+	}
+	return &exec.CallError{Err: err, After: max(d, exec.MinCallPause)}
+}
+
+// IdempotencyKey returns 32 hexadecimal digits that identify the call whose context ctx is, or an empty string for another context. They
+// follow from the operator's name and version and from the request, so they are the same in every attempt and in every job. The key of a
+// batch follows from all its requests: see IdempotencyKeys.
+func IdempotencyKey(ctx context.Context) string { return exec.CallKey(IdempotencyKeys(ctx)) }
+
+// IdempotencyKeys returns the key of each request of a CallBatch. Prefer them to the key of the batch if the service allows it, because a
+// later attempt leaves out the requests whose results are saved, and so makes other batches.
+func IdempotencyKeys(ctx context.Context) []string { return exec.CallKeys(ctx) }
+
+func callOf[T, U any](f exec.CallFunc, batch int, opts *CallOptions[T]) *exec.Call {
+	c := &exec.Call{Func: f, Batch: batch, Request: reflect.TypeFor[T](), Result: reflect.TypeFor[U](), Failure: reflect.TypeFor[Failure[T]]()}
+	for _, l := range opts.Limits {
+		limit := exec.CallLimit{Name: l.Name, Rate: l.Rate, Per: cmp.Or(l.Per, time.Second)}
+		if l.Key != nil {
+			limit.Key = func(request unsafe.Pointer) string { return l.Key(*(*T)(request)) }
+		}
+		if l.Weight != nil {
+			limit.Weight = func(request unsafe.Pointer) int { return l.Weight(*(*T)(request)) }
+		}
+		c.Limits = append(c.Limits, limit)
+	}
+	return c
+}
+
+// call adds the operators of a Call. The stage that makes the calls lies between two shuffles. So its tasks do not depend on how the input
+// is divided, and nothing before or after it makes it run again: no sample, no second pass, no search for failing records.
+//
+//	in --+--> requests --> the calls --+--> results  --> check
+//	     |                             +--> failures --> check
+//	     +--> count                    +--> tally
+//
+// The count lets the calls' tasks number the requests, to restore their order. The tally lets the checks see all failures.
+func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], isGiven bool) (results, failures dataset) {
+	opts.setDefaults()
+	_, wrongResult := exec.TypeOf(c.Result)
+	// Rounds: the service may answer a task that runs again differently, so everything that has read the earlier answers starts over.
+	requests := in.exchange(name, exec.RequestType(c.Request), plan.Rounds, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
+	count := in.gather(name+".count", reflect.TypeFor[exec.CallCount](), plan.KeepsOrder)
+	requests.require(isGiven, "the function is nil")
+	opts.check(requests, c)
+
+	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
+	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
+	c.Timeout, c.Attempts, c.MaxFailed = opts.Timeout, opts.Attempts, opts.MaxFailed
+	op := requests.op()
+	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
+	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
+
+	tally := requests.gather(name+".tally", reflect.TypeFor[exec.CallTally](), plan.KeepsOrder)
+	tally.op().Write, tally.op().Sides = c.WriteTally, []int{count.node}
+	c.Tally, c.Tallies = tally.node, tally.typ
+	results = requests.answers(name+".results", c, c.Result, false, wrongResult)
+	failures = requests.answers(name+".failures", c, c.Failure, true, nil)
+	c.Failures = failures.node
+	return results, failures
+}
+
+// answers adds the operators that bring the results of calls, or their failures, back into the order of the input.
+func (in dataset) answers(name string, c *exec.Call, typ reflect.Type, failures bool, wrong error) dataset {
+	numbered := in.exchange(name, exec.NumberedType(typ), plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, wrong)
+	op := numbered.op()
+	op.Moved, op.Sides = numbered.typ.Schema(), []int{c.Count}
+	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		return c.WriteAnswers(t, numbered.node, port, partitions, numbered.typ, failures)
+	}
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
+		return exec.Sort(t, numbered.node, src, numbered.typ, exec.ByNumber, to)
+	}
+	out := numbered.narrow(in.op().Op+".check", typ, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+		return c.Check(t, out.node, numbered.typ, out.typ, to)
+	})
+	out.op().Sides = []int{c.Tally}
+	return out
+}

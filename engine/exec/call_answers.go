@@ -1,0 +1,142 @@
+package exec
+
+import (
+	"encoding/binary"
+	"fmt"
+	"reflect"
+	"strings"
+	"unsafe"
+
+	"fletch/engine/internal/layout"
+)
+
+// outcome is what has become of one record of the input. The operators downstream of the calls get one at a time.
+type outcome struct {
+	number          int64 // in the input
+	first           bool  // no earlier outcome has an equal request
+	request, result unsafe.Pointer
+	err             error // if it is set, there is no result
+}
+
+// OutcomeType returns the type by which the engine knows outcomes: that of their first field.
+func OutcomeType() *Type {
+	typ, _ := TypeOf(reflect.TypeFor[int64]()) //nolint:errcheck // it has a column
+	return typ
+}
+
+// pass passes on an outcome.
+func (x *callTask) pass(o outcome) {
+	x.current = o
+	x.out(Vector{unsafe.Pointer(&x.current), noRows[:1]})
+	x.task.op, x.current = x.Node, outcome{}
+}
+
+// NumberedType returns the type of records that are values with their numbers in the input.
+func NumberedType(value reflect.Type) reflect.Type {
+	return reflect.StructOf([]reflect.StructField{{Name: "Number", Type: reflect.TypeFor[int64]()}, {Name: "Value", Type: value}})
+}
+
+// numberedValue is the offset of the value in a record of NumberedType.
+const numberedValue = 8
+
+// ByNumber is the SortKey of records of NumberedType.
+func ByNumber(dst []byte, rec unsafe.Pointer) []byte {
+	return binary.BigEndian.AppendUint64(dst, *(*uint64)(rec))
+}
+
+// answersPerPart is the number of requests for which the answers get another partition, and so another file.
+const answersPerPart = 1024
+
+// WriteAnswers returns the stream that writes the outcomes with results, or those with errors, to partitions that are ranges of the input.
+func (c *Call) WriteAnswers(t *Task, node int, port Port, partitions int, typ *Type, failures bool) Stream {
+	total := max(c.numbering(t).total, 1)
+	used := int64(partitions)
+	if t.FewParts {
+		used = min(used, (total+answersPerPart-1)/answersPerPart)
+	}
+	perPart := (total + used - 1) / used
+	e, request, result, errorAt := newEncoder(t, node, port, typ), layout.Of(c.Request), layout.Of(c.Result), c.Failure.Field(1).Offset
+	return Stream{Finish: e.finish, Consume: func(v Vector) bool {
+		o := (*outcome)(v.First)
+		if (o.err != nil) != failures {
+			return true
+		}
+		rec := e.recs.At(e.n)
+		*(*int64)(rec) = o.number
+		if value := unsafe.Add(rec, numberedValue); failures {
+			request.Copy(value, o.request)
+			*(*string)(unsafe.Add(value, errorAt)) = errorText(o.err)
+		} else {
+			result.Copy(value, o.result)
+		}
+		e.parts = append(e.parts, uint32(min(o.number/perPart, used-1)))
+		e.added()
+		return true
+	}}
+}
+
+// errorText returns the text of a call's error for a record, which every format must be able to write.
+func errorText(err error) string {
+	return strings.ToValidUTF8(cut(fmt.Sprint(err), maxErrorText), "\uFFFD")
+}
+
+// CallTally counts the different requests of one task.
+type CallTally struct {
+	Requests, Failed int64
+	// First is the number of the first request that has failed, and Error its error.
+	First int64
+	Error string
+}
+
+func (a *CallTally) add(b CallTally) {
+	if b.Failed > 0 && (a.Failed == 0 || b.First < a.First) {
+		a.First, a.Error = b.First, b.Error
+	}
+	a.Requests, a.Failed = a.Requests+b.Requests, a.Failed+b.Failed
+}
+
+// WriteTally returns the stream that counts outcomes.
+func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
+	var tally CallTally
+	return Stream{Consume: func(v Vector) bool {
+		switch o := (*outcome)(v.First); {
+		case !o.first:
+		case o.err == nil:
+			tally.Requests++
+		default:
+			tally.add(CallTally{1, 1, o.number, errorText(o.err)})
+		}
+		return true
+	}, Finish: func() error { return writeOne(t, c.Tally, port, c.Tallies, unsafe.Pointer(&tally)) }}
+}
+
+// Check returns the stream that feeds the values of numbered records to another stream. It first fails the job if too many calls have failed.
+func (c *Call) Check(t *Task, node int, from, typ *Type, to Stream) Stream {
+	var all CallTally
+	tallies := ReadSideInput(t, c.Tally, c.Tallies)
+	for _, one := range unsafe.Slice((*CallTally)(tallies.First), tallies.Len) {
+		all.add(one)
+	}
+	if share := c.tolerance(t); float64(all.Failed) > share*float64(all.Requests) {
+		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, all.Requests, share), all.Error)}))
+	}
+	if all.Failed > 0 && !t.Sampled {
+		t.Warnings.Add(c.Node, fmt.Sprintf("%v: %d of %d different requests have failed, the first one with: %s", t.program[c.Node], all.Failed, all.Requests, all.Error))
+	}
+	out := newOutput(t, node, typ, to)
+	return Stream{Consume: func(v Vector) bool {
+		t.op = node
+		values := from.values(v.First).Field(numberedValue)
+		for i, row := range v.Rows {
+			if !out.add(values.At(i), row) {
+				return false
+			}
+		}
+		return out.flush()
+	}}
+}
+
+// tooManyFailures begins the error of a job whose calls fail too often. One of their errors follows.
+func tooManyFailures(failed, requests int64, share float64) string {
+	return fmt.Sprintf("%d of %d requests have failed, more than the %.4g%% that MaxFailed allows; one of them with", failed, requests, 100*share)
+}

@@ -1,0 +1,329 @@
+package exec
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"slices"
+	"sync"
+	"sync/atomic"
+	"time"
+	"unsafe"
+
+	"fletch/engine/coro"
+	"fletch/engine/internal/layout"
+)
+
+const (
+	// callBytes is what a call counts for in the task's memory, besides its requests. The stack of its function is not counted.
+	callBytes = 512
+	// maxEqual is how many equal requests a call lists. Further ones stay in the backlog until it has ended.
+	maxEqual = 4096
+	// watchEvery is how often a waiting task reports that it is alive, and looks for calls that ignore their deadline.
+	watchEvery = 250 * time.Millisecond
+	// overdueAfter is how long a function may run after its context has ended.
+	overdueAfter = time.Minute
+	// finishGrace is how long the calls of a cancelled attempt may go on if their results are saved, and returnGrace how long the attempt then
+	// waits for the functions to return. An ending executor has a second for both, and for saving.
+	finishGrace = 500 * time.Millisecond
+	returnGrace = 100 * time.Millisecond
+)
+
+// call is one call of the function, with its retries. Its goroutine owns it until it puts it into the inbox.
+type call struct {
+	requests layout.Values
+	keys     []string  // by request
+	numbers  [][]int64 // by request: the records of the input that are equal to it
+	more     bool      // the backlog may have more records that are equal to the last request
+	bytes    int64
+	deadline atomic.Int64 // while the function runs: when its context ends, as time since dispatcher.began; otherwise zero
+
+	called  bool          // the function has been called
+	paused  time.Duration // what the service has asked for, in all
+	results unsafe.Pointer
+	err     error
+}
+
+// dispatcher starts the calls of a task and passes on their outcomes. The task's coroutine owns it, and is parked while it has nothing to do.
+type dispatcher struct {
+	*callTask
+	todo    *backlog
+	next    unsafe.Pointer // the record of the backlog that no call has yet; nil after the last one
+	blocked bool           // a call has the flag more
+	active  map[*call]struct{}
+	bytes   int64 // of active
+	room    int64 // the limit of bytes
+	result  *layout.Layout
+
+	// The goroutines of the calls use the rest.
+	saver    *saver // nil if no results are saved
+	began    time.Time
+	starting context.Context //nolint:containedctx // no function is called after it has ended
+	running  context.Context //nolint:containedctx // the parent of the functions' contexts
+	queued   atomic.Int64    // calls that wait for their first permit
+	pausing  atomic.Int64    // calls that wait for a retry
+	calls    sync.WaitGroup
+	inbox    inbox
+}
+
+func newDispatcher(x *callTask, todo *backlog, store SavedStore) *dispatcher {
+	d := &dispatcher{callTask: x, todo: todo, active: map[*call]struct{}{}, room: x.task.Share.Sure(), result: layout.Of(x.Result), began: time.Now()}
+	if store != nil {
+		d.saver = newSaver(x, store, d.inbox.wake)
+	}
+	return d
+}
+
+// run returns when all requests have an outcome, or the task has failed. However it ends, it saves the results that have arrived.
+func (d *dispatcher) run() (err error) {
+	t := d.task
+	if d.next = d.todo.next(); d.next == nil && d.saver == nil {
+		return nil
+	}
+	starting, stopStarting := context.WithCancel(t.Context)
+	running, stopRunning := context.WithCancel(context.WithoutCancel(t.Context))
+	d.starting, d.running = starting, running
+	d.saver.start(running)
+	defer func() {
+		stopStarting()
+		ended := new(coro.Future[struct{}])
+		go func() { ended.Complete(struct{}{}, d.end(stopRunning)) }()
+		if _, failed := coro.Join(t.Coroutine, ended); err == nil {
+			err = t.withOperator(failed)
+		} else if failed != nil && !errors.Is(err, failed) {
+			t.Log.Warn("the last results could not be saved", "error", failed)
+		}
+		t.Share.Give(d.bytes)
+	}()
+	watch := time.AfterFunc(watchEvery, d.inbox.wake)
+	defer watch.Stop()
+	for watched := d.began; ; {
+		if err := d.saver.failure(); err != nil {
+			return t.withOperator(err)
+		}
+		if d.startCalls(); len(d.active) == 0 {
+			return nil
+		}
+		ended, err := d.inbox.await(t.Coroutine)
+		for i := 0; i < len(ended) && err == nil; i++ {
+			err = d.finish(ended[i])
+		}
+		if err == nil && time.Since(watched) >= watchEvery {
+			err, watched = d.watch(), time.Now()
+			watch.Reset(watchEvery)
+		}
+		if err != nil {
+			return err
+		}
+	}
+}
+
+// startCalls starts goroutines until some wait for permits, so that a permit is used again at once. During an outage calls pause and leave
+// their permits to others, so their number is limited too. Otherwise the whole input would use up its attempts.
+func (d *dispatcher) startCalls() {
+	for d.next != nil && !d.blocked && d.queued.Load() < d.mostQueued() && d.pausing.Load() < 4*int64(d.permits) && (d.bytes < d.room || len(d.active) == 0) {
+		c := d.take()
+		d.active[c] = struct{}{}
+		d.bytes += c.bytes
+		d.task.Share.Must(c.bytes)
+		d.queued.Add(1)
+		d.calls.Go(func() { d.serve(c) })
+	}
+}
+
+func (d *dispatcher) mostQueued() int64 { return int64(2 + d.permits/4) }
+
+// take makes a call of the next requests of the backlog.
+func (d *dispatcher) take() *call {
+	c := &call{requests: d.request.Make(d.Batch), bytes: callBytes + int64(d.request.Size)*int64(d.Batch)}
+	for d.next != nil && len(c.keys) < d.Batch && !c.more {
+		key, request := (*requestHead)(d.next).Key, c.requests.At(len(c.keys))
+		d.request.Copy(request, requestOf(d.next))
+		var numbers []int64
+		for d.nextHas(key) && len(numbers) < maxEqual {
+			numbers = append(numbers, d.takeNumber())
+		}
+		c.keys, c.numbers, c.more = append(c.keys, key), append(c.numbers, numbers), d.nextHas(key)
+		c.bytes += d.request.size.Of(request) + int64(8*cap(numbers)+3*len(key))
+	}
+	d.blocked = c.more
+	return c
+}
+
+func (d *dispatcher) nextHas(key string) bool {
+	return d.next != nil && (*requestHead)(d.next).Key == key
+}
+
+// takeNumber removes the next record of the backlog, and returns its number.
+func (d *dispatcher) takeNumber() int64 {
+	d.task.advance()
+	number := (*requestHead)(d.next).Row
+	d.next = d.todo.next()
+	return number
+}
+
+// finish passes on the outcomes of a call that has ended.
+func (d *dispatcher) finish(c *call) error {
+	t := d.task
+	delete(d.active, c)
+	d.bytes -= c.bytes
+	t.Share.Give(c.bytes)
+	if t.Context.Err() != nil { // it may be the reason of c.err
+		return context.Cause(t.Context)
+	}
+	if c.err != nil {
+		if err := d.tolerate(c); err != nil {
+			return err
+		}
+	}
+	for i, numbers := range c.numbers {
+		for k, number := range numbers {
+			d.answer(c, i, number, k == 0)
+		}
+	}
+	if c.more {
+		for last := len(c.keys) - 1; d.nextHas(c.keys[last]); {
+			d.answer(c, last, d.takeNumber(), false)
+		}
+		d.blocked = false
+	}
+	return nil
+}
+
+// answer passes on the outcome of request i of a call for one record of the input.
+func (d *dispatcher) answer(c *call, i int, number int64, first bool) {
+	t, o := d.task, outcome{number: number, first: first, request: c.requests.At(i), err: c.err}
+	t.advance()
+	switch counts := &t.Progress.Calls; {
+	case c.err != nil:
+		counts.Failed.Add(1)
+	case first:
+		counts.Done.Add(1)
+	default:
+		counts.Reused.Add(1)
+	}
+	if c.err == nil {
+		o.result = layout.Values{First: c.results, Stride: d.result.Size}.At(i)
+	} else if d.tolerance == 0 {
+		d.quarantine(c, i, number)
+		return
+	}
+	d.pass(o)
+}
+
+// tolerate returns an error if the job fails because a call has failed.
+func (d *dispatcher) tolerate(c *call) error {
+	t := d.task
+	if d.tolerance == 0 && t.MaxFailed == 0 {
+		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (to go on, write the failures, the operator's second dataset, to an output)", c.err)))
+	}
+	// Keys are hashes, so the requests so far are a random sample. By Hoeffding's inequality, chance exceeds this margin once in 10^7 times.
+	// Calls in flight count as successes, because failures tend to be quicker.
+	failed, begun := t.Calls.failed.Add(int64(len(c.keys))), t.Calls.begun.Load()
+	if d.tolerance > 0 && float64(failed) > d.tolerance*float64(begun)+3*math.Sqrt(float64(begun*int64(d.Batch))) {
+		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, begun, d.tolerance), c.err)})
+	}
+	return nil
+}
+
+// failureOf blames request i of a call.
+func (d *dispatcher) failureOf(c *call, i int, number int64, err error) *OperatorError {
+	return &OperatorError{
+		Op: d.task.program[d.Node].String(), Position: fmt.Sprintf("%d of its input", number), Err: err,
+		Record: beginning(textOf(d.request.Interface(c.requests.At(i)))),
+	}
+}
+
+// quarantine quarantines a record whose call has failed. It has no effect downstream yet, so unlike other records it needs no second run.
+func (d *dispatcher) quarantine(c *call, i int, number int64) {
+	t := d.task
+	t.unreadable = append(t.unreadable, newFailedRecord(idOf([]byte(c.keys[i])), d.failureOf(c, i, number, c.err), d.request.Interface(c.requests.At(i))))
+	if len(t.unreadable) > t.MaxFailed {
+		t.check(d.fatal(t, &OperatorError{Err: TooManyFailed(t.unreadable, t.MaxFailed)}))
+	}
+}
+
+// watch reports that the task is alive, unless it waits for something without a deadline. It fails if a function ignores its context.
+func (d *dispatcher) watch() error {
+	if !d.saver.isBehind() {
+		d.task.Alive()
+	}
+	now := time.Since(d.began)
+	for c := range d.active {
+		if deadline := time.Duration(c.deadline.Load()); deadline > 0 && now-deadline > overdueAfter {
+			return d.fatal(d.task, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf(
+				"the function has not returned %v after its Timeout of %v: pass its context to everything that it waits for", overdueAfter, d.Timeout)))
+		}
+	}
+	return nil
+}
+
+// end waits for the goroutines of the calls and saves their results. Calls in flight are paid for, so they may finish if their results are
+// saved: within their timeout, or within finishGrace once the attempt is cancelled. A function that ignores its context is left behind.
+func (d *dispatcher) end(stopRunning context.CancelFunc) error {
+	returned := make(chan struct{})
+	go func() {
+		d.calls.Wait()
+		close(returned)
+	}()
+	wait := func(most time.Duration, cancelled <-chan struct{}) {
+		select {
+		case <-returned:
+		case <-cancelled:
+		case <-time.After(most):
+		}
+	}
+	if d.saver != nil {
+		d.saver.hurry()
+		wait(d.Timeout, d.task.Context.Done())
+		d.saver.hurry()
+		wait(finishGrace, nil)
+	}
+	stopRunning()
+	wait(returnGrace, nil)
+	return d.saver.close()
+}
+
+// inbox is where calls that have ended wait for the task's coroutine.
+type inbox struct {
+	sync.Mutex
+	ended  []*call
+	woken  bool
+	parked *coro.Future[struct{}] // nil unless the coroutine waits
+}
+
+// put adds a call, unless it is nil, and wakes the coroutine.
+func (b *inbox) put(c *call) {
+	b.Lock()
+	if c != nil {
+		b.ended = append(b.ended, c)
+	}
+	parked := b.parked
+	b.woken, b.parked = true, nil
+	b.Unlock()
+	if parked != nil {
+		parked.Complete(struct{}{}, nil)
+	}
+}
+
+func (b *inbox) wake() { b.put(nil) }
+
+// await parks the coroutine until it has been woken, and returns the calls that have ended.
+func (b *inbox) await(c *coro.Coroutine) ([]*call, error) {
+	b.Lock()
+	if !b.woken {
+		parked := new(coro.Future[struct{}])
+		b.parked = parked
+		b.Unlock()
+		if _, err := coro.Await(c, parked); err != nil {
+			return nil, err
+		}
+		b.Lock()
+	}
+	defer b.Unlock()
+	ended := slices.Clone(b.ended)
+	clear(b.ended)
+	b.ended, b.woken = b.ended[:0], false
+	return ended, nil
+}

@@ -1,0 +1,129 @@
+// Package httpcall makes HTTP requests for the function of an engine.Call, and marks their errors so that the call is retried, paused or
+// given up as the response says. It is a separate package so that other jobs do not link net/http.
+package httpcall
+
+import (
+	"cmp"
+	"crypto/tls"
+	"errors"
+	"fmt"
+	"io"
+	"math"
+	"net"
+	"net/http"
+	"net/url"
+	"strconv"
+	"strings"
+	"time"
+
+	"fletch/engine"
+)
+
+const (
+	maxBody    = 64 << 20
+	maxExcerpt = 300
+	// defaultPause follows a 429 that does not say how long to wait.
+	defaultPause = time.Second
+)
+
+// client keeps a connection for each call in flight. The default one keeps two for each host, and so would open a new connection for almost
+// every call, until the machine runs out of ports.
+var client = &http.Client{Transport: &http.Transport{
+	Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 30 * time.Second}).DialContext, ForceAttemptHTTP2: true,
+	MaxIdleConns: 20_000, MaxIdleConnsPerHost: 20_000, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: 30 * time.Second,
+}}
+
+// Do sends a request, which should have the call's context, and returns the body of a successful response, of at most 64 MiB. Other responses
+// give the error of Check. A broken connection is retried. A malformed URL, an unknown host and an untrusted certificate are final. Errors
+// omit the URL, which may contain a key.
+func Do(req *http.Request) ([]byte, error) {
+	if scheme := req.URL.Scheme; scheme != "http" && scheme != "https" || req.URL.Host == "" {
+		return nil, engine.Final(errors.New("the URL must begin with http:// or https:// and a host"))
+	}
+	resp, err := client.Do(req) //nolint:bodyclose // it is closed below
+	if err != nil {
+		return nil, classify(err)
+	}
+	defer resp.Body.Close()
+	if err := Check(resp); err != nil {
+		return nil, err
+	}
+	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
+	switch {
+	case err != nil:
+		return nil, fmt.Errorf("read the response: %w", err)
+	case len(body) > maxBody:
+		return nil, engine.Final(errors.New("the response has more than 64 MiB: use a client of your own, with httpcall.Check"))
+	}
+	return body, nil
+}
+
+// classify marks the error of a request that got no response.
+func classify(err error) error {
+	if withURL, ok := errors.AsType[*url.Error](err); ok {
+		err = withURL.Err
+	}
+	dns, isDNS := errors.AsType[*net.DNSError](err)
+	if _, untrusted := errors.AsType[*tls.CertificateVerificationError](err); untrusted || isDNS && dns.IsNotFound || errors.Is(err, http.ErrSchemeMismatch) {
+		return engine.Final(err)
+	}
+	return err
+}
+
+// StatusError is a response whose status is not 2xx.
+type StatusError struct {
+	Code int
+	Body string // its beginning
+}
+
+func (e *StatusError) Error() string {
+	text := strings.TrimSpace(fmt.Sprintf("HTTP %d %s", e.Code, http.StatusText(e.Code)))
+	if body := strings.Join(strings.Fields(e.Body), " "); body != "" {
+		text += ": " + body
+	}
+	return text
+}
+
+// Check returns nil for a response with a status of 2xx. Otherwise it reads the beginning of the body, which the caller still has to
+// close, and returns an error that wraps a *StatusError:
+//
+//   - 429, and 403 or 503 with a header Retry-After or Retry-After-Ms, pause the calls (engine.RetryAfter);
+//   - 408, 425 and all 5xx but 501 and 505 are retried;
+//   - all others are final.
+func Check(resp *http.Response) error {
+	code := resp.StatusCode
+	if code/100 == 2 {
+		return nil
+	}
+	body, _ := io.ReadAll(io.LimitReader(resp.Body, 16<<10)) //nolint:errcheck // the status is the error; a body read to its end frees the connection
+	err := &StatusError{Code: code, Body: strings.ToValidUTF8(string(body[:min(len(body), maxExcerpt)]), "")}
+	switch pause, asked := retryAfter(resp.Header); {
+	case asked && (code == http.StatusTooManyRequests || code == http.StatusForbidden || code == http.StatusServiceUnavailable):
+		return engine.RetryAfter(err, pause)
+	case code == http.StatusTooManyRequests:
+		return engine.RetryAfter(err, defaultPause)
+	case code == http.StatusRequestTimeout || code == http.StatusTooEarly:
+		return err
+	case code/100 == 5 && code != http.StatusNotImplemented && code != http.StatusHTTPVersionNotSupported:
+		return err
+	}
+	return engine.Final(err)
+}
+
+// retryAfter returns the pause that a response asks for. A date is compared with the response's own, as the clocks may differ.
+func retryAfter(h http.Header) (time.Duration, bool) {
+	if pause, ok := duration(h.Get("Retry-After-Ms"), time.Millisecond); ok {
+		return pause, true
+	}
+	if pause, ok := duration(h.Get("Retry-After"), time.Second); ok {
+		return pause, true
+	}
+	at, err := http.ParseTime(h.Get("Retry-After"))
+	now, _ := http.ParseTime(h.Get("Date")) //nolint:errcheck // it is zero then
+	return at.Sub(cmp.Or(now, time.Now())), err == nil
+}
+
+func duration(text string, unit time.Duration) (time.Duration, bool) {
+	n, err := strconv.ParseFloat(text, 64)
+	return time.Duration(min(n*float64(unit), math.MaxInt64/2)), err == nil && n >= 0
+}
