@@ -40,6 +40,7 @@ type Call struct {
 	place    *list.Element // in its line or in unsent; nil otherwise
 	admitted bool          // it counts in its line's window
 	start    time.Time     // that was granted; zero if there is no grant
+	misses   int           // grants that it could not use
 }
 
 // line holds the calls that have the same buckets.
@@ -53,8 +54,11 @@ const (
 	// window is the cost that a line asks for at once. So processes take turns at a bucket, however many calls each has waiting.
 	window = 50 * time.Millisecond
 	// originDrift limits how fast origin moves to a later time, to one part in this many. It has to follow clocks that run at different
-	// speeds, and a network that becomes slower.
+	// speeds.
 	originDrift = 100
+	// maxMisses is after how many late grants of one call origin is measured anew. That many round trips are not late because of a stall:
+	// the network has become slower, or a clock has stood still.
+	maxMisses = 3
 )
 
 // NewGate returns a Gate whose IDs follow firstID. It should be random, so that no two Gates use the same IDs.
@@ -80,6 +84,7 @@ func (g *Gate) Try(now time.Time, c *Call) bool {
 		return true
 	case granted: // it keeps its ID, and has had its turn in the line
 		c.start, c.line = time.Time{}, g.lineOf(c)
+		c.misses++
 		g.admit(c)
 	default:
 		g.nextID++
@@ -179,16 +184,24 @@ func (g *Gate) Receive(now time.Time, m Grants) {
 	if len(m.Calls) == 0 {
 		return
 	}
-	origin := now.Add(-m.Clock)
-	if limit := g.origin.Add(now.Sub(g.heard) / originDrift); !g.origin.IsZero() && limit.Before(origin) {
-		origin = limit
-	}
-	g.origin, g.heard = origin, now
+	g.setOrigin(now, m)
 	for _, grant := range m.Calls {
 		if c := g.asked[grant.ID]; c != nil {
 			g.leave(c)
-			c.start = origin.Add(m.Clock + grant.Delay)
+			c.start = g.origin.Add(m.Clock + grant.Delay)
 			c.Wake(max(c.start.Sub(now), 0))
 		}
+	}
+}
+
+// setOrigin learns from the time at which a message has arrived.
+func (g *Gate) setOrigin(now time.Time, m Grants) {
+	anew := g.origin.IsZero() || slices.ContainsFunc(m.Calls, func(grant Grant) bool {
+		c := g.asked[grant.ID]
+		return c != nil && c.misses >= maxMisses
+	})
+	limit := g.origin.Add(now.Sub(g.heard) / originDrift)
+	if g.origin, g.heard = now.Add(-m.Clock), now; !anew && limit.Before(g.origin) {
+		g.origin = limit
 	}
 }
