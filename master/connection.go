@@ -101,11 +101,15 @@ func (l *leader) receive(ctx context.Context, stream api.Workers_ConnectServer, 
 		if err != nil {
 			return err
 		}
-		s := m.GetHeartbeat()
-		if s == nil {
-			return fault.WithClass(fault.Permanent, errors.New("every message after the first must be a Heartbeat"))
+		switch m := m.GetMessage().(type) {
+		case *api.WorkerMessage_Heartbeat:
+			err = l.do(ctx, func() { l.lead.Heartbeat(time.Now(), c.known, m.Heartbeat) })
+		case *api.WorkerMessage_Rates:
+			err = l.do(ctx, func() { l.lead.Rates(time.Now(), c.known, m.Rates) })
+		default:
+			err = fault.WithClass(fault.Permanent, errors.New("every message after the first must be a Heartbeat or RateRequests"))
 		}
-		if err := l.do(ctx, func() { l.lead.Heartbeat(time.Now(), c.known, s) }); err != nil {
+		if err != nil {
 			return err
 		}
 	}

@@ -47,6 +47,7 @@ type agent struct {
 	number   int             // of the next directory
 	ticked   time.Time       // when tick was last called
 	leaving  leaving
+	rates    rates
 }
 
 func newAgent(ctx context.Context, w *Worker, g *errgroup.Group) *agent {
@@ -101,6 +102,7 @@ func (a *agent) tick(now time.Time) {
 	a.checkAttempts(now)
 	a.checkLoading(now)
 	a.checkLeaving(now)
+	a.checkRates()
 	a.keepSpare()
 }
 
@@ -192,6 +194,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	a.epoch = m.GetEpoch()
 	a.staged, a.staging = a.staging, map[string][]string{} // jobs may have ended meanwhile, and the leader names the others next
 	a.outcomes.resendAll()
+	a.restartRates(m)
 	return nil
 }
 
@@ -231,6 +234,8 @@ func (a *agent) handle(m *api.MasterMessage) {
 		a.endJob(m.EndJob.GetJob())
 	case *api.MasterMessage_Leave:
 		a.leave(time.Duration(m.Leave.GetForMillis()) * time.Millisecond)
+	case *api.MasterMessage_Rates:
+		a.granted(m.Rates)
 	case *api.MasterMessage_Released:
 		a.released()
 	}

@@ -46,6 +46,7 @@ type child struct {
 	resident   int64       // bytes, at the last check
 	inner      int         // the PID of the program in its sandbox; zero before it is known
 	killReason *killReason // why the loop has killed it; nil otherwise
+	rates      childRates
 }
 
 func newChild(dir, data, program string) *child {

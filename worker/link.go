@@ -16,18 +16,20 @@ import (
 	"fletch/fault"
 	"fletch/internal/backoff"
 	"fletch/internal/machine"
+	"fletch/internal/queue"
 )
 
 // link maintains the stream to the leader. If there is none, it keeps looking for the leader among the masters.
 type link struct {
 	agent   *agent
 	masters masters
-	wakeup  chan struct{}          // capacity 1: there are ends of attempts to report
-	leader  atomic.Pointer[string] // the leader's address while its stream is up
+	wakeup  chan struct{}                   // capacity 1: there are ends of attempts to report
+	leader  atomic.Pointer[string]          // the leader's address while its stream is up
+	rates   *queue.Queue[*api.RateRequests] // for the leader
 }
 
 func newLink(a *agent) *link {
-	return &link{agent: a, masters: masters{configured: a.config.Masters}, wakeup: make(chan struct{}, 1)}
+	return &link{agent: a, masters: masters{configured: a.config.Masters}, wakeup: make(chan struct{}, 1), rates: queue.New[*api.RateRequests]()}
 }
 
 // wake makes the link report the ends of attempts at once.
@@ -168,7 +170,7 @@ func (l *link) receiveOrders(stream workerStream, next timeouts, heard chan<- ti
 	}
 }
 
-// sendHeartbeats sends heartbeats, and an extra one as soon as an attempt ends.
+// sendHeartbeats sends heartbeats, and an extra one as soon as an attempt ends. Between them it sends the executors' requests.
 func (l *link) sendHeartbeats(ctx context.Context, stream workerStream, every time.Duration) error {
 	ticks := time.NewTicker(every)
 	defer ticks.Stop()
@@ -186,11 +188,28 @@ func (l *link) sendHeartbeats(ctx context.Context, stream workerStream, every ti
 				break
 			}
 		}
-		select {
-		case <-ticks.C:
-		case <-l.wakeup:
-		case <-ctx.Done():
+		if !l.sendRates(ctx, stream, ticks.C) {
 			return ctx.Err()
+		}
+	}
+}
+
+// sendRates sends requests until a heartbeat is due. It returns false if the stream has ended: the receiver learns why.
+func (l *link) sendRates(ctx context.Context, stream workerStream, ticks <-chan time.Time) bool {
+	for {
+		select {
+		case <-l.rates.Ready():
+			for _, m := range l.rates.Take() {
+				if stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Rates{Rates: m}}) != nil {
+					return false
+				}
+			}
+		case <-ticks:
+			return true
+		case <-l.wakeup:
+			return true
+		case <-ctx.Done():
+			return false
 		}
 	}
 }

@@ -78,6 +78,9 @@ func (a *agent) received(c *child, m *api.ExecutorMessage) {
 		a.post(func() { a.ended(c, m.Ended) })
 	case *api.ExecutorMessage_Progress:
 		a.post(func() { a.progressed(c, m.Progress) })
+	case *api.ExecutorMessage_Rates:
+		requests := m.Rates.Plain()
+		a.post(func() { a.requested(c, requests) })
 	}
 }
 
@@ -117,6 +120,7 @@ func (a *agent) exited(c *child, x exit) {
 		return
 	}
 	j.child = nil
+	a.withdrawRates(c)
 	if j.ended {
 		a.clear(j)
 		return

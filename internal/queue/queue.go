@@ -32,6 +32,13 @@ func (q *Queue[T]) Put(items ...T) (waiting int) {
 	return waiting
 }
 
+// Len returns how many items are waiting.
+func (q *Queue[T]) Len() int {
+	q.mu.Lock()
+	defer q.mu.Unlock()
+	return len(q.mu.items)
+}
+
 // Close refuses further items. Those that are waiting can still be taken.
 func (q *Queue[T]) Close() {
 	q.mu.Lock()

@@ -7,6 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/ratelimit"
 	"fletch/master/state"
 )
 
@@ -141,6 +142,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	l.excluded = nil
 	c.heard = now
 	l.welcome(c)
+	l.sendPauses(now, c)
 	l.config.Log.Info("worker connected", "worker", w.id, "address", w.address, "epoch", w.epoch, "running", len(w.running))
 }
 
@@ -148,7 +150,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 func (l *Coordinator) welcome(c *Connection) {
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Welcome{Welcome: &api.Welcome{
 		Cluster: l.config.Cluster, Term: l.config.Term, Epoch: c.worker.epoch,
-		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(),
+		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(), Rates: true,
 	}}})
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}})
 	for _, id := range sorted(l.jobs) {
@@ -182,6 +184,7 @@ func (l *Coordinator) Disconnect(now time.Time, c *Connection, why error) {
 	if w := c.worker; w != nil && w.connection == c {
 		w.connection, w.gone = nil, now
 		l.scheduler.SetSlots(w.id, 0)
+		l.arbiter.Withdraw(func(s ratelimit.Source) bool { return s.Worker == w.id })
 		l.config.Log.Warn("worker disconnected", "worker", w.id, "reason", why)
 	}
 }

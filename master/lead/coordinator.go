@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"fletch/api"
+	"fletch/internal/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )
@@ -73,7 +74,8 @@ type Coordinator struct {
 	scheduler *schedule.Scheduler // the workers and what they run, as below
 	workers   map[string]*worker
 	running   map[state.AttemptID]*attempt
-	jobs      map[string]*job // those that have not ended, and those whose last step is still under way
+	jobs      map[string]*job    // those that have not ended, and those whose last step is still under way
+	arbiter   *ratelimit.Arbiter // the cluster's rate limits
 	faults    faults
 	excluded  exclusions // nil: it has to be computed again
 	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
@@ -116,6 +118,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 		}
 		ended, active = s.Jobs(), s.Active()
 	})
+	l.arbiter = ratelimit.NewArbiter(now, len(ended)+len(active) > 0) // no earlier leader has granted a call if there never was a job
 	for _, j := range ended {
 		if j.Status.Ended() && j.Status != state.Succeeded {
 			host.Abandon(j)
@@ -135,9 +138,10 @@ func (l *Coordinator) note(job string, now time.Time, text string) {
 	l.host.Propose(state.Note{Job: job, Text: text, At: now}, func(time.Time, state.Outcome, error) {})
 }
 
-// Step does what the state asks for: it performs next steps, ends jobs, and starts and stops attempts. Call it after
-// each change of the state, after other calls, and at the time that it returns, unless that is zero.
+// Step does what the state asks for: it performs next steps, ends jobs, starts and stops attempts, and grants calls. Call it
+// after each change of the state, after other calls, and at the time that it returns, unless that is zero.
 func (l *Coordinator) Step(now time.Time) (wake time.Time) {
+	due := l.grant(now) // first, because grants go stale
 	active := l.activeJobs()
 	l.holdBack(active)
 	for _, s := range active {
@@ -150,7 +154,10 @@ func (l *Coordinator) Step(now time.Time) (wake time.Time) {
 	if l.stale {
 		l.sendEpochs()
 	}
-	return l.assign(now, active)
+	if wake = l.assign(now, active); wake.IsZero() || !due.IsZero() && due.Before(wake) {
+		return due
+	}
+	return wake
 }
 
 // assign starts and stops attempts of the jobs that activeJobs returned.

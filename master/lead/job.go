@@ -7,6 +7,7 @@ import (
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/ratelimit"
 	"fletch/master/state"
 )
 
@@ -77,6 +78,7 @@ func (c *Connection) sendStaging(j *job) {
 // releaseJob ends a job on the workers. Unless the job was published, it also removes what the job staged.
 func (l *Coordinator) releaseJob(id string, j *job) {
 	delete(l.jobs, id)
+	l.arbiter.Withdraw(func(s ratelimit.Source) bool { return s.Job == id })
 	for _, w := range sorted(l.workers) {
 		l.workers[w].endJob(id)
 	}

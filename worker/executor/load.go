@@ -12,6 +12,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/ratelimit"
 )
 
 // description is the job as the agent has described it.
@@ -61,6 +62,9 @@ func (x *executor) begin(l loaded) {
 		l.job.limit(x.limits) // they may have changed during loading
 		if l.job.profile {
 			x.startProfile()
+		}
+		if l.job.graph.HasCalls() {
+			x.out.addRates(ratelimit.Requests{}) // the agent answers with the pauses, before it starts an attempt
 		}
 		l.job.serve()
 	}

@@ -8,6 +8,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/queue"
+	"fletch/internal/ratelimit"
 )
 
 // logBytes limits the log records that wait to be sent.
@@ -26,6 +27,11 @@ type outbox struct {
 func newOutbox() *outbox { return &outbox{queue: queue.New[*api.ExecutorMessage]()} }
 
 func (o *outbox) add(m *api.ExecutorMessage) { o.queue.Put(m) }
+
+// addRates adds what the job's calls ask of the leader.
+func (o *outbox) addRates(r ratelimit.Requests) {
+	o.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Rates{Rates: api.RateRequestsOf("", r)}})
+}
 
 // addLog adds all of some log records, or none if there is no room. It returns whether it did.
 func (o *outbox) addLog(records ...*api.LogRecord) bool {

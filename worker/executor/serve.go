@@ -97,6 +97,10 @@ func Serve(ctx context.Context, config Config) (err error) {
 	run(func() error { return x.receive(stream) })
 	run(func() error { return x.out.run(serving, stream.Send) })
 	run(x.files.run)
+	run(func() error {
+		x.rates.Run(serving, x.out.addRates)
+		return nil
+	})
 	return x.loop()
 }
 
@@ -119,6 +123,10 @@ func (x *executor) receive(stream api.Executors_ConnectClient) error {
 		m, err := stream.Recv()
 		if err != nil {
 			return fmt.Errorf("receive from the agent: %w", err)
+		}
+		if grants := m.GetRates(); grants != nil { // they must not wait for the loop
+			x.rates.Receive(grants.Plain())
+			continue
 		}
 		select {
 		case x.orders <- m:
