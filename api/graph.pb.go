@@ -1440,6 +1440,7 @@ type CallCounts struct {
 	Retried        int64                  `protobuf:"varint,4,opt,name=retried,proto3" json:"retried,omitempty"`
 	InFlight       int64                  `protobuf:"varint,5,opt,name=in_flight,json=inFlight,proto3" json:"in_flight,omitempty"`
 	LimitWaitNanos int64                  `protobuf:"varint,6,opt,name=limit_wait_nanos,json=limitWaitNanos,proto3" json:"limit_wait_nanos,omitempty"`
+	Started        int64                  `protobuf:"varint,7,opt,name=started,proto3" json:"started,omitempty"`
 	unknownFields  protoimpl.UnknownFields
 	sizeCache      protoimpl.SizeCache
 }
@@ -1512,6 +1513,13 @@ func (x *CallCounts) GetInFlight() int64 {
 func (x *CallCounts) GetLimitWaitNanos() int64 {
 	if x != nil {
 		return x.LimitWaitNanos
+	}
+	return 0
+}
+
+func (x *CallCounts) GetStarted() int64 {
+	if x != nil {
+		return x.Started
 	}
 	return 0
 }
@@ -2006,7 +2014,7 @@ const file_graph_proto_rawDesc = "" +
 	"read_nanos\x18\r \x01(\x03R\treadNanos\x12\x1f\n" +
 	"\vwrite_nanos\x18\x0e \x01(\x03R\n" +
 	"writeNanos\x12+\n" +
-	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xb1\x01\n" +
+	"\x05calls\x18\x0f \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\"\xcb\x01\n" +
 	"\n" +
 	"CallCounts\x12\x12\n" +
 	"\x04done\x18\x01 \x01(\x03R\x04done\x12\x16\n" +
@@ -2014,7 +2022,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x06failed\x18\x03 \x01(\x03R\x06failed\x12\x18\n" +
 	"\aretried\x18\x04 \x01(\x03R\aretried\x12\x1b\n" +
 	"\tin_flight\x18\x05 \x01(\x03R\binFlight\x12(\n" +
-	"\x10limit_wait_nanos\x18\x06 \x01(\x03R\x0elimitWaitNanos\"A\n" +
+	"\x10limit_wait_nanos\x18\x06 \x01(\x03R\x0elimitWaitNanos\x12\x18\n" +
+	"\astarted\x18\a \x01(\x03R\astarted\"A\n" +
 	"\rShuffleOutput\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x14\n" +
 	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\"\xa4\x01\n" +

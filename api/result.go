@@ -113,14 +113,14 @@ func CallCountsOf(c plan.CallCounts) *CallCounts {
 	if c == (plan.CallCounts{}) {
 		return nil
 	}
-	return &CallCounts{Done: c.Done, Reused: c.Reused, Failed: c.Failed, Retried: c.Retried, InFlight: c.InFlight, LimitWaitNanos: c.LimitWaitNanos}
+	return &CallCounts{Done: c.Done, Reused: c.Reused, Failed: c.Failed, Started: c.Started, Retried: c.Retried, InFlight: c.InFlight, LimitWaitNanos: c.LimitWaitNanos}
 }
 
 // Plan returns the counts in a message, which may be nil. They are only shown, so a negative one becomes zero.
 func (m *CallCounts) Plan() plan.CallCounts {
 	return plan.CallCounts{
 		Done: max(m.GetDone(), 0), Reused: max(m.GetReused(), 0), Failed: max(m.GetFailed(), 0), Retried: max(m.GetRetried(), 0),
-		InFlight: max(m.GetInFlight(), 0), LimitWaitNanos: max(m.GetLimitWaitNanos(), 0),
+		Started: max(m.GetStarted(), 0), InFlight: max(m.GetInFlight(), 0), LimitWaitNanos: max(m.GetLimitWaitNanos(), 0),
 	}
 }
 

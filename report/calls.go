@@ -78,7 +78,7 @@ func callCounts(s *Stage) string {
 	add(c.Failed, "failed")
 	add(c.InFlight, "in flight")
 	add(c.Retried, "retried")
-	if wait := time.Duration(c.LimitWaitNanos / max(c.Done+c.Failed+c.Retried+c.InFlight, 1)); wait >= time.Millisecond {
+	if wait := time.Duration(c.LimitWaitNanos / max(c.Started, 1)); wait >= time.Millisecond {
 		words = append(words, "mean limit wait "+duration(wait.Seconds()))
 	}
 	return strings.Join(words, ", ")

@@ -8,7 +8,7 @@ import (
 
 // callMetrics counts the calls of all attempts while they run, whatever their outcome.
 type callMetrics struct {
-	done, reused, failed, retried, limitWait prometheus.Counter
+	done, reused, failed, started, retried, limitWait prometheus.Counter
 }
 
 func newCallMetrics(registry *prometheus.Registry) callMetrics {
@@ -17,12 +17,13 @@ func newCallMetrics(registry *prometheus.Registry) callMetrics {
 	}, []string{"outcome"})
 	m := callMetrics{
 		done: requests.WithLabelValues("done"), reused: requests.WithLabelValues("reused"), failed: requests.WithLabelValues("failed"),
+		started: prometheus.NewCounter(prometheus.CounterOpts{Name: "fletch_worker_calls_started_total", Help: "Calls that were started, with retries. A batch is one call."}),
 		retried: prometheus.NewCounter(prometheus.CounterOpts{Name: "fletch_worker_calls_retried_total", Help: "Calls that were made again after an error."}),
 		limitWait: prometheus.NewCounter(prometheus.CounterOpts{
 			Name: "fletch_worker_calls_limit_wait_seconds_total", Help: "Time that calls have waited for rate limits and for pauses that a service asked for, added up.",
 		}),
 	}
-	registry.MustRegister(requests, m.retried, m.limitWait)
+	registry.MustRegister(requests, m.started, m.retried, m.limitWait)
 	return m
 }
 
@@ -37,6 +38,7 @@ func (m *callMetrics) advance(known *plan.CallCounts, latest plan.CallCounts) {
 	m.done.Add(raise(&known.Done, latest.Done))
 	m.reused.Add(raise(&known.Reused, latest.Reused))
 	m.failed.Add(raise(&known.Failed, latest.Failed))
+	m.started.Add(raise(&known.Started, latest.Started))
 	m.retried.Add(raise(&known.Retried, latest.Retried))
 	m.limitWait.Add(raise(&known.LimitWaitNanos, latest.LimitWaitNanos) / 1e9)
 	known.InFlight = latest.InFlight

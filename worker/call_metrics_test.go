@@ -18,7 +18,8 @@ func TestCallMetrics(t *testing.T) {
 		t.Helper()
 		_, metrics := b.get("/metrics")
 		for _, line := range []string{
-			`total{outcome="done"} 5`, `total{outcome="reused"} 1`, `total{outcome="failed"} 2`, "retried_total 3", "limit_wait_seconds_total 5", "in_flight " + inFlight,
+			`total{outcome="done"} 5`, `total{outcome="reused"} 1`, `total{outcome="failed"} 2`,
+			"started_total 14", "retried_total 3", "limit_wait_seconds_total 5", "in_flight " + inFlight,
 		} {
 			if !strings.Contains(metrics, "\nfletch_worker_calls_"+line+"\n") {
 				t.Errorf("/metrics lacks %s", line)

@@ -172,7 +172,7 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		}
 	case "call": // reports calls, once twice, and has some in flight until it is stopped
 		for _, done := range []int64{2, 5, 5} {
-			calls := &api.CallCounts{Done: done, Reused: 1, Failed: 2, Retried: 3, InFlight: 9 - done, LimitWaitNanos: done * 1e9}
+			calls := &api.CallCounts{Done: done, Reused: 1, Failed: 2, Started: 14, Retried: 3, InFlight: 9 - done, LimitWaitNanos: done * 1e9}
 			x.send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Progress{Progress: &api.ProgressReport{
 				Attempts: []*api.AttemptProgress{{Attempt: attempt, Calls: calls}}}}})
 		}

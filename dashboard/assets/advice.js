@@ -31,12 +31,12 @@ const computing = (journal) => journal.stages.filter((stage) => !concurrencyOf(s
 function boundOfCalls(stage, calls, total) {
   if (calls.time < Math.max(2 * matters * total, 4 * noise)) return [];
   const concurrency = concurrencyOf(stage);
-  const limited = calls.limit_wait_nanos / 1000 > matters * calls.time * Math.min(concurrency, Math.max(calls.made, 1));
-  const retries = calls.retried > matters * calls.made;
+  const limited = calls.limit_wait_nanos / 1000 > matters * calls.time * Math.min(concurrency, Math.max(calls.started, 1));
+  const retries = calls.retried > matters * calls.started;
   return [
     limited && { kind: 'limit', text: `A rate limit bounds the calls of stage ${stage.id} to ${callRate(calls)}: a call waits ${duration(calls.meanWait)} on average for a limit, or for a pause that the service asked for. More concurrency or more workers will not help. Raise the limit if the service allows it, or run fewer jobs that share it.` },
-    retries && { kind: 'retries', text: `${percent(calls.retried / calls.made)} of the calls of stage ${stage.id} are retries after an error, and each waits before it starts. If the service is overloaded, set a lower rate limit or concurrency. If calls time out, give them more time.` },
-    !limited && !retries && calls.made > 2 * concurrency && { kind: 'concurrency', text: `Stage ${stage.id} makes at most ${several(concurrency, 'call')} at a time, which answer ${callRate(calls)} and hardly wait for a rate limit. If the service can take more and the cores are not busy, raise the concurrency of ${by(stage.operators[0])}.` },
+    retries && { kind: 'retries', text: `${percent(calls.retried / calls.started)} of the calls of stage ${stage.id} are retries after an error, and each waits before it starts. If the service is overloaded, set a lower rate limit or concurrency. If calls time out, give them more time.` },
+    !limited && !retries && calls.started > 2 * concurrency && { kind: 'concurrency', text: `Stage ${stage.id} makes at most ${several(concurrency, 'call')} at a time, which answer ${callRate(calls)} and hardly wait for a rate limit. If the service can take more and the cores are not busy, raise the concurrency of ${by(stage.operators[0])}.` },
   ].filter(Boolean).map((advice) => ({ stage: stage.id, ...advice }));
 }
 

@@ -10,7 +10,7 @@ export const concurrencyOf = (stage) => stage.operators[0]?.concurrency ?? 0;
 // callsOf adds up the calls of the attempts of a stage that count or have not finished. status is the master's answer, or null.
 export function callsOf(journal, stage, status) {
   const c = journal.column;
-  const sum = { done: 0, reused: 0, failed: 0, retried: 0, in_flight: 0, limit_wait_nanos: 0, requests: 0, time: elapsed(journal, stage, status) };
+  const sum = { done: 0, reused: 0, failed: 0, started: 0, retried: 0, in_flight: 0, limit_wait_nanos: 0, requests: 0, time: elapsed(journal, stage, status) };
   const add = (rows, calls) => {
     sum.requests += rows;
     for (const [name, n] of Object.entries(calls ?? {})) sum[name] += n;
@@ -21,11 +21,10 @@ export function callsOf(journal, stage, status) {
   else for (const a of attempts) add(a[c.rows_in], a[c.calls]);
   const called = sum.done + sum.failed; // saved results come all at once, so only these tell the rate
   const answered = called + sum.reused;
-  const made = sum.done + sum.failed + sum.retried + sum.in_flight;
   const begun = live ? live.completed + live.running : attempts.length;
   const all = sum.requests * Math.max(1, stage.tasks / Math.max(begun, 1)); // tasks that have not begun have about as many as the others
   return {
-    ...sum, answered, made, share: answered / Math.max(all, 1), meanWait: sum.limit_wait_nanos / 1000 / Math.max(made, 1),
+    ...sum, answered, share: answered / Math.max(all, 1), meanWait: sum.limit_wait_nanos / 1000 / Math.max(sum.started, 1),
     left: live && called > 0 ? (sum.time * (all - answered)) / called : 0,
   };
 }

@@ -133,6 +133,7 @@ func (d *dispatcher) invoke(c *call) (err error) {
 		d.task.Progress.Calls.Retried.Add(1)
 	}
 	c.called = true
+	d.task.Progress.Calls.Started.Add(1)
 	inFlight.Add(1)
 	c.deadline.Store(int64(time.Since(d.began) + d.Timeout))
 	defer func() {

@@ -34,7 +34,9 @@ type CallCounts struct {
 	Done   int64 `json:"done"`   // answered by a call
 	Reused int64 `json:"reused"` // answered by a saved result, or by the call for an equal request
 	Failed int64 `json:"failed"` // for good
-	// Retried counts the calls that were made again after an error, and InFlight those that are under way.
+	// Started counts calls, each of which has one request or a batch. Retried counts those of them that repeat a call after an error, and
+	// InFlight those that are under way.
+	Started  int64 `json:"started"`
 	Retried  int64 `json:"retried"`
 	InFlight int64 `json:"in_flight"`
 	// LimitWaitNanos is how long calls have waited for rate limits and for the pauses that the service asked for, added up.
@@ -51,6 +53,7 @@ func (c *CallCounts) addTimes(o CallCounts, sign int64) {
 	c.Done += sign * o.Done
 	c.Reused += sign * o.Reused
 	c.Failed += sign * o.Failed
+	c.Started += sign * o.Started
 	c.Retried += sign * o.Retried
 	c.InFlight += sign * o.InFlight
 	c.LimitWaitNanos += sign * o.LimitWaitNanos

@@ -13,9 +13,9 @@ import (
 // TestCalls reads the page of a job with calls. One of its tasks takes far longer than the others, on a worker of its own, and spills.
 func TestCalls(t *testing.T) {
 	for _, test := range []struct{ name, calls, advice, row string }{
-		{"limit", `"done":990,"reused":6,"failed":4,"retried":6,"limit_wait_nanos":250000000000`, "limit", `4,000\s+3,960\s+24\s+16\s+24\s+199/s\s+250 ms`},
-		{"retries", `"done":1000,"retried":400`, "retries", `4,000\s+4,000\s+0\s+0\s+1,600\s+200/s\s+0 ms`},
-		{"concurrency", `"done":1000`, "concurrency", `4,000\s+4,000\s+0\s+0\s+0\s+200/s`},
+		{"limit", `"done":990,"reused":6,"failed":4,"started":1000,"retried":6,"limit_wait_nanos":250000000000`, "limit", `4,000\s+3,960\s+24\s+16\s+24\s+199/s\s+250 ms`},
+		{"retries", `"done":1000,"started":1400,"retried":400`, "retries", `4,000\s+4,000\s+0\s+0\s+1,600\s+200/s\s+0 ms`},
+		{"concurrency", `"done":1000,"started":1000`, "concurrency", `4,000\s+4,000\s+0\s+0\s+0\s+200/s`},
 		{"reused", `"reused":1000`, "", `4,000\s+0\s+4,000\s+0\s+0\s+0/s`},
 	} {
 		t.Run(test.name, func(t *testing.T) {
