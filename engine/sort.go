@@ -10,20 +10,29 @@ import (
 // SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,
 // and so of a part file, come before those of the next one. Equal records keep their order in the input.
 //
-// A sample decides how the records are spread over the partitions. For the sample, the operators before SortBy run on a part of the input a
-// second time. That part is a few percent of a large file. Of shuffled input it is everything, unless the input has many partitions. A long
-// run of equal records may span several partitions.
+// A sample decides how the records are spread over the partitions. If the job's input has more than 64 MiB, the operators before SortBy may
+// run a second time on the sampled part. Up to 1 GiB, that is less than a quarter. Beyond, it is a few percent of plain files, but all of
+// compressed files and generated records. A long run of equal records may span several partitions.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}
 }
 
 func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
+	// The planner recognises a sort by these four exchanges, in this order.
+	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
 	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
 	samples := in.exchange("SortBy.sample", reflect.TypeFor[exec.Sampled](), plan.UsesOrder, thin, nil)
 	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[exec.Bound](), plan.KeepsOrder)
 	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
 
-	op := samples.op()
+	op := kept.op()
+	op.Moved = kept.typ.Schema()
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.Keep(t, kept.node, port, kept.typ, by.key(t, sorted.node))
+	}
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, kept.typ, to) }
+
+	op = samples.op()
 	op.Moved, op.Out = samples.typ.Schema(), bounds.typ // the operator emits bounds, not samples
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return exec.WriteSample(t, samples.node, sorted.node, port, sorted.typ, samples.typ, by.key(t, samples.node))
@@ -34,8 +43,12 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 
 	op = sorted.op()
 	op.Moved, op.Sides = sorted.typ.Schema(), []int{bounds.node}
-	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), exec.ReadSideInput(t, bounds.node, bounds.typ))
+	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
+		var between exec.Records
+		if partitions > 1 {
+			between = exec.ReadSideInput(t, bounds.node, bounds.typ)
+		}
+		return exec.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), between)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		return exec.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)

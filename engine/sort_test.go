@@ -96,7 +96,8 @@ func TestSortByBalances(t *testing.T) {
 func TestSortByWeighsSamples(t *testing.T) {
 	const many, few = 200_000, 20_000
 	job := engine.NewJob("weights")
-	both := engine.Union(engine.Repartition(engine.Range(job, 0, many), 512), engine.Range(job, many, many+few))
+	large := engine.Filter(engine.Range(job, 0, 9_000_000), func(n int64) bool { return n < many }) // a small input would be kept
+	both := engine.Union(engine.Repartition(large, 512), engine.Range(job, many, many+few))
 	checkBalance(t, job, engine.SortBy(both, engine.Asc(func(n int64) int64 { return n })), many+few, 8, 8)
 }
 

@@ -115,6 +115,33 @@ func TestPlansOfMixedVersions(t *testing.T) {
 	}
 }
 
+// TestOptionalNeedsAllMasters submits a small sort before and after the leader learns of a master before version 1.8.
+func TestOptionalNeedsAllMasters(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3)
+	leader := c.leader().master
+	for known, stages := range map[bool]int{true: 2, false: 4} {
+		for _, other := range leader.others() {
+			leader.upToDate.Store(other, &api.PingReply{Id: "a", Protocol: 1, Lookups: true, Outputs: true, Tokens: true, Filters: known})
+		}
+		graph := &plan.Graph{Job: "sort", RowBytes: true, Nodes: []plan.Node{
+			{ID: 0, Op: "Range", Source: &plan.Input{Items: 1, ItemBytes: 8}},
+			{ID: 1, Op: "keep", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange, Optional: true}},
+			{ID: 2, Op: "sample", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing, Thin: true}},
+			{ID: 3, Op: "bounds", Kind: plan.Exchange, Inputs: []int{2}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}},
+			{ID: 4, Op: "SortBy", Kind: plan.Exchange, Inputs: []int{0}, Sides: []int{3}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange}},
+			{ID: 5, Op: "Write", Kind: plan.Sink, Inputs: []int{4}, Sink: &plan.Location{Path: filepath.Join(t.TempDir(), "out")}},
+		}}
+		id := fmt.Sprint("job-", known)
+		c.submit(&api.SubmitRequest{Id: id, Graph: api.GraphOf(graph)})
+		leader.replica.Read(func(s *state.Machine) {
+			if j := s.Job(id); len(j.Stages) != stages || !j.MadeOf(graph) {
+				t.Errorf("all masters know optional exchanges: %v; the stages are %+v", known, j.Plan())
+			}
+		})
+	}
+}
+
 // TestFiltersNeedAllMasters submits a join before and after the leader learns of a master before version 1.8.
 func TestFiltersNeedAllMasters(t *testing.T) {
 	t.Parallel()

@@ -52,7 +52,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	if err := l.ensureOnQuorum(ctx, code.Plugin); err != nil {
 		return err
 	}
-	lookups := graph.Joins() && graph.RowBytes
+	lookups := (graph.Joins() || graph.HasOptional()) && graph.RowBytes
 	outputs := slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Sink != nil && (n.Sink.Mode != plan.Create || n.Sink.Lists()) })
 	omitEmpty := graph.OmitEmpty // all masters have to publish the same parts
 	filters := false
@@ -123,6 +123,7 @@ func (l *leader) protocolOf(ctx context.Context, r *api.SubmitRequest, graph *pl
 // dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.
 func dropFilters(g *plan.Graph) {
 	for i := range g.Nodes {
+		g.Nodes[i] = g.Nodes[i].WithoutOptional()
 		g.Nodes[i].Filtered, g.Nodes[i].Reduces = nil, 0
 	}
 }

@@ -25,6 +25,9 @@ func newLinker(p Program, t *Task, stage *plan.Stage, ports map[int]Port) *linke
 			continue
 		}
 		for _, in := range p[id].Inputs {
+			if root := p[stage.Root]; root.Optional() && in == root.Inputs[0] { // the root has kept that node's records
+				in = root.ID
+			}
 			l.users[in] = append(l.users[in], id)
 		}
 	}

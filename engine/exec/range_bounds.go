@@ -60,6 +60,17 @@ func Bounds(t *Task, node int, src Source, samples *Type, partitions int, to Str
 
 // WriteRanges returns the stream that writes records to the partitions between bounds, which are in order.
 func WriteRanges(t *Task, node int, port Port, typ *Type, key SortKey, bounds Records) Stream {
+	return writeRanges(t, node, port, typ, key, bounds, 0)
+}
+
+// Keep returns the stream that writes records to the optional exchange of a sort, in their order. It has no use for their keys, but computes
+// them: only here can a failure of the key's function be traced to a record of the input.
+func Keep(t *Task, node int, port Port, typ *Type, key SortKey) Stream {
+	return writeRanges(t, node, port, typ, key, Records{}, uint32(t.KeptPartition(node)))
+}
+
+// writeRanges is WriteRanges for partitions that begin with the number lowest.
+func writeRanges(t *Task, node int, port Port, typ *Type, key SortKey, bounds Records, lowest uint32) Stream {
 	out := newBatcher(t, node, port, typ.codec)
 	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
 	place := t.place(node)
@@ -70,7 +81,7 @@ func WriteRanges(t *Task, node int, port Port, typ *Type, key SortKey, bounds Re
 			t.advance()
 			t.row = int(row)
 			scratch = append(key(scratch[:0], typ.values(v.First).At(i)), place...)
-			out.parts = append(out.parts, r.partition(scratch))
+			out.parts = append(out.parts, lowest+r.partition(scratch))
 		}
 		return s.Consume(v)
 	}}

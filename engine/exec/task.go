@@ -43,6 +43,8 @@ type Task struct {
 	// WriterStage returns the number of the stage that writes an exchange with the records that this stage reads. That is this
 	// stage, or for a sampling stage, the one that reads the whole input.
 	WriterStage func(exchange int) int
+	// KeptPartition returns the partition of an optional exchange to which the current run writes.
+	KeptPartition func(exchange int) int
 	// Partitions returns the number of partitions of any exchange of the job.
 	Partitions func(exchange int) int
 	// FewParts is set unless the user has asked for a number of partitions. A sort of few records then leaves partitions empty.

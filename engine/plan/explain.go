@@ -170,10 +170,10 @@ func (e *explainer) lines(s *Stage) []line {
 		n := &e.graph.Nodes[id]
 		var notes []string
 		if i > 0 {
-			if from := inputs(n, within); len(from) > 1 || from[0] != s.Nodes[i-1] {
+			if from := inputs(n, within); len(from) > 1 || len(from) == 1 && from[0] != s.Nodes[i-1] {
 				notes = append(notes, "from "+join(from))
 			}
-			if len(n.Sides) > 0 {
+			if len(n.Sides) > 0 && e.live[n.Sides[0]] {
 				notes = append(notes, "with all of "+join(n.Sides))
 			}
 		}
@@ -283,6 +283,9 @@ func (e *explainer) cut(n *Node) string {
 
 // moves says to which stages an exchange moves its records.
 func (e *explainer) moves(n *Node) (notes []string) {
+	if n.Optional() {
+		return []string{"keep for " + stagesOf(e.readers[n.ID])}
+	}
 	if n.Exchange.Thin {
 		notes = append(notes, "sample")
 	}
@@ -302,8 +305,11 @@ func (e *explainer) moves(n *Node) (notes []string) {
 // dead names the operators that no stage contains.
 func (e *explainer) dead() string {
 	var names []string
-	for i, live := range e.live {
-		if !live {
+	for i := 0; i < len(e.live); i++ {
+		if e.graph.beginsSort(i) { // the last exchange stands for the sort
+			i += sortRanges
+		}
+		if !e.live[i] {
 			n := &e.graph.Nodes[i]
 			names = append(names, n.Op+" ("+place(n)+")")
 		}

@@ -9,8 +9,8 @@ import (
 )
 
 // Fingerprint identifies what a graph does. Two builds of one job with the same arguments have the same fingerprint. Paths and call sites
-// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered
-// and Node.Reduces, which masters may drop.
+// do not count: a client resolves relative paths, and an executor may have been compiled elsewhere. Neither do Node.Given, Node.Filtered,
+// Node.Reduces and Shuffle.Optional, which masters may drop.
 func (g *Graph) Fingerprint() string {
 	bare := Graph{Job: g.Job, Nodes: make([]Node, len(g.Nodes))}
 	for i := range g.Nodes {
@@ -27,7 +27,7 @@ func (g *Graph) Fingerprint() string {
 // bare returns the node without its paths and the Input fields Found, Cut, Multiline, Where and TablesAsFiles. The number of paths stays.
 // Older masters don't know the last ones.
 func (n *Node) bare() Node {
-	b := *n
+	b := n.WithoutOptional()
 	b.Site, b.Given, b.Filtered, b.Reduces = "", nil, nil, 0
 	if b.Source != nil {
 		in := *b.Source

@@ -25,7 +25,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		case c.Code.Protocol > api.BaseProtocol:
 			submit.Lookups = c.Lookups
 			m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
-		case c.Lookups && c.Graph.Filters():
+		case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
 			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
 		case c.Lookups:
 			m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}

@@ -106,7 +106,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	if j.Code.Protocol > api.BaseProtocol && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
 	}
-	if j.Graph.Filters() && !j.Status.Ended() {
+	if (j.Graph.Filters() || j.Graph.HasOptional()) && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithFilters{JobWithFilters: m}}
 	}
 	if j.Code.Program != "" {

@@ -89,6 +89,7 @@ func unlisted(g *plan.Graph) *plan.Graph {
 	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes)}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
+		*n = n.WithoutOptional()
 		n.Filtered, n.Reduces = nil, 0
 		if n.Source != nil {
 			source := *n.Source

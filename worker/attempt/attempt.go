@@ -135,6 +135,7 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check, FewParts: j.FewParts,
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
+	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)
 	for i := range j.Stages {
 		if o := &j.Stages[i]; o.Root == stage.Root && o.Pass > stage.Pass && !stage.Sampled {

@@ -244,7 +244,7 @@ func TestSampleOfLongKeys(t *testing.T) {
 	job := engine.NewJob("long")
 	var b *bench
 	counted := int64(0)
-	lines := engine.Map(engine.Range(job, 0, n), func(i int64) string { return strings.Repeat(string(rune('a'+i%20)), 16<<10) })
+	lines := engine.Map(engine.Range(job, 0, 1<<30), func(i int64) string { return strings.Repeat(string(rune('a'+i%20)), 16<<10) }) // too many to keep
 	textio.Write(engine.SortBy(lines, engine.Asc(func(s string) string {
 		counted = b.job.Pool.Used()
 		return s
