@@ -82,7 +82,7 @@ func TestSameBytes(t *testing.T) {
 			harness.Same(t, dir+"/cluster"+output, dir+"/embedded"+output)
 		}
 		plan := c.Run(t, 0, "job", "explain", id).Stdout
-		for _, want := range []string{"a sample of ", "read again", "shuffle by range to stage", "send to every task of stage", " join 14 and 15 by key", "look up all of ", "skipped"} {
+		for _, want := range []string{"a sample of ", "read again", "shuffle by range to stage", "send to every task of stage", " join 15 and 16 by key", "look up all of ", "skipped"} {
 			if !strings.Contains(plan, want) {
 				t.Errorf("the plan has no %q:\n%s", want, plan)
 			}
