@@ -48,6 +48,6 @@ func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *e
 // first hour of a call of open.
 func (r Resource[T]) Get(ctx context.Context) (T, error) {
 	v, err := r.r.Get(ctx)
-	value, _ := v.(T) //nolint:errcheck // v is nil after an error, or if open has returned a nil interface
+	value, _ := v.(T) // v is nil after an error, or if open has returned a nil interface
 	return value, err
 }

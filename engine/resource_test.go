@@ -118,7 +118,7 @@ func TestResourceFailsForAllWaitersAndIsOpenedAgain(t *testing.T) {
 			for range 1000 {
 				wg.Go(func() {
 					v, err := r.Get(t.Context())
-					if text := fmt.Sprint(err); want == "" && v != 7 || want != "" && !(strings.Contains(text, want) && strings.Contains(text, "resource_test.go:")) {
+					if text := fmt.Sprint(err); want == "" && v != 7 || want != "" && (!strings.Contains(text, want) || !strings.Contains(text, "resource_test.go:")) {
 						t.Errorf("got %d, %v, want %q", v, err, want)
 					}
 				})

@@ -171,6 +171,15 @@ var steps = []step{
 		sorted := engine.SortBy(s.in, engine.Desc(func(r kv) int64 { return r.Value }), engine.Asc(func(r kv) string { return r.Key }))
 		return stream{sorted, s.want, true}
 	}},
+	{"Pipe", func(s, _ stream) stream {
+		lines := engine.Pipe(engine.Map(s.in, func(r kv) string { return fmt.Sprintf("%q %d", r.Key, r.Value) }), "cat")
+		return stream{engine.Map(lines, func(line string) (r kv) {
+			at := strings.LastIndexByte(line, ' ')
+			r.Key, _ = strconv.Unquote(line[:at])
+			r.Value, _ = strconv.ParseInt(line[at+1:], 10, 64)
+			return r
+		}), s.want, false} // a union with its input has no fixed order
+	}},
 	{"TopN", func(s, _ stream) stream {
 		want := slices.Clone(s.want)
 		slices.SortFunc(want, byRecord)

@@ -15,6 +15,7 @@ var packages = map[string]string{
 	"invertedindex": "../../examples/invertedindex",
 	"join":          "../../examples/join",
 	"pagerank":      "../../examples/pagerank",
+	"streaming":     "../../examples/streaming",
 	"terasort":      "../../examples/terasort",
 	"wordcount":     "../../examples/wordcount",
 	"formats":       "testdata/jobs/formats",

@@ -104,6 +104,12 @@ func TestExamples(t *testing.T) {
 			sameBytes(t, c, name, args...)
 		})
 	}
+	t.Run("streaming", func(t *testing.T) {
+		t.Parallel()
+		dir, err := filepath.Abs("../../examples/streaming")
+		harness.Must(t, err)
+		sameBytes(t, c, "streaming", "--input", texts(t), "--mapper", dir+"/mapper.py", "--reducer", dir+"/reducer.py")
+	})
 	t.Run("terasort", func(t *testing.T) {
 		t.Parallel()
 		records := sameBytes(t, c, "terasort", "gen", "--records", "60000") // enough for two tasks
