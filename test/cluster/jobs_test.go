@@ -12,6 +12,8 @@ import (
 
 // packages are the jobs, by the names of their plugins.
 var packages = map[string]string{
+	"enrich":        "../../examples/enrich",
+	"calls":         "testdata/jobs/calls",
 	"invertedindex": "../../examples/invertedindex",
 	"join":          "../../examples/join",
 	"pagerank":      "../../examples/pagerank",

@@ -1,0 +1,138 @@
+//go:build integration
+
+package cluster
+
+import (
+	"bytes"
+	"maps"
+	"net/http"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"fletch/test/harness"
+	"fletch/test/mockapi"
+)
+
+// concatenated returns the parts of an output in their order.
+func concatenated(t *testing.T, dir string) string {
+	t.Helper()
+	var text bytes.Buffer
+	parts := harness.Parts(t, dir)
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		text.Write(parts[name])
+	}
+	return text.String()
+}
+
+func awaitInFlight(t *testing.T, service *mockapi.Service, n int) {
+	t.Helper()
+	harness.Eventually(t, "the calls to be in flight", func() bool { now, _ := service.InFlight(); return now == n })
+}
+
+// TestCallsFillNoSlot holds all calls of a job on a cluster with fewer slots than the job has tasks.
+func TestCallsFillNoSlot(t *testing.T) {
+	t.Parallel()
+	enrich, wordcount, dir := plugin(t, "enrich"), plugin(t, "wordcount"), t.TempDir()
+	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 2, Memory: "1GiB", Slots: 1, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	service := mockapi.Start(t)
+	input, want := mockapi.Input(t, 1000)
+	service.Hold(0)
+	id := c.Detach(t, enrich, "--input", input, "--url", service.URL, "--concurrency", "100", "--output", dir+"/out")
+	awaitInFlight(t, service, 100)
+	for _, w := range c.Status(t).Workers {
+		if w.Running != 8 {
+			t.Errorf("worker %s runs %d of the 16 tasks", w.ID, w.Running)
+		}
+	}
+	harness.Eventually(t, "the status to show the calls", func() bool { return c.Job(t, id).Stages[1].Metrics.Calls.InFlight == 100 })
+	c.Run(t, 0, "submit", wordcount, "--input", texts(t), "--output", dir+"/counts")
+	service.Release()
+	c.Run(t, 0, "job", "wait", id)
+	if _, peak := service.InFlight(); peak != 100 || len(service.Calls()) != 1000 || concatenated(t, dir+"/out") != want {
+		t.Errorf("%d calls, up to %d at once, and the output:\n%.500s", len(service.Calls()), peak, concatenated(t, dir+"/out"))
+	}
+}
+
+// TestClusterRepeatsNoCall has a sort, a broadcast to itself, a record that fails, and one task that is much slower than the others.
+func TestClusterRepeatsNoCall(t *testing.T) {
+	t.Parallel()
+	job, c, service, out := plugin(t, "calls"), sharedCluster(t), mockapi.Start(t), t.TempDir()+"/out"
+	input, _ := mockapi.Input(t, 500)
+	service.Hold(499)
+	id := c.Detach(t, "--max-failed-records", "5", "--partitions", "3", job, "--input", input, "--url", service.URL, "--output", out)
+	harness.Eventually(t, "the last task to be slow enough for a second attempt", func() bool {
+		calls := c.Job(t, id).Stages
+		return len(calls) > 1 && calls[1].Completed == 15 && calls[1].Seconds > 3
+	})
+	service.Release()
+	c.Run(t, 0, "job", "wait", id)
+	lines := strings.Split(strings.TrimSpace(concatenated(t, out)), "\n")
+	if len(service.Calls()) != 500 || len(lines) != 499 || !slices.IsSorted(lines) || c.Job(t, id).Stages[1].Attempts != 16 {
+		t.Errorf("%d calls in %d attempts, and %d lines", len(service.Calls()), c.Job(t, id).Stages[1].Attempts, len(lines))
+	}
+}
+
+// TestFailedJobKeepsItsResults fails the last call of a job, and runs the job again.
+func TestFailedJobKeepsItsResults(t *testing.T) {
+	t.Parallel()
+	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
+	input, want := mockapi.Input(t, 1000)
+	args := []string{"submit", job, "--input", input, "--url", service.URL, "--saved", dir + "/saved", "--output", dir + "/out"}
+	service.SetStatus(func(n int, _ string) int { return map[bool]int{false: http.StatusOK, true: http.StatusNotFound}[n == 999] })
+	service.Hold(999)
+	id := c.Detach(t, args[1:]...)
+	harness.Eventually(t, "the other results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 999 })
+	service.Release()
+	c.Complains(t, 1, "HTTP 404", "job", "wait", id)
+	c.Run(t, 0, args...)
+	if len(service.Calls()) != 1001 || concatenated(t, dir+"/out") != want {
+		t.Errorf("%d calls, and the output:\n%.500s", len(service.Calls()), concatenated(t, dir+"/out"))
+	}
+}
+
+// TestKilledWorkerRepeatsCallsInFlight kills a worker when 600 results are saved and 40 calls are in flight.
+func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
+	t.Parallel()
+	job, c, service, dir := plugin(t, "enrich"), ownCluster(t), mockapi.Start(t), t.TempDir()
+	input, want := mockapi.Input(t, 4000)
+	service.Hold(600)
+	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "40", "--saved", dir+"/saved", "--output", dir+"/out")
+	awaitInFlight(t, service, 40)
+	harness.Eventually(t, "the results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 600 })
+	fletch.Kill(t, c.Workers[0].PID)
+	awaitInFlight(t, service, 20)
+	service.Release()
+	c.Run(t, 0, "job", "wait", id)
+	if _, peak := service.InFlight(); len(service.Calls()) != 4020 || peak > 40 || concatenated(t, dir+"/out") != want {
+		t.Errorf("%d calls, up to %d at once, and the output:\n%.500s", len(service.Calls()), peak, concatenated(t, dir+"/out"))
+	}
+}
+
+// TestJobsShareALimit runs two jobs on two workers, and has the service refuse one call.
+func TestJobsShareALimit(t *testing.T) {
+	t.Parallel()
+	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
+	input, want := mockapi.Input(t, 400)
+	var refused atomic.Int32
+	service.SetStatus(func(n int, _ string) int {
+		if n == 100 && refused.Add(1) == 1 {
+			return http.StatusTooManyRequests
+		}
+		return http.StatusOK
+	})
+	var ids []string
+	for _, name := range []string{"a", "b"} {
+		ids = append(ids, c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "8", "--rate", "200", "--output", filepath.Join(dir, name)))
+	}
+	for i, name := range []string{"a", "b"} {
+		if c.Run(t, 0, "job", "wait", ids[i]); concatenated(t, filepath.Join(dir, name)) != want {
+			t.Errorf("the output of job %s is wrong", name)
+		}
+	}
+	if service.CheckRate(t, 200, 16); len(service.Calls()) != 801 {
+		t.Errorf("%d calls", len(service.Calls()))
+	}
+}
