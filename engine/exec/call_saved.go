@@ -44,14 +44,15 @@ type SavedReader interface {
 
 // savedHead is the beginning of a record of savedType.
 type savedHead struct {
-	Key  string
-	Time time.Time
+	Key  string    `fletch:"key"`
+	Time time.Time `fletch:"time"`
 }
 
 // savedType returns the type of a saved result: see docs/format/saved.md.
 func savedType(request, result reflect.Type) reflect.Type {
 	head := slices.Collect(reflect.TypeFor[savedHead]().Fields())
-	return reflect.StructOf(append(head, reflect.StructField{Name: "Request", Type: request}, reflect.StructField{Name: "Result", Type: result}))
+	return reflect.StructOf(append(head,
+		reflect.StructField{Name: "Request", Type: request, Tag: `fletch:"request"`}, reflect.StructField{Name: "Result", Type: result, Tag: `fletch:"result"`}))
 }
 
 // pieceBytes returns how many bytes of results a task collects for one file.
@@ -205,7 +206,7 @@ type savedSource struct {
 	store  SavedStore
 	wanted *keyFilter
 	schema *arrow.Schema // of its batches: see asKV
-	reader SavedReader // nil before the first call of Next
+	reader SavedReader   // nil before the first call of Next
 	rows   []uint32
 }
 

@@ -74,7 +74,7 @@ func TestDo(t *testing.T) {
 	defer untrusted.Close()
 	for url, want := range map[string]string{
 		server.URL: "none", server.URL + "/cut": "retry", server.URL + "/huge": "final", untrusted.URL: "final", "ftp://localhost": "final", "/path": "final",
-		"http://" + loopback.Address(t): "retry",
+		"http://" + loopback.Address(): "retry",
 	} {
 		req, _ := http.NewRequestWithContext(t.Context(), http.MethodGet, url+"?key=hunter2", nil)
 		body, err := Do(req)

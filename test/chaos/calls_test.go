@@ -15,9 +15,11 @@ import (
 	"fletch/test/mockapi"
 )
 
-// TestCallStorm kills leaders, workers and executors under a job that calls a service. The rate limit must hold throughout, no call may be
+// TestCalls kills leaders, workers and executors under a job that calls a service. The rate limit must hold throughout, no call may be
 // repeated once its result is saved, and the output must have each line once, in order.
-func TestCallStorm(t *testing.T) {
+func TestCalls(t *testing.T) { t.Run("calls", callStorms) }
+
+func callStorms(t *testing.T) {
 	plugin := fletch.Plugin(t, "../../examples/enrich")
 	// A killed worker is lost at once, because its port refuses connections. One that is only slow must not be: its tasks would run twice.
 	c := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 2, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})

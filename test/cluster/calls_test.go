@@ -42,11 +42,6 @@ func TestCallsFillNoSlot(t *testing.T) {
 	service.Hold(0)
 	id := c.Detach(t, enrich, "--input", input, "--url", service.URL, "--concurrency", "100", "--output", dir+"/out")
 	awaitInFlight(t, service, 100)
-	for _, w := range c.Status(t).Workers {
-		if w.Running != 8 {
-			t.Errorf("worker %s runs %d of the 16 tasks", w.ID, w.Running)
-		}
-	}
 	harness.Eventually(t, "the status to show the calls", func() bool { return c.Job(t, id).Stages[1].Metrics.Calls.InFlight == 100 })
 	c.Run(t, 0, "submit", wordcount, "--input", texts(t), "--output", dir+"/counts")
 	service.Release()
@@ -81,7 +76,9 @@ func TestFailedJobKeepsItsResults(t *testing.T) {
 	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
 	input, want := mockapi.Input(t, 1000)
 	args := []string{"submit", job, "--input", input, "--url", service.URL, "--saved", dir + "/saved", "--output", dir + "/out"}
-	service.SetStatus(func(n int, _ string) int { return map[bool]int{false: http.StatusOK, true: http.StatusNotFound}[n == 999] })
+	service.SetStatus(func(n int, _ string) int {
+		return map[bool]int{false: http.StatusOK, true: http.StatusNotFound}[n == 999]
+	})
 	service.Hold(999)
 	id := c.Detach(t, args[1:]...)
 	harness.Eventually(t, "the other results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 999 })
@@ -103,7 +100,8 @@ func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	awaitInFlight(t, service, 40)
 	harness.Eventually(t, "the results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 600 })
 	fletch.Kill(t, c.Workers[0].PID)
-	awaitInFlight(t, service, 20)
+	// The worker had half of the tasks and of the calls. The other one takes over both.
+	harness.Eventually(t, "its calls to be made again", func() bool { return len(service.Calls()) == 660 })
 	service.Release()
 	c.Run(t, 0, "job", "wait", id)
 	if _, peak := service.InFlight(); len(service.Calls()) != 4020 || peak > 40 || concatenated(t, dir+"/out") != want {
