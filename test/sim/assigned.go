@@ -13,6 +13,7 @@ type assigned struct {
 	*job
 	producers map[int32]*api.ProducersOrder // the latest, by stage
 	loaded    time.Duration                 // when its executor is ready; zero if there is none
+	executor  *executor                     // nil before its first call
 }
 
 // job returns a job that the agent has been told about, or nil.

@@ -13,16 +13,18 @@ import (
 
 // attempt is an attempt that was ordered and has not ended.
 type attempt struct {
-	agent    *agent
-	job      *assigned
-	order    *api.StartOrder
-	name     string
-	id       state.AttemptID
-	epoch    uint64 // in which it was ordered
-	begun    bool   // its executor has it
-	over     bool
-	decided  bool // the state has recorded its failure
-	stopping bool
+	agent     *agent
+	job       *assigned
+	order     *api.StartOrder
+	name      string
+	id        state.AttemptID
+	epoch     uint64 // in which it was ordered
+	begun     bool   // its executor has it
+	over      bool
+	decided   bool // the state has recorded its failure
+	stopping  bool
+	succeeded bool
+	caller    *caller // nil unless it has begun to make calls
 
 	// What it reads, one holder after the other.
 	producers *api.ProducersOrder // nil: nothing
@@ -193,9 +195,22 @@ func (t *attempt) finish(m *api.AttemptEnded) {
 	if t.over {
 		return
 	}
-	t.over = true
+	t.over, t.succeeded = true, m.GetError() == nil
+	if t.caller != nil {
+		t.caller.cancel()
+	}
 	a := t.agent
 	a.attempts = slices.DeleteFunc(a.attempts, func(o *attempt) bool { return o == t })
 	m.Attempt, m.Epoch = t.name, t.epoch
 	a.conclude(t, m)
+}
+
+// unfinished reports whether the attempt has ended without a result, or with its process.
+func (t *attempt) unfinished() bool { return !t.succeeded && (t.over || t.agent.process.ended) }
+
+// abandoned reports whether the attempt can't win, because its worker was declared lost or its task has started over.
+func (t *attempt) abandoned() bool {
+	truth := t.agent.world.raft.truth
+	of, _ := truth.Worker(t.agent.id)
+	return of.Epoch != t.epoch || of.Lost || truth.Job(t.id.Job).Fence(t.id) != nil
 }

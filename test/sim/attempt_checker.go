@@ -19,8 +19,14 @@ func (x *attemptChecker) begun(t *attempt) {
 	w, a := x.world, t.agent
 	w.stats.Attempts++
 	w.happened(a.id, "begins", t.name)
-	if len(a.attempts) > a.slots {
-		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, len(a.attempts))
+	filled := 0
+	for _, o := range a.attempts {
+		if o.callOperator() == nil {
+			filled++
+		}
+	}
+	if filled > a.slots {
+		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, filled)
 	}
 	id := stageAttemptOf(t.id)
 	x.known[id] = append(x.known[id], t)
@@ -39,6 +45,41 @@ func (x *attemptChecker) ordered(r *leaderTerm, name string) {
 	for _, t := range x.known[stageAttemptOf(id)] {
 		if of, _ := x.world.raft.truth.Worker(t.agent.id); of.Epoch == t.epoch && !of.Lost && !t.decided && !r.knows(t) {
 			x.world.violated(neededAgain, "%s is ordered %v after the term's beginning, and %s has %s", name, x.world.now-r.began, t.agent.id, t.name)
+		}
+	}
+}
+
+// orderedCalls checks that a leader orders no attempt that makes calls beside one that it knows of.
+func (x *attemptChecker) orderedCalls(r *leaderTerm, name string) {
+	id, err := state.ParseAttemptID(name)
+	if err != nil {
+		return
+	}
+	r.ordered[stageAttemptOf(id)] = true
+	for _, t := range x.known[stageAttemptOf(id)] {
+		if t.callOperator() != nil && !t.over && !t.abandoned() && (t.id.Term == r.term || t.id.Term < r.term && r.heard[t.agent]) {
+			x.world.violated(callsAtOnce, "%s is ordered while %s makes its calls", name, t.name)
+		}
+	}
+}
+
+// stepped checks that a leader has left no task that makes calls waiting. It does so while nothing has gone wrong, and so no task has a
+// reason to wait.
+func (x *attemptChecker) stepped(r *leaderTerm) {
+	w := x.world
+	if w.troubled || w.stats.Terms > 1 || w.luck.failures > 0 || len(r.heard) == 0 {
+		return
+	}
+	for _, j := range r.replica.machine.Active() {
+		for i, s := range j.Stages {
+			if !s.MakesCalls(j.Graph) || !j.Runnable(i) {
+				continue
+			}
+			for t := range s.Tasks() {
+				if !t.Committed && !r.ordered[stageAttempt{j.ID, i, t.Index, t.StageAttempt}] {
+					w.violated(callsAtOnce, "task %d of stage %d of job %s makes calls, and waits", t.Index, i, j.ID)
+				}
+			}
 		}
 	}
 }

@@ -23,6 +23,10 @@ const (
 	sameState
 	allEnd
 	journalComplete
+	limitsKept
+	pausesKept
+	callsAtOnce
+	callsOnce
 )
 
 // checks compares what happens with the invariants.

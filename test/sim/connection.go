@@ -13,6 +13,7 @@ type connection struct {
 	leaderTerm *leaderTerm
 	end        *end
 	known      *lead.Connection // nil before the worker's Hello
+	agent      *agent           // that has sent it
 	ended      bool
 }
 
@@ -39,7 +40,8 @@ func (m *master) accept(e *end) {
 func (c *connection) take(m *api.WorkerMessage) {
 	now := c.leaderTerm.clock()
 	if hello := m.GetHello(); hello != nil {
-		c.leaderTerm.told[c.leaderTerm.world.byName[hello.GetId()].agent] = true
+		c.agent = c.leaderTerm.world.byName[hello.GetId()].agent
+		c.leaderTerm.told[c.agent] = true
 		c.known = c.leaderTerm.leader.Connect(now, c, hello, func(err error) {
 			if err != nil {
 				c.leaderTerm.world.violated(noFault, "worker %s is refused: %v", hello.GetId(), err)
@@ -47,6 +49,11 @@ func (c *connection) take(m *api.WorkerMessage) {
 		})
 		return
 	}
+	if rates := m.GetRates(); rates != nil {
+		c.leaderTerm.leader.Rates(now, c.known, rates)
+		return
+	}
+	c.leaderTerm.heard[c.agent] = true
 	c.leaderTerm.leader.Heartbeat(now, c.known, m.GetHeartbeat())
 }
 
@@ -54,7 +61,9 @@ func (c *connection) take(m *api.WorkerMessage) {
 func (c *connection) Send(m *api.MasterMessage) {
 	if start := m.GetStart(); start != nil {
 		c.leaderTerm.world.attemptChecker.ordered(c.leaderTerm, start.GetAttempt())
+		c.leaderTerm.world.attemptChecker.orderedCalls(c.leaderTerm, start.GetAttempt())
 	}
+	c.leaderTerm.world.service.granted(c.leaderTerm, m.GetRates())
 	c.end.send(m)
 }
 

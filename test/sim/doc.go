@@ -1,5 +1,6 @@
 // Package sim runs whole clusters in one goroutine, thousands of them in a minute. All decisions are made by the real code: package state
-// on every master, and packages lead and schedule on the leader. Everything else is simulated: clocks, which may be wrong; a network that
+// on every master, packages lead and schedule on the leader, and package ratelimit there and in executors.
+// Everything else is simulated: clocks, which may be wrong; a network that
 // delays messages, loses connections and may work in one direction only; Raft's promises; workers that speak the real protocol and hold
 // blocks; storage; clients. Everything that happens is an event in one queue, and all random choices come from one seed. So the same seed
 // gives the same events, and the same hash of the trace.
@@ -11,6 +12,7 @@
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
 //	worker     an agent; link: its connection to the leader; leaving; attempt: what it runs
 //	job        a random graph; its answer     records, operators: what attempts do with data
+//	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants
 //	checks     the invariants, with attempt_checker and journals; planned_failures: the failures that are no bugs
 //
 // Most worlds are small, because a small one shows the same bugs as a large one, but sooner. Every thousandth seed has thousands of
@@ -21,7 +23,7 @@
 //
 // # Invariants
 //
-// They are checked with each committed command, each attempt that begins, and each job that ends:
+// They are checked with each committed command, each attempt that begins, each call, and each job that ends:
 //
 //  1. A task has one winner within each attempt at its stage.
 //  2. A job whose submission was acknowledged exists, and is only cancelled if a client asked for that.
@@ -32,7 +34,7 @@
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
 //     producers have read.
-//  7. No worker runs more attempts than it has slots.
+//  7. No worker runs more attempts than it has slots, besides those that make calls.
 //  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published.
 //  9. One leader has at most two attempts of a task running, and second attempts take at most a quarter of the slots.
 //  10. A task only fails for its own faults, and a job also for its deadline. Neither fails for faults of the network, of masters or of
@@ -40,6 +42,12 @@
 //  11. All replicas have the same state at the same entry of the log, also after a restart from a snapshot.
 //  12. When the faults have stopped, all jobs end, and a task is finished at least every five minutes until then.
 //  13. The journal of a job that has succeeded has exactly one attempt for each task whose result counts.
+//  14. The calls of a bucket that start in any interval keep to its limit, with the tolerance that docs/format/limits.md states. What a
+//     leader grants after a later one has begun to lead, for example because it was stopped, keeps to the limit on its own.
+//  15. No call starts during a pause that its executor was asked for, or that its worker has heard of. Without faults, all have heard of
+//     it after 5 ms.
+//  16. A task that makes calls does not wait for a slot. A leader orders no attempt at it beside one that it knows of.
+//  17. A call is repeated only if its attempt was lost or stopped before it had saved the result, or if two leaders have ordered its task.
 //
 // # Running it
 //

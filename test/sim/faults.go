@@ -55,6 +55,7 @@ func (w *world) strike() {
 	if w.now >= w.luck.until || len(w.luck.kinds) == 0 {
 		return
 	}
+	w.troubled = true
 	pick(w, w.luck.kinds)(w)
 	w.after(w.between(0, 2*w.luck.every), w.strike)
 }
@@ -134,6 +135,7 @@ func (w *world) killExecutor() {
 		}
 	}
 	j.loaded = 0
+	a.dropExecutor(j)
 }
 
 func (w *world) loseBlocks() {
@@ -236,6 +238,7 @@ func (w *world) slowDown() {
 // unreachable.
 func (w *world) heal() {
 	w.happened("world", "heals", "")
+	w.troubled = w.troubled || w.now > 0 // machines may be cut off from now on
 	w.luck, w.network.cuts = luck{duty: w.luck.duty, moves: w.luck.moves}, nil
 	for _, h := range w.hosts() {
 		h.mute, h.deaf, h.slow = false, false, 0

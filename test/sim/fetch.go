@@ -28,7 +28,7 @@ func (t *attempt) fetch() {
 		return
 	}
 	if t.at == len(t.holders) {
-		a.process.after(time.Duration(a.slowness)*a.world.between(t.job.pace/2, t.job.pace), t.work)
+		a.process.after(time.Duration(a.slowness)*a.world.between(t.job.pace/2, t.job.pace), t.call)
 		return
 	}
 	h := &t.holders[t.at]

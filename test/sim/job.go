@@ -20,7 +20,8 @@ type job struct {
 	bytes     int64  // of a record, in an exchange
 	pace      time.Duration
 	submitAt  time.Duration
-	cancelAt  time.Duration // zero: never
+	cancelAt  time.Duration         // zero: never
+	calls     map[int]*callOperator // by node
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool
@@ -32,11 +33,11 @@ const mostLost = 50
 
 // newJob makes a random job.
 func newJob(w *world, id string) *job {
-	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4)}
+	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4), calls: map[int]*callOperator{}}
 	d.draw()
 	j := &job{
 		world: w, id: id, graph: d.graph, salt: w.rand.Uint64(), perItem: 1 + w.rand.IntN(3), bytes: 1 << w.rand.IntN(23),
-		pace: w.skewed(5*time.Millisecond, 4*time.Second),
+		pace: w.skewed(5*time.Millisecond, 4*time.Second), calls: d.calls,
 	}
 	j.settings.MaxLost = mostLost
 	if d.poison {
@@ -94,6 +95,7 @@ type graphGenerator struct {
 	graph  *plan.Graph
 	poison bool  // functions fail on some records, which are quarantined
 	usable []int // nodes whose records may be used
+	calls  map[int]*callOperator
 }
 
 func (d *graphGenerator) draw() {
@@ -101,7 +103,7 @@ func (d *graphGenerator) draw() {
 		d.source()
 	}
 	for range d.world.rand.IntN(d.world.scale.operators + 1) {
-		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.join, d.lookupJoin, d.broadcast, d.sort})()
+		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.join, d.lookupJoin, d.broadcast, d.sort, d.call})()
 	}
 	d.sink(d.usable[len(d.usable)-1])
 	if d.world.chance(1, 3) {
@@ -184,6 +186,20 @@ func (d *graphGenerator) sort() {
 	bounds := d.add(plan.Node{Kind: plan.Exchange, Order: plan.UsesOrder, Inputs: in, Exchange: sample}, false)
 	ranges := &plan.Shuffle{Partitioning: plan.ByRange}
 	d.add(plan.Node{Kind: plan.Exchange, Inputs: in, Sides: []int{bounds}, Exchange: ranges}, true)
+}
+
+// call moves records by their hash to tasks that call a service, and moves the results on. Large worlds would make too many calls.
+func (d *graphGenerator) call() {
+	if d.world.scale == large {
+		return
+	}
+	o, tasks := newCallOperator(d.world), 1+d.world.rand.IntN(8)
+	requests := d.add(plan.Node{
+		Kind: plan.Exchange, Order: plan.Rounds, Inputs: d.inputs(), Exchange: &plan.Shuffle{Partitions: tasks},
+		Calls: &plan.Calls{Concurrency: tasks * o.concurrency},
+	}, false)
+	d.calls[requests] = o
+	d.add(plan.Node{Kind: plan.Exchange, Order: plan.MakesOrder, Inputs: []int{requests}, Exchange: &plan.Shuffle{}}, true)
 }
 
 func (d *graphGenerator) sink(in int) {

@@ -82,6 +82,8 @@ type leaderTerm struct {
 	wakes       int  // how often the time of the next step has been set
 	connections []*connection
 	told        map[*agent]bool // the workers that have said what they run
+	heard       map[*agent]bool // those of them that were welcomed, and have answered
+	ordered     map[stageAttempt]bool
 }
 
 type proposal struct {
@@ -91,9 +93,12 @@ type proposal struct {
 
 // lead begins a term.
 func (m *master) lead(term uint64) {
-	r := &leaderTerm{master: m, term: term, began: m.world.now, told: map[*agent]bool{}}
+	r := &leaderTerm{
+		master: m, term: term, began: m.world.now, told: map[*agent]bool{}, heard: map[*agent]bool{}, ordered: map[stageAttempt]bool{},
+	}
 	m.leaderTerm = r
 	m.world.stats.Terms++
+	m.world.latestTerm = term
 	m.world.happened(m.name, "leads", fmt.Sprintf("term %d", term))
 	r.leader = lead.New(lead.Config{
 		Master: m.name, Cluster: "sim", Term: term, LostAfter: lostAfter, Log: slog.New(logTo{m.world, m.name}), Ended: func(string) {}, JobEnded: func(state.Status) {},
@@ -143,6 +148,7 @@ func (r *leaderTerm) soon() {
 
 func (r *leaderTerm) step() {
 	wake := r.leader.Step(r.clock())
+	r.world.attemptChecker.stepped(r)
 	r.flush()
 	r.wakes++
 	if now := r.wakes; !wake.IsZero() {

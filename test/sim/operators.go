@@ -163,7 +163,7 @@ func (r *run) write(n *plan.Node, in []record) {
 		}
 		var at uint64
 		switch {
-		case n.Order == plan.Rounds:
+		case n.Order == plan.Rounds && n.Calls == nil:
 			at = r.rand.Uint64()
 		case n.Exchange.Partitioning == plan.ByHash:
 			at = mix(uint64(rec))

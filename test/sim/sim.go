@@ -30,6 +30,7 @@ type Result struct {
 // Stats counts events, so that a test can tell whether its faults had an effect.
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms int
+	Calls, Repeats, Pauses                    int
 	Ended                                     [state.Cancelled + 1]int // jobs, by status
 }
 
@@ -40,6 +41,9 @@ func (s *Stats) Add(o Stats) {
 	s.Reruns += o.Reruns
 	s.Seconds += o.Seconds
 	s.Terms += o.Terms
+	s.Calls += o.Calls
+	s.Repeats += o.Repeats
+	s.Pauses += o.Pauses
 	for status, n := range o.Ended {
 		s.Ended[status] += n
 	}
@@ -117,7 +121,9 @@ func newWorld(config Config) *world {
 	w.network, w.checks = newNetwork(w), &checks{world: w, winners: map[stageAttempt]state.AttemptID{}}
 	w.attemptChecker = &attemptChecker{world: w, known: map[stageAttempt][]*attempt{}}
 	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
+	w.service = newService(w)
 	w.drawLuck()
+	w.drawLimits()
 	for i := range pick(w, []int{1, 3, 3, 3, 5}) {
 		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
 	}

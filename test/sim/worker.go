@@ -7,6 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/ratelimit"
 )
 
 // worker is a machine on which a worker's processes run, one after another.
@@ -37,6 +38,7 @@ type agent struct {
 	outcomes []*ending  // that the leader has not acknowledged
 	held     map[string]*written
 	leaving  leaving
+	pauses   ratelimit.Pauses
 }
 
 // ending is the end of an attempt.
@@ -144,6 +146,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	for _, o := range a.outcomes {
 		o.sent = never
 	}
+	a.relay(&api.RateGrants{Resend: true})
 	return nil
 }
 
@@ -171,6 +174,8 @@ func (a *agent) obey(m *api.MasterMessage) {
 		a.endJob(m.EndJob.GetJob())
 	case *api.MasterMessage_Leave:
 		a.bid(time.Duration(m.Leave.GetForMillis()) * time.Millisecond)
+	case *api.MasterMessage_Rates:
+		a.relay(m.Rates)
 	case *api.MasterMessage_Released:
 		if a.leaving.begun {
 			a.leave("released")

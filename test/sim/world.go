@@ -20,10 +20,14 @@ type world struct {
 	luck    luck
 	skew    time.Duration // how wrong the masters' clocks may be
 
-	unmounted *worker // whose machine currently lacks the jobs' files; nil if none does
+	troubled   bool    // there has been a fault
+	latestTerm uint64  // in which a master has begun to lead
+	unmounted  *worker // whose machine currently lacks the jobs' files; nil if none does
 
 	network         *network
 	storage         *storage
+	service         *service
+	limits          []*limit
 	raft            *raft
 	masters         []*master
 	workers         []*worker
