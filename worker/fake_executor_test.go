@@ -29,14 +29,16 @@ import (
 // fakeExecutor is an executor that needs no plugin. The arguments of its job are scripts: the first one for loading,
 // the others for the attempts, by the index of their task.
 type fakeExecutor struct {
-	agent  *net.UnixConn
-	client api.ExecutorsClient
-	files  *net.UnixConn
-	mu     sync.Mutex // guards send and stops
-	stream grpc.BidiStreamingClient[api.ExecutorMessage, api.AgentMessage]
-	stops  map[string]chan struct{}
-	load   *api.Load
-	deaf   atomic.Bool // it does not end when it is told to
+	agent   *net.UnixConn
+	client  api.ExecutorsClient
+	files   *net.UnixConn
+	mu      sync.Mutex // guards send and stops
+	stream  grpc.BidiStreamingClient[api.ExecutorMessage, api.AgentMessage]
+	stops   map[string]chan struct{}
+	load    *api.Load
+	deaf    atomic.Bool // it does not end when it is told to
+	asked   atomic.Bool // it has sent RateRequests
+	refused atomic.Bool // it got RateGrants before that, as an older program must not
 	// inherited stay open because a test looks at them: the garbage collector closes files that nothing refers to.
 	inherited [2]*os.File
 }
@@ -101,6 +103,11 @@ func (x *fakeExecutor) handle(m *api.AgentMessage) {
 			delete(x.stops, m.Stop.Attempt)
 		}
 		x.mu.Unlock()
+	case *api.AgentMessage_Rates:
+		if !x.asked.Load() {
+			x.refused.Store(true)
+		}
+		fmt.Printf("granted %v, %d pauses, resend %t\n", m.Rates.Ids, len(m.Rates.Pauses), m.Rates.Resend)
 	case *api.AgentMessage_Limits:
 		fmt.Println("limit", m.Limits.MemoryBytes)
 	case *api.AgentMessage_Epochs:
@@ -141,7 +148,13 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 	n, _ := strconv.Atoi(rest)
 	switch word {
 	case "ok":
-		return nil
+		if x.refused.Load() {
+			return errors.New("it got a message that it does not know")
+		}
+	case "ask": // for a call with this ID, in the name of another job
+		x.asked.Store(true)
+		x.send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Rates{Rates: &api.RateRequests{
+			Job: "other", WithdrawAll: true, Requests: []*api.RateRequest{{Id: uint64(n)}}}}})
 	case "fail":
 		return fault.WithClass(fault.User, fmt.Errorf("%s", rest))
 	case "exit":

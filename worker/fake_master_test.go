@@ -53,6 +53,7 @@ type session struct {
 	stream grpc.BidiStreamingServer[api.WorkerMessage, api.MasterMessage]
 	ended  chan *api.AttemptEnded       // large capacity
 	beats  chan *api.Heartbeat          // large capacity; more are dropped
+	rates  chan *api.RateRequests       // large capacity
 	acked  map[string]*api.AttemptEnded // the ends that the test has acknowledged
 	cut    context.CancelFunc
 	gone   chan struct{} // closed when the stream has ended
@@ -123,7 +124,7 @@ func (m *fakeMaster) Connect(stream grpc.BidiStreamingServer[api.WorkerMessage, 
 	ctx, cancel := context.WithCancel(stream.Context())
 	s := &session{
 		t: m.t, hello: first.GetHello(), stream: stream, ended: make(chan *api.AttemptEnded, 1000), beats: make(chan *api.Heartbeat, 1000),
-		acked: map[string]*api.AttemptEnded{}, cut: cancel, gone: make(chan struct{}),
+		acked: map[string]*api.AttemptEnded{}, cut: cancel, gone: make(chan struct{}), rates: make(chan *api.RateRequests, 1000),
 	}
 	defer close(s.gone)
 	m.sessions <- s
@@ -133,6 +134,10 @@ func (m *fakeMaster) Connect(stream grpc.BidiStreamingServer[api.WorkerMessage, 
 			message, err := stream.Recv()
 			if err != nil {
 				return
+			}
+			if rates := message.GetRates(); rates != nil {
+				s.rates <- rates
+				continue
 			}
 			for _, e := range message.GetHeartbeat().GetEnded() {
 				s.ended <- e

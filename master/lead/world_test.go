@@ -133,6 +133,8 @@ type peer struct {
 	let        []string // jobs that it was told to release
 	ending     bool
 	dropped    []string
+	granted    []uint64
+	pauses     []time.Duration
 	released   bool
 	silent     bool
 	closed     error
@@ -181,6 +183,11 @@ func (p *peer) Send(m *api.MasterMessage) {
 		p.dropped = append(p.dropped, m.GetDone().GetDropped()...)
 	case m.GetEndJob() != nil:
 		p.let = append(p.let, m.GetEndJob().GetJob())
+	case m.GetRates() != nil:
+		p.granted = append(p.granted, m.GetRates().GetIds()...)
+		for _, pause := range m.GetRates().Plain().Pauses {
+			p.pauses = append(p.pauses, pause.For)
+		}
 	case m.GetReleased() != nil:
 		p.released = true
 	}
