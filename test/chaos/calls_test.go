@@ -36,11 +36,12 @@ func callStorm(t *testing.T, c *harness.Cluster, plugin string, random *rand.Ran
 	service.SetStatus(func(n int, _ string) int {
 		return map[bool]int{false: http.StatusOK, true: http.StatusServiceUnavailable}[n%97 == 0 && n < lines/2]
 	})
+	worker := func() harness.Process { return c.Workers[random.IntN(len(c.Workers))] }
 	faults := []func() []int{
 		func() []int { return []int{c.Leader(t).PID} },
-		func() []int { return []int{c.Busy(t).PID} },
-		func() []int { return fletch.Executors(*c.Busy(t)) },
-		func() []int { return []int{c.Busy(t).PID, c.Leader(t).PID} },
+		func() []int { return []int{worker().PID} },
+		func() []int { return fletch.Executors(worker()) },
+		func() []int { return []int{worker().PID, c.Leader(t).PID} },
 	}
 	random.Shuffle(len(faults), func(a, b int) { faults[a], faults[b] = faults[b], faults[a] })
 	next := 100 + random.IntN(500)

@@ -90,21 +90,21 @@ func TestFailedJobKeepsItsResults(t *testing.T) {
 	}
 }
 
-// TestKilledWorkerRepeatsCallsInFlight kills a worker when 600 results are saved and 40 calls are in flight.
+// TestKilledWorkerRepeatsCallsInFlight kills a worker when 600 results are saved and 32 calls are in flight.
 func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	t.Parallel()
 	job, c, service, dir := plugin(t, "enrich"), ownCluster(t), mockapi.Start(t), t.TempDir()
 	input, want := mockapi.Input(t, 4000)
 	service.Hold(600)
-	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "40", "--saved", dir+"/saved", "--output", dir+"/out")
-	awaitInFlight(t, service, 40)
+	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "32", "--saved", dir+"/saved", "--output", dir+"/out")
+	awaitInFlight(t, service, 32)
 	harness.Eventually(t, "the results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 600 })
 	fletch.Kill(t, c.Workers[0].PID)
 	// The worker had half of the tasks and of the calls. The other one takes over both.
-	harness.Eventually(t, "its calls to be made again", func() bool { return len(service.Calls()) == 660 })
+	harness.Eventually(t, "its calls to be made again", func() bool { return len(service.Calls()) == 600+32+16 })
 	service.Release()
 	c.Run(t, 0, "job", "wait", id)
-	if _, peak := service.InFlight(); len(service.Calls()) != 4020 || peak > 40 || concatenated(t, dir+"/out") != want {
+	if _, peak := service.InFlight(); len(service.Calls()) != 4016 || peak > 32 || concatenated(t, dir+"/out") != want {
 		t.Errorf("%d calls, up to %d at once, and the output:\n%.500s", len(service.Calls()), peak, concatenated(t, dir+"/out"))
 	}
 }

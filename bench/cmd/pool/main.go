@@ -61,6 +61,11 @@ func enrich(input, template string, concurrency int, output string) error {
 	return errors.Join(err, file.Sync(), file.Close())
 }
 
+type result struct {
+	Line string `json:"line"`
+	Body string `json:"body"`
+}
+
 // get returns the line of the output for a line of the input.
 func get(ctx context.Context, client *http.Client, template, line string) ([]byte, error) {
 	ctx, cancel := context.WithTimeout(ctx, time.Minute)
@@ -81,6 +86,6 @@ func get(ctx context.Context, client *http.Client, template, line string) ([]byt
 	if err != nil {
 		return nil, err
 	}
-	result, err := json.Marshal(struct{ Line, Body string }{line, string(body)})
-	return append(result, '\n'), err
+	text, err := json.Marshal(result{line, string(body)})
+	return append(text, '\n'), err
 }
