@@ -23,6 +23,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/format/arrowio"
 	"fletch/format/textio"
 	"fletch/local"
 	"fletch/report"
@@ -565,6 +566,24 @@ func TestSavedResults(t *testing.T) {
 		results, _, done, err := callRange(t.Context(), t, 1000, s, opts)
 		if err != nil || !slices.Equal(results, texts(1000)) || len(s.began) == 0 || len(s.began) > 100 || len(done.Warnings) != 1 {
 			t.Errorf("%d calls, the warnings %q: %v", len(s.began), done.Warnings, err)
+		}
+	})
+	bubble(t, "a job reads them", func(t *testing.T) {
+		opts := options{Name: "text", Saved: t.TempDir()}
+		s := new(service)
+		callRange(t.Context(), t, 100, s, opts)
+		os.WriteFile(opts.Saved+"/text/1/.damaged-piece.arrow", []byte("text"), 0o600)
+		type row struct {
+			Key, Result string
+			Time        time.Time
+			Request     int64
+		}
+		rows, err := local.Collect(t.Context(), arrowio.Read[row](engine.NewJob("read"), opts.Saved+"/text/1"))
+		wrong := func(r row) bool {
+			return r.Key != s.keys[r.Request] || r.Result != fmt.Sprint(r.Request) || !r.Time.Equal(s.began[0])
+		}
+		if err != nil || len(rows) != 100 || slices.ContainsFunc(rows, wrong) {
+			t.Error(rows, err)
 		}
 	})
 	bubble(t, "nothing can be saved", func(t *testing.T) {

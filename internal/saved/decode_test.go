@@ -17,8 +17,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/format/arrowio"
-	"fletch/local"
 	"fletch/storage"
 )
 
@@ -177,13 +175,4 @@ func FuzzDecode(f *testing.F) {
 	content, try := hostile(f)
 	f.Add(content)
 	f.Fuzz(func(t *testing.T, content []byte) { try(t, content) })
-}
-
-func TestIsAnInputOfJobs(t *testing.T) {
-	s := must(Open(t.Context(), configOf[everything](t, t.TempDir())))
-	check(t, s.Save(t.Context(), recordOf(0, answers...)))
-	check(t, s.folder.Put(t.Context(), ".damaged-piece.arrow", []byte("text")))
-	rows, err := local.Collect(t.Context(), arrowio.Read[result[everything]](engine.NewJob("read"), s.folder.String()))
-	check(t, err)
-	wantAnswers(t, rows)
 }

@@ -17,7 +17,7 @@ import (
 func commands() []state.Command {
 	submit := submitOf("a", 2)
 	submit.Settings = state.Settings{Partitions: 3, MaxRetryable: 4, MaxUser: 5, MaxLost: 6, MaxLineBytes: 1 << 40, Deadline: time.Hour, SingleAttempts: true, MaxFailedRecords: 9}
-	submit.Code = state.Code{Plugin: strings.Repeat("ab", 32), Program: strings.Repeat("cd", 32), Protocol: 7}
+	submit.Code = state.Code{Plugin: strings.Repeat("ab", 32), Program: strings.Repeat("cd", 32), Protocol: 1}
 	submit.Args, submit.User = []string{"--input", "\xff\x00"}, "ann"
 	submit.Splits[3] = []plan.Split{}
 	commit := commitOf("a", 1)

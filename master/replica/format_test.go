@@ -66,7 +66,7 @@ func TestReleasedDirectories(t *testing.T) {
 }
 
 // later are the metrics that came after commit 70b1589.
-const later = " RunNanos:0 WaitNanos:0 ReadNanos:0 WriteNanos:0"
+const later = " RunNanos:0 WaitNanos:0 ReadNanos:0 WriteNanos:0 Calls:{Done:0 Reused:0 Failed:0 Started:0 Retried:0 InFlight:0 LimitWaitNanos:0}"
 
 // describe returns what a machine knows of jobs and workers as text.
 func describe(m *state.Machine) string {

@@ -24,7 +24,7 @@ const lines = `{"event":"job","format":1,"id":"j-1","name":"job","user":"ann","s
 [0,0,"0.1.1","w1",1000,2000,"ok",0,0,0,0,10,20,0,0,0,0,0]
 {"event":"later","versions":"have more"}
 [1,0,"0.1.2","w1",4000,1000,"failed",0,0,0,0,0,0,0,0,0,0,0,"bad luck"]
-[1,0,"0.1.3","w2",6000,3000,"ok",0,0,0,0,10,20,0,0,0,0,0,"",7]
+[1,0,"0.1.3","w2",6000,3000,"ok",0,0,0,0,10,20,0,0,0,0,0,"",{},7]
 {"event":"end","at":10000,"job":{"id":"j-1","name":"job","state":"succeeded","stages":[{"id":0,"name":"Read","tasks":1},{"id":1,"name":"Write","tasks":1}]}}
 `
 

@@ -86,7 +86,7 @@ func TestLogFlood(t *testing.T) {
 	}
 	// The last dropped records are reported before the attempt's end.
 	l.dropped.Store(3)
-	x := &executor{out: o, job: &job{running: map[string]*running{"a": {name: "a", log: l}}}}
+	x := &executor{out: o, job: &job{running: map[string]*running{"a": {Running: new(attempt.Running), name: "a", log: l}}}}
 	x.end(ended{name: "a"})
 	if rest := o.queue.Take(); len(rest) != 2 || !strings.HasPrefix(rest[0].GetLog().GetText(), "3 log records are missing") || rest[1].GetEnded() == nil {
 		t.Errorf("at the end comes %v", rest)
