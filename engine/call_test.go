@@ -163,8 +163,8 @@ func TestCallConcurrency(t *testing.T) {
 				t.Fatalf("%d results that are not those of the input in its order, %v", len(got), err)
 			}
 			s.calledOnce(t, c.requests)
-			rounds := time.Duration((c.requests + c.concurrency - 1) / c.concurrency)
-			if took := time.Since(began); s.peak != c.concurrency || took != rounds*time.Second {
+			rounds := (c.requests + c.concurrency - 1) / c.concurrency
+			if took := time.Since(began); s.peak != c.concurrency || took != time.Duration(rounds)*time.Second {
 				t.Errorf("%d calls at once, and %v in all; want %d and %d s", s.peak, took, c.concurrency, rounds)
 			}
 		})

@@ -40,7 +40,7 @@ func Do(req *http.Request) ([]byte, error) {
 	if scheme := req.URL.Scheme; scheme != "http" && scheme != "https" || req.URL.Host == "" {
 		return nil, engine.Final(errors.New("the URL must begin with http:// or https:// and a host"))
 	}
-	resp, err := client.Do(req) //nolint:bodyclose // it is closed below
+	resp, err := client.Do(req)
 	if err != nil {
 		return nil, classify(err)
 	}
