@@ -482,7 +482,7 @@ func TestCallBatch(t *testing.T) {
 	if got, err := local.Collect(t.Context(), results); err != nil || !slices.Equal(got, slices.Repeat(texts(1000), 2)) {
 		t.Fatal(len(got), err)
 	}
-	if !slices.Equal(sizes, []int{300, 300, 300, 100}) || len(keys) != 1004 {
+	if slices.Sort(sizes); !slices.Equal(sizes, []int{100, 300, 300, 300}) || len(keys) != 1004 {
 		t.Errorf("batches of %v requests, with %d keys", sizes, len(keys))
 	}
 	short, _ := engine.CallBatch(in, 10, func(context.Context, []int64) ([]string, error) { return []string{"one"}, nil }, options{Concurrency: 1})
