@@ -16,6 +16,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -519,9 +520,10 @@ func TestSavedResults(t *testing.T) {
 		third.calledOnce(t, 1000)
 	})
 	bubble(t, "the job fails", func(t *testing.T) {
-		s, dir, broken := &service{latency: 100 * time.Millisecond}, t.TempDir(), true
-		s.fail = func(_ context.Context, r int64, _ int) error {
-			if r == 1999 && broken {
+		var begun atomic.Int64
+		s, dir := &service{latency: 100 * time.Millisecond}, t.TempDir()
+		s.fail = func(context.Context, int64, int) error {
+			if begun.Add(1) == 1000 { // the order of the calls is not fixed
 				return engine.Final(errors.New("broken"))
 			}
 			return nil
@@ -531,7 +533,6 @@ func TestSavedResults(t *testing.T) {
 		if wantError(t, err, "broken"); len(s.calls) == 2000 {
 			t.Error("the failure did not stop the calls")
 		}
-		broken = false
 		if got, err := local.Collect(t.Context(), results); err != nil || !slices.Equal(got, texts(2000)) || len(s.began) != 2001 {
 			t.Errorf("%d results after %d calls: %v", len(got), len(s.began), err)
 		}
