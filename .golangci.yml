@@ -97,7 +97,7 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec]
+          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
         engine:
@@ -174,7 +174,7 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -201,7 +201,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -230,7 +230,7 @@ linters:
         api:
           list-mode: lax
           files: ["${config-path}/api/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "messages mirror plans, reports and failures; who sends them is above" }
         serve:
@@ -248,7 +248,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api]
+          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api alone" }
 

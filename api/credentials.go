@@ -6,9 +6,12 @@ import (
 	"net"
 	"strings"
 
+	"google.golang.org/grpc"
+	"google.golang.org/grpc/codes"
 	grpccredentials "google.golang.org/grpc/credentials"
 	"google.golang.org/grpc/metadata"
 
+	"fletch/fault"
 	"fletch/internal/trust"
 )
 
@@ -78,3 +81,20 @@ func TokenOf(ctx context.Context) (t trust.Token, ok bool) {
 	}
 	return t, false
 }
+
+// Confidential is an option for a call whose request must not be sent over a connection without encryption. The call then fails with the text of
+// trust.ErrOpen.
+func Confidential() grpc.CallOption { return grpc.PerRPCCredentials(confidential{}) }
+
+// confidential adds no header. gRPC asks it after it has chosen the connection, and before it sends anything.
+type confidential struct{}
+
+func (confidential) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
+	request, _ := grpccredentials.RequestInfoFromContext(ctx)
+	if info, _ := request.AuthInfo.(authInfo); info.peer.Role != trust.Master {
+		return nil, ErrorOf(fault.WithClass(fault.Permanent, trust.ErrOpen)).status(codes.PermissionDenied).Err()
+	}
+	return nil, nil
+}
+
+func (confidential) RequireTransportSecurity() bool { return true }

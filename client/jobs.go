@@ -8,6 +8,8 @@ import (
 	"math"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -33,6 +35,12 @@ type Submission struct {
 	MaxFailedRecords int
 	// Profile makes the executors record CPU profiles: see Client.Profiles.
 	Profile bool
+	// Env and Secrets are variables, by name, that the job's executors get, and no other process. The masters store Env as clear text until
+	// the job has ended, and Secrets only encrypted. Secrets are masked in the job's logs, errors and status; an open cluster refuses them.
+	Env, Secrets map[string]string
+	// Files are files and directories below the working directory, by relative names, of up to 1 GiB together. Submit uploads them. The job's
+	// executors find them under the same names.
+	Files []string
 }
 
 // Job is a job's report with the user and the time of its submission.
@@ -57,12 +65,27 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile,
 		},
 	}
+	if request.Environment, err = s.environment(); err == nil {
+		err = request.CheckEnvironment()
+	}
+	if err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
+	}
+	if len(s.Files) > 0 {
+		if request.Environment.Files, err = c.putFiles(ctx, s.Files); err != nil {
+			return nil, fmt.Errorf("ship the job's files: %w", err)
+		}
+	}
+	var options []grpc.CallOption
+	if len(s.Secrets) > 0 {
+		options = append(options, api.Confidential())
+	}
 	if request.Protocol = api.ProtocolFor(s.Graph, request.GetEnvironment()); s.Protocol > api.Protocol {
 		request.Protocol = s.Protocol
 	}
 	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.Submit(ctx, request)
+		reply, err := master.Submit(ctx, request, options...)
 		warnings = reply.GetWarnings()
 		return err
 	})

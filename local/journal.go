@@ -9,6 +9,7 @@ import (
 
 	"fletch/fault"
 	"fletch/internal/logtext"
+	"fletch/internal/mask"
 	"fletch/master/journal"
 	"fletch/master/state"
 	"fletch/report"
@@ -79,7 +80,7 @@ func (f *journalFile) close() error {
 func (f *journalFile) log(at time.Time, level slog.Level, text string) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	line := journal.Log(nil, journal.LogLine{At: at.Sub(f.mu.began).Microseconds(), Level: level.String(), Text: text})
+	line := journal.Log(nil, journal.LogLine{At: at.Sub(f.mu.began).Microseconds(), Level: level.String(), Text: mask.Own().Text(text)})
 	if f.mu.logged += int64(len(line)); f.mu.logged <= journal.MaxLogBytes {
 		f.writeLocked(line)
 	}

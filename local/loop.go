@@ -15,6 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/mask"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -224,7 +225,7 @@ func (l *loop) end(e ended) error {
 		}
 		return ignoreStale(l.apply(l.failure(e)))
 	}
-	err := l.apply(state.Commit{Attempt: e.id, Result: e.result, At: time.Now()})
+	err := l.apply(state.Commit{Attempt: e.id, Result: masked(e.result), At: time.Now()})
 	if err == nil {
 		l.free(&spec)
 	}
@@ -269,7 +270,7 @@ func ignoreStale(err error) error {
 
 // failure describes a failed attempt, with the producers whose blocks it could not read.
 func (l *loop) failure(e ended) state.Fail {
-	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: e.err.Error(), At: time.Now()}
+	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: mask.Own().Text(e.err.Error()), At: time.Now()}
 	if lost, ok := errors.AsType[*shuffle.LostError](e.err); ok {
 		for _, attempt := range lost.Attempts {
 			if id, err := state.ParseAttemptID(attempt); err == nil {

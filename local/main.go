@@ -22,6 +22,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
+	"fletch/internal/mask"
 	"fletch/internal/terminal"
 	"fletch/report"
 	"fletch/storage"
@@ -212,7 +213,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) error {
 	display := report.DisplayOf(os.Stderr)
 	progress := report.NewProgress(os.Stderr, display)
-	config.Log, config.progress = slog.New(slog.NewTextHandler(progress, nil)), progress
+	config.Log, config.progress = slog.New(slog.NewTextHandler(mask.Own().Writer(progress), nil)), progress
 	onProgress := func(j report.Job) { progress.Update(time.Now(), j) }
 	if config.Quiet {
 		onProgress = nil
@@ -220,7 +221,7 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	out, err := run(ctx, job, config, onProgress)
 	progress.Done()
 	if err != nil && out.State == "" { // it did not start
-		out.Name, out.State, out.Error = job.Name(), report.Failed, err.Error()
+		out.Name, out.State, out.Error = job.Name(), report.Failed, mask.Own().Text(err.Error())
 	}
 	if err == nil && !config.Quiet && !config.JSON {
 		report.Summary(os.Stderr, out)
@@ -239,7 +240,7 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 
 // printError prints an error for the user: the message and, for a panic, the lines of the job's code.
 func printError(w io.Writer, err error) {
-	fmt.Fprintf(w, "error: %s\n", terminal.Lines(err.Error()))
+	fmt.Fprintf(w, "error: %s\n", terminal.Lines(mask.Own().Text(err.Error())))
 	if op, ok := errors.AsType[*exec.OperatorError](err); ok {
 		fmt.Fprint(w, op.Frames())
 	}

@@ -17,6 +17,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
+	"fletch/internal/mask"
 	"fletch/internal/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
@@ -114,7 +115,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 			err = fmt.Errorf("the job's outputs are published, but: %w", err)
 		}
 		if err != nil {
-			out.Error = err.Error()
+			out.Error = mask.Own().Text(err.Error())
 		}
 	}()
 	started := time.Now()

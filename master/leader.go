@@ -22,6 +22,8 @@ type leader struct {
 	calls           chan func()
 	lead            *lead.Coordinator
 	loopbackWorkers loopbackWorkers
+	secrets         map[string][]byte // of active jobs, unsealed, by job
+	resealing       map[string]bool   // the jobs for which a state.Reseal is proposed
 	commands
 }
 
@@ -30,7 +32,7 @@ const maxCalls = 4096
 
 // run runs the jobs until ctx ends with the term.
 func (m *Master) run(ctx context.Context, term uint64) error {
-	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}}
+	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}, secrets: map[string][]byte{}, resealing: map[string]bool{}}
 	l.work, l.ctx = errgroup.WithContext(ctx)
 	m.config.Log.Info("leading", "term", term)
 	m.metrics.leads.Set(1)
@@ -39,7 +41,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Log: m.config.Log,
 		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
 		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
-		Incompatibility: l.incompatibility, MachineFault: l.stageOnOthers, Machine: machineOf(),
+		Incompatibility: l.incompatibility, MachineFault: l.stageOnOthers, Machine: machineOf(), Secrets: l.secretsOf,
 	}, l, time.Now())
 	m.leading.Store(l)
 	err := l.loop()
@@ -90,6 +92,7 @@ func (l *leader) loop() error {
 		case <-wake:
 		case <-ticks.C:
 			l.lead.Tick(time.Now())
+			l.resealSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
 		case <-l.ctx.Done():
 			return context.Cause(l.ctx)

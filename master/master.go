@@ -156,6 +156,9 @@ func New(config Config) (*Master, error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	m.plugins, err = plugins.NewStore(filepath.Join(config.Dir, "plugins"))
+	if err == nil {
+		err = os.Chmod(filepath.Join(config.Dir, "plugins"), 0o700) // it also has the files of jobs
+	}
 	if err == nil && config.Metrics != "" {
 		m.metricsListener, err = serve.Listen(config.Metrics, true)
 	}

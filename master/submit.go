@@ -49,6 +49,10 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	if code.Protocol, err = l.protocolOf(ctx, r, graph); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
+	env, err := l.environmentOf(ctx, r)
+	if err != nil {
+		return err
+	}
 	if err := l.ensureOnQuorum(ctx, code.Plugin); err != nil {
 		return err
 	}
@@ -77,7 +81,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 		l.builds.read(r.GetPlugin(), path)
 	}
 	var incompatible string
-	if err := l.do(ctx, func() { incompatible = l.lead.WhyNoneCompatible(time.Now(), code) }); err != nil {
+	if err := l.do(ctx, func() { incompatible = l.lead.WhyNoneCompatible(time.Now(), code, &env) }); err != nil {
 		return err
 	}
 	if incompatible != "" {
@@ -94,7 +98,7 @@ func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph 
 	settings := r.GetSettings()
 	return l.apply(ctx, state.Submit{
 		ID: r.GetId(), Graph: found.graph, Splits: found.splits, Code: code, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), At: time.Now(),
-		Lookups: lookups,
+		Lookups: lookups, Environment: env,
 		Settings: state.Settings{
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),

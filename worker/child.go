@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -23,6 +24,7 @@ type child struct {
 	mounts    string // privateMounts when it was started
 	data      string // where it sees its job's directory; empty if it is not confined, and so sees all directories
 	program   string // SHA-256 of the program that it runs; empty for this one
+	env       jobEnvironment
 	out       *queue.Queue[*api.AgentMessage]
 	printed   printed
 	process   process
@@ -40,6 +42,7 @@ type child struct {
 	job        *job        // nil for a spare
 	loaded     bool        // it has loaded its job
 	loadBy     time.Time   // the deadline for loading; zero unless it is loading
+	access     []string    // the tickets and servers that it was given last
 	granted    int64       // its memory limit when it loaded its job
 	limit      int64       // its current memory limit
 	lowered    time.Time   // when limit was last lowered
@@ -115,8 +118,12 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 	if err := os.Mkdir(c.dir, 0o700); err != nil {
 		return exit{err: err}
 	}
+	shipped, err := c.env.unpack(ctx, c.dir)
+	if err != nil {
+		return exit{err: errors.Join(err, os.RemoveAll(c.dir))}
+	}
 	defer func() {
-		c.warnOfLeftFiles()
+		c.warnOfLeftFiles(shipped)
 		if err := os.RemoveAll(c.dir); err != nil {
 			w.config.Log.Warn("could not remove an executor's directory", "dir", c.dir, "error", err)
 		}
@@ -177,14 +184,15 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 
 // warnOfLeftFiles adds a line to the job's log if its functions have left files in their working directory. That directory
 // is deleted, and they may have meant the files to stay.
-func (c *child) warnOfLeftFiles() {
+func (c *child) warnOfLeftFiles(shipped map[string]bool) {
 	log := c.printed.log()
 	entries, err := os.ReadDir(c.dir)
+	entries = slices.DeleteFunc(entries, func(e os.DirEntry) bool { return shipped[e.Name()] })
 	if log == nil || err != nil || len(entries) == 0 {
 		return
 	}
 	log.add("WARN", fmt.Sprintf("files in the functions' working directory are deleted, such as %s: write records to a sink, "+
-		"or files to an absolute path", entries[0].Name()))
+		"or files to an absolute path", c.env.mask.Text(entries[0].Name())))
 }
 
 // errHungUp is why an executor was killed that has closed its connection, or whose connection was closed because it did

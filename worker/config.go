@@ -36,6 +36,8 @@ type Config struct {
 	Credentials *trust.Credentials
 	// Unconfined runs jobs without a sandbox. Otherwise Dir and Hide are hidden from a job, except for its own files, if this machine supports that.
 	Unconfined bool
+	// UnconfinedSecrets accepts jobs with secrets even if there is no sandbox.
+	UnconfinedSecrets bool
 	// Hide are more directories and files that jobs must not see.
 	Hide []string
 	// Version is the program's version, which the masters show.

@@ -20,6 +20,7 @@ import (
 //	lock          held by the process that uses the directory
 //	worker.json   identity: format, the worker's ID, its cluster's ID
 //	plugins/      of jobs, by their SHA-256
+//	files/        archives of the files that jobs ship, by their SHA-256
 //	logs/         of jobs
 //	profiles/     CPU profiles of jobs, in the form of logs
 //	work/         intermediate data and scratch directories; deleted when a worker starts and ends, except after a graceful shutdown
@@ -86,7 +87,7 @@ func (d *directory) open(id, cluster string) error {
 		return err
 	}
 	d.claimed = true
-	for _, dir := range []string{d.logs(), d.profiles(), d.plugins()} {
+	for _, dir := range []string{d.logs(), d.profiles(), d.plugins(), d.archives()} {
 		if err := os.MkdirAll(dir, 0o700); err != nil {
 			return err
 		}
@@ -108,6 +109,7 @@ func (d *directory) forget() error {
 }
 
 func (d *directory) plugins() string  { return filepath.Join(d.path, "plugins") }
+func (d *directory) archives() string { return filepath.Join(d.path, "files") }
 func (d *directory) logs() string     { return filepath.Join(d.path, "logs") }
 func (d *directory) profiles() string { return filepath.Join(d.path, "profiles") }
 func (d *directory) work() string     { return filepath.Join(d.path, "work") }

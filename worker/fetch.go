@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"strings"
 
 	"google.golang.org/grpc"
 
@@ -22,20 +23,26 @@ func (a *agent) fetch(ctx context.Context, f file) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, a.config.waits.fetch)
 	defer cancel()
-	path, here := a.plugins.Path(f.sha256)
+	store := a.storeOf(f)
+	path, here := store.Path(f.sha256)
 	fetched := !here
 	if fetched {
-		if err := a.download(ctx, f.sha256); err != nil {
+		if err := a.download(ctx, store, f.sha256); err != nil && f.archive {
+			return fmt.Errorf("fetch the job's files: %s", strings.ReplaceAll(err.Error(), f.sha256, f.sha256[:min(len(f.sha256), 12)]))
+		} else if err != nil {
 			return err
 		}
-		if path, here = a.plugins.Path(f.sha256); !here {
+		if path, here = store.Path(f.sha256); !here {
 			return fmt.Errorf("file %.12s disappeared after it was stored", f.sha256)
 		}
 	}
 	err := a.check(path, f, fetched)
 	if errors.Is(err, plugins.ErrDamaged) {
 		// The next attempt fetches it again.
-		a.warn("remove a damaged file", a.plugins.Collect(func(other string) bool { return other != f.sha256 }, 0))
+		a.warn("remove a damaged file", store.Collect(func(other string) bool { return other != f.sha256 }, 0))
+	}
+	if err != nil && f.archive { // the cause would show its SHA-256, with which other jobs could ask for it
+		return errors.New("this worker's copy of the job's files is damaged or can't be read")
 	}
 	if fault.ClassOf(err) == fault.Permanent { // only on this worker: another one may have another build of this program
 		err = fmt.Errorf("this worker can't open the job's plugin (if fletch was rebuilt, restart the worker): %w", err)
@@ -70,8 +77,8 @@ func checkPlugin(path, sha256 string, fetched bool) error {
 	return err
 }
 
-// download gets a plugin or program from the leader or another master.
-func (a *agent) download(ctx context.Context, sha256 string) error {
+// download gets a file from the leader or another master.
+func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 string) error {
 	var masters []string
 	if leader := a.link.leader.Load(); leader != nil {
 		masters = append(masters, *leader)
@@ -83,7 +90,7 @@ func (a *agent) download(ctx context.Context, sha256 string) error {
 	}
 	var errs []error
 	for _, address := range masters {
-		err := a.downloadFrom(ctx, address, sha256)
+		err := a.downloadFrom(ctx, store, address, sha256)
 		if err == nil {
 			return nil
 		}
@@ -96,7 +103,7 @@ func (a *agent) download(ctx context.Context, sha256 string) error {
 	return err
 }
 
-func (a *agent) downloadFrom(ctx context.Context, address, sha256 string) (err error) {
+func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address, sha256 string) (err error) {
 	conn, err := grpc.NewClient(address, api.DialOptions(a.config.Credentials)...)
 	if err != nil {
 		return err
@@ -105,7 +112,7 @@ func (a *agent) downloadFrom(ctx context.Context, address, sha256 string) (err e
 	ctx, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
 	master := api.NewClusterClient(conn)
-	if a.take(ctx, master, sha256) == nil {
+	if take(ctx, store, master, sha256) == nil {
 		return nil
 	}
 	stream, err := master.GetPlugin(ctx, &api.GetPluginRequest{Sha256: sha256})
@@ -116,11 +123,11 @@ func (a *agent) downloadFrom(ctx context.Context, address, sha256 string) (err e
 	if err != nil {
 		return err
 	}
-	return a.plugins.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), stream.Recv))
+	return store.Put(ctx, sha256, first.GetSize(), api.ReadChunks(first.GetData(), stream.Recv))
 }
 
 // take gets a file from a master on this machine: as a link, if both use the same file system.
-func (a *agent) take(ctx context.Context, master api.ClusterClient, sha256 string) error {
+func take(ctx context.Context, store *plugins.Store, master api.ClusterClient, sha256 string) error {
 	reply, err := master.HavePlugin(ctx, &api.HavePluginRequest{Sha256: sha256, Local: true})
 	if err != nil {
 		return err
@@ -137,14 +144,14 @@ func (a *agent) take(ctx context.Context, master api.ClusterClient, sha256 strin
 	if err != nil {
 		return err
 	}
-	place, err := a.plugins.Place()
+	place, err := store.Place()
 	if err == nil {
 		err = api.LeavePlugin(f, place, true)
 	}
 	if err != nil {
 		return err
 	}
-	return a.plugins.Take(ctx, place, sha256, info.Size())
+	return store.Take(ctx, place, sha256, info.Size())
 }
 
 // errNotLocal means that a master is on another machine, or does not have the file yet.

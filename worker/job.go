@@ -9,6 +9,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/plugins"
 )
 
 // job is a job that has attempts, an executor or outputs on this worker.
@@ -155,8 +156,12 @@ func (a *agent) giveExecutor(j *job, path string) {
 	c.limit = a.shareBytes()
 	c.granted = c.limit
 	c.loadBy = time.Now().Add(a.config.waits.load)
+	if c.env.archive != "" {
+		c.loadBy = c.loadBy.Add(a.config.waits.fetch) // for unpacking
+	}
 	o := j.order
 	tickets, servers := a.config.Credentials.Tickets(o.GetJob())
+	c.access = slices.Concat(tickets, servers)
 	c.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
 		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: o.GetStages(), Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
@@ -233,7 +238,9 @@ func (a *agent) clear(j *job) {
 	}
 	a.group.Go(func() error {
 		a.warn("remove a job's directory", os.RemoveAll(j.dir))
-		a.warn("remove unneeded plugins", a.plugins.Collect(func(sha256 string) bool { return needed[sha256] }, pluginsFor))
+		for _, store := range []*plugins.Store{a.plugins, a.archives} {
+			a.warn("remove unneeded plugins and files", store.Collect(func(sha256 string) bool { return needed[sha256] }, pluginsFor))
+		}
 		return nil
 	})
 }

@@ -9,18 +9,32 @@ import (
 // A job names the program that opens its plugin: that of its submitter. So this worker runs jobs of any build. The program is
 // kept next to the plugins, unless it is this program.
 
-// file is one of the files that run a job: its plugin, or the program that opens the plugin.
+// file is one of the files that run a job: its plugin, the program that opens the plugin, or the archive of the files that it ships.
 type file struct {
 	sha256    string
 	opensHere bool // this program opens it, because the job names no other
+	archive   bool
+}
+
+// storeOf returns the store for a file. Jobs can read all plugins, so archives are kept apart. It may be called from anywhere.
+func (w *Worker) storeOf(f file) *plugins.Store {
+	if f.archive {
+		return w.archives
+	}
+	return w.plugins
 }
 
 // files returns the files that a job needs.
 func (j *job) files() []file {
-	if program := j.order.GetProgram(); program != "" {
-		return []file{{sha256: j.order.GetPlugin()}, {sha256: program}}
+	program := j.order.GetProgram()
+	files := []file{{sha256: j.order.GetPlugin(), opensHere: program == ""}}
+	if program != "" {
+		files = append(files, file{sha256: program})
 	}
-	return []file{{sha256: j.order.GetPlugin(), opensHere: true}}
+	if archive := j.order.GetEnvironment().GetFiles(); archive != "" {
+		files = append(files, file{sha256: archive, archive: true})
+	}
+	return files
 }
 
 // isThisProgram reports whether a file is the worker's own program. It may be called from anywhere.
@@ -34,7 +48,7 @@ func (a *agent) has(f file) bool {
 	if !a.checked[f] {
 		return false
 	}
-	_, here := a.plugins.Path(f.sha256)
+	_, here := a.storeOf(f).Path(f.sha256)
 	return here || a.isThisProgram(f.sha256)
 }
 
@@ -53,7 +67,13 @@ func (a *agent) programOf(j *job) string {
 
 // executorFor returns an executor for a job: the spare one if it fits, or a new one. The next spare will run the same program.
 func (a *agent) executorFor(j *job) *child {
-	c, program := a.spare, a.programOf(j)
+	c, program, data := a.spare, a.programOf(j), ""
+	if a.hidden != nil {
+		data = j.dir
+	}
+	if j.order.GetEnvironment() != nil { // a process gets its variables when it starts
+		return a.spawn(program, data, a.environmentOf(j))
+	}
 	a.spare, a.program = nil, program
 	if c != nil && c.program == program && c.assignDataDir(j) {
 		return c
@@ -62,11 +82,7 @@ func (a *agent) executorFor(j *job) *child {
 		c.killReason = &killReason{}
 		c.end()
 	}
-	data := ""
-	if a.hidden != nil {
-		data = j.dir
-	}
-	return a.spawn(program, data)
+	return a.spawn(program, data, jobEnvironment{})
 }
 
 // executable returns the path of a program, even if its file has disappeared. Falling back to this program could open the job's plugin and compute

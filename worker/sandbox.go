@@ -52,10 +52,11 @@ func (w *Worker) prepareCommand(c *child, limits *confine.Group, masker *confine
 	return func(cmd *exec.Cmd) error {
 		limits.Apply(cmd)
 		if c.data == "" {
+			cmd.Env = append(cmd.Env, c.env.variables...)
 			return nil
 		}
 		r := w.sandbox(c.dir, c.data)
-		r.Masker = masker
+		r.Masker, r.Env = masker, c.env.variables
 		limits.MaskOthers(r)
 		return confine.Prepare(cmd, *r, confine.Command...)
 	}

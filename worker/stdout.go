@@ -8,6 +8,8 @@ import (
 	"slices"
 	"strings"
 	"sync"
+
+	"fletch/internal/mask"
 )
 
 const (
@@ -31,7 +33,8 @@ const threadMarker = "runtime/cgo: pthread_create failed: Resource temporarily u
 
 // printed keeps the part of an executor's output that explains its death.
 type printed struct {
-	kill func() // ends the executor; nil if it is not confined, and so has no limit of threads
+	kill func()     // ends the executor; nil if it is not confined, and so has no limit of threads
+	mask *mask.Mask // for the secrets of its job
 	mu   struct {
 		sync.Mutex
 		log      *jobLog // nil before the executor has a job
@@ -60,6 +63,9 @@ func (p *printed) read(r io.Reader, level string) {
 	lines := bufio.NewReaderSize(r, lineBytes)
 	for {
 		line, err := lines.ReadSlice('\n')
+		if p.mask != nil {
+			line = []byte(p.mask.Text(string(line)))
+		}
 		if len(line) > 0 {
 			p.line(line, level)
 		}

@@ -29,7 +29,7 @@ func (a *agent) keepSpare() {
 			data = a.directory("data")
 			a.warn("make a job's directory", os.Mkdir(data, 0o700))
 		}
-		a.spare = a.spawn(a.program, data)
+		a.spare = a.spawn(a.program, data, jobEnvironment{})
 	}
 }
 
@@ -44,8 +44,9 @@ func (a *agent) loading() bool {
 }
 
 // spawn starts an executor that runs a program. If it is confined, it sees the data of one job.
-func (a *agent) spawn(program, data string) *child {
+func (a *agent) spawn(program, data string, env jobEnvironment) *child {
 	c := newChild(a.directory("executor"), data, program)
+	c.env, c.printed.mask = env, env.mask
 	if data != "" {
 		c.mounts = privateMounts()
 	}
@@ -61,6 +62,7 @@ func (a *agent) spawn(program, data string) *child {
 
 // received implements executorHost. The executor's receiver calls it.
 func (a *agent) received(c *child, m *api.ExecutorMessage) {
+	c.env.maskMessage(m)
 	switch m := m.GetMessage().(type) {
 	case *api.ExecutorMessage_Log:
 		if log := c.printed.log(); log != nil {

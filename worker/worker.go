@@ -26,6 +26,7 @@ type Worker struct {
 	address          string       // where others reach it
 	spawner          *spawner
 	plugins          *plugins.Store // and programs
+	archives         *plugins.Store // of the files that jobs ship
 	logs             *logs
 	profiles         *logs // a second log for each job that is profiled
 	outputs          *outputs
@@ -55,6 +56,9 @@ func New(config Config) (*Worker, error) {
 
 func (w *Worker) prepare() (err error) {
 	if w.plugins, err = plugins.NewCache(w.dir.plugins()); err != nil {
+		return err
+	}
+	if w.archives, err = plugins.NewCache(w.dir.archives()); err != nil {
 		return err
 	}
 	if w.logs, err = openLogs(w.dir.logs()); err != nil {

@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"os"
 	"os/user"
 	"time"
 
@@ -46,6 +47,9 @@ func (s *clientSettings) connect() (*client.Client, error) {
 	}
 	if len(masters) == 0 {
 		return nil, errNoCluster
+	}
+	if _, err := os.Stat(s.secret); err != nil && conventionalName.MatchString(s.secret) {
+		return nil, usagef("--secret names the file with the cluster's secret or your token, and there is no file %s: to give a job a secret, write --secret-env %[1]s", s.secret)
 	}
 	return client.New(client.Config{Masters: masters, Secret: s.secret, Timeout: s.timeout})
 }

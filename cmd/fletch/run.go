@@ -46,6 +46,7 @@ Example:
 		}
 	}
 	c.Flags = append(c.Flags, &cli.StringFlag{Name: "report", Usage: "write a page about the job to `FILE` when it has ended [$" + reportEnv + "]"})
+	c.Flags = append(c.Flags, environmentFlags()...)
 	return c
 }
 
@@ -55,7 +56,11 @@ func runJob(c *cli.Context) error {
 	if !c.Args().Present() {
 		return usagef("the job is missing: name its directory, as in fletch run ./examples/wordcount\n\nsee fletch run --help")
 	}
-	config := launch.Config{Job: c.Args().First(), Args: c.Args().Tail(), Stderr: c.App.ErrWriter}
+	env, err := environmentOf(c)
+	if err != nil {
+		return err
+	}
+	config := launch.Config{Job: c.Args().First(), Args: c.Args().Tail(), Env: env.process(), Stderr: c.App.ErrWriter}
 	if err := settings(c, &config); err != nil {
 		return err
 	}

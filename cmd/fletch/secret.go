@@ -91,8 +91,9 @@ func secretRotateCommand() *cli.Command {
 		Name: "rotate", Usage: "replace the secret's key, in three steps", ArgsUsage: "FILE",
 		Description: `Each call performs one step. After each, copy FILE to all machines of the cluster, whose processes
 reload it within two seconds. The cluster keeps working throughout. After the third step, commands
-reject tokens created before the second, and jobs that started before the first step fail. So before
-the third step, create new tokens with FILE as --secret, revoke the old ones, and wait for those jobs.`,
+reject tokens created before the second, and jobs that were built before version 1.8 and started
+before the first step fail. So before the third step, create new tokens with FILE as --secret, revoke
+the old ones, and wait for those jobs.`,
 	}, func(c *cli.Context) error {
 		path := c.Args().First()
 		secret, err := trust.Read(path)

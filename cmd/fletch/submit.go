@@ -14,6 +14,7 @@ import (
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/engine/plan"
+	"fletch/internal/mask"
 	"fletch/internal/terminal"
 	"fletch/local"
 	"fletch/plugins"
@@ -47,10 +48,11 @@ func submitCommand() *cli.Command {
 	var s submitSettings
 	var v viewer
 	var detach bool
-	return clientCommand(&cli.Command{Name: "submit", Usage: "run a job on a cluster", ArgsUsage: "JOB [job flags]",
+	return clientCommand(&cli.Command{Name: "submit", Usage: "run a job on a cluster", ArgsUsage: "JOB [job flags]", Flags: environmentFlags(),
 		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
 built as a plugin first. Flags before JOB are those of Fletch, listed below. Flags after JOB are
 those of the job. All masters and workers must see the inputs and outputs under the same names.
+On the workers, the job has only the variables, secrets and files that the flags below give it.
 
 Progress and errors go to standard error. After Ctrl-C the job continues, and the command prints
 how to return to it. The exit code is 0 if the job succeeded, 1 if it failed, 2 if the command
@@ -115,13 +117,17 @@ func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *cl
 // prepare builds the job's plugin, asks it for the job's graph, and sends the plugin to the cluster, with the program that opens it.
 // The files do not change until release is called.
 func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *client.Client) (out client.Submission, release func() error, err error) {
+	env, err := environmentOf(c)
+	if err != nil {
+		return out, func() error { return nil }, err
+	}
 	job, release, err := builtJob(ctx, c)
 	if err != nil {
 		return out, release, err
 	}
 	out = client.Submission{
 		Args: c.Args().Tail(), User: userName(), Partitions: s.partitions, MaxLineBytes: s.maxLine, Deadline: s.deadline, SingleAttempts: s.single,
-		MaxFailedRecords: s.maxFailed, Profile: s.profile,
+		MaxFailedRecords: s.maxFailed, Profile: s.profile, Env: byName(env.variables), Secrets: byName(env.secrets), Files: env.files,
 	}
 	if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil { // Describe checks the sum, so the described plugin is the one that is sent
 		return out, release, err
@@ -142,7 +148,9 @@ func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *c
 		}
 		return cluster.PutPlugin(ctx, job.Plugin, out.Plugin)
 	})
-	described, err := executor.Describe(ctx, executor.DescribeConfig{Executable: job.Program, Path: job.Plugin, SHA256: out.Plugin, Args: out.Args, Stderr: c.App.ErrWriter})
+	described, err := executor.Describe(ctx, executor.DescribeConfig{
+		Executable: job.Program, Path: job.Plugin, SHA256: out.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter,
+	})
 	if err != nil {
 		cancel()
 		_ = sending.Wait() //nolint:errcheck // the job's own error matters

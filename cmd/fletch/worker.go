@@ -25,6 +25,7 @@ type workerSettings struct {
 	memory                              int64
 	stuck, shutdown                     time.Duration
 	insecure, unconfined                bool
+	unconfinedSecrets                   bool
 	hide                                []string
 	log                                 logSettings
 }
@@ -47,6 +48,7 @@ func (s *workerSettings) section() config.Section {
 		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.insecure)},
 		{Name: "hide", Usage: "hide the files and directories `PATHS` from jobs, in addition to the secret and the data of other jobs", Value: config.Paths(&s.hide)},
 		{Name: "unconfined", Usage: "run jobs without a sandbox, with the same access as the worker", Value: config.Switch(&s.unconfined)},
+		{Name: "unconfined-secrets", Usage: "run jobs that have secrets even without a sandbox, where other jobs can read them", Value: config.Switch(&s.unconfinedSecrets)},
 	}, s.log.settings()...)}
 }
 
@@ -114,7 +116,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 	}
 	w, err := worker.New(worker.Config{
 		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
-		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure,
+		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
 		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Log: log,
 	})
 	if err != nil {

@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/mask"
 )
 
 // FailedRecord is a record on which a function of the job fails, or which its source cannot read.
@@ -49,7 +50,7 @@ func (f *FailedRecord) Line() []byte {
 		Position string          `json:"position,omitempty"`
 		Record   json.RawMessage `json:"record"`
 		Size     int             `json:"record_bytes,omitempty"`
-	}{Operator: f.Failure.Op, Error: cut(fmt.Sprint(f.Failure.Err), maxErrorText), File: f.File, Record: f.text, Size: f.size}
+	}{Operator: f.Failure.Op, Error: cut(mask.Own().Text(fmt.Sprint(f.Failure.Err)), maxErrorText), File: f.File, Record: f.text, Size: f.size}
 	if f.File != "" {
 		line.Offset = &f.Offset
 	} else {

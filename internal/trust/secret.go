@@ -40,6 +40,7 @@ type key struct {
 	authority *x509.Certificate
 	signer    ed25519.PrivateKey
 	tickets   []byte
+	sealing   []byte // encrypts the secrets of jobs
 	server    string // the name by which clients ask for a certificate of this authority
 }
 
@@ -84,6 +85,9 @@ func newKey(seed []byte) (*key, error) {
 	}
 	k := &key{seed: seed, signer: ed25519.NewKeyFromSeed(signing)}
 	if k.tickets, err = derive(seed, "tickets"); err != nil {
+		return nil, err
+	}
+	if k.sealing, err = derive(seed, "secrets of jobs"); err != nil {
 		return nil, err
 	}
 	if k.authority, err = newAuthority(k.signer); err != nil {

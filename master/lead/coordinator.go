@@ -63,6 +63,8 @@ type Config struct {
 	MachineFault func(*state.Job)
 	// Machine reports whether an address is a loopback address, or belongs to another machine (remote). Default: neither.
 	Machine func(address string) (loopback, remote bool)
+	// Secrets unseals the secrets of a job that has some, each as NAME=value. It must not block.
+	Secrets func(*state.Job) ([][]byte, error)
 }
 
 // Coordinator makes the decisions of one term. One goroutine owns it.

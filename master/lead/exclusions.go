@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -79,8 +80,19 @@ func (l *Coordinator) incompatibility(j *job, w *worker) string {
 	if w.connection == nil {
 		return ""
 	}
-	return l.incompatibilityOf(j.state.Code, w.connection.hello)
+	return cmp.Or(l.incompatibilityOf(j.state.Code, w.connection.hello), whyNoSecrets(&j.state.Environment, w.connection.hello))
 }
+
+// whyNoSecrets returns why a worker must not get a job's secrets. It returns "" if it may, or if there are none.
+func whyNoSecrets(env *state.Environment, hello *api.Hello) string {
+	if len(env.Sealed) == 0 || takesSecrets(hello) {
+		return ""
+	}
+	return "the job has secrets, which other jobs could read because this worker has no sandbox (fletch node list says why): " +
+		"give it one, or start it with --unconfined-secrets (FLETCH_UNCONFINED_SECRETS=true)"
+}
+
+func takesSecrets(hello *api.Hello) bool { return hello.GetConfined() || hello.GetUnconfinedSecrets() }
 
 // incompatibilityOf returns why a worker can't run a job's code, or "".
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
@@ -142,13 +154,14 @@ func (l *Coordinator) findExclusions(now time.Time, active []*state.Job) exclusi
 	type build struct {
 		id       string
 		protocol uint32
+		secrets  bool
 	}
 	builds := map[build]*worker{}
 	anyLoopback, anyRemote := false, false
 	for _, w := range l.workers {
 		if w.connection != nil {
 			hello := w.connection.hello
-			builds[build{string(hello.GetBuild()), hello.GetProtocol()}] = w
+			builds[build{string(hello.GetBuild()), hello.GetProtocol(), takesSecrets(hello)}] = w
 			loopback, remote := l.config.Machine(w.address)
 			anyLoopback, anyRemote = anyLoopback || loopback, anyRemote || remote
 		}
@@ -207,7 +220,7 @@ func formatExclusions(by map[string][]string) string {
 
 // WhyNoneCompatible returns why no worker can run a job's code. It returns "" if one can, or if it is too early to
 // tell: there is no worker, a missing one may come back, or some have not reported yet.
-func (l *Coordinator) WhyNoneCompatible(now time.Time, code state.Code) string {
+func (l *Coordinator) WhyNoneCompatible(now time.Time, code state.Code, env *state.Environment) string {
 	if !l.graceOver(now) || len(l.workers) == 0 || l.wasLostRecently(now, func(string) bool { return true }) {
 		return ""
 	}
@@ -217,7 +230,7 @@ func (l *Coordinator) WhyNoneCompatible(now time.Time, code state.Code) string {
 		if w.connection == nil {
 			return ""
 		}
-		why := l.incompatibilityOf(code, w.connection.hello)
+		why := cmp.Or(l.incompatibilityOf(code, w.connection.hello), whyNoSecrets(env, w.connection.hello))
 		if why == "" {
 			return ""
 		}

@@ -201,7 +201,7 @@ func TestBuilds(t *testing.T) {
 		old = append(old, w.connect(&api.Hello{Id: id, Slots: 8, Build: []byte("old")}))
 	}
 	const none = "no connected worker can run it: w1, w2, w3: the plugin was built for another fletch"
-	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}); why != none {
+	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}, &state.Environment{}); why != none {
 		t.Errorf("a plugin that no worker can open: %q", why)
 	}
 	w.submit("a", 4, state.Settings{})
@@ -210,7 +210,7 @@ func TestBuilds(t *testing.T) {
 		t.Errorf("the job waits for %q", waits)
 	}
 	fits := w.connect(&api.Hello{Id: "w4", Slots: 1, Build: []byte("new")})
-	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}); why != "" {
+	if why := w.leader.WhyNoneCompatible(w.now, state.Code{Plugin: "x"}, &state.Environment{}); why != "" {
 		t.Errorf("a plugin that w4 can open: %q", why)
 	}
 	w.finishAll(fits)

@@ -2,6 +2,7 @@ package lead
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -37,9 +38,15 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 	c := w.connection
 	sent := c.jobs[j.state.ID]
 	if sent == nil {
+		described := jobOrder(j.state)
+		var err error
+		if described.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
+			l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: err.Error(), At: now}, func(time.Time, state.Outcome, error) {})
+			return // the slot becomes free when the job ends
+		}
 		sent = &sentJob{producers: map[int]uint64{}}
 		c.jobs[j.state.ID] = sent
-		c.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: jobOrder(j.state)}})
+		c.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: described}})
 	}
 	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
@@ -72,6 +79,25 @@ func jobOrder(j *state.Job) *api.JobOrder {
 		MaxLineBytes: cmp.Or(j.Settings.MaxLineBytes, defaultMaxLine), MaxFailedRecords: int32(j.Settings.MaxFailedRecords),
 		Profile: j.Settings.Profile,
 	}
+}
+
+// environmentFor returns what the executors of a job get on a worker, or nil.
+func (l *Coordinator) environmentFor(j *state.Job, worker *api.Hello) (m *api.Environment, err error) {
+	env := &j.Environment
+	if env.IsZero() {
+		return nil, nil
+	}
+	if why := whyNoSecrets(env, worker); why != "" { // such a worker is excluded, but no mistake there may reveal a secret
+		return nil, errors.New(why)
+	}
+	m = &api.Environment{Files: env.Files}
+	for _, variable := range env.Variables {
+		m.Variables = append(m.Variables, []byte(variable))
+	}
+	if len(env.Sealed) > 0 {
+		m.Secrets, err = l.config.Secrets(j)
+	}
+	return m, err
 }
 
 // producersOf returns what a stage reads. The list is made once, and again only after a loss has changed it.

@@ -29,6 +29,8 @@ type world struct {
 	abandoned []string
 	ended     map[string]int // attempts by outcome
 	peers     []*peer
+
+	environment state.Environment // of the jobs that submit adds
 }
 
 const lostAfter = 10 * time.Second
@@ -111,7 +113,7 @@ func (w *world) submit(id string, files int, settings state.Settings) {
 		{ID: 1, Kind: plan.Exchange, Op: "Reduce", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 2}},
 		{ID: 2, Kind: plan.Sink, Op: "Write", Inputs: []int{1}, Sink: &plan.Location{Path: "/out"}},
 	}}
-	submit := state.Submit{ID: id, Graph: graph, Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, At: w.now}
+	submit := state.Submit{ID: id, Graph: graph, Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, Environment: w.environment, At: w.now}
 	if _, err := w.machine.Apply(submit); err != nil {
 		w.t.Fatal(err)
 	}

@@ -23,7 +23,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
 		switch {
 		case c.Code.Protocol > api.BaseProtocol:
-			submit.Lookups = c.Lookups
+			submit.Lookups, submit.Environment = c.Lookups, environmentOf(&c.Environment)
 			m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
 		case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
 			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
@@ -80,6 +80,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Note:
 		note := &api.LogCommand_Note{Job: api.Text(c.Job), Text: api.Text(c.Text)}
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}, AtUnixNanos: nanos(c.At)}, nil
+	case state.Reseal:
+		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Sealed}}}, nil
 	case state.Expire:
 		expire := &api.LogCommand_Expire{Job: api.Text(c.Job), Running: runningOf(c.Running)}
 		return &api.LogCommand{Command: &api.LogCommand_Expire_{Expire: expire}, AtUnixNanos: nanos(c.At)}, nil
@@ -158,6 +160,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Lose{Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), At: at, Running: running(c.Lose.GetRunning())}, nil
 	case *api.LogCommand_Note_:
 		return state.Note{Job: c.Note.GetJob(), Text: c.Note.GetText(), At: at}, nil
+	case *api.LogCommand_Reseal_:
+		return state.Reseal{Job: c.Reseal.GetJob(), Sealed: c.Reseal.GetSealed()}, nil
 	case *api.LogCommand_Expire_:
 		return state.Expire{Job: c.Expire.GetJob(), At: at, Running: running(c.Expire.GetRunning())}, nil
 	case *api.LogCommand_AddToken:
@@ -181,8 +185,19 @@ func submit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.Command
 	}
 	return state.Submit{
 		ID: m.GetId(), Graph: graph, Splits: splits, Settings: settings(m.GetSettings()), Code: codeOf(m),
-		Args: textsOf(m.GetArgs()), User: m.GetUser(), At: at, Lookups: lookups,
+		Args: textsOf(m.GetArgs()), User: m.GetUser(), At: at, Lookups: lookups, Environment: environment(m.GetEnvironment()),
 	}, nil
+}
+
+func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {
+	if e.IsZero() {
+		return nil
+	}
+	return &api.ReplicatedEnvironment{Variables: bytesOf(e.Variables), Sealed: e.Sealed, Files: api.Text(e.Files)}
+}
+
+func environment(m *api.ReplicatedEnvironment) state.Environment {
+	return state.Environment{Variables: textsOf(m.GetVariables()), Sealed: m.GetSealed(), Files: m.GetFiles()}
 }
 
 // codeOf reads what names a job's code, in a command or in a snapshot.

@@ -34,10 +34,12 @@ func commands() []state.Command {
 	looking.Lookups = true
 	calling := looking
 	calling.Code.Protocol = 2
+	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Sealed: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
 	return []state.Command{
 		submit,
 		looking,
 		calling,
+		state.Reseal{Job: "b", Sealed: [][]byte{{3}}},
 		planOf(submit),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, At: at},
 		commit,

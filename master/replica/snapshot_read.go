@@ -106,7 +106,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 	l.saved = &state.Saved{
 		Job: state.Job{
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
-			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure,
+			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 		},
 		Splits:   make(map[int][]plan.Split),

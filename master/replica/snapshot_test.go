@@ -36,6 +36,9 @@ func fullState(t testing.TB) *state.Machine {
 	for _, id := range []string{"waiting", "running", "done", "failed", "cancelled"} {
 		submit := shuffleJob(id)
 		submit.User, submit.Args, submit.Settings.MaxFailedRecords = "ann", []string{"\xff"}, 2
+		if id == "running" || id == "cancelled" {
+			submit.Code.Protocol, submit.Environment = 2, state.Environment{Variables: []string{"A=b"}, Sealed: [][]byte{{1}}, Files: fmt.Sprintf("%064d", 0)}
+		}
 		apply(submit)
 		if id == "waiting" {
 			continue

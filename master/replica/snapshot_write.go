@@ -91,7 +91,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Id: j.ID, Graph: api.GraphOf(j.Graph), Settings: settingsOf(j.Settings), Plugin: j.Code.Plugin, Program: j.Code.Program, Protocol: j.Code.Protocol, Args: bytesOf(j.Args), User: j.User,
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
-		Counters: s.Counters,
+		Counters: s.Counters, Environment: environmentOf(&j.Environment),
 	}
 	for _, o := range s.Outputs {
 		m.Outputs = append(m.Outputs, &api.SnapshotRecord_Output{Sink: narrow(o.Sink), Parts: narrow(o.Parts), Rows: o.Rows, Bytes: o.Bytes})

@@ -106,6 +106,8 @@ type Job struct {
 	Args     []string
 	User     string // the user who submitted it
 	Status   Status
+	// Environment is zero once the job has ended.
+	Environment Environment
 	// Decided says that the job's commit is decided: its outputs are being published, or were. Invariant: every task is
 	// committed, and no task changes any more.
 	Decided bool
@@ -301,6 +303,7 @@ func (j *Job) nextStep() Step {
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
 	after.Status, after.Failure, after.Finished, after.NextStep = status, why, at, NoStep
+	after.Environment = Environment{}
 	return &after
 }
 

@@ -27,8 +27,8 @@ import (
 // ErrNoJob means that the command names a job that does not exist.
 var ErrNoJob = errors.New("no such job")
 
-// Command asks for a change: of a job (Submit, Plan, Commit, Fail, Publish, Published, Abort, Cancel, Expire, Note), of
-// a worker (Register, Lose), of a token (AddToken, RevokeToken), or of the audit log (Audit).
+// Command asks for a change: of a job (Submit, Plan, Commit, Fail, Publish, Published, Abort, Cancel, Expire, Note,
+// Reseal), of a worker (Register, Lose), of a token (AddToken, RevokeToken), or of the audit log (Audit).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed
 	// Commit.
@@ -138,12 +138,15 @@ func (m *Machine) Jobs() []*Job {
 	return jobs
 }
 
-// Plugins returns the SHA-256 of each plugin that a job still needs, and of each program that a known job has used: the same
-// user is likely to need it again, and it is large.
+// Plugins returns the SHA-256 of each plugin and archive of files that a job still needs, and of each program that a known job has
+// used: the same user is likely to need it again, and it is large.
 func (m *Machine) Plugins() map[string]bool {
 	needed := make(map[string]bool)
 	for _, id := range m.active {
 		needed[m.jobs[id].Code.Plugin] = true
+		if files := m.jobs[id].Environment.Files; files != "" {
+			needed[files] = true
+		}
 	}
 	for _, j := range m.jobs {
 		if j.Code.Program != "" {

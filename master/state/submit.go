@@ -34,8 +34,9 @@ type Submit struct {
 	User     string   // the user who submits
 	// Lookups says that a join may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
 	// stages.
-	Lookups bool
-	At      time.Time
+	Lookups     bool
+	Environment Environment // must not change either
+	At          time.Time
 }
 
 const (
@@ -91,7 +92,7 @@ func (c Submit) job() (*Job, error) {
 	}
 	j := &Job{
 		ID: c.ID, Graph: c.Graph, Settings: settings, Code: c.Code, Args: c.Args, User: c.User, Submitted: c.At,
-		splits: c.Splits,
+		Environment: c.Environment, splits: c.Splits,
 	}
 	for _, s := range stages {
 		j.Stages = append(j.Stages, &Stage{Stage: s, InputBytes: inputBytes(&s, c.Splits[s.Root])})
@@ -118,6 +119,8 @@ func (c Submit) validate() (Settings, error) {
 		return Settings{}, fmt.Errorf("job %s: %.*q is not the SHA-256 of a plugin", c.ID, maxJobID, c.Code.Plugin)
 	case !validSum(c.Code.Program):
 		return Settings{}, fmt.Errorf("job %s: %.*q is not the SHA-256 of a program", c.ID, maxJobID, c.Code.Program)
+	case !validSum(c.Environment.Files):
+		return Settings{}, fmt.Errorf("job %s: its files are not named by a SHA-256", c.ID)
 	case len(c.User) > maxUser:
 		return Settings{}, fmt.Errorf("job %s: the user's name has %d bytes, the limit is %d", c.ID, len(c.User), maxUser)
 	}

@@ -17,13 +17,13 @@ import (
 
 // advice maps each function whose result may differ between workers to what a job should do instead.
 var advice = map[string]string{
-	"os.Getenv":    "pass the value as an argument of the job",
-	"os.LookupEnv": "pass the value as an argument of the job",
-	"os.Environ":   "pass the values as arguments of the job",
+	"os.Getenv":    "pass the variable with fletch submit --env or --secret-env",
+	"os.LookupEnv": "pass the variable with fletch submit --env or --secret-env",
+	"os.Environ":   "pass the variables with fletch submit --env or --secret-env",
 	"os.Hostname":  "pass the name as an argument of the job",
 	"os.Getwd":     "pass the directory as an argument of the job",
-	"os.Open":      "read the file as a source, or embed it with //go:embed",
-	"os.ReadFile":  "read the file as a source, or embed it with //go:embed",
+	"os.Open":      "ship the file with fletch submit --file, or read it as a source",
+	"os.ReadFile":  "ship the file with fletch submit --file, or read it as a source",
 	"os.Stdin":     "write the data to a file and read that as a source",
 	"time.Now":     "use job.Submitted(), which is the same everywhere",
 	"rand":         "pass a seed as an argument of the job, or derive the number from the record, such as from its hash",

@@ -8,6 +8,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"sync/atomic"
 	"time"
 
 	"fletch/shuffle"
@@ -25,7 +26,7 @@ const (
 // Client is a shuffle.Fetcher for one job.
 type Client struct {
 	job       string
-	tickets   []string
+	access    atomic.Pointer[Access]
 	transport *http.Transport
 }
 
@@ -58,15 +59,23 @@ func (a Access) dial(ctx context.Context, network, address string) (net.Conn, er
 
 // NewClient returns a Client. Close it after its last use.
 func NewClient(job string, access Access) *Client {
-	return &Client{job: job, tickets: access.Tickets, transport: &http.Transport{
-		DialContext:            access.dial,
+	c := &Client{job: job}
+	c.SetAccess(access)
+	c.transport = &http.Transport{
+		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			return c.access.Load().dial(ctx, network, address)
+		},
 		DisableCompression:     true,
 		MaxIdleConnsPerHost:    idlePerWorker,
 		IdleConnTimeout:        idleTimeout,
 		MaxResponseHeaderBytes: maxHeaderBytes,
 		ReadBufferSize:         readBytes,
-	}}
+	}
+	return c
 }
+
+// SetAccess replaces the credentials for later requests and connections. It may be called at any time.
+func (c *Client) SetAccess(access Access) { c.access.Store(&access) }
 
 // Fetch implements shuffle.Fetcher.
 func (c *Client) Fetch(ctx context.Context, worker string, q shuffle.Query) (io.ReadCloser, int64, error) {
@@ -102,8 +111,8 @@ func (c *Client) get(ctx context.Context, url string) (*http.Response, error) {
 	if err != nil {
 		return nil, &shuffle.RefusedError{Reason: err.Error()}
 	}
-	if len(c.tickets) > 0 {
-		request.Header[TicketHeader] = c.tickets
+	if tickets := c.access.Load().Tickets; len(tickets) > 0 {
+		request.Header[TicketHeader] = tickets
 	}
 	return c.transport.RoundTrip(request)
 }

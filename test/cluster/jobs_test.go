@@ -20,6 +20,7 @@ var packages = map[string]string{
 	"streaming":     "../../examples/streaming",
 	"terasort":      "../../examples/terasort",
 	"wordcount":     "../../examples/wordcount",
+	"careless":      "testdata/jobs/careless",
 	"formats":       "testdata/jobs/formats",
 	"pipeline":      "testdata/jobs/pipeline",
 	"service":       "testdata/jobs/service",

@@ -27,7 +27,13 @@ type Sandbox struct {
 	Read []string `json:"read,omitempty"` // the same, but the program can't change them
 
 	Masker *Masker `json:"-"` // hides more directories later; may be nil
+	// Env are more variables for the program, as NAME=value. They are not on a command line, which all users can read. The init process has them
+	// under other names, so that they can't change what it does before the sandbox is complete.
+	Env []string `json:"-"`
 }
+
+// forProgram is the prefix of the variables in Sandbox.Env while the init process has them.
+const forProgram = "confined:"
 
 // spec is the argument of Enter, which Prepare passes as JSON.
 type spec struct {
@@ -52,6 +58,9 @@ func Prepare(cmd *exec.Cmd, r Sandbox, self ...string) error {
 	}
 	if r.Masker != nil {
 		cmd.ExtraFiles = append(slices.Clone(cmd.ExtraFiles), r.Masker.theirs)
+	}
+	for _, variable := range r.Env {
+		cmd.Env = append(cmd.Environ(), forProgram+variable)
 	}
 	cmd.Path, cmd.Args = self[0], append(slices.Clone(self), string(text))
 	if cmd.SysProcAttr == nil {

@@ -4,8 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"os/signal"
 	"path/filepath"
+	"strings"
 	"syscall"
 	"time"
 
@@ -63,8 +65,13 @@ func (o *spec) run() error {
 }
 
 func start(path string, args []string, files []*os.File) (p *os.Process, err error) {
+	var program exec.Cmd
+	for _, variable := range os.Environ() {
+		program.Env = append(program.Env, strings.TrimPrefix(variable, forProgram))
+	}
+	env := program.Environ() // the last value of each name
 	err = RetryBusy(func() error {
-		p, err = os.StartProcess(path, args, &os.ProcAttr{Files: files})
+		p, err = os.StartProcess(path, args, &os.ProcAttr{Files: files, Env: env})
 		return err
 	})
 	return p, err

@@ -15,6 +15,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
+	"fletch/internal/mask"
 	"fletch/storage"
 )
 
@@ -53,13 +54,13 @@ func (a answer) where() string {
 }
 
 // parseAnswer reads as many parts as there are. If it fails, the answer has the parts before the error.
-func parseAnswer(b []byte) (a answer, err error) {
+func parseAnswer(b []byte, secrets *mask.Mask) (a answer, err error) {
 	for len(b) > 0 && !a.complete() {
 		if len(b) < partHead || uint64(binary.LittleEndian.Uint32(b[1:])) > uint64(len(b)-partHead) {
 			return a, fmt.Errorf("%d bytes that are not a complete part", len(b))
 		}
 		n := int(binary.LittleEndian.Uint32(b[1:]))
-		if err := a.part(b[0], b[partHead:partHead+n]); err != nil {
+		if err := a.part(b[0], b[partHead:partHead+n], secrets); err != nil {
 			return a, err
 		}
 		b = b[partHead+n:]
@@ -67,7 +68,7 @@ func parseAnswer(b []byte) (a answer, err error) {
 	return a, nil
 }
 
-func (a *answer) part(kind byte, message []byte) (err error) {
+func (a *answer) part(kind byte, message []byte, secrets *mask.Mask) (err error) {
 	switch kind {
 	case partOpened:
 		var m api.Opened
@@ -82,6 +83,7 @@ func (a *answer) part(kind byte, message []byte) (err error) {
 		if err := proto.Unmarshal(message, &m); err != nil {
 			return err
 		}
+		m.Message = secrets.Text(m.GetMessage())
 		if a.err = m.Err(); kind == partUsage {
 			a.err = &UsageError{a.err}
 		}

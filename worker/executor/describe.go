@@ -18,6 +18,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/mask"
 )
 
 // DescribeConfig names the plugin whose graph is wanted. A zero field takes its default.
@@ -30,6 +31,10 @@ type DescribeConfig struct {
 	SHA256 string
 	// Args are the job's own arguments.
 	Args []string
+	// Env are the job's variables and secrets, as NAME=value. They override this process's environment.
+	Env []string
+	// Mask is applied to what the job's code prints, and to its errors. Default: none.
+	Mask *mask.Mask
 	// Timeout is how long the plugin's code may take. Default: 30 s.
 	Timeout time.Duration
 	// Stderr receives what the job's code prints, such as its help, up to a limit. Default: it is dropped.
@@ -83,6 +88,7 @@ func Describe(ctx context.Context, config DescribeConfig) (*Description, error) 
 type describer struct {
 	cmd    *exec.Cmd
 	args   []string // the job's
+	mask   *mask.Mask
 	pipe   *os.File
 	answer chan []byte // everything that the child writes; capacity 1
 	ended  chan error  // capacity 1: receives once the child has ended and can still be waited for
@@ -99,10 +105,10 @@ func startDescriber(config DescribeConfig) (*describer, error) {
 	args := []string{"executor", "describe", "--sha256", config.SHA256, config.Path, "--"}
 	d := &describer{
 		cmd: exec.Command(config.Executable, append(args, config.Args...)...), args: config.Args, pipe: r, //nolint:noctx // wait ends it with its group
-		answer: make(chan []byte, 1), ended: make(chan error, 1),
+		mask: config.Mask, answer: make(chan []byte, 1), ended: make(chan error, 1),
 	}
-	d.cmd.Args[0] = "fletch"
-	printed := &truncatingWriter{w: config.Stderr, left: printedBytes}
+	d.cmd.Args[0], d.cmd.Env = "fletch", append(os.Environ(), config.Env...)
+	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}
 	d.cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
@@ -149,7 +155,7 @@ func (d *describer) wait(ctx context.Context, timeout time.Duration) (*Descripti
 	if err := errors.Join(<-d.ended, d.reap()); err != nil {
 		return nil, fmt.Errorf("wait for the process of the job's code: %w", err)
 	}
-	a, err := parseAnswer(<-d.answer)
+	a, err := parseAnswer(<-d.answer, d.mask)
 	switch {
 	case a.err != nil:
 		return nil, a.err

@@ -346,7 +346,7 @@ func FuzzAnswer(f *testing.F) {
 	f.Add([]byte{partUsage, 2, 0, 0, 0, 8, 1})
 	f.Add([]byte{partFailed, 255, 255, 255, 255})
 	f.Fuzz(func(t *testing.T, b []byte) {
-		a, err := parseAnswer(b)
+		a, err := parseAnswer(b, nil)
 		if a.complete() && a.graph != nil && a.graph.Validate() != nil {
 			t.Errorf("the graph is not valid, the error is %v", err)
 		}

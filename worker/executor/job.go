@@ -56,11 +56,7 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	access := transfer.Access{Tickets: d.tickets}
-	if len(d.servers) > 0 {
-		access.Protect = trust.Anonymous(d.servers...).Protect
-	}
-	fetch := transfer.NewClient(d.id, access)
+	fetch := transfer.NewClient(d.id, accessOf(d.tickets, d.servers))
 	store, err := shuffle.NewStore(shuffle.Config{
 		Dir: d.dir, MemoryBytes: l.shuffleBytes(), AheadBytes: l.aheadBytes(),
 		Durable: true, Place: x.place, Find: x.find, Fetch: fetch,
@@ -78,6 +74,15 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
 	}, nil
+}
+
+// accessOf returns the credentials for other workers.
+func accessOf(tickets, servers []string) transfer.Access {
+	access := transfer.Access{Tickets: tickets}
+	if len(servers) > 0 {
+		access.Protect = trust.Anonymous(servers...).Protect
+	}
+	return access
 }
 
 // outputs opens the outputs that the master has staged. The client has made their paths absolute, which this process

@@ -142,5 +142,5 @@ func missingFile(err error) string {
 	if !ok || !errors.Is(err, fs.ErrNotExist) || filepath.IsAbs(file.Path) {
 		return ""
 	}
-	return ": the working directory differs on a worker, so embed the file (//go:embed), or use an absolute path that is the same on all machines"
+	return ": the working directory differs on a worker, so ship the file with fletch submit --file, or use an absolute path that is the same on all machines"
 }

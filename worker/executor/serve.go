@@ -169,6 +169,9 @@ func (x *executor) handle(m *api.AgentMessage) error {
 		x.limits.set(m.Limits.GetMemoryBytes())
 		if x.job != nil {
 			x.job.limit(x.limits)
+			if tickets := m.Limits.GetTickets(); len(tickets) > 0 {
+				x.job.fetch.SetAccess(accessOf(tickets, m.Limits.GetServers()))
+			}
 		}
 		return nil
 	}

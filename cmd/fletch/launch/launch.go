@@ -18,7 +18,7 @@ import (
 type Config struct {
 	Job    string       // a directory or an import path as for go build, or a plugin: a file FILE.so
 	Args   []string     // the job's arguments
-	Env    []string     // the engine's settings, as NAME=value; they override this process's environment
+	Env    []string     // the job's variables and the engine's settings, as NAME=value; they override this process's environment
 	Local  local.Config // the same settings, parsed
 	Stderr io.Writer    // receives messages before the job starts
 }

@@ -1,0 +1,95 @@
+package worker
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"slices"
+
+	"fletch/api"
+	"fletch/internal/mask"
+	"fletch/internal/shipped"
+)
+
+// jobEnvironment is what an executor gets from its job's submitter. The agent provides it when it starts the process, and masks what comes
+// back. So it works for programs of every version, and a spare executor never has any. It does not change.
+type jobEnvironment struct {
+	variables []string   // NAME=value, including the secrets
+	mask      *mask.Mask // nil if there are no secrets
+	archive   string     // path of the archive of its files; empty if there are none
+}
+
+// environmentOf returns the environment of a job whose files are here.
+func (a *agent) environmentOf(j *job) (env jobEnvironment) {
+	given := j.order.GetEnvironment()
+	for _, variable := range slices.Concat(given.GetVariables(), given.GetSecrets()) {
+		env.variables = append(env.variables, string(variable))
+	}
+	if env.mask = mask.New(given.GetSecrets()); env.mask != nil {
+		env.variables = append(env.variables, mask.Names(given.GetSecrets())) // the executor masks the errors that it writes to outputs
+	}
+	env.archive, _ = a.archives.Path(given.GetFiles())
+	return env
+}
+
+// unpack puts the job's files into an executor's directory, and returns the names that this has then. Each executor gets its own copy, so one
+// that has changed the files does not affect the next.
+func (e *jobEnvironment) unpack(ctx context.Context, dir string) (names map[string]bool, err error) {
+	if e.archive == "" {
+		return nil, nil
+	}
+	f, err := os.Open(e.archive)
+	if err == nil {
+		defer f.Close()
+		names, err = shipped.Unpack(ctx, f, dir)
+	}
+	if err != nil {
+		if path, ok := errors.AsType[*fs.PathError](err); ok && path.Path == e.archive {
+			err = path.Err // whoever knows the archive's name can ask for it
+		}
+		return nil, fmt.Errorf("unpack the job's files: %w", err)
+	}
+	return names, nil
+}
+
+// maskMessage masks all texts in a message that the job's code may have written.
+func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
+	if e.mask == nil {
+		return
+	}
+	if record := m.GetLog(); record != nil {
+		record.Text = e.mask.Text(record.GetText())
+	}
+	for _, failure := range []*api.Error{m.GetLoaded().GetError(), m.GetEnded().GetError()} {
+		if failure != nil {
+			failure.Message, failure.Frames = e.mask.Text(failure.GetMessage()), e.mask.Text(failure.GetFrames())
+		}
+	}
+	result := m.GetEnded().GetResult()
+	if result == nil {
+		return
+	}
+	result.Counters = e.mask.Counters(result.GetCounters()) // warnings are among them
+	for _, f := range result.GetFrequent() {
+		f.Key = e.mask.Text(f.GetKey())
+	}
+	if q := result.GetQuarantine(); q != nil {
+		q.First = e.mask.Text(q.GetFirst())
+	}
+}
+
+// renewTickets gives executors the tickets of the cluster's current keys, so that their jobs outlast a rotation.
+func (a *agent) renewTickets() {
+	for c := range a.children {
+		if !c.loaded || c.killReason != nil {
+			continue
+		}
+		tickets, servers := a.config.Credentials.Tickets(c.job.order.GetJob())
+		if access := slices.Concat(tickets, servers); !slices.Equal(access, c.access) {
+			c.access = access
+			c.send(&api.AgentMessage{Message: &api.AgentMessage_Limits{Limits: &api.SetLimits{MemoryBytes: c.limit, Tickets: tickets, Servers: servers}}})
+		}
+	}
+}
