@@ -78,7 +78,7 @@ func TestPipeFailures(t *testing.T) {
 		"before it had read all its input":    piped(many, "head -1"),
 		"line 4 of the output of sh is longe": piped(few, "cat; cat /dev/zero"),
 		"raise --max-line":                    piped(few, "cat; printf '%101s\n' x"),
-		"exist on every worker":               engine.Pipe(source(), "no-such-program"),
+		"fletch submit --file":                engine.Pipe(source(), "no-such-program"),
 		"chmod +x":                            engine.Pipe(source(), script),
 		"the command is empty":                engine.Pipe(source(), ""),
 		"panic: after the pipe":               engine.Map(piped(many, "cat"), func(string) string { panic("after the pipe") }),

@@ -95,7 +95,7 @@ func explainStart(command string, err error) error {
 	switch {
 	case errors.Is(err, osexec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
 		return fmt.Errorf("%w: install the program, or the interpreter in its first line, on every machine that runs the job; "+
-			"name a script by its path, which on a cluster must be absolute and exist on every worker", err)
+			"name a script by its path, such as ./mapper.py, and ship it to a cluster with fletch submit --file", err)
 	case errors.Is(err, fs.ErrPermission), errors.Is(err, unix.ENOEXEC):
 		return fmt.Errorf("%w: a script needs a first line with #! and chmod +x; or pass %s as an argument to its interpreter", err, command)
 	}
