@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"context"
 	"iter"
 	"slices"
 	"testing"
@@ -26,7 +27,10 @@ func TestOrderOfOperators(t *testing.T) {
 	statistic := func(column func(into, of *float64) agg.Column) int {
 		return Summarize(Values(floats), func(v, r *float64) agg.Columns { return agg.Columns{column(r, v)} }).d.node
 	}
+	answers, _ := Call(ints, func(context.Context, pair) (int, error) { return 0, nil }, CallOptions[pair]{})
 	want := map[int]plan.Order{
+		answers.d.node: plan.KeepsOrder,
+
 		Keys(ints).d.node: plan.KeepsOrder, Values(ints).d.node: plan.KeepsOrder,
 		MapValues(ints, func(v int64) int64 { return v }).d.node:            plan.KeepsOrder,
 		MapWith(ints, ints, func(a, _ pair) pair { return a }).d.node:       plan.KeepsOrder,
@@ -75,7 +79,7 @@ func TestOrderOfOperators(t *testing.T) {
 		}
 	}
 	for _, op := range job.ops {
-		if op.Op == "SortBy.sample" && op.Order != plan.UsesOrder {
+		if op.Op == "SortBy.sample" && op.Order != plan.UsesOrder || op.Op == "Call" && op.Order != plan.Rounds {
 			t.Errorf("%s has order %d", op.Op, op.Order)
 		}
 	}

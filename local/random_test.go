@@ -2,6 +2,7 @@ package local_test
 
 import (
 	"cmp"
+	"context"
 	"flag"
 	"fmt"
 	"iter"
@@ -179,6 +180,11 @@ var steps = []step{
 			r.Value, _ = strconv.ParseInt(line[at+1:], 10, 64)
 			return r
 		}), s.want, false} // a union with its input has no fixed order
+	}},
+	{"Call", func(s, _ stream) stream {
+		f := func(r kv) kv { return engine.Pair(r.Key, r.Value/2) }
+		answers, _ := engine.Call(s.in, func(_ context.Context, r kv) (kv, error) { return f(r), nil }, engine.CallOptions[kv]{})
+		return stream{answers, each(s.want, func(r kv) []kv { return []kv{f(r)} }), s.fixed}
 	}},
 	{"TopN", func(s, _ stream) stream {
 		want := slices.Clone(s.want)

@@ -20,7 +20,7 @@ var public = []string{
 	"fletch/client", "fletch/fault", "fletch/local",
 	"fletch/engine", "fletch/engine/batch", "fletch/engine/coro", "fletch/engine/plan",
 	"fletch/format/arrowio", "fletch/format/csvio", "fletch/format/jsonio", "fletch/format/parquetio", "fletch/format/sink", "fletch/format/textio",
-	"fletch/engine/agg", "fletch/engine/agg/sketch", "fletch/engine/protobuf",
+	"fletch/engine/agg", "fletch/engine/agg/sketch", "fletch/engine/httpcall", "fletch/engine/protobuf",
 	"fletch/format/fileio",
 	"fletch/storage", "fletch/storage/az", "fletch/storage/gs", "fletch/storage/https", "fletch/storage/s3",
 }
