@@ -17,10 +17,10 @@ import (
 // and the records whose calls have failed for good. See docs/guide/calls.md.
 //
 // The record is the request. It must hold everything that determines the answer, because equal records share one call, one saved result and
-// one IdempotencyKey. f runs on many goroutines at once, and must return when its context ends. If it returns an error, it is called again
-// after a pause: see Final and RetryAfter.
+// one IdempotencyKey. f runs on many goroutines at once, must not change the request, and must return when its context ends.
+// If it returns an error, it is called again after a pause: see Final and RetryAfter.
 //
-// If no operator reads the failures, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it.
+// If the failures reach no output, the first one fails the job, unless it can be quarantined or CallOptions.MaxFailed allows it.
 func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, error), opts CallOptions[T]) (Dataset[U], Dataset[Failure[T]]) {
 	each := func(ctx context.Context, request unsafe.Pointer, _ int) (unsafe.Pointer, error) {
 		result, err := f(ctx, *(*T)(request))
@@ -63,7 +63,8 @@ func Final(err error) error {
 
 // RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate limit with this one
 // pause for d, in the whole cluster. If the call has limits with a key, only those pause. If it has no limit, the operator pauses. The call is
-// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all.
+// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all. If
+// the service refuses all calls for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do.
 // RetryAfter returns nil if err is nil.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {

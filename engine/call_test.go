@@ -266,18 +266,16 @@ func TestCallRetries(t *testing.T) {
 				runtime.Goexit()
 			case request == 7 && nth < 20:
 				return engine.RetryAfter(errors.New("slow down"), time.Second)
-			case request == 8:
-				return engine.RetryAfter(errors.New("tomorrow"), 24*time.Hour)
 			}
 			return nil
 		}}
 		results, failures, done, err := callRange(t.Context(), t, 20, s, options{Attempts: 3, Timeout: 5 * time.Second})
-		if want := slices.Concat([]string{"0", "1", "7"}, texts(20)[9:]); err != nil || !slices.Equal(results, want) {
+		if want := slices.Concat([]string{"0", "1"}, texts(20)[7:]); err != nil || !slices.Equal(results, want) {
 			t.Fatalf("results %v, want %v: %v", results, want, err)
 		}
 		want := []string{
 			"2 busy", "3 wrapped: no such item \uFFFD", "4 no answer within the Timeout of 5s: context deadline exceeded", "5 panic: odd answer",
-			"6 " + exec.ErrGoexit.Error(), "8 the service has asked to wait for more than an hour: tomorrow",
+			"6 " + exec.ErrGoexit.Error(),
 		}
 		if !slices.Equal(failures, want) {
 			t.Errorf("failures %q, want %q", failures, want)
@@ -288,10 +286,10 @@ func TestCallRetries(t *testing.T) {
 			}
 		}
 		counts := countsOf(done)
-		if counts.Done != 14 || counts.Failed != 6 || counts.Retried != 25 || counts.InFlight != 0 || counts.LimitWaitNanos < int64(19*time.Second) {
+		if counts.Done != 15 || counts.Failed != 5 || counts.Retried != 25 || counts.InFlight != 0 || counts.LimitWaitNanos < int64(19*time.Second) {
 			t.Errorf("the counts are %+v", counts)
 		}
-		if len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "6 of 20 different requests have failed, the first one with: busy") {
+		if len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "5 of 20 different requests have failed, the first one with: busy") {
 			t.Errorf("the warnings are %q", done.Warnings)
 		}
 	})
@@ -313,6 +311,12 @@ func TestCallFailsTheJob(t *testing.T) {
 		if wantError(t, err, "call_test.go", "record 42 of its input (42): wrong key", "write the failures"); !errors.Is(err, errKey) {
 			t.Errorf("%v does not wrap the function's error", err)
 		}
+	})
+	bubble(t, "the failures reach no output", func(t *testing.T) {
+		results, failures := engine.Call(engine.Range(engine.NewJob("calls"), 0, 100), failing(func(r int64) bool { return r == 42 }).call, options{})
+		engine.Map(failures, func(f engine.Failure[int64]) string { return f.Error })
+		_, err := local.Collect(t.Context(), results)
+		wantError(t, err, "write the failures")
 	})
 	bubble(t, "MaxFailed allows them", func(t *testing.T) {
 		results, _ := engine.Call(engine.Range(engine.NewJob("calls"), 0, 100), failing(func(r int64) bool { return r < 10 }).call, options{MaxFailed: 0.1})
@@ -463,6 +467,50 @@ func TestCallLimits(t *testing.T) {
 	}
 }
 
+// TestQuotaIsUsedUp has a service that stops answering after 600 calls.
+func TestQuotaIsUsedUp(t *testing.T) {
+	for _, after := range []time.Duration{20 * time.Minute, 2 * time.Hour} {
+		bubble(t, after.String(), func(t *testing.T) {
+			var calls atomic.Int64
+			s, began := &service{latency: time.Second, fail: func(context.Context, int64, int) error {
+				if calls.Add(1) > 600 {
+					return engine.RetryAfter(errors.New("quota"), after)
+				}
+				return nil
+			}}, time.Now()
+			_, _, _, err := callRange(t.Context(), t, 1000, s, options{Tasks: 2, Limits: []engine.RateLimit[int64]{{Name: t.Name(), Rate: 10}}})
+			if wantError(t, err, "refuses all calls", "quota", "again later"); len(s.began) > 620 || time.Since(began) > time.Hour+2*after {
+				t.Errorf("the job failed after %d calls and %v", len(s.began), time.Since(began))
+			}
+		})
+	}
+}
+
+// TestPausedKeyStallsNoOther has 20 hosts. One asks for a long pause once, and one refuses all calls.
+func TestPausedKeyStallsNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var paused atomic.Bool
+		began := time.Now()
+		s := &service{latency: time.Second, fail: func(_ context.Context, request int64, _ int) error {
+			switch host := request % 20; {
+			case host == 0 && !paused.Swap(true), host == 1:
+				return engine.RetryAfter(errors.New("slow down"), 25*time.Minute)
+			case host > 1 && time.Since(began) > 5*time.Minute:
+				return engine.Final(errors.New("stalled"))
+			}
+			return nil
+		}}
+		hosts := []engine.RateLimit[int64]{{Name: t.Name(), Rate: 1, Key: func(r int64) string { return fmt.Sprint(r % 20) }}}
+		results, failures, _, err := callRange(t.Context(), t, 2000, s, options{Concurrency: 32, Tasks: 2, Limits: hosts})
+		other := func(failure string) bool {
+			return !strings.Contains(failure, "1 the service has asked to wait for more than an hour")
+		}
+		if err != nil || len(results) != 1900 || slices.ContainsFunc(failures, other) || time.Since(began) > time.Hour {
+			t.Errorf("%d results after %v, and the failures %.300q: %v", len(results), time.Since(began), strings.Join(failures, "; "), err)
+		}
+	})
+}
+
 func TestCallBatch(t *testing.T) {
 	var mu sync.Mutex
 	var sizes []int
@@ -521,12 +569,12 @@ func TestSavedResults(t *testing.T) {
 	})
 	bubble(t, "the job fails", func(t *testing.T) {
 		var begun atomic.Int64
-		s, dir := &service{latency: 100 * time.Millisecond}, t.TempDir()
-		s.fail = func(context.Context, int64, int) error {
+		s, dir := &service{latency: time.Second}, t.TempDir()
+		s.fail = func(ctx context.Context, request int64, _ int) error {
 			if begun.Add(1) == 1000 { // the order of the calls is not fixed
 				return engine.Final(errors.New("broken"))
 			}
-			return nil
+			return pause(ctx, time.Duration(request%7)*time.Second) // longer than a cancelled task waits
 		}
 		results, _ := engine.Call(engine.Range(engine.NewJob("calls"), 0, 2000), s.call, options{Name: "text", Saved: dir, Concurrency: 50})
 		_, err := local.Collect(t.Context(), results)

@@ -18,8 +18,8 @@ import (
 //
 //  1. It groups its requests with the saved results of its range, passes on those that it finds, and puts the other requests into a backlog,
 //     in the order of their keys (call_saved.go). Only this step needs a seat in the memory pool.
-//  2. It starts a goroutine for each call (call_dispatch.go, call_retry.go), and passes on the outcomes as they come. The goroutines save
-//     their results (call_saver.go).
+//  2. It starts a goroutine for each call (call_dispatch.go, call_retry.go, call_limits.go), and passes on the outcomes as they come.
+//     The goroutines save their results (call_saver.go).
 //
 // The next stage sorts the outcomes into the order of the input (call_answers.go), so no call waits for an earlier one.
 type Call struct {
@@ -68,10 +68,10 @@ func (c *Call) Run(t *Task, src Source, to Stream) (err error) {
 		return err
 	}
 	finished := false
-	t.Calls.addPermits(x.permits, x.spec.Concurrency)
+	t.Calls.addPermits(t.Ordinal, x.permits, x.spec.Concurrency)
 	defer func() {
 		if !finished { // the task may run again in another process
-			t.Calls.removePermits(x.permits)
+			t.Calls.removePermits(t.Ordinal, x.permits)
 		}
 	}()
 	store, err := x.openSaved()
@@ -84,6 +84,9 @@ func (c *Call) Run(t *Task, src Source, to Stream) (err error) {
 		return err
 	}
 	t.key, t.record, t.row = nil, nil, -1
+	if err := src.Close(); err != nil { // its buffer is needed no more, and the calls may take hours
+		return err
+	}
 	if err := newDispatcher(x, todo, store).run(); err != nil {
 		return err
 	}
@@ -109,13 +112,20 @@ func (t *Task) withSeat(f func() error) error {
 	return f()
 }
 
-// tolerance returns the share of the requests that may fail for good. If nothing reads the failures, none may, or records would be lost
+// tolerance returns the share of the requests that may fail for good. If the failures reach no output, none may, or records would be lost
 // unnoticed.
 func (c *Call) tolerance(t *Task) float64 {
-	if c.MaxFailed == 0 && slices.ContainsFunc(t.program, func(op *Operator) bool { return slices.Contains(op.Inputs, c.Failures) }) {
-		return 0.5
+	if c.MaxFailed > 0 {
+		return c.MaxFailed
 	}
-	return c.MaxFailed
+	reached := map[int]bool{c.Failures: true}
+	for _, op := range t.program[c.Failures+1:] {
+		reached[op.ID] = slices.ContainsFunc(slices.Concat(op.Inputs, op.Sides), func(id int) bool { return reached[id] })
+		if reached[op.ID] && op.Encode != nil {
+			return 0.5
+		}
+	}
+	return 0
 }
 
 // fatal returns an error that fails the job at once. Running the task again would repeat its calls.

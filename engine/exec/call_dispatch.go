@@ -5,7 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -13,11 +13,16 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/internal/layout"
+	"fletch/fault"
+	"fletch/internal/backoff"
+	"fletch/internal/ratelimit"
 )
 
 const (
 	// callBytes is what a call counts for in the task's memory, besides its requests. The stack of its function is not counted.
 	callBytes = 512
+	// stackBytes is what a call that waits for its key's turn costs at least.
+	stackBytes = 8 << 10
 	// maxEqual is how many equal requests a call lists. Further ones stay in the backlog until it has ended.
 	maxEqual = 4096
 	// watchEvery is how often a waiting task reports that it is alive, and looks for calls that ignore their deadline.
@@ -39,8 +44,8 @@ type call struct {
 	bytes    int64
 	deadline atomic.Int64 // while the function runs: when its context ends, as time since dispatcher.began; otherwise zero
 
-	called  bool          // the function has been called
-	paused  time.Duration // what the service has asked for, in all
+	called  bool // the function has been called
+	queued  bool // it counts in dispatcher.queued
 	results unsafe.Pointer
 	err     error
 }
@@ -57,11 +62,13 @@ type dispatcher struct {
 	result  *layout.Layout
 
 	// The goroutines of the calls use the rest.
-	saver    *saver // nil if no results are saved
+	saver    *saver           // nil if no results are saved
+	bucket   ratelimit.Bucket // pauses all calls of the operator
 	began    time.Time
 	starting context.Context //nolint:containedctx // no function is called after it has ended
 	running  context.Context //nolint:containedctx // the parent of the functions' contexts
-	queued   atomic.Int64    // calls that wait for their first permit
+	queued   atomic.Int64    // calls that wait for a permit
+	inLine   atomic.Int64    // calls that wait for their key's turn
 	pausing  atomic.Int64    // calls that wait for a retry
 	calls    sync.WaitGroup
 	inbox    inbox
@@ -69,6 +76,7 @@ type dispatcher struct {
 
 func newDispatcher(x *callTask, todo *backlog, store SavedStore) *dispatcher {
 	d := &dispatcher{callTask: x, todo: todo, active: map[*call]struct{}{}, room: x.task.Share.Sure(), result: layout.Of(x.Result), began: time.Now()}
+	d.bucket = ratelimit.BucketOf("", x.task.Job+"/"+strconv.Itoa(x.Node)) // no limit of a job has an empty name
 	if store != nil {
 		d.saver = newSaver(x, store, d.inbox.wake)
 	}
@@ -87,8 +95,8 @@ func (d *dispatcher) run() (err error) {
 	d.saver.start(running)
 	defer func() {
 		stopStarting()
-		ended := new(coro.Future[struct{}])
-		go func() { ended.Complete(struct{}{}, d.end(stopRunning)) }()
+		ended, failsJob := new(coro.Future[struct{}]), err != nil && fault.ClassOf(err) == fault.Permanent
+		go func() { ended.Complete(struct{}{}, d.end(failsJob, stopRunning)) }()
 		if _, failed := coro.Join(t.Coroutine, ended); err == nil {
 			err = t.withOperator(failed)
 		} else if failed != nil && !errors.Is(err, failed) {
@@ -122,17 +130,31 @@ func (d *dispatcher) run() (err error) {
 // startCalls starts goroutines until some wait for permits, so that a permit is used again at once. During an outage calls pause and leave
 // their permits to others, so their number is limited too. Otherwise the whole input would use up its attempts.
 func (d *dispatcher) startCalls() {
-	for d.next != nil && !d.blocked && d.queued.Load() < d.mostQueued() && d.pausing.Load() < 4*int64(d.permits) && (d.bytes < d.room || len(d.active) == 0) {
+	for d.next != nil && !d.blocked && d.queued.Load() < d.mostQueued() && d.pausing.Load() < 4*int64(d.permits) &&
+		(d.bytes+stackBytes*d.inLine.Load() < d.room || len(d.active) == 0) {
 		c := d.take()
 		d.active[c] = struct{}{}
 		d.bytes += c.bytes
 		d.task.Share.Must(c.bytes)
-		d.queued.Add(1)
+		d.task.Calls.begun.Add(int64(len(c.keys)))
+		d.setQueued(c, true)
 		d.calls.Go(func() { d.serve(c) })
 	}
 }
 
 func (d *dispatcher) mostQueued() int64 { return int64(2 + d.permits/4) }
+
+// setQueued notes whether a call waits for a permit. It wakes the task before no call does.
+func (d *dispatcher) setQueued(c *call, queued bool) {
+	switch {
+	case c.queued == queued:
+	case queued:
+		d.queued.Add(1)
+	case d.queued.Add(-1) == d.mostQueued()/2:
+		d.inbox.wake()
+	}
+	c.queued = queued
+}
 
 // take makes a call of the next requests of the backlog.
 func (d *dispatcher) take() *call {
@@ -215,11 +237,14 @@ func (d *dispatcher) answer(c *call, i int, number int64, first bool) {
 // tolerate returns an error if the job fails because a call has failed.
 func (d *dispatcher) tolerate(c *call) error {
 	t := d.task
+	if errors.Is(c.err, errRefused) {
+		return d.fatal(t, &OperatorError{Err: c.err})
+	}
 	if d.tolerance == 0 && t.MaxFailed == 0 {
 		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (to go on, write the failures, the operator's second dataset, to an output)", c.err)))
 	}
 	// Keys are hashes, so the requests so far are a random sample. By Hoeffding's inequality, chance exceeds this margin once in 10^7 times.
-	// Calls in flight count as successes, because failures tend to be quicker.
+	// Calls that have not ended count as successes, because failures tend to be quicker.
 	failed, begun := t.Calls.failed.Add(int64(len(c.keys))), t.Calls.begun.Load()
 	if d.tolerance > 0 && float64(failed) > d.tolerance*float64(begun)+3*math.Sqrt(float64(begun*int64(d.Batch))) {
 		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, begun, d.tolerance), c.err)})
@@ -261,8 +286,10 @@ func (d *dispatcher) watch() error {
 
 // end waits for the goroutines of the calls and saves their results. Calls in flight are paid for, so they may finish if their results are
 // saved: within their timeout, or within finishGrace once the attempt is cancelled. A function that ignores its context is left behind.
-func (d *dispatcher) end(stopRunning context.CancelFunc) error {
-	returned := make(chan struct{})
+//
+// A task that fails the job has all other tasks cancelled. So it first pauses their calls, and waits for those that it can see.
+func (d *dispatcher) end(failsJob bool, stopRunning context.CancelFunc) error {
+	t, returned := d.task, make(chan struct{})
 	go func() {
 		d.calls.Wait()
 		close(returned)
@@ -276,54 +303,17 @@ func (d *dispatcher) end(stopRunning context.CancelFunc) error {
 	}
 	if d.saver != nil {
 		d.saver.hurry()
-		wait(d.Timeout, d.task.Context.Done())
-		d.saver.hurry()
+		deadline := time.Now().Add(d.Timeout)
+		if failsJob {
+			t.Limits.Pause(d.bucket, d.Timeout+overdueAfter)
+			for t.Calls.unsaved.Load() > 0 && time.Now().Before(deadline) && backoff.Sleep(t.Context, watchEvery) == nil {
+				t.Alive()
+			}
+		}
+		wait(time.Until(deadline), t.Context.Done())
 		wait(finishGrace, nil)
 	}
 	stopRunning()
 	wait(returnGrace, nil)
 	return d.saver.close()
-}
-
-// inbox is where calls that have ended wait for the task's coroutine.
-type inbox struct {
-	sync.Mutex
-	ended  []*call
-	woken  bool
-	parked *coro.Future[struct{}] // nil unless the coroutine waits
-}
-
-// put adds a call, unless it is nil, and wakes the coroutine.
-func (b *inbox) put(c *call) {
-	b.Lock()
-	if c != nil {
-		b.ended = append(b.ended, c)
-	}
-	parked := b.parked
-	b.woken, b.parked = true, nil
-	b.Unlock()
-	if parked != nil {
-		parked.Complete(struct{}{}, nil)
-	}
-}
-
-func (b *inbox) wake() { b.put(nil) }
-
-// await parks the coroutine until it has been woken, and returns the calls that have ended.
-func (b *inbox) await(c *coro.Coroutine) ([]*call, error) {
-	b.Lock()
-	if !b.woken {
-		parked := new(coro.Future[struct{}])
-		b.parked = parked
-		b.Unlock()
-		if _, err := coro.Await(c, parked); err != nil {
-			return nil, err
-		}
-		b.Lock()
-	}
-	defer b.Unlock()
-	ended := slices.Clone(b.ended)
-	clear(b.ended)
-	b.ended, b.woken = b.ended[:0], false
-	return ended, nil
 }

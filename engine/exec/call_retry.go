@@ -1,18 +1,13 @@
 package exec
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"runtime/debug"
-	"slices"
-	"strconv"
 	"time"
-	"unsafe"
 
 	"fletch/internal/backoff"
-	"fletch/internal/ratelimit"
 )
 
 // CallError says how an error of a Call's function is handled.
@@ -31,22 +26,7 @@ type callPanic struct {
 	stack []byte
 }
 
-// CallLimit is a rate limit of a Call. Its functions may be nil.
-type CallLimit struct {
-	Name   string
-	Rate   float64
-	Per    time.Duration
-	Weight func(request unsafe.Pointer) int
-	Key    func(request unsafe.Pointer) string
-}
-
 const (
-	// MinCallPause is the shortest pause that a service can ask for, so that it is not asked again and again at once.
-	MinCallPause = 100 * time.Millisecond
-	// rateMargin lengthens the period of a rate limit. Calls reach the service a little closer together than they begin, and one that is
-	// refused for that pauses all others.
-	rateMargin = 25 * time.Millisecond
-
 	firstRetryPause   = 250 * time.Millisecond
 	longestRetryPause = 30 * time.Second
 )
@@ -58,6 +38,7 @@ func (d *dispatcher) serve(c *call) {
 		if v := recover(); v != nil {
 			c.err = &callPanic{&PanicError{v}, debug.Stack()}
 		}
+		d.setQueued(c, false)
 		d.inbox.put(c)
 	}()
 	c.err = d.retry(c)
@@ -65,10 +46,19 @@ func (d *dispatcher) serve(c *call) {
 
 // retry makes attempts at a call until one succeeds, and otherwise returns the last error.
 func (d *dispatcher) retry(c *call) error {
+	limits, err := d.limitsOf(c)
+	if err != nil {
+		return err
+	}
+	defer d.task.Calls.leave(limits.line)
 	pauses := backoff.Backoff{First: firstRetryPause, Max: longestRetryPause}
-	for attempts := 1; ; attempts++ {
-		err := d.attempt(c)
-		if _, marked := errors.AsType[*CallError](err); err == nil || marked || attempts == d.Attempts {
+	for attempts := d.Attempts; ; {
+		again, err := d.attempt(c, &limits)
+		if again {
+			continue
+		}
+		attempts--
+		if _, marked := errors.AsType[*CallError](err); err == nil || marked || attempts == 0 {
 			return err
 		}
 		d.pausing.Add(1)
@@ -79,50 +69,23 @@ func (d *dispatcher) retry(c *call) error {
 	}
 }
 
-// attempt waits for a permit, and calls the function until the service no longer asks for a pause. The permit comes before the rate limits,
-// as a call has to begin at the time that they grant.
-func (d *dispatcher) attempt(c *call) error {
-	t := d.task
-	if err := t.Calls.acquire(d.starting); err != nil {
-		return err
+// attempt calls the function once it may. It returns true if the service has asked for a pause, after which the call is made again.
+func (d *dispatcher) attempt(c *call, limits *callLimits) (again bool, err error) {
+	if err := d.admit(c, limits); err != nil {
+		return false, err
 	}
-	defer t.Calls.release()
-	if !c.called {
-		t.Calls.begun.Add(int64(len(c.keys)))
-		if d.queued.Add(-1) == d.mostQueued()/2 {
-			d.inbox.wake()
-		}
+	defer d.task.Calls.release()
+	d.task.Calls.unsaved.Add(1)
+	defer d.task.Calls.unsaved.Add(-1)
+	err = d.invoke(c)
+	if refusal, ok := errors.AsType[*CallError](err); ok && !refusal.Final {
+		err = d.pause(limits, refusal, err)
+		return err == nil, err
 	}
-	charges, pausing, err := d.charges(c)
-	for err == nil {
-		if err := d.awaitLimits(charges); err != nil {
-			return err
-		}
-		if err = d.invoke(c); err == nil {
-			d.saver.add(c)
-			return nil
-		}
-		marked, ok := errors.AsType[*CallError](err)
-		if !ok || marked.Final {
-			return err
-		}
-		if marked.After > ratelimit.MaxPause-c.paused {
-			return fmt.Errorf("the service has asked to wait for more than an hour: %w", err)
-		}
-		c.paused, err = c.paused+marked.After, nil
-		for _, bucket := range pausing {
-			t.Limits.Pause(bucket, marked.After)
-		}
+	if limits.line.refusedAt.Store(0); err == nil {
+		d.saver.add(c)
 	}
-	return err
-}
-
-// awaitLimits returns when a call may begin.
-func (d *dispatcher) awaitLimits(charges []ratelimit.Charge) error {
-	asked := time.Now()
-	err := d.task.Limits.Wait(d.starting, charges)
-	d.task.Progress.Calls.LimitWaitNanos.Add(int64(time.Since(asked)))
-	return cmp.Or(err, context.Cause(d.starting))
+	return false, err
 }
 
 // invoke calls the function.
@@ -146,46 +109,4 @@ func (d *dispatcher) invoke(c *call) (err error) {
 		return fmt.Errorf("no answer within the Timeout of %v: %w", d.Timeout, err)
 	}
 	return err
-}
-
-// charges returns what a call costs in each of its rate limits, and the buckets that pause if the service asks for that.
-func (d *dispatcher) charges(c *call) (charges []ratelimit.Charge, paused []ratelimit.Bucket, err error) {
-	if len(d.Limits) == 0 {
-		own := ratelimit.BucketOf("", d.task.Job+"/"+strconv.Itoa(d.Node)) // no limit of a job has an empty name
-		return []ratelimit.Charge{{Bucket: own}}, []ratelimit.Bucket{own}, nil
-	}
-	anyKey := slices.ContainsFunc(d.Limits, func(l CallLimit) bool { return l.Key != nil })
-	for i := range d.Limits {
-		l, key := &d.Limits[i], ""
-		if l.Key != nil {
-			key = l.Key(c.requests.First)
-		}
-		cost, err := l.cost(c)
-		if err != nil {
-			return nil, nil, &CallError{Err: err, Final: true}
-		}
-		charges = append(charges, ratelimit.Charge{Bucket: ratelimit.BucketOf(l.Name, key), Cost: cost})
-		if l.Key != nil || !anyKey {
-			paused = append(paused, charges[i].Bucket)
-		}
-	}
-	return charges, paused, nil
-}
-
-// cost returns for how long a call uses up the limit.
-func (l *CallLimit) cost(c *call) (time.Duration, error) {
-	if l.Rate == 0 {
-		return 0, nil
-	}
-	weight := 1.0
-	if l.Weight != nil {
-		weight = 0
-		for i := range c.keys {
-			weight += float64(max(l.Weight(c.requests.At(i)), 0))
-		}
-	}
-	if float64(l.Per)*weight/l.Rate > float64(ratelimit.MaxCost) {
-		return 0, fmt.Errorf("the call weighs %v, which is more than the rate limit %q allows in a day", weight, l.Name)
-	}
-	return min(time.Duration(float64(l.Per+min(rateMargin, l.Per/40))*weight/l.Rate), ratelimit.MaxCost), nil
 }

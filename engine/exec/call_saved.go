@@ -55,8 +55,8 @@ func savedType(request, result reflect.Type) reflect.Type {
 		reflect.StructField{Name: "Request", Type: request, Tag: `fletch:"request"`}, reflect.StructField{Name: "Result", Type: result, Tag: `fletch:"result"`}))
 }
 
-// pieceBytes returns how many bytes of results a task collects for one file.
-func (x *callTask) pieceBytes() int { return int(min(max(x.task.Share.Sure()/4, 256<<10), 8<<20)) }
+// pieceBytes returns how many bytes of results a task collects for one file. Writing it takes about three times as much.
+func (x *callTask) pieceBytes() int { return int(min(max(x.task.Share.Sure()/8, 256<<10), 8<<20)) }
 
 // openSaved returns the task's saved results, or nil if none are saved.
 func (x *callTask) openSaved() (SavedStore, error) {

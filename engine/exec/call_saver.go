@@ -36,13 +36,14 @@ type saver struct {
 
 	mu struct {
 		sync.Mutex
-		written sync.Cond // a write has ended
-		record  unsafe.Pointer
-		builder *batch.RowBuilder
-		writing time.Time // when the current write began; zero if there is none
-		hurried bool      // the task is ending, and the process may follow
-		closed  bool
-		err     error // the first one
+		written     sync.Cond // a write has ended
+		record      unsafe.Pointer
+		builder     *batch.RowBuilder
+		writing     time.Time // when the current write began; zero if there is none
+		hurried     bool      // the task is ending, and the process may follow
+		closed      bool
+		storeFailed bool  // so another write would only delay the task's end
+		err         error // the first one
 	}
 }
 
@@ -144,21 +145,23 @@ func (s *saver) write(ctx context.Context, last bool) {
 		defer rec.Release()
 	}
 	s.mu.writing, s.mu.closed = time.Now(), last
+	failed := s.mu.storeFailed
 	s.mu.Unlock()
 
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	var err error
-	if rec != nil {
+	if rec != nil && !failed {
 		err = s.store.Save(ctx, rec)
 	}
-	if last && err == nil {
+	if last && !failed && err == nil {
 		err = s.store.Close(s.task.Context)
 	}
 
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.writing = (time.Time{}); err != nil {
+		s.mu.storeFailed = true
 		s.failLocked(err)
 	}
 	s.mu.written.Broadcast()

@@ -1,32 +1,92 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
+	"time"
+
+	"fletch/internal/ratelimit"
 )
 
 // SharedCalls is what the attempts at one stage of calls share within a process. All methods may be called from any goroutine.
 //
 // Each task brings its part of the concurrency as permits, which all tasks of the process use. Those of a finished task stay, so the
-// others end sooner. No permit is in two processes, so the limit holds for the job without any messages.
+// others end sooner. So the limit holds for the job without any messages, unless a finished task has to run again in another process
+// while this one lives.
 type SharedCalls struct {
-	once    sync.Once
 	permits chan struct{} // the free ones; never closed
 	owed    atomic.Int64  // permits that were in use when they were removed
 	// begun counts the different requests that were called for or reused, and failed those of them that have failed for good.
 	begun, failed atomic.Int64
-}
+	unsaved       atomic.Int64 // calls that have begun, and have neither failed nor given their results to a saver
 
-// addPermits adds n of the job's permits.
-func (s *SharedCalls) addPermits(n, all int) {
-	s.once.Do(func() { s.permits = make(chan struct{}, all) })
-	for range n {
-		s.release()
+	mu struct {
+		sync.Mutex
+		brought map[int]bool // the tasks whose permits are here
+		lines   map[ratelimit.Bucket]*callLine
 	}
 }
 
-func (s *SharedCalls) removePermits(n int) {
+// callLine is what the calls share that pause together: those of one key, or all.
+type callLine struct {
+	bucket    ratelimit.Bucket
+	users     int           // guarded by SharedCalls.mu
+	turns     chan struct{} // has an element for each call that has a turn; nil if the limits have no key; never closed
+	refusedAt atomic.Int64  // since when the service has only asked for pauses, in Unix nanoseconds; otherwise zero
+}
+
+// refusedFor notes that the service has asked for a pause, and returns for how long it has done nothing else.
+func (l *callLine) refusedFor() time.Duration {
+	now := time.Now().UnixNano()
+	l.refusedAt.CompareAndSwap(0, now)
+	return time.Duration(now - cmp.Or(l.refusedAt.Load(), now))
+}
+
+// join returns the line of a bucket for one more call, which calls leave when it has ended.
+func (s *SharedCalls) join(bucket ratelimit.Bucket, turns int) *callLine {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	l := s.mu.lines[bucket]
+	if l == nil {
+		if l = (&callLine{bucket: bucket}); turns > 0 {
+			l.turns = make(chan struct{}, turns)
+		}
+		s.mu.lines[bucket] = l
+	}
+	l.users++
+	return l
+}
+
+func (s *SharedCalls) leave(l *callLine) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if l.users--; l.users == 0 {
+		delete(s.mu.lines, l.bucket)
+	}
+}
+
+// addPermits adds a task's n of all permits, unless they are here from an earlier attempt. It comes before all other methods.
+func (s *SharedCalls) addPermits(task, n, all int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.permits == nil {
+		s.permits, s.mu.brought, s.mu.lines = make(chan struct{}, all), map[int]bool{}, map[ratelimit.Bucket]*callLine{}
+	}
+	for i := 0; i < n && !s.mu.brought[task]; i++ {
+		s.release()
+	}
+	s.mu.brought[task] = true
+}
+
+func (s *SharedCalls) removePermits(task, n int) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if !s.mu.brought[task] {
+		return
+	}
+	delete(s.mu.brought, task)
 	for range n {
 		select {
 		case <-s.permits:
@@ -52,8 +112,5 @@ func (s *SharedCalls) release() {
 			return
 		}
 	}
-	select {
-	case s.permits <- struct{}{}:
-	default: // a finished task has run again here, and brought its permits twice
-	}
+	s.permits <- struct{}{} // it has room for all permits
 }

@@ -55,12 +55,13 @@ func TestCallKeyFilter(t *testing.T) {
 // TestPermitsOfAFailedTask checks that they leave the process, also if they are in use, because the task may run again elsewhere.
 func TestPermitsOfAFailedTask(t *testing.T) {
 	var s SharedCalls
-	s.addPermits(3, 10)
-	s.addPermits(2, 10)
+	s.addPermits(0, 3, 10)
+	s.addPermits(1, 2, 10)
+	s.addPermits(1, 2, 10) // a finished task runs again
 	for range 4 {
 		s.acquire(t.Context())
 	}
-	s.removePermits(3)
+	s.removePermits(0, 3)
 	for range 4 {
 		s.release()
 	}

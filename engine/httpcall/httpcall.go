@@ -31,6 +31,7 @@ const (
 var client = &http.Client{Transport: &http.Transport{
 	Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 30 * time.Second}).DialContext, ForceAttemptHTTP2: true,
 	MaxIdleConns: 20_000, MaxIdleConnsPerHost: 20_000, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: 30 * time.Second,
+	HTTP2: &http.HTTP2Config{SendPingTimeout: 15 * time.Second}, // otherwise all retries would use a connection that has died silently
 }}
 
 // Do sends a request, which should have the call's context, and returns the body of a successful response, of at most 64 MiB. Other responses

@@ -31,8 +31,12 @@ func (s *blockSource) Next() (arrow.Record, error) {
 	return rec, err
 }
 
+// Close may be called more than once.
 func (s *blockSource) Close() error {
-	s.share.Give(shuffle.ReadBytes)
+	if s.share != nil {
+		s.share.Give(shuffle.ReadBytes)
+		s.share = nil
+	}
 	return s.Reader.Close()
 }
 

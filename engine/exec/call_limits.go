@@ -1,0 +1,148 @@
+package exec
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+	"unsafe"
+
+	"fletch/internal/ratelimit"
+)
+
+// CallLimit is a rate limit of a Call. Its functions may be nil.
+type CallLimit struct {
+	Name   string
+	Rate   float64
+	Per    time.Duration
+	Weight func(request unsafe.Pointer) int
+	Key    func(request unsafe.Pointer) string
+}
+
+const (
+	// MinCallPause is the shortest pause that a service can ask for, so that it is not asked again and again at once.
+	MinCallPause = 100 * time.Millisecond
+	// rateMargin lengthens the period of a rate limit. Calls reach the service a little closer together than they begin, and one that is
+	// refused for that pauses all others.
+	rateMargin = 25 * time.Millisecond
+	// turnsFor is for how long the calls that have a turn can use a key's rate. It covers a round trip to the leader.
+	turnsFor = 50 * time.Millisecond
+)
+
+// errRefused fails the job. Failing only the request would send the rest of the input to a service whose quota is used up.
+var errRefused = errors.New("the service refuses all calls for more than an hour")
+
+// callLimits is how the rate limits apply to one call.
+type callLimits struct {
+	charges []ratelimit.Charge
+	pauses  []ratelimit.Bucket // if the service asks for a pause
+	line    *callLine
+	paused  time.Duration // what the service has asked for, in all
+}
+
+// limitsOf returns the limits of a call. The caller must leave their line.
+func (d *dispatcher) limitsOf(c *call) (l callLimits, err error) {
+	l.charges = append(make([]ratelimit.Charge, 0, 1+len(d.Limits)), ratelimit.Charge{Bucket: d.bucket})
+	keyed := slices.ContainsFunc(d.Limits, func(l CallLimit) bool { return l.Key != nil })
+	var highest time.Duration
+	for i := range d.Limits {
+		limit, key := &d.Limits[i], ""
+		if limit.Key != nil {
+			key = limit.Key(c.requests.First)
+		}
+		charge := ratelimit.Charge{Bucket: ratelimit.BucketOf(limit.Name, key)}
+		if charge.Cost, err = limit.cost(c); err != nil {
+			return l, err
+		}
+		l.charges, highest = append(l.charges, charge), max(highest, charge.Cost)
+		if limit.Key != nil || !keyed {
+			l.pauses = append(l.pauses, charge.Bucket)
+		}
+	}
+	if l.pauses == nil {
+		l.pauses = []ratelimit.Bucket{d.bucket}
+	}
+	turns := 0
+	if keyed {
+		turns = 1 + min(int(turnsFor/cmp.Or(highest, time.Hour)), d.permits)
+	}
+	l.line = d.task.Calls.join(l.pauses[0], turns)
+	return l, nil
+}
+
+// cost returns for how long a call uses up the limit.
+func (l *CallLimit) cost(c *call) (time.Duration, error) {
+	if l.Rate == 0 {
+		return 0, nil
+	}
+	weight := 1.0
+	if l.Weight != nil {
+		weight = 0
+		for i := range c.keys {
+			weight += float64(max(l.Weight(c.requests.At(i)), 0))
+		}
+	}
+	if float64(l.Per)*weight/l.Rate > float64(ratelimit.MaxCost) {
+		return 0, fmt.Errorf("the call weighs %v, which is more than the rate limit %q allows in a day", weight, l.Name)
+	}
+	return min(time.Duration(float64(l.Per+min(rateMargin, l.Per/40))*weight/l.Rate), ratelimit.MaxCost), nil
+}
+
+// admit returns with a permit when a call may begin. The permit comes before the rate limits, as the call has to begin at the time that they
+// grant. Of a key, only the few calls that have a turn wait with a permit. Otherwise one slow or paused key would collect them all.
+func (d *dispatcher) admit(c *call, l *callLimits) error {
+	t := d.task
+	if l.line.turns != nil {
+		if err := d.awaitTurn(c, l.line); err != nil {
+			return err
+		}
+		defer func() { <-l.line.turns }()
+	}
+	d.setQueued(c, true)
+	err := t.Calls.acquire(d.starting)
+	if d.setQueued(c, false); err != nil {
+		return err
+	}
+	asked := time.Now()
+	err = t.Limits.Wait(d.starting, l.charges)
+	t.Progress.Calls.LimitWaitNanos.Add(int64(time.Since(asked)))
+	if err = cmp.Or(err, context.Cause(d.starting)); err != nil {
+		t.Calls.release()
+	}
+	return err
+}
+
+func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
+	select {
+	case line.turns <- struct{}{}:
+		return nil
+	default:
+	}
+	d.inLine.Add(1)
+	defer d.inLine.Add(-1)
+	d.setQueued(c, false)
+	select {
+	case line.turns <- struct{}{}:
+		return nil
+	case <-d.starting.Done():
+		return context.Cause(d.starting)
+	}
+}
+
+// pause pauses the calls that share the limits of one that the service has refused. It returns an error if waiting is no longer worthwhile.
+func (d *dispatcher) pause(l *callLimits, refusal *CallError, err error) error {
+	long := refusal.After > ratelimit.MaxPause-l.line.refusedFor()
+	if long && l.line.turns == nil {
+		return fmt.Errorf("%w: %w (run the job again later; if only some requests are refused, give a rate limit a Key, or make their errors Final)", errRefused, err)
+	}
+	if long || refusal.After > ratelimit.MaxPause-l.paused {
+		return fmt.Errorf("the service has asked to wait for more than an hour: %w", err)
+	}
+	l.paused += refusal.After
+	for _, bucket := range l.pauses {
+		d.task.Limits.Pause(bucket, refusal.After)
+	}
+	return nil
+}
