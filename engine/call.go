@@ -31,8 +31,8 @@ func Call[T, U any](in Dataset[T], f func(ctx context.Context, request T) (U, er
 }
 
 // CallBatch is Call for a function that takes up to n requests at once, and returns one result for each, in the same order. If a call fails
-// for good, all its requests do. Concurrency and rate limits count calls, and a call weighs as much as its requests together. A limit can't
-// have a key.
+// for good, all its requests do. Concurrency and rate limits count calls, and a call weighs as much as its requests together. A batch
+// ends before it would weigh more than a limit's Rate. A limit can't have a key.
 func CallBatch[T, U any](
 	in Dataset[T], n int, f func(ctx context.Context, requests []T) ([]U, error), opts CallOptions[T],
 ) (Dataset[U], Dataset[Failure[T]]) {

@@ -40,8 +40,8 @@ type CallOptions[T any] struct {
 type RateLimit[T any] struct {
 	// Name identifies the limit. All operators of all jobs that use the name share it.
 	Name string
-	// Rate is the most calls in any period of length Per, or the most weight. Zero sets no rate: the calls then share only the pauses
-	// of RetryAfter.
+	// Rate is the most calls in any period of length Per, or the most weight besides that of one call. Zero sets no rate: the calls then
+	// share only the pauses of RetryAfter.
 	Rate float64
 	// Per is at most a day. Default: one second.
 	Per time.Duration

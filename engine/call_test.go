@@ -295,6 +295,33 @@ func TestCallRetries(t *testing.T) {
 	})
 }
 
+// TestCallLogsWhyItWaits has a service that fails and refuses each request once. Each reason is logged once a minute.
+func TestCallLogsWhyItWaits(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var log strings.Builder
+		s := &service{fail: func(_ context.Context, _ int64, nth int) error {
+			return map[int]error{1: errors.New("busy"), 2: engine.RetryAfter(errors.New("slow down"), time.Second)}[nth]
+		}}
+		results, _ := engine.Call(engine.Range(engine.NewJob("calls"), 0, 10), s.call, options{Name: "text"})
+		_, err := local.CollectWith(t.Context(), results, local.Config{Log: slog.New(slog.NewTextHandler(&log, nil))})
+		if text := log.String(); err != nil || strings.Count(text, "calls=text error=busy") != 1 || strings.Count(text, `pause=1s error="slow down"`) != 1 {
+			t.Errorf("%v, and the log:\n%s", err, text)
+		}
+	})
+}
+
+func TestCallWaitsForASlowResource(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		job := engine.NewJob("calls")
+		model := engine.NewResource(job, func(ctx context.Context) (string, error) { return "loaded", pause(ctx, time.Minute) })
+		ask := func(ctx context.Context, _ int64) (string, error) { return model.Get(ctx) }
+		results, _ := engine.Call(engine.Range(job, 0, 2), ask, options{Timeout: time.Second})
+		if got, err := local.Collect(t.Context(), results); err != nil || !slices.Equal(got, []string{"loaded", "loaded"}) {
+			t.Error(got, err)
+		}
+	})
+}
+
 func TestCallFailsTheJob(t *testing.T) {
 	errKey := errors.New("wrong key")
 	failing := func(bad func(request int64) bool) *service {
@@ -533,6 +560,12 @@ func TestCallBatch(t *testing.T) {
 	}
 	if slices.Sort(sizes); !slices.Equal(sizes, []int{100, 300, 300, 300}) || len(keys) != 1004 {
 		t.Errorf("batches of %v requests, with %d keys", sizes, len(keys))
+	}
+	sizes = nil
+	tokens := []engine.RateLimit[int64]{{Name: t.Name(), Rate: 1000, Per: time.Millisecond, Weight: func(int64) int { return 4 }}}
+	light, _ := engine.CallBatch(in, 300, embed, options{Concurrency: 1, Limits: tokens})
+	if got, err := local.Collect(t.Context(), light); err != nil || len(got) != 2000 || !slices.Equal(sizes, []int{250, 250, 250, 250}) {
+		t.Errorf("batches of %v requests within a limit: %v", sizes, err)
 	}
 	short, _ := engine.CallBatch(in, 10, func(context.Context, []int64) ([]string, error) { return []string{"one"}, nil }, options{Concurrency: 1})
 	_, err := local.Collect(t.Context(), short)

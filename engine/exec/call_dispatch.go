@@ -64,6 +64,7 @@ type dispatcher struct {
 	// The goroutines of the calls use the rest.
 	saver    *saver           // nil if no results are saved
 	bucket   ratelimit.Bucket // pauses all calls of the operator
+	program  Program
 	began    time.Time
 	starting context.Context //nolint:containedctx // no function is called after it has ended
 	running  context.Context //nolint:containedctx // the parent of the functions' contexts
@@ -76,7 +77,7 @@ type dispatcher struct {
 
 func newDispatcher(x *callTask, todo *backlog, store SavedStore) *dispatcher {
 	d := &dispatcher{callTask: x, todo: todo, active: map[*call]struct{}{}, room: x.task.Share.Sure(), result: layout.Of(x.Result), began: time.Now()}
-	d.bucket = ratelimit.BucketOf("", x.task.Job+"/"+strconv.Itoa(x.Node)) // no limit of a job has an empty name
+	d.program, d.bucket = x.task.program, ratelimit.BucketOf("", x.task.Job+"/"+strconv.Itoa(x.Node)) // no limit of a job has an empty name
 	if store != nil {
 		d.saver = newSaver(x, store, d.inbox.wake)
 	}
@@ -159,7 +160,8 @@ func (d *dispatcher) setQueued(c *call, queued bool) {
 // take makes a call of the next requests of the backlog.
 func (d *dispatcher) take() *call {
 	c := &call{requests: d.request.Make(d.Batch), bytes: callBytes + int64(d.request.Size)*int64(d.Batch)}
-	for d.next != nil && len(c.keys) < d.Batch && !c.more {
+	weights := make([]float64, len(d.Limits))
+	for d.next != nil && len(c.keys) < d.Batch && !c.more && (d.Batch == 1 || d.weigh(weights, requestOf(d.next)) || len(c.keys) == 0) {
 		key, request := (*requestHead)(d.next).Key, c.requests.At(len(c.keys))
 		d.request.Copy(request, requestOf(d.next))
 		var numbers []int64

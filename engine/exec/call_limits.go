@@ -90,6 +90,18 @@ func (l *CallLimit) cost(c *call) (time.Duration, error) {
 	return min(time.Duration(float64(l.Per+min(rateMargin, l.Per/40))*weight/l.Rate), ratelimit.MaxCost), nil
 }
 
+// weigh adds a request to the weights of a batch. It returns false if a limit would not allow that batch in a whole period.
+func (d *dispatcher) weigh(weights []float64, request unsafe.Pointer) bool {
+	fits := true
+	for i, l := range d.Limits {
+		if l.Weight != nil && l.Rate > 0 {
+			weights[i] += float64(max(l.Weight(request), 0))
+			fits = fits && weights[i] <= l.Rate
+		}
+	}
+	return fits
+}
+
 // admit returns with a permit when a call may begin. The permit comes before the rate limits, as the call has to begin at the time that they
 // grant. Of a key, only the few calls that have a turn wait with a permit. Otherwise one slow or paused key would collect them all.
 func (d *dispatcher) admit(c *call, l *callLimits) error {
@@ -140,7 +152,9 @@ func (d *dispatcher) pause(l *callLimits, refusal *CallError, err error) error {
 	if long || refusal.After > ratelimit.MaxPause-l.paused {
 		return fmt.Errorf("the service has asked to wait for more than an hour: %w", err)
 	}
-	l.paused += refusal.After
+	if l.paused += refusal.After; d.task.Calls.pauseLogged.due() {
+		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", refusal.After, "error", errorText(err))
+	}
 	for _, bucket := range l.pauses {
 		d.task.Limits.Pause(bucket, refusal.After)
 	}

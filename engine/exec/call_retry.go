@@ -54,12 +54,15 @@ func (d *dispatcher) retry(c *call) error {
 	pauses := backoff.Backoff{First: firstRetryPause, Max: longestRetryPause}
 	for attempts := d.Attempts; ; {
 		again, err := d.attempt(c, &limits)
-		if again {
+		if again || errors.Is(err, errStillOpening) && d.program.Opening() { // a model may take longer to load than a call may take
 			continue
 		}
 		attempts--
 		if _, marked := errors.AsType[*CallError](err); err == nil || marked || attempts == 0 {
 			return err
+		}
+		if d.starting.Err() == nil && d.task.Calls.retryLogged.due() {
+			d.task.Log.Info("a call has failed, and is retried", "calls", d.Name, "error", errorText(err))
 		}
 		d.pausing.Add(1)
 		err = backoff.Sleep(d.starting, pauses.Next())

@@ -22,11 +22,21 @@ type SharedCalls struct {
 	begun, failed atomic.Int64
 	unsaved       atomic.Int64 // calls that have begun, and have neither failed nor given their results to a saver
 
+	retryLogged, pauseLogged logThrottle
+
 	mu struct {
 		sync.Mutex
 		brought map[int]bool // the tasks whose permits are here
 		lines   map[ratelimit.Bucket]*callLine
 	}
+}
+
+// logThrottle lets one line of a kind into the log each minute.
+type logThrottle struct{ last atomic.Int64 } // in Unix seconds
+
+func (l *logThrottle) due() bool {
+	now, last := time.Now().Unix(), l.last.Load()
+	return now-last >= 60 && l.last.CompareAndSwap(last, now)
 }
 
 // callLine is what the calls share that pause together: those of one key, or all.

@@ -157,11 +157,14 @@ func (x *executor) sendEnded(m *api.AttemptEnded) {
 	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Ended{Ended: m}})
 }
 
-// explain adds advice to an error: where to free space if a disk is full, or what the sandbox hides. The class stays the same, because another worker
-// may have space.
+// explain adds advice to an error: where to free space if a disk is full, how to ship a missing file, or what the sandbox hides. The class
+// stays the same, because another worker may have space.
 func (j *job) explain(err error) error {
 	if fault.IsDiskFull(err) {
 		return fmt.Errorf("%w: free space for intermediate data in %s on this worker", err, j.dir)
+	}
+	if advice := missingFile(err); advice != "" {
+		return fmt.Errorf("%w%s", err, advice)
 	}
 	return confine.Explain(err)
 }

@@ -136,7 +136,7 @@ func (d *description) load(open Opener) (*engine.Job, error) {
 	return job, job.Match(d.graph)
 }
 
-// missingFile returns advice if the function Job failed to open a file by a relative path.
+// missingFile returns advice if the job has failed to open a file by a relative path.
 func missingFile(err error) string {
 	file, ok := errors.AsType[*fs.PathError](err)
 	if !ok || !errors.Is(err, fs.ErrNotExist) || filepath.IsAbs(file.Path) {

@@ -568,6 +568,15 @@ func TestProducers(t *testing.T) {
 	}
 }
 
+func TestMissingFile(t *testing.T) {
+	for name, advised := range map[string]bool{"no-prompt.txt": true, "/no-prompt.txt": false} {
+		_, err := os.Open(name)
+		if err = new(job).explain(err); strings.Contains(err.Error(), "submit --file") != advised {
+			t.Errorf("the error is %v", err)
+		}
+	}
+}
+
 // TestDiskFull checks that the error says where to free space, and that other workers may try.
 func TestDiskFull(t *testing.T) {
 	j := &job{description: &description{dir: "/somewhere"}}
