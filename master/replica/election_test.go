@@ -5,6 +5,7 @@ import (
 	"errors"
 	"reflect"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"testing/synctest"
@@ -63,17 +64,20 @@ func TestElectionAfterFailedTransfer(t *testing.T) {
 		eventually(t, c.masters[successor.ID].replica, "has the job", has("before"))
 
 		close(slow.armed)
+		let := sync.OnceFunc(func() { close(slow.let) })
+		defer let() // or the successor could not be stopped after a failure
 		transfer := leader.replica.running().LeadershipTransferToServer(raft.ServerID(successor.ID), raft.ServerAddress(successor.Address))
 		receive(t, slow.asked)
 		if err := transfer.Error(); err == nil {
 			t.Fatal("leadership went to a master that can't write its term")
 		}
+		synctest.Wait() // raft refuses commands for a moment after it has reported the failure
 		// The successor misses these entries, so the others won't elect it.
 		if err := leader.replica.Apply(c.context(), submitOf("between", 1))[0].Err; err != nil {
 			t.Fatal(err)
 		}
 		c.kill(leader.ID)
-		close(slow.let)
+		let()
 		if next := c.leader(); next.ID == successor.ID || next.ID == leader.ID {
 			t.Errorf("%s leads", next.ID)
 		}
