@@ -77,6 +77,9 @@ func callCounts(s *Stage) string {
 	add(c.Reused, "reused")
 	add(c.Failed, "failed")
 	add(c.InFlight, "in flight")
+	if s.Running > 0 && c.Started > 0 && c.InFlight == 0 && s.answered() < s.Metrics.RowsIn {
+		words = append(words, "waiting for a limit or a retry") // LimitWaitNanos grows only when a wait has ended, which can take hours
+	}
 	add(c.Retried, "retried")
 	if wait := time.Duration(c.LimitWaitNanos / max(c.Started, 1)); wait >= time.Millisecond {
 		words = append(words, "mean limit wait "+duration(wait.Seconds()))

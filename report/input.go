@@ -37,11 +37,11 @@ func (j *Job) NameInputs(g *plan.Graph, stages []plan.Stage) {
 	}
 }
 
-// inputCell says what a stage reads.
+// inputCell says what a stage reads. It names no stage twice.
 func inputCell(s *Stage, all []Stage) string {
 	cell := shortInput(s.Input, all) + stageList(s.Reads)
-	if len(s.Lookups) > 0 {
-		cell += " + " + stageList(s.Lookups)
+	if others := slices.DeleteFunc(slices.Clone(s.Lookups), func(id int) bool { return slices.Contains(s.Reads, id) }); len(others) > 0 {
+		cell += " + " + stageList(others)
 	}
 	return cell
 }

@@ -10,7 +10,7 @@ const matters = 0.1;
 // noise is by how many microseconds equal tasks may differ, as processes start and share the cores.
 const noise = 5e5;
 
-// advise looks at a job's journal at the attempts that are running now, and at the master's answer if there is one.
+// advise looks at a job's journal, at the attempts that are running now, and at the master's answer if there is one.
 export function advise(journal, running, status) {
   const c = journal.column;
   const total = journal.ended?.at ?? running.reduce((latest, a) => Math.max(latest, a[c.start] + a[c.time]), journal.latest);

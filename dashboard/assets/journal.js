@@ -2,6 +2,9 @@
 
 const pieceBytes = 1 << 16;
 
+// bookkeeping matches the operators that only count the requests or the failures of a Call. Stages don't show them.
+const bookkeeping = /^Call(Batch)?\.(count|tally|check)$/;
+
 export class Journal {
   constructor() {
     this.job = null; // the first line
@@ -67,7 +70,8 @@ export class Journal {
       this.column[name] = i;
     });
     for (const o of line.operators) this.operators.set(o.id, o);
-    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: s.operators.map((id) => this.operators.get(id)), writes: s.writes, after: s.after ?? [] });
+    const shown = (ids) => ids.filter((id) => !bookkeeping.test(this.operators.get(id).op));
+    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [] });
   }
 
   stage(id) {

@@ -118,9 +118,18 @@ func between(start, end, now time.Time) float64 {
 func name(g *plan.Graph, s *plan.Stage) string {
 	var names []string
 	for _, n := range s.Nodes {
-		names = append(names, g.Nodes[n].Op)
+		if op := g.Nodes[n].Op; !isBookkeeping(op) {
+			names = append(names, op)
+		}
 	}
 	return strings.Join(names, " → ")
+}
+
+// isBookkeeping reports whether an operator only counts the requests or the failures of a Call. Users know nothing of it, and it takes no time.
+// The dashboard's journal.js has the same rule.
+func isBookkeeping(op string) bool {
+	call, part, _ := strings.Cut(op, ".")
+	return (call == "Call" || call == "CallBatch") && (part == "count" || part == "tally" || part == "check")
 }
 
 func outputs(j *state.Job) []report.Output {

@@ -114,3 +114,13 @@ func TestSkippedStagesAreLeftOut(t *testing.T) {
 		t.Errorf("stages %q of %d bytes, want %q", names, out.InputBytes, want)
 	}
 }
+
+func TestNameLeavesOutBookkeeping(t *testing.T) {
+	g, s := &plan.Graph{}, &plan.Stage{}
+	for i, op := range []string{"Call.results", "Call.check", "Count", "CallBatch", "CallBatch.count", "Call.tally"} {
+		g.Nodes, s.Nodes = append(g.Nodes, plan.Node{ID: i, Op: op}), append(s.Nodes, i)
+	}
+	if got := name(g, s); got != "Call.results → Count → CallBatch" {
+		t.Errorf("the name is %q", got)
+	}
+}

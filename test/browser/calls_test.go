@@ -20,7 +20,7 @@ func TestCalls(t *testing.T) {
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			lines := []string{
-				strings.NewReplacer(`"OP"`, `"Call","concurrency":100`, `"error"`, `"error","calls"`).Replace(begin),
+				strings.NewReplacer(`"OP"`, `"Call","concurrency":100`, `"error"`, `"error","calls"`, "csvio.Write", "Call.tally").Replace(begin),
 				`{"event":"stage","at":0,"stage":0,"tasks":1}`, attempt{time: 100}.line(), `{"event":"stage","at":100000,"stage":1,"tasks":4}`,
 			}
 			attempts := same(4, attempt{stage: 1, worker: "w1", start: 100, time: 2000, rowsIn: 1000, mb: 1})
@@ -30,6 +30,9 @@ func TestCalls(t *testing.T) {
 			}
 			b := openReport(t, append(lines, `{"event":"end","at":20100000,"job":{"id":"j-1","name":"j","state":"succeeded","stages":[],"seconds":20.1}}`))
 			b.sees("What to do|Nothing stands out", test.row, "4.0 k answered")
+			if strings.Contains(b.text(), "Call.tally") {
+				t.Error("the page shows an operator that only counts")
+			}
 			got, err := chromedp.Run(b.ctx, chromedp.Evaluate[string](`[...document.querySelectorAll('[data-kind]')].map((e) => e.dataset.kind).join()`))
 			harness.Must(t, err)
 			if got != test.advice {
