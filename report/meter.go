@@ -15,7 +15,8 @@ const (
 	rateStep     = 250 * time.Millisecond
 )
 
-// meter measures how fast one stage reads, or answers requests if it makes calls.
+// meter measures how fast one stage reads, or how fast its calls answer requests. Reused results don't count: they come all at once
+// whenever a task starts, or starts again.
 type meter struct {
 	samples []sample // the first is the latest one that is at least a span old, if there is one
 }
@@ -29,10 +30,9 @@ type sample struct {
 func (m *meter) add(now time.Time, s *Stage) {
 	count, span := s.Metrics.BytesIn, rateSpan
 	if s.makesCalls() {
-		if s.called() == 0 {
-			return // saved results come first and all at once, so they say nothing about the rate
+		if count, span = s.called(), callRateSpan; count == 0 {
+			return // saved results are being read
 		}
-		count, span = s.answered(), callRateSpan
 	}
 	n := len(m.samples)
 	if n > 0 && count < m.samples[n-1].count {
