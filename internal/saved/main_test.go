@@ -22,11 +22,11 @@ import (
 	"fletch/storage/object/objecttest"
 )
 
-// buckets has the *objecttest.Memory of each bucket of the scheme test.
+// buckets has the *objecttest.Memory of each bucket of the scheme bucket.
 var buckets sync.Map
 
 func TestMain(m *testing.M) {
-	object.Register("test", func(_ context.Context, bucket string, _ url.Values) (object.Client, error) {
+	object.Register("bucket", func(_ context.Context, bucket string, _ url.Values) (object.Client, error) {
 		client, _ := buckets.Load(bucket)
 		return client.(object.Client), nil
 	}, "endpoint")
@@ -38,7 +38,7 @@ func newBucket() (*objecttest.Memory, string) {
 	m := new(objecttest.Memory)
 	name := fmt.Sprintf("b%p", m)
 	buckets.Store(name, m)
-	return m, "test://" + name + "/root?endpoint=none"
+	return m, "bucket://" + name + "/root?endpoint=none"
 }
 
 // onBoth runs a test on a directory and on a bucket.
@@ -82,6 +82,10 @@ func recordOf[U any](from int, answers ...U) arrow.Record {
 	for i, answer := range answers {
 		rows = append(rows, result[U]{keyOf(from + i), time.Unix(1_800_000_000, 5).UTC(), int64(from + i), answer})
 	}
+	return batchOf(rows...)
+}
+
+func batchOf[U any](rows ...result[U]) arrow.Record {
 	b := must(batch.CodecOf[result[U]]()).NewBuilder(memory.NewGoAllocator())
 	if err := b.Append(rows); err != nil {
 		panic(err)

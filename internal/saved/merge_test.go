@@ -8,6 +8,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"fletch/storage"
 )
@@ -130,6 +132,20 @@ func TestTwoMergersLoseNothing(t *testing.T) {
 	})
 }
 
+// Readers choose the oldest answer, so a merge must keep all that differ.
+func TestMergeDropsOnlyCopies(t *testing.T) {
+	s := open(t, t.TempDir())
+	first := result[string]{keyOf(0), time.Unix(100, 0).UTC(), 0, "first"}
+	second := result[string]{keyOf(0), time.Unix(100, 1).UTC(), 0, "second"}
+	for _, row := range []result[string]{second, first, second, first} {
+		check(t, s.Save(t.Context(), batchOf(row)))
+	}
+	check(t, s.Close(t.Context()))
+	if rows := must(drain[string](s.Read(t.Context(), all))); len(rows) != 2 || rows[0].Result == rows[1].Result {
+		t.Errorf("the merged rows are %v", rows)
+	}
+}
+
 func TestConcurrentJobs(t *testing.T) {
 	onBoth(t, func(t *testing.T, root string) {
 		const writers, each = 4, 60
@@ -177,5 +193,31 @@ func TestConcurrentJobs(t *testing.T) {
 		jobs.Wait()
 		ended.Store(true)
 		readers.Wait()
+	})
+}
+
+// Jobs that start together merge the same pieces. Their copies must not be copied again at each level.
+func TestJobsInStepDoNotMultiplyRows(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		const rounds, jobs = 12, 4
+		bucket, root := newBucket()
+		bucket.Fail = func(_, _ string) error { time.Sleep(50 * time.Millisecond); return nil }
+		for round := range rounds {
+			var running sync.WaitGroup
+			for job := range jobs {
+				running.Go(func() {
+					s := must(Open(t.Context(), configOf[string](t, root)))
+					if err := s.Save(t.Context(), recordOf(round*jobs+job, "answer")); err != nil {
+						t.Error(err)
+					}
+				})
+			}
+			running.Wait()
+		}
+		found := requests(t, open(t, root))
+		if len(found) > jobs*rounds*jobs*2 { // each job may have a copy at two levels
+			t.Errorf("%d results take %d rows", rounds*jobs, len(found))
+		}
+		hasAll(t, found, rounds*jobs)
 	})
 }

@@ -30,7 +30,7 @@ type Config struct {
 	Schema *arrow.Schema
 	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
 	First, Last uint64
-	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds up to three times as much.
+	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about three times as much.
 	PieceBytes int
 	// Warn reports a damaged piece. It is called by the goroutine that uses the Store or the Reader.
 	Warn func(text string)

@@ -16,6 +16,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/disktest"
 	"fletch/storage"
+	"fletch/storage/storagetest"
 )
 
 func TestSavesAndMerges(t *testing.T) {
@@ -234,3 +235,5 @@ func TestLeavesForeignFilesAndSweepsItsOwn(t *testing.T) {
 		t.Error("an abandoned file is still there")
 	}
 }
+
+func TestFolder(t *testing.T) { onBoth(t, storagetest.TestFolder) }

@@ -20,13 +20,17 @@ func fileSchema(schema *arrow.Schema) *arrow.Schema {
 	return arrow.NewSchema(fields, nil)
 }
 
+// nanosOf returns the time of a row of a batch, in nanoseconds since 1970.
+func nanosOf(rec arrow.Record, row int) int64 {
+	times := rec.Column(timeColumn).(*array.Struct)
+	return int64(times.Field(0).(*array.Timestamp).Value(row))*1e9 + int64(times.Field(1).(*array.Int32).Value(row))
+}
+
 // toFile converts a batch to the schema of pieces.
 func toFile(rec arrow.Record, schema *arrow.Schema) arrow.Record {
-	times := rec.Column(timeColumn).(*array.Struct)
-	seconds, nanos := times.Field(0).(*array.Timestamp), times.Field(1).(*array.Int32)
-	stamps := make([]int64, times.Len())
+	stamps := make([]int64, rec.NumRows())
 	for i := range stamps {
-		stamps[i] = int64(seconds.Value(i))*1e9 + int64(nanos.Value(i))
+		stamps[i] = nanosOf(rec, i)
 	}
 	return withTimes(rec, schema, dataOf(schema.Field(timeColumn).Type, stamps))
 }

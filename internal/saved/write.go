@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/engine/batch/gather"
@@ -28,19 +29,25 @@ type writer struct {
 	written []piece
 }
 
-// write stores the rows of batches in new pieces. Those that are small get the level.
+// write stores the rows of batches in new pieces. Those that are small get the level. It drops copies of a row: jobs that start together
+// merge the same pieces, and would multiply the rows at each level.
 func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) ([]piece, error) {
 	rows, err := gather.NewBuilder(s.cfg.Schema)
 	if err != nil {
 		return nil, err
 	}
 	w, from := writer{Store: s, level: level, rows: rows}, gather.NewSource(s.cfg.Schema)
+	seen := map[rowID]bool{}
 	for _, rec := range batches {
 		if err := from.Reset(rec); err != nil {
 			return nil, err
 		}
 		for row := []uint32{0}; int64(row[0]) < rec.NumRows(); row[0]++ {
-			before := rows.Bytes()
+			id, before := idOf(rec, int(row[0])), rows.Bytes()
+			if seen[id] {
+				continue
+			}
+			seen[id] = true
 			if rows.Append(from, row); rows.Bytes() < batchBytes && w.content.Len()+int(rows.Bytes()) < s.cfg.PieceBytes {
 				continue
 			}
@@ -58,6 +65,16 @@ func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) (
 		err = w.endPiece(ctx)
 	}
 	return w.written, err
+}
+
+// rowID identifies the result of one call. Other calls for the same request have other times.
+type rowID struct {
+	key   string
+	nanos int64
+}
+
+func idOf(rec arrow.Record, row int) rowID {
+	return rowID{rec.Column(0).(*array.String).Value(row), nanosOf(rec, row)}
 }
 
 // endBatch moves the collected rows to the file. If the last one is large, it gets a batch of its own.

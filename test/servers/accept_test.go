@@ -17,7 +17,7 @@ import (
 	"fletch/test/servers"
 )
 
-// TestAcceptance writes and reads outputs in each kind of store, on a real server.
+// TestAcceptance writes and reads outputs and folders in each kind of store, on a real server.
 func TestAcceptance(t *testing.T) {
 	for _, store := range []struct {
 		name  string
@@ -33,6 +33,7 @@ func TestAcceptance(t *testing.T) {
 				places++
 				return fmt.Sprintf("%s/place %d/out", bucket, places)
 			})
+			t.Run("folder", func(t *testing.T) { storagetest.TestFolder(t, bucket+"/saved results/") })
 		})
 	}
 }

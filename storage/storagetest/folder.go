@@ -1,0 +1,55 @@
+package storagetest
+
+import (
+	"errors"
+	"maps"
+	"testing"
+
+	"fletch/storage"
+)
+
+// TestFolder checks that the folders in root, which must be empty, do what storage.Folder promises.
+func TestFolder(t *testing.T, root string) {
+	ctx := t.Context()
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	fill := func(below string, names ...string) storage.Folder {
+		f, err := storage.OpenFolder(ctx, root, below)
+		check(err)
+		for _, name := range names {
+			check(f.Put(ctx, name, []byte("in "+below)))
+		}
+		return f
+	}
+	fill("fetch/10", "a-beside")
+	fill("fetch/1/a-dir", "a-below")
+	f := fill("fetch/1", "a-1", "a-2", "a-unwanted", ".b")
+	wantListed := func(prefix string, want map[string]int64) {
+		t.Helper()
+		got := map[string]int64{}
+		for file, err := range f.List(ctx, prefix, func(name string) bool { return name != "a-unwanted" }) {
+			check(err)
+			got[file.Name] = file.Size
+		}
+		if !maps.Equal(got, want) {
+			t.Errorf("the files that begin with %q are %v, want %v", prefix, got, want)
+		}
+	}
+	check(f.Put(ctx, "a-2", []byte("new")))
+	wantListed("a-", map[string]int64{"a-1": 10, "a-2": 3})
+	for size, want := range []string{"", "n", "ne", "new"} {
+		if got, err := f.Get(ctx, storage.Info{Name: "a-2", Size: int64(size)}); err != nil || string(got) != want {
+			t.Errorf("read %q, %v; want %q", got, err, want)
+		}
+	}
+	check(f.Delete(ctx, "a-1", "missing", "a-2"))
+	check(f.Delete(ctx, "a-1"))
+	if _, err := f.Get(ctx, storage.Info{Name: "a-2", Size: 3}); !errors.Is(err, storage.ErrGone) {
+		t.Errorf("read a deleted file: %v", err)
+	}
+	wantListed("", map[string]int64{".b": 10})
+}
