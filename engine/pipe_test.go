@@ -16,6 +16,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/format/textio"
 	"fletch/local"
 )
 
@@ -97,6 +98,23 @@ func TestPipeRecordWithNewline(t *testing.T) {
 	}
 	if got, err := local.CollectWith(t.Context(), out, local.Config{MaxFailedRecords: 1}); err != nil || !slices.Equal(got, []string{"a", "d"}) {
 		t.Errorf("with a quarantine: %q, %v", got, err)
+	}
+}
+
+// TestPipeCountsWhatLinesKeep folds one line in a thousand. Each keeps all that was read with it in memory.
+func TestPipeCountsWhatLinesKeep(t *testing.T) {
+	const printed = 32 << 20
+	job := engine.NewJob("pipe")
+	lines := engine.Pipe(engine.FromSlice(job, []string{"a"}), "sh", "-c", fmt.Sprintf("cat >/dev/null; seq -f %%063g %d", printed/64))
+	rare := engine.Filter(lines, func(line string) bool { return strings.HasSuffix(line, "000") })
+	first := engine.Reduce(engine.KeyBy(rare, func(line string) string { return line }), func(a, _ string) string { return a })
+	textio.Write(engine.Keys(first), filepath.Join(t.TempDir(), "out"))
+	result, err := local.Run(t.Context(), job, local.Config{Parallelism: 1, MemoryBytes: 1 << 30})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if peak := result.Stages[0].Metrics.PeakBytes; peak < printed/2 {
+		t.Errorf("the task counts %d bytes", peak)
 	}
 }
 

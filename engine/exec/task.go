@@ -97,7 +97,7 @@ type Task struct {
 	frequent               []plan.Frequent
 	steps                  int64                   // finished so far
 	published              int64                   // those of them that Progress.Steps has
-	decoded                int64                   // bytes of the batches whose records have been decoded
+	decoded                int64                   // bytes of the batches and texts of which records may be views
 	dictionaries           map[int]arrow.ArrayData // the last of each column that decoded has
 	unreadable             []FailedRecord          // quarantined by sources
 	sideCache              map[int]any             // what operators have built from side inputs, cached until the attempt ends, by node
