@@ -44,8 +44,8 @@ func (j *Job) resource(open func(context.Context) (any, error), isGiven bool) *e
 // passes context.Background(). Once the value is open, Get is cheap enough to call for each record.
 //
 // Callers wait for the same call of open, each until its own context ends. If open fails or panics, they all get that error, and the next
-// caller tries again after a short pause. No record is quarantined for this error. On a cluster, tasks don't count as stuck during the
-// first hour of a call of open.
+// caller tries again after a short pause. No record is quarantined for this error, and a Call whose last attempt returns it fails the job.
+// On a cluster, tasks don't count as stuck during the first hour of a call of open.
 func (r Resource[T]) Get(ctx context.Context) (T, error) {
 	v, err := r.r.Get(ctx)
 	value, _ := v.(T) // v is nil after an error, or if open has returned a nil interface

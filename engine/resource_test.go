@@ -157,18 +157,20 @@ func TestResourceOutlastsItsFirstCaller(t *testing.T) {
 func TestResourcesEndInTime(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		job, end := beginJob()
-		release, closed := make(chan struct{}), false
+		release, closed := make(chan struct{}), 0
 		defer close(release)
 		mustGet(engine.NewResource(job, func(context.Context) (closes, error) { return func() { <-release }, nil }))
 		go engine.NewResource(job, func(context.Context) (int, error) { <-release; return 0, nil }).Get(t.Context())
-		go engine.NewResource(job, func(ctx context.Context) (closesWithContext, error) {
-			<-ctx.Done()
-			return func(context.Context) error { closed = true; return nil }, nil
-		}).Get(t.Context())
+		for range 100 {
+			go engine.NewResource(job, func(ctx context.Context) (closesWithContext, error) {
+				<-ctx.Done()
+				return func(context.Context) error { closed++; return nil }, nil
+			}).Get(t.Context())
+		}
 		synctest.Wait()
 		began := time.Now()
 		text := fmt.Sprint(end(time.Minute))
-		if !closed || time.Since(began) != time.Minute || !strings.Contains(text, "still being opened") || !strings.Contains(text, "close NewResource") {
+		if closed != 100 || time.Since(began) != time.Minute || strings.Count(text, "still being opened") != 1 || !strings.Contains(text, "close NewResource") {
 			t.Errorf("closed %v after %v: %s", closed, time.Since(began), text)
 		}
 	})
@@ -177,8 +179,11 @@ func TestResourcesEndInTime(t *testing.T) {
 func TestResourceFailureQuarantinesNothing(t *testing.T) {
 	job := engine.NewJob("resources")
 	r := engine.NewResource(job, func(context.Context) (int64, error) { return 0, errors.New("no database") })
-	out := engine.Map(engine.Range(job, 0, 2), func(int64) int64 { return mustGet(r) })
-	if _, err := local.CollectWith(t.Context(), out, local.Config{MaxFailedRecords: 10}); err == nil || !strings.Contains(err.Error(), "no database") {
-		t.Errorf("error %v", err)
+	in := engine.Range(job, 0, 2)
+	called, _ := engine.Call(in, func(ctx context.Context, _ int64) (int64, error) { return r.Get(ctx) }, engine.CallOptions[int64]{Attempts: 1})
+	for name, out := range map[string]engine.Dataset[int64]{"Map": engine.Map(in, func(int64) int64 { return mustGet(r) }), "Call": called} {
+		if _, err := local.CollectWith(t.Context(), out, local.Config{MaxFailedRecords: 10}); err == nil || !strings.Contains(err.Error(), "no database") {
+			t.Errorf("%s: error %v", name, err)
+		}
 	}
 }

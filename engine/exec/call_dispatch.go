@@ -239,7 +239,7 @@ func (d *dispatcher) answer(c *call, i int, number int64, first bool) {
 // tolerate returns an error if the job fails because a call has failed.
 func (d *dispatcher) tolerate(c *call) error {
 	t := d.task
-	if errors.Is(c.err, errRefused) {
+	if errors.Is(c.err, errRefused) || isOfResource(c.err) { // no request is to blame
 		return d.fatal(t, &OperatorError{Err: c.err})
 	}
 	if d.tolerance == 0 && t.MaxFailed == 0 {

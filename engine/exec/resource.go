@@ -215,16 +215,20 @@ func (all *Resources) end(limit time.Duration) error {
 	// A call of Open that ignores its context must leave time to close the others.
 	patience, cancel := context.WithTimeout(ctx, limit/2)
 	defer cancel()
-	var errs []error
 	for _, o := range pending {
 		select {
 		case <-o.done:
 		case <-patience.Done():
+		}
+	}
+	var errs []error
+	all.mu.Lock()
+	s.closed = true
+	for _, o := range pending {
+		if o.ended.IsZero() {
 			errs = append(errs, fmt.Errorf("%s is still being opened, although its context has ended", o.resource.Name))
 		}
 	}
-	all.mu.Lock()
-	s.closed = true
 	all.mu.Unlock()
 	for _, o := range slices.Backward(s.opened) {
 		if err := o.close(ctx); err != nil {
