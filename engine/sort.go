@@ -10,9 +10,9 @@ import (
 // SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,
 // and so of a part file, come before those of the next one. Equal records keep their order in the input.
 //
-// A sample decides how the records are spread over the partitions. If the job's input has more than 64 MiB, the operators before SortBy may
-// run a second time on the sampled part. Up to 1 GiB, that is less than a quarter. Beyond, it is a few percent of plain files, but all of
-// compressed files and generated records. A long run of equal records may span several partitions.
+// A sample decides how the records are spread over the partitions. If the input files have more than 64 MiB, the operators between the last
+// shuffle and SortBy may run a second time on the sampled part. Up to 1 GiB, that is less than a quarter; docs/guide/data.md says how much it
+// is beyond. A long run of equal records may span several partitions.
 func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 	return Dataset[T]{d: in.d.sortBy(reflect.TypeFor[T](), criteriaOf(orders))}
 }
