@@ -76,6 +76,9 @@ func forms(value string) []string {
 	unquoted := func(s string) string { return s[1 : len(s)-1] }
 	encoded, _ := json.Marshal(value) //nolint:errcheck // a string can't fail
 	all := []string{value, url.QueryEscape(value), url.PathEscape(value), unquoted(strconv.Quote(value)), unquoted(string(encoded))}
+	for line := range strings.Lines(value) { // logs are masked line by line, and a line may be shorter than a piece
+		all = append(all, strings.TrimSpace(line))
+	}
 	for skip := range min(3, len(value)) { // in base64, such as that of basic authentication, it may begin anywhere in a group of three bytes
 		groups := []byte(value[skip : skip+(len(value)-skip)/3*3])
 		all = append(all, base64.StdEncoding.EncodeToString(groups), base64.URLEncoding.EncodeToString(groups))

@@ -11,7 +11,7 @@ import (
 
 func TestText(t *testing.T) {
 	const key = `sk-4f/9a+"Zq<7x W2kp9Rv`
-	m := New([]string{"KEY=" + key, "PIN=p@ss1", "PEM=first line of it\nsecond line of it", "WIDE=日本語のひみつ"})
+	m := New([]string{"KEY=" + key, "PIN=p@ss1", "PEM=first line of it\nsecond line of it", "WIDE=日本語のひみつ", "LOGIN=anna\r\nhunter2\n"})
 	for text, want := range map[string]string{
 		"nothing: sk-4f p@ss":                     "nothing: sk-4f p@ss",
 		key + key + ", " + key:                    "***, ***",
@@ -22,6 +22,7 @@ func TestText(t *testing.T) {
 		"cut " + key[:8] + "...":                  "cut ***...",
 		"..." + key[len(key)-8:]:                  "...***",
 		"ann:p@ss1@host p%40ss1":                  "ann:***@host ***",
+		"anna with hunter2":                       "*** with ***",
 		"second line of it\n":                     "***\n",
 		"日本語のひみつ, 日本誰 and 本語の":                    "***, *** and ***", // 誰 begins with the same two bytes as 語
 	} {
