@@ -231,10 +231,13 @@ func (s *Store) collect(path string, grace time.Duration) error {
 	return nil
 }
 
+// maxStoredBytes has room for the archive of a job's files: they may be as large as a plugin, and each has a header.
+const maxStoredBytes = MaxBytes + 64<<20
+
 // check checks what a plugin is to be stored as.
 func check(sum string, size int64) error {
-	if size < 0 || size > MaxBytes {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("the plugin has %d bytes, but a plugin may have at most %d", size, int64(MaxBytes)))
+	if size < 0 || size > maxStoredBytes {
+		return fault.WithClass(fault.Permanent, fmt.Errorf("the plugin has %d bytes, but a plugin may have at most %d", size, int64(maxStoredBytes)))
 	}
 	return checkSum(sum)
 }

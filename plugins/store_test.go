@@ -93,7 +93,7 @@ func TestStoreRefuses(t *testing.T) {
 		{"too many bytes", nil, sum, size - 1, io.MultiReader(bytes.NewReader(content), iotest.ErrReader(errors.New("it was read on"))), "more than the expected 139999 bytes", fault.Retryable},
 		{"a broken connection", nil, sum, size, io.MultiReader(bytes.NewReader(content[:70_000]), iotest.ErrReader(broken)), "the connection broke", fault.Retryable},
 		{"cancelled", cancelled, sum, size, bytes.NewReader(content), "context canceled", fault.Cancelled},
-		{"too large", nil, sum, MaxBytes + 1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
+		{"too large", nil, sum, maxStoredBytes + 1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
 		{"negative", nil, sum, -1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
 		{"a path", nil, "../" + sum[3:], size, bytes.NewReader(content), "is not a SHA-256", fault.Permanent},
 		{"upper case", nil, strings.ToUpper(sum), size, bytes.NewReader(content), "is not a SHA-256", fault.Permanent},

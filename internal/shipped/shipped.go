@@ -11,13 +11,14 @@ import (
 	"io"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 )
 
-// The limits of an archive. It is stored like a plugin, so it can't be larger than one.
+// The limits of the files in an archive. Their headers add less than 64 MiB, for which plugins.Store has room.
 const (
 	MaxBytes   = 1 << 30
 	maxEntries = 10_000
@@ -83,8 +84,7 @@ func (l List) add(name string) error {
 
 // Pack writes the archive.
 func (l List) Pack(ctx context.Context, w io.Writer) error {
-	counted := &limited{ctx: ctx, to: w, left: MaxBytes}
-	archive := tar.NewWriter(counted)
+	archive := tar.NewWriter(&limited{ctx: ctx, to: w, left: math.MaxInt64}) // Find has checked the sizes
 	for _, name := range slices.Sorted(maps.Keys(l)) {
 		if err := pack(archive, name, l[name]); err != nil {
 			return fmt.Errorf("pack %s: %w", name, err)

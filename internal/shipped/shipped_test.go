@@ -3,7 +3,9 @@ package shipped
 import (
 	"archive/tar"
 	"bytes"
+	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -12,6 +14,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/plugins"
 )
 
 func must(t testing.TB, errs ...error) {
@@ -64,6 +68,20 @@ func TestFindRefuses(t *testing.T) {
 		if _, err := Find([]string{name}); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %v", name, err)
 		}
+	}
+}
+
+// TestLargestFiles packs files of exactly the size that users are promised, and offers an archive of that size to a store.
+func TestLargestFiles(t *testing.T) {
+	t.Chdir(t.TempDir())
+	must(t, os.WriteFile("large", nil, 0o600), os.Truncate("large", MaxBytes))
+	l, err := Find([]string{"large"})
+	counted := &limited{ctx: t.Context(), to: io.Discard, left: 2 * MaxBytes}
+	must(t, err, l.Pack(t.Context(), counted))
+	store, err := plugins.NewCache("store")
+	must(t, err)
+	if err := store.Put(t.Context(), strings.Repeat("0", 64), 2*MaxBytes-counted.left, strings.NewReader("")); !errors.Is(err, plugins.ErrDamaged) {
+		t.Errorf("the store has not asked for the content: %v", err)
 	}
 }
 
