@@ -78,6 +78,7 @@ type waits struct {
 	dump    time.Duration // for an executor to print its stacks
 	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
+	files   time.Duration // for a job's files to arrive, which all workers may be fetching from one master
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
 	send    time.Duration // for the reader of a log to take a piece
@@ -97,6 +98,7 @@ var defaultWaits = waits{
 	dump:    2 * time.Second,
 	drain:   time.Second,
 	fetch:   2 * time.Minute,
+	files:   30 * time.Minute,
 	poll:    100 * time.Millisecond,
 	shrink:  5 * time.Second,
 	send:    30 * time.Second,

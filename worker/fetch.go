@@ -21,7 +21,11 @@ func (a *agent) fetch(ctx context.Context, f file) error {
 	if a.isThisProgram(f.sha256) {
 		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, a.config.waits.fetch)
+	timeout := a.config.waits.fetch
+	if f.archive {
+		timeout = a.config.waits.files
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	store := a.storeOf(f)
 	path, here := store.Path(f.sha256)

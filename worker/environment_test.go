@@ -1,0 +1,40 @@
+package worker
+
+import (
+	"archive/tar"
+	"errors"
+	"strings"
+	"testing"
+
+	"fletch/api"
+	"fletch/fault"
+)
+
+// TestShippedFiles gives two jobs the same file. The worker fetches it once, however many executors need it.
+func TestShippedFiles(t *testing.T) {
+	var archive strings.Builder
+	w := tar.NewWriter(&archive)
+	if err := errors.Join(w.WriteHeader(&tar.Header{Name: "data/table"}), w.Close()); err != nil {
+		t.Fatal(err)
+	}
+	b := newBench(t, nil)
+	s := b.master.session()
+	s.job("plain", b.plugin, "ok", "read data/table")
+	s.start("plain", "plain_0", 0)
+	want(t, s.end("plain_0"), fault.User, "no such file")
+
+	b.inLoop(func(a *agent) { a.config.waits.fetch = 0 }) // files may take longer than a plugin
+	files := b.master.plugin(archive.String())
+	for _, id := range []string{"first", "second"} {
+		s.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: &api.JobOrder{
+			Job: id, Plugin: b.plugin, Args: []string{"ok", "read data/table", "exit 3"}, Environment: &api.Environment{Files: files},
+		}}})
+		s.start(id, id+"_0", 1)
+		want(t, s.end(id+"_0"), fault.User, "exited with code 3")
+		s.start(id, id+"_1", 0)
+		succeeded(t, s.end(id+"_1"))
+	}
+	if b.master.fetches != 2 {
+		t.Errorf("the plugin and the files were fetched %d times", b.master.fetches)
+	}
+}
