@@ -2,6 +2,7 @@ package main
 
 import (
 	"io"
+	"maps"
 	"os"
 	"regexp"
 	"slices"
@@ -34,7 +35,18 @@ func (r *repeated) Set(value string) error {
 
 func (r *repeated) String() string { return "" }
 
-func valuesOf(c *cli.Context, flag string) []string { return *c.Generic(flag).(*repeated) }
+// valuesOf returns nothing if the command lacks the flag.
+func valuesOf(c *cli.Context, flag string) []string {
+	if values, ok := c.Generic(flag).(*repeated); ok {
+		return *values
+	}
+	return nil
+}
+
+// variableNames returns the names of the job's variables and secrets.
+func variableNames(c *cli.Context) []string {
+	return slices.Collect(maps.Keys(byName(slices.Concat(valuesOf(c, "env"), valuesOf(c, "secret-env")))))
+}
 
 // environment is what these flags say.
 type environment struct {

@@ -41,7 +41,7 @@ func buildPackage(ctx context.Context, c *cli.Context, name string) (job *build.
 	if err != nil {
 		return nil, release, err
 	}
-	job, err = build.Build(ctx, build.Config{Package: name, Dir: dir.Dir, Log: c.App.ErrWriter})
+	job, err = build.Build(ctx, build.Config{Package: name, Dir: dir.Dir, Log: c.App.ErrWriter, Variables: variableNames(c), HasFiles: c.IsSet("file")})
 	if err != nil {
 		return nil, dir.Unlock, err
 	}

@@ -28,6 +28,10 @@ type Config struct {
 	// Log receives two kinds of messages: that the first build takes long because it compiles everything, and warnings about calls
 	// that may return another value on each worker.
 	Log io.Writer
+	// Variables are the names of the variables and secrets that the job will have on each worker, and HasFiles says that it ships files.
+	// Reading these causes no warning.
+	Variables []string
+	HasFiles  bool
 }
 
 // Job is a built job.
@@ -54,7 +58,7 @@ func Build(ctx context.Context, config Config) (job *Job, err error) {
 		return nil, err
 	}
 	slow.Stop()
-	warnNondeterminism(b.job, config.Log)
+	warnNondeterminism(b.job, config)
 	return job, nil
 }
 

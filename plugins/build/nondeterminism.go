@@ -5,10 +5,10 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"io"
 	"maps"
 	"path"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"strings"
 
@@ -36,12 +36,12 @@ var harmlessUnlessCaptured = map[string]bool{"os.Getenv": true, "os.LookupEnv": 
 // warnNondeterminism prints a warning for each place where a job's package depends on its environment while it declares the
 // job. Each worker runs this code again in another environment, and functions of the job may capture the results. Code
 // that runs for each record is not checked.
-func warnNondeterminism(p *source.Package, log io.Writer) {
+func warnNondeterminism(p *source.Package, config Config) {
 	dir := p.Dir
 	if p.WorkDir != "" {
 		dir = p.Name
 	}
-	c := checker{functions: map[string]function{}, captured: map[string]bool{}, global: map[string]bool{}, log: log}
+	c := checker{functions: map[string]function{}, captured: map[string]bool{}, global: map[string]bool{}, config: config}
 	var packageLevel []function
 	for _, name := range p.Files {
 		file, err := parser.ParseFile(&c.positions, filepath.Join(dir, name), nil, 0)
@@ -96,7 +96,7 @@ type checker struct {
 	functions map[string]function // the package's functions that were not examined yet
 	captured  map[string]bool     // the names that function literals use
 	global    map[string]bool     // the names that are used by functions that may run for each record, for variables of the package
-	log       io.Writer
+	config    Config
 }
 
 // call examines a function of the package when it is called for the first time.
@@ -217,7 +217,7 @@ func (c *checker) inspect(f function) {
 			case *ast.SelectorExpr:
 				name := f.name(called)
 				if fix, ok := advice[name]; ok {
-					if !harmlessUnlessCaptured[name] || c.reaches(n, f.code) {
+					if !c.isGiven(name, n) && (!harmlessUnlessCaptured[name] || c.reaches(n, f.code)) {
 						c.warn(n, name, fix)
 					}
 				} else if strings.HasPrefix(name, "rand.") && !strings.HasPrefix(name, "rand.New") { // New takes a seed
@@ -227,6 +227,21 @@ func (c *checker) inspect(f function) {
 		}
 		return true
 	})
+}
+
+// isGiven reports whether the user has followed the advice for a call. A missing file fails the job, but a missing variable is just empty, so its
+// name is compared if it is known.
+func (c *checker) isGiven(name string, call *ast.CallExpr) bool {
+	switch name {
+	case "os.Open", "os.ReadFile":
+		return c.config.HasFiles
+	case "os.Getenv", "os.LookupEnv":
+		if literal, ok := call.Args[0].(*ast.BasicLit); ok {
+			return slices.Contains(c.config.Variables, strings.Trim(literal.Value, "\"`"))
+		}
+		return len(c.config.Variables) > 0
+	}
+	return false
 }
 
 // name returns the function or variable that an expression selects from a relevant package, as package.Name. It is
@@ -247,5 +262,5 @@ func (f function) name(selector *ast.SelectorExpr) string {
 
 func (c *checker) warn(at ast.Node, name, fix string) {
 	where := c.positions.Position(at.Pos())
-	fmt.Fprintf(c.log, "warning: %s:%d: each worker runs this again, and there %s may return another value: %s\n", where.Filename, where.Line, name, fix)
+	fmt.Fprintf(c.config.Log, "warning: %s:%d: each worker runs this again, and there %s may return another value: %s\n", where.Filename, where.Line, name, fix)
 }

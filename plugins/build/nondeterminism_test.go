@@ -84,7 +84,7 @@ func init() {
 `
 	dir := files(t, map[string]string{"main.go": main, "helpers.go": helpers})
 	var printed bytes.Buffer
-	warnNondeterminism(&source.Package{Name: dir, WorkDir: dir, Dir: dir, Files: []string{"main.go", "helpers.go"}}, &printed)
+	warnNondeterminism(&source.Package{Name: dir, WorkDir: dir, Dir: dir, Files: []string{"main.go", "helpers.go"}}, Config{Log: &printed})
 	wanted := 0
 	for name, text := range map[string]string{"main.go": main, "helpers.go": helpers} {
 		for i, line := range strings.Split(text, "\n") {
@@ -104,5 +104,24 @@ func init() {
 	}
 	if t.Failed() {
 		t.Log(printed.String())
+	}
+}
+
+func TestNoWarningOfWhatIsGiven(t *testing.T) {
+	dir := files(t, map[string]string{"main.go": `package main
+
+import "os"
+
+func Job(args []string) {
+	key, other, model := os.Getenv("KEY"), os.Getenv(args[0]), ""
+	model = os.Getenv("MODEL")
+	os.ReadFile("table")
+	_ = func() { print(key, other, model) }
+}
+`})
+	var printed bytes.Buffer
+	warnNondeterminism(&source.Package{Dir: dir, Files: []string{"main.go"}}, Config{Log: &printed, Variables: []string{"KEY"}, HasFiles: true})
+	if text := printed.String(); strings.Count(text, "\n") != 1 || !strings.Contains(text, "main.go:7:") {
+		t.Errorf("want one warning, of MODEL:\n%s", text)
 	}
 }
