@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/internal/layout"
+	"fletch/internal/mask"
 )
 
 // outcome is what has become of one record of the input. The operators downstream of the calls get one at a time.
@@ -77,7 +78,7 @@ func (c *Call) WriteAnswers(t *Task, node int, port Port, partitions int, typ *T
 
 // errorText returns the text of a call's error for a record, which every format must be able to write.
 func errorText(err error) string {
-	return strings.ToValidUTF8(cut(fmt.Sprint(err), maxErrorText), "\uFFFD")
+	return strings.ToValidUTF8(cut(mask.Own().Text(fmt.Sprint(err)), maxErrorText), "\uFFFD")
 }
 
 // CallTally counts the different requests of one task.

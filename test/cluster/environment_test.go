@@ -92,7 +92,7 @@ func wantNoKeyBelow(t *testing.T, dirs ...string) {
 	}
 }
 
-// TestSecretStaysHidden runs a job that succeeds, fails, quarantines a record and crashes, and looks for its secret everywhere.
+// TestSecretStaysHidden runs a job that succeeds, fails, quarantines a record, has a failed call and crashes, and looks for its secret everywhere.
 func TestSecretStaysHidden(t *testing.T) {
 	t.Parallel()
 	u := newCarelessUser(t, ownCluster(t))
@@ -104,6 +104,7 @@ func TestSecretStaysHidden(t *testing.T) {
 		{"good", "", "", 0, []string{"key=***", "printed ***", `cut "***`, "calls with ***", "the key *** is old"}},
 		{"failed", "", "--fail 3", 1, []string{`refused the key "***"`}},
 		{"quarantined", "--max-failed-records 1", "--fail 3", 0, []string{"quarantined 1 record"}},
+		{"asked", "", "--fail 3 --failed refused", 0, []string{"piped with ***", "the service has refused ***"}},
 		{"crashed", "", "--crash", 1, []string{"panic: crashed with ***"}},
 	} {
 		id := u.start(t, 0, "submit --detach "+test.flags, test.output, strings.Fields(test.args)...)
@@ -182,14 +183,14 @@ func TestEnvironmentOfOneJob(t *testing.T) {
 	u.wantResult(t, "out")
 }
 
-// TestSecretOutlastsRotation replaces the cluster's key while a job waits, and then restarts all masters. The job's executors keep running, so
-// they also need new tickets for the blocks of other workers.
+// TestSecretOutlastsRotation replaces the cluster's key while a job waits, and then restarts all masters. Its calls have started an executor on
+// each worker. These keep running, so they also need new tickets for the blocks of the other worker.
 func TestSecretOutlastsRotation(t *testing.T) {
 	t.Parallel()
 	state, timeout := t.TempDir(), harness.Timeout.String()
 	u := newCarelessUser(t, fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 2,
 		Environment: []string{"XDG_STATE_HOME=" + state, "FLETCH_LOST_AFTER=" + timeout, "FLETCH_TIMEOUT=" + timeout}}))
-	id := u.start(t, 0, "submit --detach", "out", "--wait", u.dir+"/free")
+	id := u.start(t, 0, "submit --detach", "out", "--wait", u.dir+"/free", "--failed", "none")
 	harness.Eventually(t, "the job runs", func() bool { return strings.Contains(u.Run(t, 0, "job", "logs", id).Stdout, "printed") })
 
 	path := state + "/fletch/secret"
@@ -260,6 +261,7 @@ func TestEnvironmentAndLastRelease(t *testing.T) {
 	pkg := module + "/careless"
 	harness.Must(t, os.CopyFS(module, os.DirFS(sources)))
 	harness.Must(t, os.CopyFS(pkg, os.DirFS("testdata/jobs/careless")))
+	harness.Must(t, os.Remove(pkg+"/services.go"))
 	u := newCarelessUser(t, released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "256MiB"}).By(fletch))
 	if out := u.start(t, 1, "submit", "out"); !strings.Contains(out, "upgrade them first") {
 		t.Errorf("on the last release: %s", out)

@@ -18,6 +18,12 @@ import (
 
 var key = os.Getenv("API_KEY") // during the package's initialisation
 
+// services.go sets these.
+var (
+	warn = func(*engine.Task, string) {}
+	ask  func(numbers engine.Dataset[string], fail, failed string) engine.Dataset[string]
+)
+
 // Job writes one line, which says what its functions have found, for each of 8 numbers. It fails on the number --fail.
 func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("careless", flag.ContinueOnError)
@@ -26,6 +32,7 @@ func Job(args []string) (*engine.Job, error) {
 	wait := flags.String("wait", "", "wait for this file before the shuffle")
 	fail := flags.String("fail", "", "return an error at this number")
 	crash := flags.Bool("crash", false, "crash the process")
+	failed := flags.String("failed", "", "pass the numbers through a program and a service, and write the failed calls to this directory")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
@@ -34,12 +41,14 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("careless")
-	found := engine.Process(textio.Read(job, *input), func(t *engine.Task, number string, emit func(string)) error {
+	numbers := textio.Read(job, *input)
+	if *failed != "" {
+		numbers = ask(numbers, *fail, *failed)
+	}
+	found := engine.Process(numbers, func(t *engine.Task, number string, emit func(string)) error {
 		t.Logger().Info("calling", "key", key, "url", "http://host/?key="+url.QueryEscape(key))
 		t.Add("calls with "+key, 1)
-		if t, ok := any(t).(interface{ Warn(string) }); ok { // version 1.7 builds this job too
-			t.Warn("the key " + key + " is old")
-		}
+		warn(t, "the key "+key+" is old")
 		fmt.Println("printed", key)
 		fmt.Fprintf(os.Stderr, "cut %.12q\n", key)
 		switch {
