@@ -49,7 +49,7 @@ func TestRoundTrip(t *testing.T) {
 	top, err := Unpack(t.Context(), bytes.NewReader(archive), dir)
 	have := fmt.Sprint(top)
 	must(t, err, filepath.Walk(dir, func(path string, info fs.FileInfo, err error) error {
-		text, _ := os.ReadFile(path) //nolint:errcheck // a directory has none
+		text, _ := os.ReadFile(path) // a directory has none
 		have += fmt.Sprintf(" %s:%.4v:%s", path[len(dir):], info.Mode(), text)
 		return err
 	}))
@@ -127,7 +127,7 @@ func FuzzUnpack(f *testing.F) {
 	f.Fuzz(func(t *testing.T, archive []byte) {
 		outer := t.TempDir()
 		must(t, os.Mkdir(outer+"/dir", 0o700))
-		_, _ = Unpack(t.Context(), bytes.NewReader(archive), outer+"/dir") //nolint:errcheck // most archives are invalid
+		_, _ = Unpack(t.Context(), bytes.NewReader(archive), outer+"/dir") // most archives are invalid
 		must(t, filepath.Walk(outer, func(path string, info fs.FileInfo, err error) error {
 			if err == nil && path != outer && (!strings.HasPrefix(path+"/", outer+"/dir/") || !info.IsDir() && info.Mode()&^0o555 != 0) {
 				t.Errorf("%s has mode %v", path, info.Mode())

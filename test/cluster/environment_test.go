@@ -150,7 +150,7 @@ func TestEnvironmentOfOneJob(t *testing.T) {
 	harness.Eventually(t, "the job runs", func() bool { return strings.Contains(u.Run(t, 0, "job", "logs", id).Stdout, "printed") })
 	other := u.Command(t.Context(), "submit", u.job, "--input", "in", "--output", "other")
 	other.Dir = u.dir
-	if out, _ := other.CombinedOutput(); !strings.Contains(string(out), "ship the file with fletch submit --file") { //nolint:errcheck // the text says how it has failed
+	if out, _ := other.CombinedOutput(); !strings.Contains(string(out), "ship the file with fletch submit --file") { // the text says how it has failed
 		t.Errorf("a job without files: %s", out)
 	}
 
@@ -227,7 +227,7 @@ func awaitKey(t *testing.T, c *harness.Cluster, secret *trust.Secret, accepted b
 	client := http.Client{Timeout: harness.Timeout, Transport: &http.Transport{DisableKeepAlives: true, DialContext: creds.Dialer(harness.Timeout)}}
 	for _, p := range c.Processes() {
 		harness.Eventually(t, p.ID+" has read the secret", func() bool {
-			reply, err := client.Get("http://" + p.Address + "/livez") //nolint:noctx // the client has a timeout
+			reply, err := client.Get("http://" + p.Address + "/livez")
 			return (err == nil && reply.Body.Close() == nil) == accepted
 		})
 	}

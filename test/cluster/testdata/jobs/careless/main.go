@@ -61,7 +61,7 @@ func Job(args []string) (*engine.Job, error) {
 		for _, err := os.Stat(*wait); *wait != "" && err != nil; _, err = os.Stat(*wait) {
 			time.Sleep(20 * time.Millisecond)
 		}
-		inherited, err := exec.Command("./show.sh").Output()
+		inherited, err := exec.CommandContext(t.Context(), "./show.sh").Output()
 		emit(fmt.Sprintf("%s %s %s %x", number, table, os.Getenv("MODEL"), sha256.Sum256(inherited)))
 		return err
 	})
