@@ -72,6 +72,7 @@ type dispatcher struct {
 	inLine   atomic.Int64    // calls that wait for their key's turn
 	pausing  atomic.Int64    // calls that wait for a retry
 	calls    sync.WaitGroup
+	idle     chan *call // reaches a goroutine that has no call; unbuffered, closed when the task starts no more
 	inbox    inbox
 }
 
@@ -92,10 +93,11 @@ func (d *dispatcher) run() (err error) {
 	}
 	starting, stopStarting := context.WithCancel(t.Context)
 	running, stopRunning := context.WithCancel(context.WithoutCancel(t.Context))
-	d.starting, d.running = starting, running
+	d.starting, d.running, d.idle = starting, running, make(chan *call)
 	d.saver.start(running)
 	defer func() {
 		stopStarting()
+		close(d.idle)
 		ended, failsJob := new(coro.Future[struct{}]), err != nil && fault.ClassOf(err) == fault.Permanent
 		go func() { ended.Complete(struct{}{}, d.end(failsJob, stopRunning)) }()
 		if _, failed := coro.Join(t.Coroutine, ended); err == nil {
@@ -139,7 +141,11 @@ func (d *dispatcher) startCalls() {
 		d.task.Share.Must(c.bytes)
 		d.task.Calls.begun.Add(int64(len(c.keys)))
 		d.setQueued(c, true)
-		d.calls.Go(func() { d.serve(c) })
+		select {
+		case d.idle <- c:
+		default:
+			d.calls.Go(func() { d.serveAll(c) })
+		}
 	}
 }
 
@@ -160,8 +166,8 @@ func (d *dispatcher) setQueued(c *call, queued bool) {
 // take makes a call of the next requests of the backlog.
 func (d *dispatcher) take() *call {
 	c := &call{requests: d.request.Make(d.Batch), bytes: callBytes + int64(d.request.Size)*int64(d.Batch)}
-	weights := make([]float64, len(d.Limits))
-	for d.next != nil && len(c.keys) < d.Batch && !c.more && (d.Batch == 1 || d.weigh(weights, requestOf(d.next)) || len(c.keys) == 0) {
+	var weights [ratelimit.MaxCharges]float64
+	for d.next != nil && len(c.keys) < d.Batch && !c.more && (d.Batch == 1 || d.weigh(weights[:], requestOf(d.next)) || len(c.keys) == 0) {
 		key, request := (*requestHead)(d.next).Key, c.requests.At(len(c.keys))
 		d.request.Copy(request, requestOf(d.next))
 		var numbers []int64

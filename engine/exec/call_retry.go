@@ -31,7 +31,15 @@ const (
 	longestRetryPause = 30 * time.Second
 )
 
-// serve is the goroutine of a call. A panic of the job's code is a failure for good.
+// serveAll is the goroutine of a call, and then of others. Growing a new stack for each would cost as much as the rest of the engine's work.
+func (d *dispatcher) serveAll(first *call) {
+	d.serve(first)
+	for c := range d.idle {
+		d.serve(c)
+	}
+}
+
+// serve makes a call. A panic of the job's code is a failure for good.
 func (d *dispatcher) serve(c *call) {
 	c.err = ErrGoexit
 	defer func() {

@@ -23,7 +23,8 @@ const ballastBytes = 32 << 20
 // heap is what LimitHeap has set up. The ballast is made once and kept, because memory of an older heap may have been in use.
 var heap struct {
 	sync.Mutex
-	ballast []byte
+	ballast  []byte
+	pointers bool // see ExpectPointers
 }
 
 // LimitHeap sets the limit of the garbage collector, which keeps the resident memory within a few MiB of it. It also
@@ -37,7 +38,7 @@ func LimitHeap(bytes int64) {
 	defer heap.Unlock()
 	switch {
 	case os.Getenv("GOGC") != "":
-	case bytes < ample:
+	case bytes < ample || heap.pointers:
 		debug.SetGCPercent(200)
 	default:
 		debug.SetGCPercent(50)
@@ -46,4 +47,14 @@ func LimitHeap(bytes int64) {
 		}
 	}
 	debug.SetMemoryLimit(bytes + int64(len(heap.ballast)))
+}
+
+// ExpectPointers says that the heap will consist of goroutines and their objects, as when a job has thousands of connections. Collecting
+// such a heap often takes a fifth of the processor time. Without LimitHeap, the collector is left alone.
+func ExpectPointers() {
+	heap.Lock()
+	defer heap.Unlock()
+	if heap.pointers = true; heap.ballast != nil {
+		debug.SetGCPercent(200)
+	}
 }

@@ -30,6 +30,23 @@ func TestLimitHeap(t *testing.T) {
 	}
 }
 
+func TestExpectPointers(t *testing.T) {
+	limit, percent := debug.SetMemoryLimit(-1), debug.SetGCPercent(100)
+	defer func() {
+		debug.SetMemoryLimit(limit)
+		debug.SetGCPercent(percent)
+		heap.pointers = false
+	}()
+	t.Setenv("GOGC", "")
+	LimitHeap(ample)
+	ExpectPointers()
+	at := debug.SetGCPercent(70)
+	LimitHeap(2 * ample)
+	if later := debug.SetGCPercent(70); at != 200 || later != 200 {
+		t.Errorf("the percentage is %d, and %d with another limit", at, later)
+	}
+}
+
 // TestBallast checks that a heap with little in it is collected seldom.
 func TestBallast(t *testing.T) {
 	limit, percent := debug.SetMemoryLimit(-1), debug.SetGCPercent(100)

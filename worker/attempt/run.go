@@ -15,6 +15,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
+	"fletch/internal/machine"
 	"fletch/shuffle"
 	"fletch/shuffle/spill"
 	"fletch/storage"
@@ -67,6 +68,7 @@ func (r *run) join() error {
 
 func (r *run) share() (*budget.Share, error) {
 	if r.job.makesCalls(r.stage) {
+		machine.ExpectPointers()
 		return r.job.Pool.JoinWaiting(r.stage.Partitions), nil
 	}
 	r.spec.Progress.Waits.Store(true)

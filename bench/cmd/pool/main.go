@@ -5,6 +5,8 @@ package main
 import (
 	"bytes"
 	"context"
+	"crypto/sha256"
+	"encoding/hex"
 	"encoding/json"
 	"errors"
 	"flag"
@@ -74,6 +76,8 @@ func get(ctx context.Context, client *http.Client, template, line string) ([]byt
 	if err != nil {
 		return nil, err
 	}
+	key := sha256.Sum256([]byte(request.URL.String()))
+	request.Header.Set("Idempotency-Key", hex.EncodeToString(key[:16]))
 	response, err := client.Do(request)
 	if err != nil {
 		return nil, err
