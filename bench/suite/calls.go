@@ -9,6 +9,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"syscall"
 	"time"
 
@@ -27,18 +28,22 @@ func calls(ctx context.Context, c Config) ([]report.Row, error) {
 	if err != nil {
 		return nil, err
 	}
-	many, err := callsAgainstPool(ctx, c, 10_000, time.Second, true) // two cores could not keep up with a faster service
+	many, err := callsAgainstPool(ctx, c, 10_000, 2*time.Second, false)
 	if err != nil {
 		return few, err
 	}
+	busy, err := callsAgainstPool(ctx, c, 10_000, time.Second, true) // two cores can't keep up with this
+	if err != nil {
+		return slices.Concat(few, many), err
+	}
 	limited, err := callsAtLimit(ctx, c)
-	return append(append(few, many...), limited...), err
+	return slices.Concat(few, many, busy, limited), err
 }
 
-// callsAgainstPool compares enrich, which saves its results, with a pool of goroutines, on ten seconds' worth of calls. With reuse, a third
-// contestant keeps the results that it has saved in the round that warms up.
+// callsAgainstPool compares enrich, which saves its results, with a pool of goroutines, on ten seconds' worth of calls, or ten rounds if that is more.
+// With reuse, a third contestant keeps the results that it has saved in the round that warms up.
 func callsAgainstPool(ctx context.Context, c Config, concurrency int64, latency time.Duration, reuse bool) (rows []report.Row, err error) {
-	lines := c.scaled(float64(concurrency) * 10 / latency.Seconds())
+	lines := c.scaled(float64(concurrency) * 10 / min(latency.Seconds(), 1))
 	var files syscall.Rlimit // Go programs raise their limit to the hard one
 	if need := min(lines, concurrency) * 11 / 10; syscall.Getrlimit(syscall.RLIMIT_NOFILE, &files) == nil && files.Max < uint64(need) {
 		return nil, fmt.Errorf("%d calls in flight need %d open files, but the limit is %d: raise it (ulimit -Hn)", concurrency, need, files.Max)

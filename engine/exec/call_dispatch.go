@@ -71,6 +71,7 @@ type dispatcher struct {
 	queued   atomic.Int64    // calls that wait for a permit
 	inLine   atomic.Int64    // calls that wait for their key's turn
 	pausing  atomic.Int64    // calls that wait for a retry
+	charged  atomic.Int64    // the costs of the first calls: see warmUp
 	calls    sync.WaitGroup
 	idle     chan *call // reaches a goroutine that has no call; unbuffered, closed when the task starts no more
 	inbox    inbox

@@ -24,9 +24,11 @@ type CallLimit struct {
 const (
 	// MinCallPause is the shortest pause that a service can ask for, so that it is not asked again and again at once.
 	MinCallPause = 100 * time.Millisecond
-	// rateMargin lengthens the period of a rate limit. Calls reach the service a little closer together than they begin, and one that is
-	// refused for that pauses all others.
-	rateMargin = 25 * time.Millisecond
+	// The period of a rate limit is lengthened by a fortieth, up to rateMargin. Calls reach the service a little closer together than they
+	// begin, and one that is refused for that pauses all others.
+	rateMargin = 250 * time.Millisecond
+	// The calls that use the first warmUp of a rate cost an eighth more. They have to open connections, and so arrive later still.
+	warmUp = time.Second
 	// turnsFor is for how long the calls that have a turn can use a key's rate. It covers a round trip to the leader.
 	turnsFor = 50 * time.Millisecond
 )
@@ -59,6 +61,12 @@ func (d *dispatcher) limitsOf(c *call) (l callLimits, err error) {
 		l.charges, highest = append(l.charges, charge), max(highest, charge.Cost)
 		if limit.Key != nil || !keyed {
 			l.pauses = append(l.pauses, charge.Bucket)
+		}
+	}
+	if share := warmUp * time.Duration(d.permits) / time.Duration(d.spec.Concurrency); time.Duration(d.charged.Load()) < share {
+		d.charged.Add(int64(highest))
+		for i := range l.charges {
+			l.charges[i].Cost += min(l.charges[i].Cost, share) / 8
 		}
 	}
 	if l.pauses == nil {

@@ -50,7 +50,7 @@ const (
 	LookAhead = 80 * time.Millisecond
 	// Tolerance is how long after its granted time a call may start. After that it asks again, because a process that was stalled
 	// would otherwise start all its overdue calls at once.
-	Tolerance = 20 * time.Millisecond
+	Tolerance = 10 * time.Millisecond
 )
 
 // Requests is a message from a Gate to the Arbiter.
