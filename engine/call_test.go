@@ -431,13 +431,13 @@ func TestCallLimits(t *testing.T) {
 		var jobs sync.WaitGroup
 		for _, concurrency := range []int{64, 500} {
 			jobs.Go(func() {
-				if _, _, _, err := callRange(t.Context(), t, 2500, s, options{Name: "same", Concurrency: concurrency, Limits: limits{{Name: "api", Rate: 500}}}); err != nil {
+				if _, _, _, err := callRange(t.Context(), t, 5000, s, options{Name: "same", Concurrency: concurrency, Limits: limits{{Name: "api", Rate: 500}}}); err != nil {
 					t.Error(err)
 				}
 			})
 		}
 		jobs.Wait()
-		if most, rate := mostWithin(s.began, time.Second), 5000/time.Since(began).Seconds(); most > 500 || rate < 0.95*500 {
+		if most, rate := mostWithin(s.began, time.Second), 10_000/time.Since(began).Seconds(); most > 500 || rate < 0.95*500 {
 			t.Errorf("up to %d calls in a second, and %.0f on average", most, rate)
 		}
 	})
@@ -513,29 +513,36 @@ func TestQuotaIsUsedUp(t *testing.T) {
 	}
 }
 
-// TestPausedKeyStallsNoOther has 20 hosts. One asks for a long pause once, and one refuses all calls.
+// TestPausedKeyStallsNoOther has 20 hosts, and few permits. One asks for a long pause once, one refuses all calls, and one asks for a day.
 func TestPausedKeyStallsNoOther(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		var paused atomic.Bool
-		began := time.Now()
-		s := &service{latency: time.Second, fail: func(_ context.Context, request int64, _ int) error {
-			switch host := request % 20; {
-			case host == 0 && !paused.Swap(true), host == 1:
-				return engine.RetryAfter(errors.New("slow down"), 25*time.Minute)
-			case host > 1 && time.Since(began) > 5*time.Minute:
-				return engine.Final(errors.New("stalled"))
+	for _, rate := range []float64{1, 500} {
+		bubble(t, fmt.Sprint(rate), func(t *testing.T) {
+			var paused atomic.Bool
+			var unwanted atomic.Int64
+			began := time.Now()
+			s := &service{latency: 100 * time.Millisecond, fail: func(_ context.Context, request int64, _ int) error {
+				switch host := request % 20; {
+				case host == 0 && !paused.Swap(true), host == 1:
+					return engine.RetryAfter(errors.New("slow down"), 25*time.Minute)
+				case host == 2:
+					unwanted.Add(1)
+					return engine.RetryAfter(errors.New("tomorrow"), 24*time.Hour)
+				case host > 2 && time.Since(began) > 20*time.Minute:
+					return engine.Final(errors.New("stalled"))
+				}
+				return nil
+			}}
+			hosts := []engine.RateLimit[int64]{{Name: t.Name(), Rate: rate, Key: func(r int64) string { return fmt.Sprint(r % 20) }}}
+			results, failures, _, err := callRange(t.Context(), t, 2000, s, options{Concurrency: 4, Tasks: 1, Limits: hosts})
+			other := func(failure string) bool { return !strings.Contains(failure, "asked to wait for more than an hour") }
+			if err != nil || len(results) != 1800 || slices.ContainsFunc(failures, other) || time.Since(began) > time.Hour {
+				t.Errorf("%d results after %v, and the failures %.300q: %v", len(results), time.Since(began), strings.Join(failures, "; "), err)
 			}
-			return nil
-		}}
-		hosts := []engine.RateLimit[int64]{{Name: t.Name(), Rate: 1, Key: func(r int64) string { return fmt.Sprint(r % 20) }}}
-		results, failures, _, err := callRange(t.Context(), t, 2000, s, options{Concurrency: 32, Tasks: 2, Limits: hosts})
-		other := func(failure string) bool {
-			return !strings.Contains(failure, "1 the service has asked to wait for more than an hour")
-		}
-		if err != nil || len(results) != 1900 || slices.ContainsFunc(failures, other) || time.Since(began) > time.Hour {
-			t.Errorf("%d results after %v, and the failures %.300q: %v", len(results), time.Since(began), strings.Join(failures, "; "), err)
-		}
-	})
+			if unwanted.Load() > 4 {
+				t.Errorf("the host that asked for a day got %d calls", unwanted.Load())
+			}
+		})
+	}
 }
 
 func TestCallBatch(t *testing.T) {

@@ -214,9 +214,15 @@ func (j *job) operators(stages map[int32]bool) []string {
 			continue
 		}
 		for _, id := range s.GetNodes() {
-			if int(id) < len(nodes) {
-				names = append(names, nodes[id].GetOp()+" at "+nodes[id].GetSite())
+			if int(id) >= len(nodes) {
+				continue
 			}
+			name := nodes[id].GetOp() + " at " + nodes[id].GetSite()
+			if calls := nodes[id].GetCalls(); calls != nil && id == s.GetRoot() { // the stage's other operators are part of it
+				names = append(names, fmt.Sprintf("%s, with a Concurrency of %d", name, calls.GetConcurrency()))
+				break
+			}
+			names = append(names, name)
 		}
 	}
 	return names

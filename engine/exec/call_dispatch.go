@@ -69,7 +69,7 @@ type dispatcher struct {
 	starting context.Context //nolint:containedctx // no function is called after it has ended
 	running  context.Context //nolint:containedctx // the parent of the functions' contexts
 	queued   atomic.Int64    // calls that wait for a permit
-	inLine   atomic.Int64    // calls that wait for their key's turn
+	inLine   atomic.Int64    // calls that wait for their key without a permit; they count against room
 	pausing  atomic.Int64    // calls that wait for a retry
 	charged  atomic.Int64    // the costs of the first calls: see warmUp
 	calls    sync.WaitGroup
@@ -152,7 +152,7 @@ func (d *dispatcher) startCalls() {
 
 func (d *dispatcher) mostQueued() int64 { return int64(2 + d.permits/4) }
 
-// setQueued notes whether a call waits for a permit. It wakes the task before no call does.
+// setQueued notes whether a call waits for a permit. It wakes the task when half of the queue is left.
 func (d *dispatcher) setQueued(c *call, queued bool) {
 	switch {
 	case c.queued == queued:
@@ -210,12 +210,16 @@ func (d *dispatcher) finish(c *call) error {
 	}
 	for i, numbers := range c.numbers {
 		for k, number := range numbers {
-			d.answer(c, i, number, k == 0)
+			if err := d.answer(c, i, number, k == 0); err != nil {
+				return err
+			}
 		}
 	}
 	if c.more {
 		for last := len(c.keys) - 1; d.nextHas(c.keys[last]); {
-			d.answer(c, last, d.takeNumber(), false)
+			if err := d.answer(c, last, d.takeNumber(), false); err != nil {
+				return err
+			}
 		}
 		d.blocked = false
 	}
@@ -223,7 +227,7 @@ func (d *dispatcher) finish(c *call) error {
 }
 
 // answer passes on the outcome of request i of a call for one record of the input.
-func (d *dispatcher) answer(c *call, i int, number int64, first bool) {
+func (d *dispatcher) answer(c *call, i int, number int64, first bool) error {
 	t, o := d.task, outcome{number: number, first: first, request: c.requests.At(i), err: c.err}
 	t.advance()
 	switch counts := &t.Progress.Calls; {
@@ -237,10 +241,10 @@ func (d *dispatcher) answer(c *call, i int, number int64, first bool) {
 	if c.err == nil {
 		o.result = layout.Values{First: c.results, Stride: d.result.Size}.At(i)
 	} else if d.tolerance == 0 {
-		d.quarantine(c, i, number)
-		return
+		return d.quarantine(c, i, number)
 	}
 	d.pass(o)
+	return nil
 }
 
 // tolerate returns an error if the job fails because a call has failed.
@@ -270,12 +274,13 @@ func (d *dispatcher) failureOf(c *call, i int, number int64, err error) *Operato
 }
 
 // quarantine quarantines a record whose call has failed. It has no effect downstream yet, so unlike other records it needs no second run.
-func (d *dispatcher) quarantine(c *call, i int, number int64) {
+func (d *dispatcher) quarantine(c *call, i int, number int64) error {
 	t := d.task
 	t.unreadable = append(t.unreadable, newFailedRecord(idOf([]byte(c.keys[i])), d.failureOf(c, i, number, c.err), d.request.Interface(c.requests.At(i))))
 	if len(t.unreadable) > t.MaxFailed {
-		t.check(d.fatal(t, &OperatorError{Err: TooManyFailed(t.unreadable, t.MaxFailed)}))
+		return d.fatal(t, &OperatorError{Err: TooManyFailed(t.unreadable, t.MaxFailed)})
 	}
+	return nil
 }
 
 // watch reports that the task is alive, unless it waits for something without a deadline. It fails if a function ignores its context.

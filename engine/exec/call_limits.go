@@ -99,8 +99,9 @@ func (l *CallLimit) cost(c *call) (time.Duration, error) {
 }
 
 // weigh adds a request to the weights of a batch. It returns false if a limit would not allow that batch in a whole period.
-func (d *dispatcher) weigh(weights []float64, request unsafe.Pointer) bool {
-	fits := true
+func (d *dispatcher) weigh(weights []float64, request unsafe.Pointer) (fits bool) {
+	defer func() { fits = recover() != nil || fits }() // Weight panics again in limitsOf, where that fails only this call
+	fits = true
 	for i, l := range d.Limits {
 		if l.Weight != nil && l.Rate > 0 {
 			weights[i] += float64(max(l.Weight(request), 0))
@@ -110,28 +111,57 @@ func (d *dispatcher) weigh(weights []float64, request unsafe.Pointer) bool {
 	return fits
 }
 
-// admit returns with a permit when a call may begin. The permit comes before the rate limits, as the call has to begin at the time that they
-// grant. Of a key, only the few calls that have a turn wait with a permit. Otherwise one slow or paused key would collect them all.
+// admit returns with a permit when a call may begin. Of a key, only the few calls that have a turn wait with a permit, and none does during
+// a pause. Otherwise one slow or paused key would collect all permits.
 func (d *dispatcher) admit(c *call, l *callLimits) error {
-	t := d.task
-	if l.line.turns != nil {
-		if err := d.awaitTurn(c, l.line); err != nil {
+	if l.line.turns == nil {
+		return d.awaitLimits(c, l, d.task.Limits.Wait)
+	}
+	if err := d.awaitTurn(c, l.line); err != nil {
+		return err
+	}
+	defer func() { <-l.line.turns }()
+	for {
+		if err := l.line.refused.Load(); err != nil {
+			return *err
+		}
+		if err := d.awaitLimits(c, l, d.task.Limits.WaitUnlessPaused); !errors.Is(err, ratelimit.ErrPaused) {
 			return err
 		}
-		defer func() { <-l.line.turns }()
+		if err := d.awaitPauses(l); err != nil {
+			return err
+		}
 	}
+}
+
+// awaitLimits takes a permit, and keeps it if wait succeeds. The permit comes first, as the call has to begin at the time that the limits grant.
+func (d *dispatcher) awaitLimits(c *call, l *callLimits, wait func(context.Context, []ratelimit.Charge) error) error {
+	t := d.task
 	d.setQueued(c, true)
 	err := t.Calls.acquire(d.starting)
 	if d.setQueued(c, false); err != nil {
 		return err
 	}
-	asked := time.Now()
-	err = t.Limits.Wait(d.starting, l.charges)
-	t.Progress.Calls.LimitWaitNanos.Add(int64(time.Since(asked)))
-	if err = cmp.Or(err, context.Cause(d.starting)); err != nil {
+	defer d.countWait(time.Now())
+	if err = cmp.Or(wait(d.starting, l.charges), context.Cause(d.starting)); err != nil {
 		t.Calls.release()
 	}
 	return err
+}
+
+func (d *dispatcher) awaitPauses(l *callLimits) error {
+	free := slices.Clone(l.charges)
+	for i := range free {
+		free[i].Cost = 0
+	}
+	d.inLine.Add(1)
+	defer d.inLine.Add(-1)
+	defer d.countWait(time.Now())
+	return d.task.Limits.Wait(d.starting, free)
+}
+
+func (d *dispatcher) countWait(since time.Time) {
+	d.task.Progress.Calls.LimitWaitNanos.Add(int64(time.Since(since)))
 }
 
 func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
@@ -158,7 +188,10 @@ func (d *dispatcher) pause(l *callLimits, refusal *CallError, err error) error {
 		return fmt.Errorf("%w: %w (run the job again later; if only some requests are refused, give a rate limit a Key, or make their errors Final)", errRefused, err)
 	}
 	if long || refusal.After > ratelimit.MaxPause-l.paused {
-		return fmt.Errorf("the service has asked to wait for more than an hour: %w", err)
+		if err = fmt.Errorf("the service has asked to wait for more than an hour: %w", err); long {
+			l.line.refused.Store(&err)
+		}
+		return err
 	}
 	if l.paused += refusal.After; d.task.Calls.pauseLogged.due() {
 		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", refusal.After, "error", errorText(err))

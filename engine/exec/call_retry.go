@@ -62,10 +62,12 @@ func (d *dispatcher) retry(c *call) error {
 	pauses := backoff.Backoff{First: firstRetryPause, Max: longestRetryPause}
 	for attempts := d.Attempts; ; {
 		again, err := d.attempt(c, &limits)
-		if again || errors.Is(err, errStillOpening) && d.program.Opening() { // a model may take longer to load than a call may take
+		if again {
 			continue
 		}
-		attempts--
+		if !errors.Is(err, errOpening) || !d.program.Opening() { // a model may take longer to load than a call may take
+			attempts--
+		}
 		if _, marked := errors.AsType[*CallError](err); err == nil || marked || attempts == 0 {
 			return err
 		}

@@ -42,9 +42,10 @@ func (l *logThrottle) due() bool {
 // callLine is what the calls share that pause together: those of one key, or all.
 type callLine struct {
 	bucket    ratelimit.Bucket
-	users     int           // guarded by SharedCalls.mu
-	turns     chan struct{} // has an element for each call that has a turn; nil if the limits have no key; never closed
-	refusedAt atomic.Int64  // since when the service has only asked for pauses, in Unix nanoseconds; otherwise zero
+	users     int                   // guarded by SharedCalls.mu
+	turns     chan struct{}         // has an element for each call that has a turn; nil if the limits have no key; never closed
+	refusedAt atomic.Int64          // since when the service has only asked for pauses, in Unix nanoseconds; otherwise zero
+	refused   atomic.Pointer[error] // set once that has lasted too long for a key, whose other calls then fail too
 }
 
 // refusedFor notes that the service has asked for a pause, and returns for how long it has done nothing else.
@@ -72,7 +73,7 @@ func (s *SharedCalls) join(bucket ratelimit.Bucket, turns int) *callLine {
 func (s *SharedCalls) leave(l *callLine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l.users--; l.users == 0 {
+	if l.users--; l.users == 0 && l.refused.Load() == nil {
 		delete(s.mu.lines, l.bucket)
 	}
 }

@@ -20,9 +20,9 @@ const (
 )
 
 var (
-	errNotRunning   = errors.New("its job is not running: call Get only in the functions that the job runs")
-	errStillOpening = errors.New("is still being opened")
-	errGoexited     = errors.New("the function called runtime.Goexit (as t.Fatal does); return an error instead")
+	errNotRunning = errors.New("its job is not running: call Get only in the functions that the job runs")
+	errOpening    = errors.New("it is still being opened")
+	errGoexited   = errors.New("the function called runtime.Goexit (as t.Fatal does); return an error instead")
 )
 
 // Resource is a value that is opened at its first use, and closed when no run of its job is left in the process.
@@ -87,7 +87,7 @@ func (r *Resource) Get(ctx context.Context) (any, error) {
 	}
 	select {
 	case <-ctx.Done():
-		return nil, resourceError{fmt.Errorf("%s %w: %w", r.Name, errStillOpening, context.Cause(ctx))}
+		return nil, resourceError{fmt.Errorf("wait for %s: %w: %w", r.Name, errOpening, context.Cause(ctx))}
 	case <-o.done:
 	}
 	if o.err != nil {

@@ -2,6 +2,7 @@ package ratelimit
 
 import (
 	"context"
+	"errors"
 	"math/rand/v2"
 	"sync"
 	"sync/atomic"
@@ -65,6 +66,18 @@ func (c *Client) aheadOfClock() bool {
 
 // Wait blocks until a call with at most MaxCharges charges may start, or returns the cause of ctx. The call should start at once.
 func (c *Client) Wait(ctx context.Context, charges []Charge) error {
+	return c.wait(ctx, charges, false)
+}
+
+// ErrPaused is returned by WaitUnlessPaused.
+var ErrPaused = errors.New("a bucket is paused")
+
+// WaitUnlessPaused is Wait, but gives up within a second if a bucket is paused for longer than that.
+func (c *Client) WaitUnlessPaused(ctx context.Context, charges []Charge) error {
+	return c.wait(ctx, charges, true)
+}
+
+func (c *Client) wait(ctx context.Context, charges []Charge, unlessPaused bool) error {
 	if !c.paused.Load() && cost(charges) == 0 {
 		return nil
 	}
@@ -74,18 +87,37 @@ func (c *Client) Wait(ctx context.Context, charges []Charge) error {
 	timer := time.NewTimer(never)
 	defer timer.Stop()
 	call := &Call{Charges: charges, Wake: func(after time.Duration) { timer.Reset(after) }}
-	for ctx.Err() == nil {
+	var looks <-chan time.Time // a pause wakes no call
+	if unlessPaused {
+		looks = time.Tick(time.Second)
+	}
+	err := context.Cause(ctx)
+	for woken := true; err == nil; {
 		starts := false
-		if c.update(func(g *Gate, now time.Time) { starts = g.Try(now, call) }); starts {
+		c.update(func(g *Gate, now time.Time) {
+			if unlessPaused && g.pauses.left(now, charges) > time.Second {
+				err = ErrPaused
+			} else if woken {
+				starts = g.Try(now, call)
+			}
+		})
+		if starts {
 			return nil
+		}
+		if err != nil {
+			break
 		}
 		select {
 		case <-timer.C:
+			woken = true
+		case <-looks:
+			woken = false
 		case <-ctx.Done():
 		}
+		err = context.Cause(ctx)
 	}
 	c.update(func(g *Gate, _ time.Time) { g.Cancel(call) })
-	return context.Cause(ctx)
+	return err
 }
 
 // Pause keeps the calls of a bucket from starting for some time: in this process once it returns, and in others once they hear of it.

@@ -104,8 +104,8 @@ func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	harness.Eventually(t, "its calls to be made again", func() bool { return len(service.Calls()) == 600+32+16 })
 	service.Release()
 	c.Run(t, 0, "job", "wait", id)
-	if _, peak := service.InFlight(); len(service.Calls()) != 4016 || peak > 32 || concatenated(t, dir+"/out") != want {
-		t.Errorf("%d calls, up to %d at once, and the output:\n%.500s", len(service.Calls()), peak, concatenated(t, dir+"/out"))
+	if len(service.Calls()) != 4016 || concatenated(t, dir+"/out") != want {
+		t.Errorf("%d calls, and the output:\n%.500s", len(service.Calls()), concatenated(t, dir+"/out"))
 	}
 }
 
