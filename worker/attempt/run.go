@@ -66,9 +66,14 @@ func (r *run) join() error {
 	return nil
 }
 
+// manyCalls is the concurrency from which on the calls make up most of the heap.
+const manyCalls = 1000
+
 func (r *run) share() (*budget.Share, error) {
 	if r.job.makesCalls(r.stage) {
-		machine.ExpectPointers()
+		if r.job.Program[r.stage.Root].Calls.Concurrency >= manyCalls {
+			machine.ExpectPointers()
+		}
 		return r.job.Pool.JoinWaiting(r.stage.Partitions), nil
 	}
 	r.spec.Progress.Waits.Store(true)
