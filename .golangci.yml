@@ -168,7 +168,7 @@ linters:
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:

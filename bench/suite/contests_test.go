@@ -67,7 +67,7 @@ func TestSmallContests(t *testing.T) {
 		"join-parquet":    slices.Repeat([]string{duckdb, polars, datafusion, fletch}, len(joins)),
 		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
 		"types":           {byHand, fletch},
-		"calls":           {byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},
+		"calls":           {byHand, fletch, byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},
 		"terasort":        {gnuSort, fletch},
 		"linear":          slices.Repeat([]string{fletch}, 5),
 	} {
