@@ -43,7 +43,8 @@ func (c *connection) take(m *api.WorkerMessage) {
 		c.agent = c.leaderTerm.world.byName[hello.GetId()].agent
 		c.leaderTerm.told[c.agent] = true
 		c.known = c.leaderTerm.leader.Connect(now, c, hello, func(err error) {
-			if err != nil {
+			// The hello of a process that has ended may arrive after that of its successor, and is rightly refused.
+			if a := c.leaderTerm.world.byName[hello.GetId()].agent; err != nil && a != nil && a.incarnation == hello.GetIncarnation() {
 				c.leaderTerm.world.violated(noFault, "worker %s is refused: %v", hello.GetId(), err)
 			}
 		})
