@@ -72,7 +72,7 @@ type Config struct {
 type waits struct {
 	hello   time.Duration // for a new executor to say Hello
 	welcome time.Duration // for a master to welcome the worker; longer after each failure
-	load    time.Duration // for an executor to load its job
+	load    time.Duration // for an executor to start and load its job
 	stop    time.Duration // for a stopped attempt to end
 	end     time.Duration // for an executor to end
 	dump    time.Duration // for an executor to print its stacks
@@ -90,9 +90,9 @@ type waits struct {
 }
 
 var defaultWaits = waits{
-	hello:   10 * time.Second,
+	hello:   30 * time.Second,
 	welcome: 10 * time.Second,
-	load:    30 * time.Second,
+	load:    time.Minute,
 	stop:    10 * time.Second,
 	end:     2 * time.Second,
 	dump:    2 * time.Second,

@@ -32,6 +32,10 @@ const (
 	pingTime  = 40 * time.Second
 )
 
+// noHandshakeLimit turns off gRPC's limit for the handshake, which begins before the process has started. The child's actor enforces the deadline
+// for the Hello, and says so. An executor whose connection was closed would exit silently, as if the agent had gone.
+const noHandshakeLimit = 24 * time.Hour
+
 // executorServer serves one executor.
 type executorServer struct {
 	api.UnimplementedExecutorsServer
@@ -47,7 +51,7 @@ type executorServer struct {
 func newExecutorServer(c *child, socks *sockets, host executorHost) *executorServer {
 	s := &executorServer{
 		child: c, socks: socks, host: host, listener: newOneConn(socks.messages),
-		server: grpc.NewServer(append(api.ServerOptions(), grpc.WaitForHandlers(true),
+		server: grpc.NewServer(append(api.ServerOptions(), grpc.WaitForHandlers(true), grpc.ConnectionTimeout(noHandshakeLimit),
 			grpc.KeepaliveParams(keepalive.ServerParameters{Time: pingAfter, Timeout: pingTime}))...),
 	}
 	api.RegisterExecutorsServer(s.server, s)

@@ -2,9 +2,11 @@ package worker
 
 import (
 	"context"
+	"errors"
 	"net"
 	"os"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"google.golang.org/grpc"
@@ -73,6 +75,34 @@ func TestStopAwaitsCalls(t *testing.T) {
 	if err := socks.close(); err != nil {
 		t.Error(err)
 	}
+}
+
+// TestExecutorStartsSlowly connects an executor just before its deadline, as on a machine whose cores are all busy.
+func TestExecutorStartsSlowly(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		s := newExecutorServer(newChild("", "", ""), &sockets{messages: ours}, nil)
+		served := make(chan error, 1)
+		go func() { served <- s.serve() }()
+		<-time.After(defaultWaits.hello - time.Second)
+		conn, err := grpc.NewClient("passthrough:agent", append(api.DialOptions(nil),
+			grpc.WithContextDialer(func(context.Context, string) (net.Conn, error) { return theirs, nil }))...)
+		if err != nil {
+			t.Fatal(err)
+		}
+		stream, err := api.NewExecutorsClient(conn).Connect(t.Context())
+		if err == nil {
+			err = stream.Send(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Protocol: api.BaseProtocol}}})
+		}
+		synctest.Wait()
+		if !s.child.hasConnected() {
+			t.Errorf("the agent has given up: %v", err)
+		}
+		s.stop()
+		if err := errors.Join(<-served, conn.Close()); err != nil {
+			t.Error(err)
+		}
+	})
 }
 
 // TestExecutorHangsUp kills an executor that closes its connection but does not exit. The error must not blame a signal

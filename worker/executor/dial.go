@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"net"
+	"time"
 
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/keepalive"
@@ -28,9 +29,10 @@ func dial(c net.Conn) (*grpc.ClientConn, error) {
 				return nil, errGone
 			}
 		}),
-		// Never ping. The kernel tells each end when the other one dies. A warm spare may wait for a long time, and an
-		// agent that is paused for a while is no reason to end. A Time of zero would mean gRPC's minimum of 10 s.
+		// Never ping, and wait for the handshake. The kernel tells each end when the other one dies. A warm spare may wait for
+		// a long time, and an agent that is paused for a while is no reason to end. A Time of zero would mean gRPC's minimum of 10 s.
 		grpc.WithIdleTimeout(0),
+		grpc.WithConnectParams(grpc.ConnectParams{MinConnectTimeout: 24 * time.Hour}),
 		grpc.WithKeepaliveParams(keepalive.ClientParameters{Time: math.MaxInt64}),
 	)
 	return grpc.NewClient("passthrough:///agent", options...)

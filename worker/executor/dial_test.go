@@ -59,3 +59,24 @@ func TestAgentStopped(t *testing.T) {
 		<-served
 	})
 }
+
+// TestAgentAnswersLate checks that an executor waits for the handshake of an agent that gets no core.
+func TestAgentAnswersLate(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		server := grpc.NewServer()
+		api.RegisterExecutorsServer(server, api.UnimplementedExecutorsServer{})
+		served := make(chan error, 1)
+		time.AfterFunc(time.Minute, func() { served <- server.Serve(newOneConn(ours)) })
+		conn, err := dial(theirs)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := api.NewExecutorsClient(conn).Connect(t.Context()); err != nil {
+			t.Errorf("the executor has given up: %v", err)
+		}
+		conn.Close()
+		server.Stop()
+		<-served
+	})
+}
