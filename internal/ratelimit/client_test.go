@@ -99,6 +99,26 @@ func TestPause(t *testing.T) {
 	})
 }
 
+// TestWaitUnlessPaused pauses a bucket while a call waits for its cost. The call sits out a short pause, and gives up at a long one.
+func TestWaitUnlessPaused(t *testing.T) {
+	for _, test := range []struct {
+		pause, returns time.Duration
+		err            error
+	}{{900 * ms, time.Minute, nil}, {time.Hour, 3 * time.Second, ErrPaused}} {
+		synctest.Test(t, func(t *testing.T) {
+			c, charge, began := NewLocal(), Charge{1, time.Minute}, time.Now()
+			startTimes(t, c, 1, charge)
+			time.AfterFunc(2500*ms, func() { c.Pause(1, test.pause) })
+			if err := c.WaitUnlessPaused(t.Context(), []Charge{charge}); err != test.err || time.Since(began) != test.returns {
+				t.Errorf("with a pause of %v, it returns %v after %v", test.pause, err, time.Since(began))
+			}
+			if len(c.mu.gate.lines) > 0 || len(c.mu.arbiter.requests) > 0 {
+				t.Error("something is left of the call")
+			}
+		})
+	}
+}
+
 // TestRemote has a Client ask an Arbiter that is replaced before it has answered.
 func TestRemote(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

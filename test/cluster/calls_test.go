@@ -102,10 +102,12 @@ func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	fletch.Kill(t, c.Workers[0].PID)
 	// The worker had half of the tasks and of the calls. The other one takes over both.
 	harness.Eventually(t, "its calls to be made again", func() bool { return len(service.Calls()) == 600+32+16 })
+	awaitInFlight(t, service, 32) // the service notices the killed connections late, so its peak counts only from here
+	service.ResetPeak()
 	service.Release()
 	c.Run(t, 0, "job", "wait", id)
-	if len(service.Calls()) != 4016 || concatenated(t, dir+"/out") != want {
-		t.Errorf("%d calls, and the output:\n%.500s", len(service.Calls()), concatenated(t, dir+"/out"))
+	if _, peak := service.InFlight(); peak != 32 || len(service.Calls()) != 4016 || concatenated(t, dir+"/out") != want {
+		t.Errorf("%d calls, up to %d at once, and the output:\n%.500s", len(service.Calls()), peak, concatenated(t, dir+"/out"))
 	}
 }
 

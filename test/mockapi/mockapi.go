@@ -113,6 +113,13 @@ func (s *Service) InFlight() (now, peak int) {
 	return s.inFlight, s.peak
 }
 
+// ResetPeak forgets how many calls have been under way before now.
+func (s *Service) ResetPeak() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.peak = s.inFlight
+}
+
 // CheckRate checks that the calls in every period are at most those of a rate, and as many more as may be on their way. That holds however
 // long a busy machine delays them.
 func (s *Service) CheckRate(t *testing.T, perSecond float64, concurrency int) {
