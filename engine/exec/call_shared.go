@@ -26,7 +26,7 @@ type SharedCalls struct {
 
 	mu struct {
 		sync.Mutex
-		brought map[int]bool // the tasks whose permits are here
+		brought map[int]int // by task: its attempts here that are running or have finished
 		lines   map[ratelimit.Bucket]*callLine
 	}
 }
@@ -78,26 +78,29 @@ func (s *SharedCalls) leave(l *callLine) {
 	}
 }
 
-// addPermits adds a task's n of all permits, unless they are here from an earlier attempt. It comes before all other methods.
+// addPermits adds a task's n of all permits, unless they are here from an earlier attempt, which may still be ending. It comes before all
+// other methods.
 func (s *SharedCalls) addPermits(task, n, all int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.permits == nil {
-		s.permits, s.mu.brought, s.mu.lines = make(chan struct{}, all), map[int]bool{}, map[ratelimit.Bucket]*callLine{}
+		s.permits, s.mu.brought, s.mu.lines = make(chan struct{}, all), map[int]int{}, map[ratelimit.Bucket]*callLine{}
 	}
-	for i := 0; i < n && !s.mu.brought[task]; i++ {
+	if s.mu.brought[task]++; s.mu.brought[task] > 1 {
+		return
+	}
+	for range n {
 		s.release()
 	}
-	s.mu.brought[task] = true
 }
 
+// removePermits undoes addPermits for an attempt that has not finished.
 func (s *SharedCalls) removePermits(task, n int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if !s.mu.brought[task] {
+	if s.mu.brought[task]--; s.mu.brought[task] > 0 {
 		return
 	}
-	delete(s.mu.brought, task)
 	for range n {
 		select {
 		case <-s.permits:

@@ -69,3 +69,16 @@ func TestPermitsOfAFailedTask(t *testing.T) {
 		t.Errorf("%d permits are left, want 2", len(s.permits))
 	}
 }
+
+// TestPermitsOfARestartedTask starts the next attempt at a task while the stopped one is still saving its results.
+func TestPermitsOfARestartedTask(t *testing.T) {
+	var s SharedCalls
+	s.addPermits(0, 3, 10)
+	s.addPermits(0, 3, 10)
+	if s.removePermits(0, 3); len(s.permits) != 3 {
+		t.Errorf("the second attempt has %d permits, want 3", len(s.permits))
+	}
+	if s.removePermits(0, 3); len(s.permits) != 0 {
+		t.Errorf("%d permits are left after both attempts", len(s.permits))
+	}
+}
