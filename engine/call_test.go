@@ -250,6 +250,36 @@ func TestEngineRepeatsNoCall(t *testing.T) {
 	}
 }
 
+// TestQuarantineInASecondPass fails on a record while the input of the calls is read a second time.
+func TestQuarantineInASecondPass(t *testing.T) {
+	const n = 500
+	failing := func(i int64, side []string) iter.Seq[int64] {
+		if i == 77 {
+			panic("a bad record")
+		}
+		return slices.Values([]int64{int64(len(side))*1000 + i})
+	}
+	t.Run("after the calls", func(t *testing.T) {
+		s, in := new(service), engine.Range(engine.NewJob("calls"), 0, n)
+		results, _ := engine.Call(in, s.call, options{})
+		got, err := local.CollectWith(t.Context(), engine.Broadcast(in, results, failing), local.Config{MaxFailedRecords: 1})
+		if err != nil || len(got) != n-1 || got[0] != n*1000 {
+			t.Fatal(len(got), err, got[:min(len(got), 1)])
+		}
+		s.calledOnce(t, n)
+	})
+	t.Run("before the calls", func(t *testing.T) { // the first pass runs again, so no result shows the record
+		s, in := new(service), engine.Range(engine.NewJob("calls"), 0, n)
+		requests := engine.Broadcast(in, engine.Map(in, func(int64) string { return "" }), failing)
+		results, _ := engine.Call(requests, s.call, options{})
+		got, err := local.CollectWith(t.Context(), results, local.Config{MaxFailedRecords: 1})
+		if err != nil || len(got) != n-1 || got[0] != strconv.Itoa((n-1)*1000) {
+			t.Fatal(len(got), err, got[:min(len(got), 1)])
+		}
+		s.calledOnce(t, n-1)
+	})
+}
+
 func TestCallRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{fail: func(ctx context.Context, request int64, nth int) error {

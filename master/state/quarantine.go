@@ -13,7 +13,8 @@ import (
 // Quarantined holds the records that a task has quarantined: the task left them out of its input, and no task had
 // quarantined them before. Every other attempt that reads the same input leaves them out as well. That is true of one that
 // runs again after a loss, so that it writes the same records. It is also true of other stages with the same root,
-// whose tasks are the same. So each record takes part in all of a job or in none of it.
+// whose tasks are the same. So each record takes part in all of a job or in none of it, unless that would repeat
+// calls: see earlierPasses.
 type Quarantined struct {
 	Stage, Task int
 	plan.Quarantine
@@ -120,8 +121,11 @@ func (j *Job) tooManyFailed() string {
 // Everything that reads what they write restarts, including the later pass.
 func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 	s := j.Stages[c.Attempt.Stage]
+	if !s.Complete() || j.Status.Ended() || j.FailedRecords(s.ID) == 0 {
+		return j
+	}
 	earlier := j.earlierPasses(s)
-	if !s.Complete() || j.Status.Ended() || len(earlier) == 0 || j.FailedRecords(s.ID) == 0 {
+	if len(earlier) == 0 {
 		return j
 	}
 	after := *j
@@ -151,14 +155,35 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 	return l.withEvent()
 }
 
-// earlierPasses returns the stages that have read all of a stage's root before it.
+// earlierPasses returns the stages that have read all of a stage's root before it, and have to run again without the records that it
+// has quarantined. That would repeat the calls that such a pass leads to, unless these wait for the stage. So the last pass that leads to
+// other calls keeps the records, and so do the passes before it.
 func (j *Job) earlierPasses(s *Stage) (earlier []int) {
+	waiting, kept := j.downstream(s.ID), -1
 	for _, o := range j.Stages {
-		if o.Root == s.Root && o.Pass < s.Pass && !o.Sampled && !s.Sampled && o.Len() > 0 {
-			earlier = append(earlier, o.ID)
+		if o.Root != s.Root || o.Pass >= s.Pass || o.Sampled || s.Sampled || o.Len() == 0 {
+			continue
+		}
+		earlier = append(earlier, o.ID)
+		for id, reads := range j.downstream(o.ID) {
+			if reads && !waiting[id] && j.Stages[id].MakesCalls(j.Graph) {
+				kept = max(kept, o.Pass)
+			}
 		}
 	}
-	return earlier
+	return slices.DeleteFunc(earlier, func(id int) bool { return j.Stages[id].Pass <= kept })
+}
+
+// downstream reports for each stage whether it reads from this one, directly or not.
+func (j *Job) downstream(stage int) []bool {
+	reads := make([]bool, len(j.Stages))
+	for todo := j.readers(stage); len(todo) > 0; todo = todo[1:] {
+		if !reads[todo[0]] {
+			reads[todo[0]] = true
+			todo = append(todo, j.readers(todo[0])...)
+		}
+	}
+	return reads
 }
 
 // forgetQuarantine forgets what the tasks of a restarted stage have quarantined. Their input may differ now, and the same records

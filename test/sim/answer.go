@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"maps"
 	"slices"
 
 	"fletch/engine/plan"
@@ -8,40 +9,53 @@ import (
 
 // answer is the right result of a job.
 type answer struct {
-	nodes       []content // by node: the records that come to it
+	nodes       []content // by exchange and sink: the records that come to it
 	sampled     []bool    // by node: it depends on a sample, so there is more than one right answer
 	quarantined content   // what is quarantined because functions fail on it
 }
 
-// solve runs a job in the simplest way. A record on which a function fails is left out everywhere downstream of its source.
+// solve runs a job in the simplest way. A record on which a function fails is left out everywhere downstream of its root, except on the way
+// to calls that do not wait for that function.
 func solve(j *job) *answer {
 	g := j.graph
 	a := &answer{nodes: make([]content, len(g.Nodes)), sampled: make([]bool, len(g.Nodes))}
 	functions := functionsOf(j)
-	out := make([][]record, len(g.Nodes)) // by node
+	out := make([]map[int][]record, len(g.Nodes)) // by node and by the root that they come from
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
-		if n.Kind == plan.Source {
-			out[i] = j.records(i, &plan.Split{Count: n.Source.Items})
-		}
+		out[i] = map[int][]record{}
 		a.sampled[i] = n.Exchange != nil && n.Exchange.Thin
 		for _, in := range taken(n) {
-			out[i] = append(out[i], out[in]...)
+			for root, records := range out[in] {
+				out[i][root] = append(out[i][root], records...)
+			}
 			a.sampled[i] = a.sampled[i] || a.sampled[in]
 		}
-		a.nodes[i] = contentOf(out[i])
-		if read := functions[i]; len(read) > 0 {
-			var failed []record
-			out[i], failed = j.filterFailed(read, out[i])
-			a.quarantined.join(contentOf(failed))
+		if n.Kind == plan.Narrow {
+			continue
 		}
+		var all []record
+		if n.Kind == plan.Source {
+			all = j.records(i, &plan.Split{Count: n.Source.Items})
+		}
+		for _, root := range slices.Sorted(maps.Keys(out[i])) {
+			whole, _ := j.filterFailed(functions[route{root, i}], out[i][root])
+			all = append(all, whole...)
+		}
+		a.nodes[i], out[i] = contentOf(all), map[int][]record{i: all}
+		_, failed := j.filterFailed(functions[route{i, i}], all)
+		a.quarantined.join(contentOf(failed))
 	}
 	return a
 }
 
-// functionsOf returns, by root, the functions that its records pass.
-func functionsOf(j *job) map[int][]int {
-	functions := map[int][]int{}
+// route leads from a root to an exchange or a sink.
+type route struct{ root, output int }
+
+// functionsOf returns the functions that must not fail on a record if it is to take a route. For the route from a root to itself, these are
+// all that its records pass.
+func functionsOf(j *job) map[route][]int {
+	functions := map[route][]int{}
 	if j.settings.MaxFailedRecords == 0 {
 		return functions
 	}
@@ -49,9 +63,29 @@ func functionsOf(j *job) map[int][]int {
 	if err != nil {
 		j.world.violated(rightAnswer, "job %s can't be cut into stages: %v", j.id, err)
 	}
+	follows := make([]map[int]bool, len(stages)) // by stage: those that it reads from, directly or not
 	for i := range stages {
-		if s := &stages[i]; !s.Sampled {
-			functions[s.Root] = append(functions[s.Root], s.Nodes...)
+		follows[i] = map[int]bool{}
+		for _, p := range stages[i].Parents {
+			follows[i][p] = true
+			maps.Copy(follows[i], follows[p])
+		}
+	}
+	for _, failing := range stages {
+		if failing.Sampled {
+			continue
+		}
+		root := failing.Root
+		functions[route{root, root}] = append(functions[route{root, root}], failing.Nodes...)
+		for _, s := range stages {
+			keeps := slices.ContainsFunc(stages, func(c plan.Stage) bool {
+				return c.MakesCalls(j.graph) && follows[c.ID][s.ID] && !follows[c.ID][failing.ID]
+			})
+			if s.Root == root && (s.Sampled || s.Pass >= failing.Pass || !keeps) {
+				for _, output := range s.Outputs {
+					functions[route{root, output}] = append(functions[route{root, output}], failing.Nodes...)
+				}
+			}
 		}
 	}
 	return functions

@@ -164,7 +164,7 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	if lose, isLose := command.(state.Lose); isLose && lose.Reason == hasLeft {
 		w.violated(noFault, "%s was let go, and %s has to run again", lose.Worker, t.Winner)
 	}
-	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 {
+	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 && !j.Stages[t.Stage].MakesCalls(j.Graph) {
 		return // it has read a record that a later stage has quarantined
 	}
 	of, _ := w.raft.truth.Worker(t.Holder.Worker)
