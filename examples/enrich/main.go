@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"time"
 
 	"fletch/engine"
 	"fletch/engine/httpcall"
@@ -41,6 +42,7 @@ func Job(args []string) (*engine.Job, error) {
 	template := flags.String("url", "", "the URL to get, with {} in place of the line")
 	concurrency := flags.Int("concurrency", 16, "the most requests at a time")
 	rate := flags.Float64("rate", 0, "the most requests a second, for all jobs that call this host (default: no limit)")
+	timeout := flags.Duration("timeout", time.Minute, "how long a request may take before it is made again")
 	saved := flags.String("saved", "", "directory in which responses are saved for later runs")
 	output := flags.String("output", "", "directory for the lines with their responses")
 	failed := flags.String("failed", "", "directory for the requests that fail (default: the first one fails the job)")
@@ -56,7 +58,8 @@ func Job(args []string) (*engine.Job, error) {
 		return request{line, strings.ReplaceAll(*template, "{}", strings.ReplaceAll(url.QueryEscape(line), "+", "%20"))}
 	})
 	responses, failures := engine.Call(requests, get, engine.CallOptions[request]{
-		Name: "enrich", Concurrency: *concurrency, Saved: *saved, Limits: []engine.RateLimit[request]{{Name: service.Host, Rate: *rate}},
+		Name: "enrich", Concurrency: *concurrency, Timeout: *timeout, Saved: *saved,
+		Limits: []engine.RateLimit[request]{{Name: service.Host, Rate: *rate}},
 	})
 	jsonio.Write(responses, *output)
 	if *failed != "" {

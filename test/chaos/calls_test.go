@@ -47,7 +47,7 @@ func callStorm(t *testing.T, c *harness.Cluster, plugin string, random *rand.Ran
 	next := 100 + random.IntN(500)
 	service.Hold(next) // so that the job can't end before its faults
 	id := c.Detach(t, plugin, "--input", input, "--url", service.URL, "--concurrency", fmt.Sprint(concurrency), "--rate", fmt.Sprint(rate),
-		"--saved", dir+"/saved", "--output", dir+"/out")
+		"--timeout", "1h", "--saved", dir+"/saved", "--output", dir+"/out")
 	savedAt := map[string]int{} // by key: the number of calls when its result was known to be saved
 	for i, victims := range faults {
 		harness.Eventually(t, "calls", func() bool { return len(service.Calls()) > next })

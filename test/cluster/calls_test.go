@@ -16,6 +16,9 @@ import (
 	"fletch/test/mockapi"
 )
 
+// noTimeout keeps enrich from repeating a call that a test holds.
+const noTimeout = "--timeout=1h"
+
 // concatenated returns the parts of an output in their order.
 func concatenated(t *testing.T, dir string) string {
 	t.Helper()
@@ -40,7 +43,7 @@ func TestCallsFillNoSlot(t *testing.T) {
 	service := mockapi.Start(t)
 	input, want := mockapi.Input(t, 1000)
 	service.Hold(0)
-	id := c.Detach(t, enrich, "--input", input, "--url", service.URL, "--concurrency", "100", "--output", dir+"/out")
+	id := c.Detach(t, enrich, "--input", input, "--url", service.URL, "--concurrency", "100", noTimeout, "--output", dir+"/out")
 	awaitInFlight(t, service, 100)
 	harness.Eventually(t, "the status to show the calls", func() bool { return c.Job(t, id).Stages[1].Metrics.Calls.InFlight == 100 })
 	c.Run(t, 0, "submit", wordcount, "--input", texts(t), "--output", dir+"/counts")
@@ -75,7 +78,7 @@ func TestFailedJobKeepsItsResults(t *testing.T) {
 	t.Parallel()
 	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
 	input, want := mockapi.Input(t, 1000)
-	args := []string{"submit", job, "--input", input, "--url", service.URL, "--saved", dir + "/saved", "--output", dir + "/out"}
+	args := []string{"submit", job, "--input", input, "--url", service.URL, noTimeout, "--saved", dir + "/saved", "--output", dir + "/out"}
 	service.SetStatus(func(n int, _ string) int {
 		return map[bool]int{false: http.StatusOK, true: http.StatusNotFound}[n == 999]
 	})
@@ -96,7 +99,7 @@ func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	job, c, service, dir := plugin(t, "enrich"), ownCluster(t), mockapi.Start(t), t.TempDir()
 	input, want := mockapi.Input(t, 4000)
 	service.Hold(600)
-	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "32", "--saved", dir+"/saved", "--output", dir+"/out")
+	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--concurrency", "32", noTimeout, "--saved", dir+"/saved", "--output", dir+"/out")
 	awaitInFlight(t, service, 32)
 	harness.Eventually(t, "the results to be saved", func() bool { return len(mockapi.Saved(t, dir+"/saved")) == 600 })
 	fletch.Kill(t, c.Workers[0].PID)

@@ -8,6 +8,7 @@ import (
 	"net/http"
 	"slices"
 	"strings"
+	"time"
 
 	"fletch/engine"
 	"fletch/engine/httpcall"
@@ -32,7 +33,7 @@ func Job(args []string) (*engine.Job, error) {
 		}
 		body, err := httpcall.Do(req)
 		return string(body), err
-	}, engine.CallOptions[string]{Concurrency: 32})
+	}, engine.CallOptions[string]{Concurrency: 32, Timeout: time.Hour})
 	checked := engine.Broadcast(items, items, func(item string, _ []string) iter.Seq[string] {
 		if item == "item 7" {
 			panic("a bad item")

@@ -1,0 +1,48 @@
+package attempt_test
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/format/textio"
+	"fletch/internal/ratelimit"
+)
+
+// TestWaitingIsProgress has the only call of a task wait for a pause and then for its answer. The agent stops attempts that take no steps.
+func TestWaitingIsProgress(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		job, refused := engine.NewJob("waits"), false
+		results, _ := engine.Call(engine.Range(job, 0, 1), func(context.Context, int64) (string, error) {
+			if !refused {
+				refused = true
+				return "", engine.RetryAfter(errors.New("slow down"), 10*time.Second)
+			}
+			<-time.After(10 * time.Second)
+			return "answer", nil
+		}, engine.CallOptions[int64]{Concurrency: 1})
+		textio.Write(results, filepath.Join(t.TempDir(), "out"))
+		b := newBench(t, job, 1)
+		b.job.Limits = ratelimit.NewLocal()
+		if _, err := b.run("requests", plan.Task{Split: &plan.Split{Count: 1}}); err != nil {
+			t.Fatal(err)
+		}
+		s, stop := b.scheduler()
+		defer stop()
+		a := b.start(s, "calls", plan.Task{Stage: 1, Hi: 1}, "requests")
+		for second := range 19 {
+			before := a.progress.Steps.Load()
+			if <-time.After(time.Second); a.progress.Steps.Load() == before {
+				t.Fatalf("no step in second %d", second)
+			}
+		}
+		if r, err := b.outcome(a); err != nil || r.Metrics.Calls.Done != 1 {
+			t.Errorf("%+v, %v", r.Metrics.Calls, err)
+		}
+	})
+}
