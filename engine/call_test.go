@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"regexp"
 	"runtime"
 	"slices"
 	"strconv"
@@ -280,6 +281,20 @@ func TestQuarantineInASecondPass(t *testing.T) {
 	})
 }
 
+// TestFailureAfterCallsShowsTheResult checks the record in an error and in the quarantine.
+func TestFailureAfterCallsShowsTheResult(t *testing.T) {
+	for most := range 2 {
+		job, out := engine.NewJob("calls"), t.TempDir()+"/out"
+		results, _ := engine.Call(engine.Range(job, 0, 100), new(service).call, options{})
+		textio.Write(engine.Map(results, func(s string) string { return s[:map[bool]int{true: 9}[s == "77"]] }), out)
+		_, err := local.Run(t.Context(), job, local.Config{MaxFailedRecords: most})
+		quarantine, _ := os.ReadFile(out + "/_quarantine.jsonl")
+		if shown := fmt.Sprint(err, string(quarantine)); !strings.Contains(shown, []string{` ("77"): panic`, `"record":"77"}`}[most]) {
+			t.Errorf("with up to %d failed records: %s", most, shown)
+		}
+	}
+}
+
 func TestCallRetries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		s := &service{fail: func(ctx context.Context, request int64, nth int) error {
@@ -319,7 +334,9 @@ func TestCallRetries(t *testing.T) {
 		if counts.Done != 15 || counts.Failed != 5 || counts.Retried != 25 || counts.InFlight != 0 || counts.LimitWaitNanos < int64(19*time.Second) {
 			t.Errorf("the counts are %+v", counts)
 		}
-		if len(done.Warnings) != 1 || !strings.Contains(done.Warnings[0], "5 of 20 different requests have failed, the first one with: busy") {
+		warnings := strings.Join(done.Warnings, "\n")
+		if len(done.Warnings) != 2 || !strings.Contains(warnings, "5 of 20 different requests have failed, the first one with: busy") ||
+			!regexp.MustCompile(`because of a panic in fletch/engine_test.TestCallRetries\S+ at \S+/call_test.go:\d+, called by \S+ at `).MatchString(warnings) {
 			t.Errorf("the warnings are %q", done.Warnings)
 		}
 	})
@@ -384,7 +401,7 @@ func TestCallFailsTheJob(t *testing.T) {
 	bubble(t, "all fail", func(t *testing.T) {
 		s := failing(func(int64) bool { return true })
 		_, _, _, err := callRange(t.Context(), t, 50_000, s, options{})
-		if wantError(t, err, "more than the 50% that MaxFailed allows", "wrong key"); len(s.began) > 5000 {
+		if wantError(t, err, "of a sample of", "more than the 50% that MaxFailed allows", "wrong key"); len(s.began) > 5000 {
 			t.Errorf("the job failed only after %d calls", len(s.began))
 		}
 	})

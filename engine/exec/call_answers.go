@@ -34,7 +34,19 @@ func (x *callTask) pass(o outcome) {
 
 // NumberedType returns the type of records that are values with their numbers in the input.
 func NumberedType(value reflect.Type) reflect.Type {
-	return reflect.StructOf([]reflect.StructField{{Name: "Number", Type: reflect.TypeFor[int64]()}, {Name: "Value", Type: value}})
+	return reflect.StructOf([]reflect.StructField{{Name: "Number", Type: reflect.TypeFor[inputNumber]()}, {Name: "Value", Type: value}})
+}
+
+// inputNumber marks a NumberedType, as no job can name it.
+type inputNumber int64
+
+// shown returns a record as errors and the quarantine show it to users, who know nothing of its number.
+func (t *Type) shown(rec unsafe.Pointer) any {
+	v := reflect.NewAt(t.Type, rec).Elem()
+	if v.Kind() == reflect.Struct && v.NumField() == 2 && v.Field(0).Type() == reflect.TypeFor[inputNumber]() {
+		v = v.Field(1)
+	}
+	return v.Interface()
 }
 
 // numberedValue is the offset of the value in a record of NumberedType.
@@ -119,7 +131,7 @@ func (c *Call) Check(t *Task, node int, from, typ *Type, to Stream) Stream {
 		all.add(one)
 	}
 	if share := c.tolerance(t); float64(all.Failed) > share*float64(all.Requests) {
-		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, all.Requests, share), all.Error)}))
+		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, fmt.Sprint(all.Requests), share), all.Error)}))
 	}
 	if all.Failed > 0 && !t.Sampled {
 		t.Warnings.Add(c.Node, fmt.Sprintf("%v: %d of %d different requests have failed, the first one with: %s", t.program[c.Node], all.Failed, all.Requests, all.Error))
@@ -138,6 +150,6 @@ func (c *Call) Check(t *Task, node int, from, typ *Type, to Stream) Stream {
 }
 
 // tooManyFailures begins the error of a job whose calls fail too often. One of their errors follows.
-func tooManyFailures(failed, requests int64, share float64) string {
-	return fmt.Sprintf("%d of %d requests have failed, more than the %.4g%% that MaxFailed allows; one of them with", failed, requests, 100*share)
+func tooManyFailures(failed int64, requests string, share float64) string {
+	return fmt.Sprintf("%d of %s requests have failed, more than the %.4g%% that MaxFailed allows; one of them with", failed, requests, 100*share)
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"math"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -207,6 +206,7 @@ func (d *dispatcher) finish(c *call) error {
 		if err := d.tolerate(c); err != nil {
 			return err
 		}
+		d.warnOfPanic(c.err)
 	}
 	for i, numbers := range c.numbers {
 		for k, number := range numbers {
@@ -244,42 +244,6 @@ func (d *dispatcher) answer(c *call, i int, number int64, first bool) error {
 		return d.quarantine(c, i, number)
 	}
 	d.pass(o)
-	return nil
-}
-
-// tolerate returns an error if the job fails because a call has failed.
-func (d *dispatcher) tolerate(c *call) error {
-	t := d.task
-	if errors.Is(c.err, errRefused) || isOfResource(c.err) { // no request is to blame
-		return d.fatal(t, &OperatorError{Err: c.err})
-	}
-	if d.tolerance == 0 && t.MaxFailed == 0 {
-		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (to go on, write the failures, the operator's second dataset, to an output)", c.err)))
-	}
-	// Keys are hashes, so the requests so far are a random sample. By Hoeffding's inequality, chance exceeds this margin once in 10^7 times.
-	// Calls that have not ended count as successes, because failures tend to be quicker.
-	failed, begun := t.Calls.failed.Add(int64(len(c.keys))), t.Calls.begun.Load()
-	if d.tolerance > 0 && float64(failed) > d.tolerance*float64(begun)+3*math.Sqrt(float64(begun*int64(d.Batch))) {
-		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, begun, d.tolerance), c.err)})
-	}
-	return nil
-}
-
-// failureOf blames request i of a call.
-func (d *dispatcher) failureOf(c *call, i int, number int64, err error) *OperatorError {
-	return &OperatorError{
-		Op: d.task.program[d.Node].String(), Position: fmt.Sprintf("%d of its input", number), Err: err,
-		Record: beginning(textOf(d.request.Interface(c.requests.At(i)))),
-	}
-}
-
-// quarantine quarantines a record whose call has failed. It has no effect downstream yet, so unlike other records it needs no second run.
-func (d *dispatcher) quarantine(c *call, i int, number int64) error {
-	t := d.task
-	t.unreadable = append(t.unreadable, newFailedRecord(idOf([]byte(c.keys[i])), d.failureOf(c, i, number, c.err), d.request.Interface(c.requests.At(i))))
-	if len(t.unreadable) > t.MaxFailed {
-		return d.fatal(t, &OperatorError{Err: TooManyFailed(t.unreadable, t.MaxFailed)})
-	}
 	return nil
 }
 

@@ -17,7 +17,7 @@ func Pull(t *Task, src Source, typ *Type, to Stream) error {
 	var current Vector
 	var rows [vectorRows]int32
 	t.restrict(typ, to)
-	t.record = func() any { return typ.Interface(typ.values(current.First).At(t.row - int(rows[0]))) }
+	t.record = func() any { return typ.shown(typ.values(current.First).At(t.row - int(rows[0]))) }
 	return vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
 		for i := range rows {
 			rows[i] = int32(from + i)

@@ -155,7 +155,7 @@ func OfRecord(err error) *OperatorError {
 // found adds the current record to the failing ones.
 func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
-	f := newFailedRecord(s.id(), failure, s.typ.Interface(s.current.First))
+	f := newFailedRecord(s.id(), failure, s.typ.shown(s.current.First))
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it
 		failure.Position = cmp.Or(t.position(), fmt.Sprintf("%d of partition %d", s.number-1, t.Ordinal))
 	}

@@ -1,0 +1,53 @@
+package exec
+
+import (
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+)
+
+// tolerate returns an error if the job fails because a call has failed.
+func (d *dispatcher) tolerate(c *call) error {
+	t := d.task
+	if errors.Is(c.err, errRefused) || isOfResource(c.err) { // no request is to blame
+		return d.fatal(t, &OperatorError{Err: c.err})
+	}
+	if d.tolerance == 0 && t.MaxFailed == 0 {
+		return d.fatal(t, d.failureOf(c, 0, c.numbers[0][0], fmt.Errorf("%w (to go on, write the failures, the operator's second dataset, to an output)", c.err)))
+	}
+	// Keys are hashes, so the requests so far are a random sample. By Hoeffding's inequality, chance exceeds this margin once in 10^7 times.
+	// Calls that have not ended count as successes, because failures tend to be quicker.
+	failed, begun := t.Calls.failed.Add(int64(len(c.keys))), t.Calls.begun.Load()
+	if d.tolerance > 0 && float64(failed) > d.tolerance*float64(begun)+3*math.Sqrt(float64(begun*int64(d.Batch))) {
+		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, fmt.Sprint("a sample of ", begun), d.tolerance), c.err)})
+	}
+	return nil
+}
+
+// warnOfPanic says where the function has panicked. Among the errors of a service, such a bug would go unnoticed.
+func (d *dispatcher) warnOfPanic(err error) {
+	if p, ok := errors.AsType[*callPanic](err); ok {
+		frames := strings.TrimSpace((&OperatorError{Stack: p.stack}).Frames())
+		frames = strings.NewReplacer("\n      ", " at ", "\n  ", ", called by ").Replace(frames) // a warning is one line
+		d.task.Warnings.Add(d.Node, fmt.Sprintf("%v: requests have failed because of a panic in %s", d.program[d.Node], frames))
+	}
+}
+
+// failureOf blames request i of a call.
+func (d *dispatcher) failureOf(c *call, i int, number int64, err error) *OperatorError {
+	return &OperatorError{
+		Op: d.task.program[d.Node].String(), Position: fmt.Sprintf("%d of its input", number), Err: err,
+		Record: beginning(textOf(d.request.Interface(c.requests.At(i)))),
+	}
+}
+
+// quarantine quarantines a record whose call has failed. It has no effect downstream yet, so unlike other records it needs no second run.
+func (d *dispatcher) quarantine(c *call, i int, number int64) error {
+	t := d.task
+	t.unreadable = append(t.unreadable, newFailedRecord(idOf([]byte(c.keys[i])), d.failureOf(c, i, number, c.err), d.request.Interface(c.requests.At(i))))
+	if len(t.unreadable) > t.MaxFailed {
+		return d.fatal(t, &OperatorError{Err: TooManyFailed(t.unreadable, t.MaxFailed)})
+	}
+	return nil
+}
