@@ -50,6 +50,10 @@ type Program struct {
 		cluster *Cluster // nil until a test needs it
 		err     error
 	}
+	releases struct {
+		sync.Mutex
+		built []string // commits
+	}
 	another struct {
 		sync.Once
 		program *Program

@@ -10,9 +10,12 @@ import (
 	"testing"
 )
 
-// Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources.
+// Released builds fletch from a commit of this repository. It returns the program and the directory with that commit's sources. It is
+// built once, because another test may be running it.
 func (p *Program) Released(t *testing.T, commit string) (released *Program, sources string) {
 	t.Helper()
+	p.releases.Lock()
+	defer p.releases.Unlock()
 	root, err := moduleDir()
 	Must(t, err)
 	cache, err := Cache()
@@ -23,7 +26,10 @@ func (p *Program) Released(t *testing.T, commit string) (released *Program, sour
 		Must(t, checkOut(t, root, commit, sources))
 	}
 	released = &Program{path: filepath.Join(p.dir, "bin", commit), dir: p.dir, environment: slices.Clone(p.environment)}
-	Must(t, buildFletch(sources, released.path))
+	if !slices.Contains(p.releases.built, commit) {
+		Must(t, buildFletch(sources, released.path))
+		p.releases.built = append(p.releases.built, commit)
+	}
 	return released, sources
 }
 
