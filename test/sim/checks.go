@@ -63,6 +63,24 @@ func (c *checks) applied(command state.Command, before []*state.Job) {
 	}
 }
 
+// proposed checks that a leader lets no worker go whose blocks are needed, as far as it knows. Another loss may make them needed before the
+// command is applied.
+func (c *checks) proposed(command state.Command, known *state.Machine) {
+	lose, isLose := command.(state.Lose)
+	if !isLose || lose.Reason != hasLeft {
+		return
+	}
+	for _, j := range known.Active() {
+		for _, s := range j.Stages {
+			for t := range s.Tasks() {
+				if t.Committed && t.Holder == (state.Holder{Worker: lose.Worker, Epoch: lose.Epoch}) && c.needed(j, s.ID) {
+					c.world.violated(noFault, "%s was let go, and %s has to run again", lose.Worker, t.Winner)
+				}
+			}
+		}
+	}
+}
+
 // letGo checks that a released worker does nothing that counts.
 func (c *checks) letGo(lose state.Lose) {
 	a := c.world.byName[lose.Worker].agent
@@ -161,9 +179,6 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	if fail, isFail := command.(state.Fail); isFail && slices.Contains(fail.Lost, t.Winner) {
 		return
 	}
-	if lose, isLose := command.(state.Lose); isLose && lose.Reason == hasLeft {
-		w.violated(noFault, "%s was let go, and %s has to run again", lose.Worker, t.Winner)
-	}
 	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 && !j.Stages[t.Stage].MakesCalls(j.Graph) {
 		return // it has read a record that a later stage has quarantined
 	}
@@ -177,6 +192,10 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 				return
 			}
 		}
+	}
+	s := j.Stages[t.Stage]
+	if s.Filter != nil && !t.FiltersJoin && slices.ContainsFunc(s.Parents, func(p int) bool { return !j.Stages[p].Complete() }) {
+		return // a stage restarts with the input of its key filter, even if its tasks have not used the filter
 	}
 	w.violated(neededAgain, "%T has %s run again, whose output is there, or not needed", command, t.Winner)
 }

@@ -165,6 +165,7 @@ func (r *leaderTerm) Read(f func(*state.Machine)) { f(r.replica.machine) }
 
 // Propose implements lead.Host.
 func (r *leaderTerm) Propose(c state.Command, then lead.Then) {
+	r.Read(func(known *state.Machine) { r.world.checks.proposed(c, known) })
 	r.queue = append(r.queue, proposal{c, then})
 }
 
