@@ -69,6 +69,7 @@ func (s *executorServer) serve() error {
 // stop ends all calls and waits for their handlers. After that, everything that they have reserved for attempts can be
 // released.
 func (s *executorServer) stop() {
+	s.socks.messages.Close() //nolint:errcheck // Stop would wait for a handshake; the server may have closed it already
 	s.server.Stop()
 	s.receivers.Wait()
 }

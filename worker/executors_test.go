@@ -105,6 +105,23 @@ func TestExecutorStartsSlowly(t *testing.T) {
 	})
 }
 
+// TestStopBeforeHandshake ends the service of an executor that has never connected, while another process still has its socket.
+func TestStopBeforeHandshake(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		ours, theirs := net.Pipe()
+		defer theirs.Close()
+		s := newExecutorServer(newChild("", "", ""), &sockets{messages: ours}, nil)
+		served := make(chan error, 1)
+		go func() { served <- s.serve() }()
+		synctest.Wait()
+		began := time.Now()
+		s.stop()
+		if err := <-served; err != nil || time.Since(began) > 0 {
+			t.Errorf("the service has ended after %v: %v", time.Since(began), err)
+		}
+	})
+}
+
 // TestExecutorHangsUp kills an executor that closes its connection but does not exit. The error must not blame a signal
 // from outside.
 func TestExecutorHangsUp(t *testing.T) {
