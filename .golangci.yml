@@ -174,7 +174,7 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
+          allow: [fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -201,7 +201,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }

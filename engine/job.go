@@ -107,7 +107,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 }
 
 func (j *Job) graph() *plan.Graph {
-	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true}
+	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true, Steps: true}
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node
 	}

@@ -94,7 +94,7 @@ func (in dataset) only(typ reflect.Type, sink anySink) *Job {
 	for _, op := range in.job.ops {
 		if op.Kind == plan.Sink { // it becomes a dataset without readers, which is not computed
 			unread := *op
-			unread.Kind, unread.Sink = plan.Narrow, nil
+			unread.Kind, unread.Sink, unread.Connector = plan.Narrow, nil, nil
 			op = &unread
 		}
 		job.ops = append(job.ops, op)

@@ -48,7 +48,7 @@ func caller() string {
 // inFletch reports whether a frame belongs to a package that adds operators on behalf of a job.
 func inFletch(f *runtime.Frame) bool {
 	return hasPrefix(f.Function, "fletch/engine.", "fletch/format/", "fletch/local.") ||
-		strings.HasPrefix(f.Function, "fletch/engine/") && !strings.HasSuffix(f.File, "_test.go")
+		hasPrefix(f.Function, "fletch/engine/", "fletch/connector.", "fletch/connector/") && !strings.HasSuffix(f.File, "_test.go")
 }
 
 func hasPrefix(s string, prefixes ...string) bool {

@@ -20,7 +20,6 @@ import (
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/shuffle"
-	"fletch/storage"
 	"fletch/worker/attempt"
 )
 
@@ -30,7 +29,6 @@ type loop struct {
 	*prepared
 	machine       *state.Machine
 	taskScheduler *schedule.Scheduler
-	outputs       map[int]storage.Output
 	scheduler     *coro.Scheduler
 	attempts      *attempt.Job
 	onProgress    func(report.Job)
@@ -45,7 +43,7 @@ type loop struct {
 	causes  map[state.AttemptID]error        // of the failed attempts
 	journal *journalFile                     // nil if there is none
 
-	publishErr error // why publishing failed
+	stepErr error // why a step has failed the job
 
 	slots   int           // for attempts that compute or wait for memory
 	storing atomic.Int32  // attempts that only wait until their parts are stored
@@ -81,13 +79,13 @@ func (l *loop) loop(ctx context.Context) error {
 	cancelled := ctx.Done()
 	for err == nil && !l.job().Status.Ended() {
 		if l.job().NextStep != state.NoStep {
-			err = l.performStep()
+			err = l.performStep(ctx)
 			continue
 		}
 		wake := l.assign(ctx)
 		select {
 		case e := <-l.ended:
-			err = l.end(e)
+			err = l.end(ctx, e)
 		case <-wake:
 		case <-l.stores:
 		case <-ticks.C:
@@ -110,8 +108,8 @@ func (l *loop) loop(ctx context.Context) error {
 func (l *loop) outcome(ctx context.Context) error {
 	job := l.job()
 	switch {
-	case l.publishErr != nil:
-		return l.publishErr
+	case l.stepErr != nil:
+		return l.stepErr
 	case job.Failure != nil && l.causes[job.Failure.Attempt] != nil:
 		return l.causes[job.Failure.Attempt]
 	case job.Status == state.Cancelled:
@@ -128,7 +126,7 @@ func (l *loop) apply(c state.Command) error {
 }
 
 // performStep performs the job's next step.
-func (l *loop) performStep() error {
+func (l *loop) performStep(ctx context.Context) error {
 	job := l.job()
 	switch job.NextStep {
 	case state.StepPlan:
@@ -136,32 +134,8 @@ func (l *loop) performStep() error {
 	case state.StepCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:
-		return l.apply(l.publish(job))
+		return l.apply(l.commit(ctx, job))
 	}
-}
-
-// publish publishes the outputs, and returns the command that ends the job.
-func (l *loop) publish(job *state.Job) state.Command {
-	parts, quarantine := job.Parts(), job.QuarantineParts()
-	var all []storage.Publication
-	for _, sink := range slices.Sorted(maps.Keys(parts)) {
-		open := func() (storage.Output, error) { return l.outputs[sink], nil }
-		all = append(all, storage.Publication{Sink: &job.Graph.Nodes[sink], Open: open, Parts: parts[sink], Quarantine: quarantine[sink]})
-	}
-	if i := slices.IndexFunc(all, func(p storage.Publication) bool { return p.Sink.WritesStdout() }); i >= 0 {
-		// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
-		all = slices.Concat(all[:i], all[i+1:], all[i:i+1])
-		l.show()
-		l.config.status.printing()
-	}
-	if len(all) > 0 && !all[0].Sink.WritesStdout() {
-		l.config.status.publishing(l.id)
-	}
-	if err := storage.PublishAll(l.id, all); err != nil && !errors.Is(err, storage.ErrLeftovers) { // run removes leftovers, or logs them
-		l.publishErr = err
-		return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: err.Error(), At: time.Now()}
-	}
-	return state.Published{Job: l.id, At: time.Now()}
 }
 
 // assign starts and stops attempts. The returned channel fires when a failed task may be tried again. It is nil if none
@@ -212,11 +186,14 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 }
 
 // end applies the outcome of an attempt.
-func (l *loop) end(e ended) error {
+func (l *loop) end(ctx context.Context, e ended) error {
 	spec := l.reads[e.id]
 	delete(l.running, e.id)
 	delete(l.reads, e.id)
 	l.taskScheduler.End(e.id)
+	if source := l.stages[e.id.Stage].Root; errors.Is(e.err, plan.ErrLost) && l.graph.Nodes[source].Connector != nil && l.job().Fence(e.id) == nil {
+		return l.apply(l.replan(ctx, source, e.err))
+	}
 	if e.err != nil {
 		e.err = l.temporary(e.err)
 		l.causes[e.id] = e.err

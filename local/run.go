@@ -19,6 +19,7 @@ import (
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/ratelimit"
+	"fletch/internal/steps"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -63,15 +64,16 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	return p.run(ctx, onProgress)
 }
 
-// prepared is a job that is planned as far as its graph and inputs allow. Nothing but standard input is open yet.
+// prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.
 type prepared struct {
 	config Config
 	job    *engine.Job
 	id     string
 	graph  *plan.Graph
-	splits map[int][]plan.Split // by source of files
+	splits map[int][]plan.Split // by source
 	stages []plan.Stage
-	close  func() // releases standard input
+	steps  *steps.Job
+	close  func() // releases standard input, the plans of connectors, and the job's resources
 }
 
 // prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
@@ -90,15 +92,28 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (_ *prepared, 
 	if p.stages, err = plan.Stages(graph); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if p.close, err = p.openStdin(ctx); err != nil {
+	if err := graph.CheckQuarantine(config.MaxFailedRecords); err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
+	}
+	closeStdin, err := p.openStdin(ctx)
+	if err != nil {
 		return nil, err
+	}
+	p.steps = &steps.Job{ID: p.id, Graph: graph, Program: job.Program()}
+	closeResources := job.Program().Begin()
+	p.close = func() {
+		p.steps.Close()
+		if err := closeResources(30 * time.Second); err != nil {
+			config.Log.Warn("not all resources were closed", "error", err)
+		}
+		closeStdin()
 	}
 	defer func() {
 		if err != nil {
 			p.close()
 		}
 	}()
-	if p.splits, err = storage.Inputs(ctx, graph, p.stages); err != nil {
+	if p.splits, err = p.steps.List(ctx, graph, p.stages); err != nil {
 		return nil, err
 	}
 	for _, warning := range storage.Warnings(graph) {
@@ -134,17 +149,17 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	defer func() { p.logLeftovers(temp, store.Close()) }()
-	outputs, err := p.openOutputs(ctx, temp)
-	if err != nil {
-		return report.Job{}, err
-	}
+	outputs := p.ownFiles(ctx, p.steps, temp)
 	defer func() {
-		if left := abort(outputs); out.State != report.Succeeded {
+		if left := p.cleanup(ctx); out.State != report.Succeeded {
 			err = errors.Join(err, left)
 		} else if left != nil {
 			p.config.Log.Warn("the outputs are published, but their temporary files could not be removed", "error", left)
 		}
 	}()
+	if err := p.steps.Begin(ctx); err != nil {
+		return report.Job{}, err
+	}
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
 	scheduler, err := coro.New(coro.Config{Runners: p.config.Parallelism, Grace: 100 * time.Millisecond, OnBlocked: func(name string, running time.Duration) {
@@ -165,10 +180,10 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	taskScheduler := schedule.New()
 	taskScheduler.Put(schedule.Worker{ID: worker, Slots: slots})
 	l := &loop{
-		prepared: p, machine: state.New(), taskScheduler: taskScheduler, outputs: outputs, scheduler: scheduler, onProgress: onProgress, started: started,
+		prepared: p, machine: state.New(), taskScheduler: taskScheduler, scheduler: scheduler, onProgress: onProgress, started: started,
 		startedCPU: machine.CPUTime(),
 		attempts: &attempt.Job{
-			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
+			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, SinkID: p.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(pool, seats, seats), TempDir: temp, MaxLineBytes: p.config.MaxLineBytes,
 			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check, FewParts: p.config.Partitions == 0, Limits: ratelimit.Local(),
 		},
@@ -211,55 +226,16 @@ func (p *prepared) logLeftovers(dir string, err error) {
 	}
 }
 
-// openOutputs opens the output of every sink that is written. The part for standard output is kept in temp.
-func (p *prepared) openOutputs(ctx context.Context, temp string) (map[int]storage.Output, error) {
-	outputs := map[int]storage.Output{}
-	for _, s := range p.stages {
-		for _, id := range s.Outputs {
-			n := &p.graph.Nodes[id]
-			if n.Kind != plan.Sink || outputs[id] != nil {
-				continue
-			}
-			o, err := p.openOutput(ctx, n, temp)
-			if err != nil {
-				return nil, errors.Join(fmt.Errorf("%v: %w", n, err), abort(outputs))
-			}
-			outputs[id] = o
-		}
-	}
-	return outputs, nil
-}
-
-func (p *prepared) openOutput(ctx context.Context, sink *plan.Node, temp string) (storage.Output, error) {
-	if sink.WritesStdout() {
-		return newStdoutOutput(ctx, p.config, sink.Sink.Suffix, temp)
-	}
-	return storage.NewOutput(storage.OutputID(p.id, sink.ID), *sink.Sink)
-}
-
-// abort removes outputs that were not published.
-func abort(outputs map[int]storage.Output) error {
-	var errs []error
-	for _, o := range outputs {
-		errs = append(errs, o.Abort())
-	}
-	return errors.Join(errs...)
-}
-
 // run runs the scheduler and the loop until the job has ended.
 func (l *loop) run(ctx context.Context) (report.Job, error) {
 	// The loop cancels the attempts one by one, so the scheduler outlives ctx.
 	serving, stop := context.WithCancelCause(context.WithoutCancel(ctx))
-	closeResources := l.attempts.Program.Begin()
 	var g errgroup.Group
 	g.Go(func() error { return l.scheduler.Run(serving) })
 	err := l.loop(ctx)
 	l.freeing.Wait()
 	stop(errors.New("the job has ended"))
 	stuck := g.Wait()
-	if err := closeResources(30 * time.Second); err != nil {
-		l.config.Log.Warn("not all resources were closed", "error", err)
-	}
 	var s *coro.StuckError
 	if errors.As(stuck, &s) && err != nil {
 		stuck = nil

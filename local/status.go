@@ -83,7 +83,7 @@ func (s status) outputs(job *engine.Job) {
 		return // the error is reported when the job runs
 	}
 	for _, n := range graph.Nodes {
-		if n.Sink != nil && !n.WritesStdout() {
+		if n.WritesFiles() && !n.WritesStdout() {
 			fmt.Fprintf(s.file, "output %q\n", n.Sink.Path)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/steps"
 	"fletch/storage"
 )
 
@@ -71,8 +72,10 @@ func (p *prepared) checkFiles(ctx context.Context) error {
 	if _, err := storage.Inputs(ctx, &others, p.stages); err != nil || p.config.Explain {
 		return err
 	}
-	outputs, err := p.openOutputs(ctx, "")
-	return errors.Join(err, abort(outputs))
+	others.Nodes = slices.DeleteFunc(others.Nodes, func(n plan.Node) bool { return !n.WritesFiles() })
+	files := &steps.Job{ID: p.id, Graph: &others}
+	p.ownFiles(ctx, files, "")
+	return errors.Join(files.Begin(ctx), files.Cleanup(ctx))
 }
 
 // isWholeFile reports whether f is a regular file of which nothing has been read, as after < FILE. The files of /proc claim to be empty.

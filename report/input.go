@@ -30,8 +30,10 @@ func (j *Job) NameInputs(g *plan.Graph, stages []plan.Stage) {
 	}
 	for i := range j.Stages {
 		s, planned := &j.Stages[i], &stages[j.Stages[i].ID]
-		if source := g.Nodes[planned.Root].Source; source != nil {
-			s.Input = source.Name()
+		if root := &g.Nodes[planned.Root]; root.Connector != nil {
+			s.Input = root.Connector.Name
+		} else if root.Source != nil {
+			s.Input = root.Source.Name()
 		}
 		s.Reads, s.Lookups = writersOf(planned.Inputs(g)), writersOf(planned.Sides)
 	}

@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 
@@ -131,49 +130,6 @@ func TestLateFilesAfterRetry(t *testing.T) {
 		beside, err := os.ReadDir(filepath.Dir(path))
 		if late, twice := exists(path+"/late.txt"), exists(path+"/twice.txt"); !late || twice || len(beside) != 1 || err != nil {
 			t.Errorf("renames %t: has the late file: %t, an unpublished one: %t; there is %v, %v", renames, late, twice, beside, err)
-		}
-	}
-}
-
-// endsWith is an output whose Publish returns an error.
-type endsWith struct {
-	Output
-	err error
-}
-
-func (o endsWith) Publish([]plan.Part, ...plan.Part) error { return o.err }
-
-func TestPublishAll(t *testing.T) {
-	broken := errors.New("broken")
-	for _, test := range []struct {
-		errs   []error // of the outputs a, b and c that are tried
-		begins string
-		is     []error
-	}{
-		{[]error{broken}, "Write: broken", nil},
-		{[]error{ErrMaybePublished}, "a, b, c may be published", []error{ErrMaybePublished}},
-		{[]error{nil, broken}, "the job's result is published in a, but not in b, c", []error{ErrPublished}},
-		{[]error{ErrLeftovers, nil, broken}, "the job's result is published in a, b, but not in c", []error{ErrPublished}},
-		{[]error{nil, ErrMaybePublished}, "the job's result is published in a, and perhaps in b, c", []error{ErrPublished, ErrMaybePublished}},
-		{[]error{ErrPublished, ErrLeftovers, nil}, "the job's result is published in a, b, c: ", []error{ErrPublished}},
-		{[]error{ErrLeftovers, nil, nil}, "Write: is published, but its temporary files", []error{ErrPublished, ErrLeftovers}},
-	} {
-		var all []Publication
-		tried := 0
-		for i, path := range []string{"a", "b", "c"} {
-			all = append(all, Publication{Sink: &plan.Node{Op: "Write", Sink: &plan.Location{Path: path}}, Open: func() (Output, error) {
-				tried++
-				return endsWith{err: test.errs[i]}, nil
-			}})
-		}
-		err := PublishAll("job-1", all)
-		if err == nil || !strings.HasPrefix(err.Error(), test.begins) || tried != len(test.errs) {
-			t.Errorf("%v: tried %d outputs: %v", test.errs, tried, err)
-		}
-		for _, mark := range []error{ErrPublished, ErrLeftovers, ErrMaybePublished} {
-			if errors.Is(err, mark) != slices.Contains(test.is, mark) {
-				t.Errorf("%v: wraps %q: %t", test.errs, mark, errors.Is(err, mark))
-			}
 		}
 	}
 }

@@ -12,12 +12,7 @@ import (
 )
 
 // QuarantineOf returns the path of an output's quarantine file. For standard output it returns "standard error".
-func QuarantineOf(output string) string {
-	if output == plan.Stdio {
-		return "standard error"
-	}
-	return fileIn(output, quarantineName)
-}
+func QuarantineOf(output string) string { return (&plan.Location{Path: output}).Quarantine() }
 
 // writeQuarantine writes the parts of the quarantine into one file. The parts remain until the staging directory is
 // removed, so this may be repeated.

@@ -16,7 +16,7 @@ import (
 func Warnings(g *plan.Graph) (warnings []string) {
 	for i := range g.Nodes {
 		sink := g.Nodes[i].Sink
-		if sink == nil {
+		if !g.Nodes[i].WritesFiles() {
 			continue
 		}
 		for k := range g.Nodes {

@@ -24,6 +24,9 @@ type Operator struct {
 	Open func(t *Task, split plan.Split) (Source, error)
 	// Encode opens a part of a sink for writing; w takes its bytes.
 	Encode func(t *Task, w io.Writer) (Writer, error)
+	// Steps are the functions of a source or sink that is a connector.
+	Steps *Connector
+
 	// Moved is the schema of the records that an exchange moves.
 	Moved *arrow.Schema
 	// Pull drives the records of src into the consumer out. Sources have it, and exchanges for their reading side.

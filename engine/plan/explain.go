@@ -199,6 +199,15 @@ func inputs(n *Node, within map[int]bool) []int {
 func (e *explainer) describe(s *Stage, n *Node) []string {
 	root := n.ID == s.Root
 	switch {
+	case n.Connector != nil:
+		notes := []string{"write " + n.Connector.Name}
+		if n.Kind == Source {
+			notes[0] = "read " + n.Connector.Name
+		}
+		if n.Connector.Concurrency > 0 {
+			notes = append(notes, units.Plural(n.Connector.Concurrency, "task")+" at a time")
+		}
+		return notes
 	case n.Kind == Source && len(n.Source.Patterns) > 0:
 		note := "read " + n.Source.Name()
 		if cut := e.cut(n); cut != "" {

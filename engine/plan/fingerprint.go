@@ -92,6 +92,8 @@ func differs(w, h Node) string {
 		return fmt.Sprintf("shuffle %s instead of %s", text(h.Exchange), text(w.Exchange))
 	case text(w.Calls) != text(h.Calls):
 		return fmt.Sprintf("calls %s instead of %s", text(h.Calls), text(w.Calls))
+	case text(w.Connector) != text(h.Connector):
+		return fmt.Sprintf("connector %s instead of %s", text(h.Connector), text(w.Connector))
 	case text(w.Sink) != text(h.Sink):
 		return fmt.Sprintf("output %s instead of %s", text(h.Sink), text(w.Sink))
 	}

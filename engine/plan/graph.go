@@ -38,6 +38,9 @@ type Graph struct {
 	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly. It also lets a sort of few records leave
 	// partitions empty, so a client clears it if the user has set their number.
 	OmitEmpty bool `json:"omit_empty,omitempty"`
+
+	// Steps is set if the job's program can list and publish files. Programs before version 1.8 can't.
+	Steps bool `json:"-"`
 }
 
 // Joins reports whether the graph has a join that may look up one of its inputs.
@@ -80,6 +83,8 @@ type Node struct {
 	Exchange *Shuffle  `json:"exchange,omitempty"` // set for an Exchange
 	Sink     *Location `json:"sink,omitempty"`     // set for a Sink
 	Calls    *Calls    `json:"calls,omitempty"`    // set for an Exchange whose readers wait for a service
+
+	Connector *Connector `json:"connector,omitempty"` // set for a Source or a Sink that is a connector
 }
 
 // Partitioning is how an exchange chooses a record's partition.

@@ -1,5 +1,7 @@
 package plan
 
+import "strings"
+
 // Location is where a sink publishes its parts.
 type Location struct {
 	Path   string `json:"path"`   // the directory that appears when the job commits
@@ -14,6 +16,18 @@ type Location struct {
 // Lists reports whether the attempts write lists of files in place of single files: see Part.
 func (l *Location) Lists() bool { return len(l.By) > 0 || l.FileBytes > 0 }
 
+// Quarantine returns the path of the output's file of quarantined records. For standard output it returns "standard error".
+func (l *Location) Quarantine() string {
+	if l.Path == Stdio {
+		return "standard error"
+	}
+	directory, options := l.Path, ""
+	if i := strings.LastIndexByte(directory, '?'); i >= 0 && strings.Contains(directory, "://") {
+		directory, options = directory[:i], directory[i:]
+	}
+	return strings.TrimSuffix(directory, "/") + "/_quarantine.jsonl" + options
+}
+
 // Mode is what a sink does if its output directory already exists when the job begins.
 type Mode uint8
 
@@ -24,10 +38,10 @@ const (
 	Append              // the parts are added to those in the directory
 )
 
-// ReplaceOutputs makes all sinks replace existing outputs, except sinks that append.
+// ReplaceOutputs makes all sinks of files replace existing outputs, except sinks that append.
 func (g *Graph) ReplaceOutputs() {
 	for i := range g.Nodes {
-		if sink := g.Nodes[i].Sink; sink != nil && sink.Mode == Create {
+		if sink := g.Nodes[i].Sink; g.Nodes[i].WritesFiles() && sink.Mode == Create {
 			replacing := *sink // do not change the sink of the job that described itself
 			replacing.Mode = Replace
 			g.Nodes[i].Sink = &replacing

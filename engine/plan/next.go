@@ -20,7 +20,7 @@ const maxGroupBytes = 128 << 20
 
 // Facts is what planning knows of a job besides its graph. Facts are added while stages are planned and completed.
 type Facts struct {
-	// Splits are the splits of each source that reads files, by node. Sources of items need none: see ItemSplits.
+	// Splits are the splits of each source that is listed, by node. Sources of items need none: see ItemSplits.
 	Splits map[int][]Split
 	// Partitions is the user's setting for exchanges that name no number; zero follows the input's size.
 	Partitions int
@@ -36,7 +36,7 @@ type Facts struct {
 
 // splits returns the splits of a source. An input without files has none.
 func (f *Facts) splits(n *Node) ([]Split, error) {
-	if len(n.Source.Patterns) == 0 {
+	if !n.Listed() {
 		return ItemSplits(*n.Source), nil
 	}
 	splits, ok := f.Splits[n.ID]

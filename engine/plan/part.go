@@ -12,6 +12,9 @@ type Part struct {
 	CRC32C    uint32 `json:"crc32c"`
 	// Files is the number of files if the part is a list of them: see Location.Lists. Such a list may have none.
 	Files int `json:"files,omitempty"`
+
+	// Receipt is what a connector has returned for the attempt's records. One part of the attempt has it, and that part may have no rows.
+	Receipt string `json:"receipt,omitempty"`
 }
 
 // MaxFiles is how many files a part may have. The limit exists because each file has to be synced.

@@ -14,11 +14,14 @@ type FileRange struct {
 	Stamp  string `json:"stamp,omitempty"` // changes when the file is replaced; opaque outside its storage
 }
 
-// Split is what one source task reads: ranges of files, or a range of items.
+// Split is what one source task reads: ranges of files, a range of items, or splits of a connector.
 type Split struct {
 	Files []FileRange `json:"files,omitempty"`
 	First int64       `json:"first,omitempty"` // the first item
 	Count int64       `json:"count,omitempty"` // the number of items
+	// Opaque are the splits that a connector has planned, in its own encoding.
+	Opaque []string `json:"opaque,omitempty"`
+
 	// OneIn makes the reader return a sample: it divides the records of the blocks into short runs and returns one run in every OneIn,
 	// evenly spaced. Zero means all records.
 	OneIn int   `json:"one_in,omitempty"`

@@ -10,4 +10,4 @@ const Stdio = "-"
 func (n *Node) ReadsStdin() bool { return n.Source != nil && slices.Contains(n.Source.Patterns, Stdio) }
 
 // WritesStdout reports whether the node is a sink that writes to standard output.
-func (n *Node) WritesStdout() bool { return n.Sink != nil && n.Sink.Path == Stdio }
+func (n *Node) WritesStdout() bool { return n.WritesFiles() && n.Sink.Path == Stdio }

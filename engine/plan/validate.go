@@ -143,7 +143,12 @@ func (p *problems) descriptions(name string, n *Node) {
 		p.check(len(c.Saved) <= maxPath, "%s: the path of the saved results has %d bytes, more than %d", name, len(c.Saved), maxPath)
 		p.check(n.Exchange != nil && n.Exchange.Partitions >= 1 && n.Exchange.Partitions <= MaxCallTasks, "%s: calls take 1 to %d tasks", name, MaxCallTasks)
 	}
-	if l := n.Sink; l != nil {
+	if c := n.Connector; c != nil {
+		p.text(name, "connector's Name", c.Name, maxPath)
+		p.check(c.Concurrency >= 0 && c.Concurrency <= MaxConcurrency, "%s: the concurrency is %d: it takes 1 to %d, or 0 for no limit", name, c.Concurrency, MaxConcurrency)
+		p.check(n.Sink != nil || n.Source != nil && len(n.Source.Patterns) == 0, "%s: only a source without files or a sink can be a connector", name)
+	}
+	if l := n.Sink; n.WritesFiles() {
 		p.text(name, "path to write", l.Path, maxPath)
 		p.check(len(l.Suffix) <= maxName && !strings.ContainsAny(l.Suffix, "/\\"), "%s: %.*q is not a valid file name suffix", name, maxName, l.Suffix)
 		p.check(l.Mode <= Append, "%s: unknown mode %d", name, l.Mode)
@@ -195,7 +200,7 @@ func (p *problems) overlaps(g *Graph) {
 		case n.WritesStdout():
 			p.check(printed == nil, "%s and %s both write to standard output (-): name a directory for one of them", printed, n)
 			printed = n
-		case n.Sink != nil && n.Sink.Path != "":
+		case n.WritesFiles() && n.Sink.Path != "":
 			outputs = append(outputs, output{strings.TrimSuffix(path.Clean(n.Sink.Path), "/") + "/", n})
 		}
 	}

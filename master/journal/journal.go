@@ -41,8 +41,8 @@ func NewWriter(job string) *Writer {
 func (w *Writer) Append(dst []byte, c state.Command, changes []state.Change, err error) []byte {
 	for _, change := range changes {
 		w.submitted = change.After.Submitted
-		if change.Before == nil || !w.Continues {
-			dst = w.begin(dst, change.After, change.Before != nil)
+		if listed := change.Before != nil && change.Before.Unlisted && !change.After.Unlisted; change.Before == nil || !w.Continues || listed {
+			dst = w.begin(dst, change.After, change.Before != nil && !listed)
 		}
 	}
 	if w.submitted.IsZero() {
@@ -86,7 +86,7 @@ func Jobs(c state.Command, changes []state.Change) map[string][]state.Change {
 func (w *Writer) changed(dst []byte, c state.Change) []byte {
 	for i, s := range c.After.Stages {
 		before := &state.Stage{}
-		if c.Before != nil {
+		if c.Before != nil && !c.Before.Unlisted {
 			before = c.Before.Stages[i]
 		}
 		if s == before {
@@ -240,6 +240,9 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 			if in.Found != nil {
 				o.Files, o.Bytes = in.Found.Files, in.Found.Bytes
 			}
+		}
+		if n.Connector != nil && n.Source != nil {
+			o.Reads = []string{n.Connector.Name}
 		}
 		if n.Sink != nil {
 			o.Writes = n.Sink.Path

@@ -20,6 +20,8 @@ type queue struct {
 	stages   []stageQueue // by stage
 	rates    []rates      // by stage
 	calls    []int        // the stages that make calls
+	limits   []limit
+	byStage  map[int]int // the number of attempts, including those that don't count
 
 	stage int  // where the current decision looks: later stages have nothing to start
 	open  bool // the decision has found that the stage can be started
@@ -31,7 +33,8 @@ type taskID struct{ stage, index int }
 func (q *queue) update(j *state.Job, d *Decision) {
 	was := q.job
 	q.job = j
-	if was == nil {
+	if was == nil || was.Unlisted {
+		was, q.limits = nil, limitsOf(j)
 		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
 		for i, s := range j.Stages {
 			if s.MakesCalls(j.Graph) {
@@ -120,6 +123,7 @@ func (q *queue) stop(a *attempt, why error, d *Decision) {
 // remove forgets an attempt.
 func (q *queue) remove(a *attempt) {
 	q.discount(a)
+	q.byStage[a.id.Stage]--
 	task := taskID{a.id.Stage, a.id.Task}
 	if q.attempts[task] != a {
 		before := q.attempts[task]
@@ -156,7 +160,7 @@ func (q *queue) offer(stage, index int) {
 // take returns the next task that needs a slot, or nil.
 func (q *queue) take(now time.Time) *state.Task {
 	for {
-		if q.open {
+		if q.open && !q.atLimit(q.stage) {
 			if t := q.stages[q.stage].take(q, q.job.Stages[q.stage], now); t != nil {
 				return t
 			}
@@ -179,7 +183,7 @@ func (q *queue) startable(stage int) bool {
 // wake returns when the first waiting task that needs a slot may be tried, or zero if none waits.
 func (q *queue) wake() (at time.Time) {
 	for i, s := range q.job.Stages {
-		if len(q.stages[i].waiting) > 0 && q.startable(i) && !q.makesCalls(i) {
+		if len(q.stages[i].waiting) > 0 && q.startable(i) && !q.makesCalls(i) && !q.atLimit(i) {
 			at = earlier(at, q.stages[i].wake(q, s))
 		}
 	}

@@ -104,6 +104,7 @@ func (s *Scheduler) add(id state.AttemptID, w *worker) *attempt {
 	task := taskID{id.Stage, id.Task}
 	a := &attempt{id: id, worker: w, next: q.attempts[task]}
 	q.attempts[task], s.attempts[id] = a, a
+	q.byStage[id.Stage]++
 	w.running++
 	return a
 }
@@ -125,7 +126,7 @@ func (s *Scheduler) drop(a *attempt) {
 func (s *Scheduler) queue(job string) *queue {
 	q := s.queues[job]
 	if q == nil {
-		q = &queue{attempts: make(map[taskID]*attempt)}
+		q = &queue{attempts: make(map[taskID]*attempt), byStage: make(map[int]int)}
 		s.queues[job] = q
 	}
 	return q

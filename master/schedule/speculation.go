@@ -96,7 +96,7 @@ func (s *Scheduler) speculate(jobs []*state.Job, round Round, d *Decision) {
 		w := s.free.first(func(w *worker) bool {
 			return w != slowest.attempt.worker && !excluded[w.id] && !slowest.task.Avoids(w.id)
 		})
-		if w != nil {
+		if w != nil && !slowest.queue.atLimit(slowest.task.Stage) {
 			s.start(slowest.queue, slowest.task, w, round, d).second = true
 			d.Starts[len(d.Starts)-1].Slow = slowest.attempt.worker.id
 			s.speculative++

@@ -83,6 +83,9 @@ func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	for i := 0; ok && i < len(parts); i++ {
 		ok = parts[i].Sink == sinks[i/(hi-lo)] && parts[i].Partition == lo+i%(hi-lo)
 	}
+	if slices.ContainsFunc(parts, func(p plan.Part) bool { return len(p.Receipt) > plan.MaxReceiptBytes }) {
+		return fmt.Errorf("a receipt has more than %d bytes", plan.MaxReceiptBytes)
+	}
 	if !ok {
 		return fmt.Errorf("its parts do not cover the sinks %v and the partitions [%d, %d) once each", sinks, lo, hi)
 	}

@@ -1,6 +1,6 @@
 package state
 
-// Environment is what a submitter gives to the executors of one job. A job that has ended has none.
+// Environment is what a submitter gives to the executors of one job. A job that has ended and has no leftovers has none.
 type Environment struct {
 	Variables []string // NAME=value
 	Sealed    [][]byte // the job's secrets, as trust.Credentials.Seal returns them; nil if it has none
@@ -18,7 +18,12 @@ type Reseal struct {
 	Sealed [][]byte
 }
 
-func (c Reseal) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
+func (c Reseal) apply(m *Machine) (Outcome, error) {
+	if j := m.jobs[c.Job]; j != nil && j.Leftovers {
+		return m.amend(c.Job, func(j *Job) { j.Environment.Sealed = c.Sealed }), nil
+	}
+	return m.change(c.Job, c.change)
+}
 
 func (c Reseal) change(j *Job) (*Job, error) {
 	if len(j.Environment.Sealed) == 0 { // it has ended meanwhile

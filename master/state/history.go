@@ -56,7 +56,7 @@ func (j *Job) compact() *Job {
 		after.summary.counters, after.summary.outputs = j.Counters(), j.Outputs()
 	}
 	after.Quarantined = j.compactQuarantine()
-	if graphBytes(j.Graph) > maxKept {
+	if graphBytes(j.Graph) > maxKept && !j.Graph.HasConnector(plan.Sink) { // an executor compares the whole graph before it cleans up
 		after.Graph = outline(j.Graph)
 	}
 	if splitsBytes(j.splits) > maxKept {
@@ -163,6 +163,7 @@ func splitsBytes(splits map[int][]plan.Split) (n int64) {
 			for k := range list[i].Files {
 				n += entryBytes + int64(len(list[i].Files[k].Path))
 			}
+			n += textBytes(list[i].Opaque)
 		}
 	}
 	return n

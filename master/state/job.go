@@ -48,6 +48,8 @@ const (
 	// StepPublish asks the owner to publish Job.Parts, and to apply Published, or Abort. An earlier owner may have
 	// published some of them.
 	StepPublish
+	// StepList asks the owner to list the job's sources, and to apply Listed, or Abort.
+	StepList
 )
 
 // Settings are a job's own limits. Zero means the default.
@@ -106,7 +108,14 @@ type Job struct {
 	Args     []string
 	User     string // the user who submitted it
 	Status   Status
-	// Environment is zero once the job has ended.
+	// Unlisted says that the job was submitted without its splits, and has no stages yet.
+	Unlisted bool
+	// Replans is how often a source was planned again.
+	Replans int
+	// Leftovers says that the job has ended, and that its sinks may still have what it staged: see Cleaned. Masters before version 1.8 drop it.
+	Leftovers bool
+
+	// Environment is zero once the job has ended and has no leftovers.
 	Environment Environment
 	// Decided says that the job's commit is decided: its outputs are being published, or were. Invariant: every task is
 	// committed, and no task changes any more.
@@ -125,7 +134,7 @@ type Job struct {
 	Started   time.Time // zero while it waits
 	Finished  time.Time // zero until it has ended
 
-	splits    map[int][]plan.Split // as submitted; nil if the job has ended and they take much memory
+	splits    map[int][]plan.Split // nil if the job has ended and they take much memory
 	exchanges []exchange           // those that a stage writes, in the order of nodes
 	summary   *summary             // set once the job has ended, when its tasks are dropped
 }
@@ -215,10 +224,10 @@ func (j *Job) Parts() map[int][]plan.Part {
 		omit := j.omitsEmpty(s)
 		for t := range s.Tasks() {
 			for _, p := range t.Parts {
-				if _, more := empty[p.Sink]; omit && p.Rows == 0 && !more {
-					empty[p.Sink] = p
-				} else if !omit || p.Rows > 0 {
+				if !omit || p.Rows > 0 || p.Receipt != "" {
 					parts[p.Sink] = append(parts[p.Sink], p)
+				} else if _, more := empty[p.Sink]; !more {
+					empty[p.Sink] = p
 				}
 			}
 		}
@@ -283,6 +292,8 @@ func (j *Job) nextStep() Step {
 		return NoStep
 	case j.Decided:
 		return StepPublish
+	case j.Unlisted:
+		return StepList
 	}
 	complete := 0
 	for i, s := range j.Stages {
@@ -303,7 +314,9 @@ func (j *Job) nextStep() Step {
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
 	after.Status, after.Failure, after.Finished, after.NextStep = status, why, at, NoStep
-	after.Environment = Environment{}
+	if after.Leftovers = status != Succeeded || j.Graph.HasConnector(plan.Sink); !after.Leftovers {
+		after.Environment = Environment{}
+	}
 	return &after
 }
 

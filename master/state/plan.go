@@ -93,6 +93,9 @@ func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 	if !j.Runnable(id) {
 		return nil, fmt.Errorf("plan of job %s: what stage %d reads is not complete", j.ID, id)
 	}
+	if j.Graph.Nodes[s.Root].Connector != nil && !slices.EqualFunc(tasks, j.splits[s.Root], func(t plan.Task, split plan.Split) bool { return sameSplit(t.Split, &split) }) {
+		return nil, fault.WithClass(fault.Fenced, fmt.Errorf("the source of stage %d was planned again", id))
+	}
 	return s, s.checkTasks(j, tasks)
 }
 
@@ -148,7 +151,7 @@ func sameSplit(a, b *plan.Split) bool {
 	if a == nil || b == nil || a == b {
 		return a == b
 	}
-	return a.First == b.First && a.Count == b.Count && a.Bytes == b.Bytes && slices.Equal(a.Files, b.Files)
+	return a.First == b.First && a.Count == b.Count && a.Bytes == b.Bytes && slices.Equal(a.Files, b.Files) && slices.Equal(a.Opaque, b.Opaque)
 }
 
 // addTasks adds the tasks of one stage.

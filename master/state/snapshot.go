@@ -16,11 +16,12 @@ type Snapshot struct {
 	Epoch   uint64       // the latest that a worker was given
 	Audit   []AuditEntry // the latest last
 	Tokens  []Token
+	Version uint32 // of the cluster
 }
 
 // Snapshot returns what the machine holds now. The cost grows with the number of jobs and workers.
 func (m *Machine) Snapshot() Snapshot {
-	return Snapshot{Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch, Audit: m.audit, Tokens: m.tokens}
+	return Snapshot{Jobs: slices.Concat(m.history.jobs, m.Active()), Workers: m.Workers(), Epoch: m.epoch, Audit: m.audit, Tokens: m.tokens, Version: m.version}
 }
 
 // Saved is a job taken apart for storing. It leaves out what the job's methods derive, and exports the rest.
@@ -134,6 +135,6 @@ func Restore(s Snapshot) (*Machine, error) {
 	for _, w := range s.Workers {
 		m.workers[w.ID] = w
 	}
-	m.epoch, m.audit, m.tokens = s.Epoch, s.Audit, s.Tokens
+	m.epoch, m.audit, m.tokens, m.version = s.Epoch, s.Audit, s.Tokens, s.Version
 	return m, nil
 }

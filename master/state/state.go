@@ -27,8 +27,8 @@ import (
 // ErrNoJob means that the command names a job that does not exist.
 var ErrNoJob = errors.New("no such job")
 
-// Command asks for a change: of a job (Submit, Plan, Commit, Fail, Publish, Published, Abort, Cancel, Expire, Note,
-// Reseal), of a worker (Register, Lose), of a token (AddToken, RevokeToken), or of the audit log (Audit).
+// Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, Replan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
+// Reseal), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of the audit log (Audit), or of the cluster's version (Raise).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed
 	// Commit.
@@ -50,6 +50,7 @@ type Machine struct {
 	epoch   uint64 // the latest that a worker was given
 	audit   []AuditEntry
 	tokens  []Token
+	version uint32
 
 	observe func(c Command, changes []Change, err error) // nil: nobody
 	changes []Change                                     // by the current command, for observe
@@ -142,9 +143,9 @@ func (m *Machine) Jobs() []*Job {
 // used: the same user is likely to need it again, and it is large.
 func (m *Machine) Plugins() map[string]bool {
 	needed := make(map[string]bool)
-	for _, id := range m.active {
-		needed[m.jobs[id].Code.Plugin] = true
-		if files := m.jobs[id].Environment.Files; files != "" {
+	for _, j := range append(m.Active(), m.Leftovers()...) {
+		needed[j.Code.Plugin] = true
+		if files := j.Environment.Files; files != "" {
 			needed[files] = true
 		}
 	}

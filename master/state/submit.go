@@ -27,7 +27,8 @@ func validSum(s string) bool {
 type Submit struct {
 	ID       string
 	Graph    *plan.Graph          // the job keeps it: it must not change any more
-	Splits   map[int][]plan.Split // by node, of every source of files that a stage reads; must not change either
+	Splits   map[int][]plan.Split // by node, of every listed source that a stage reads; must not change either
+	Unlisted bool                 // there are no Splits yet: Listed adds them
 	Settings Settings
 	Code     Code
 	Args     []string // the job's own; must not change either
@@ -68,7 +69,7 @@ func (c Submit) same(j *Job) error {
 		return err
 	}
 	same := j.Settings == settings && j.Code.Plugin == c.Code.Plugin && slices.Equal(j.Args, c.Args) && j.MadeOf(c.Graph)
-	if !j.Status.Ended() {
+	if !j.Status.Ended() && !c.Unlisted && j.Replans == 0 {
 		same = same && reflect.DeepEqual(j.splits, c.Splits)
 	}
 	if !same {
@@ -82,24 +83,20 @@ func (c Submit) job() (*Job, error) {
 	if err != nil {
 		return nil, err
 	}
-	stages, err := plan.Stages(c.Graph)
-	if err != nil {
-		return nil, err
-	}
-	stages, err = plan.Settle(c.Graph, stages, plan.Facts{Splits: c.Splits, Partitions: settings.Partitions, OneWayToSinks: !c.Lookups})
-	if err != nil {
-		return nil, err
-	}
 	j := &Job{
 		ID: c.ID, Graph: c.Graph, Settings: settings, Code: c.Code, Args: c.Args, User: c.User, Submitted: c.At,
-		Environment: c.Environment, splits: c.Splits,
+		Environment: c.Environment, Unlisted: true, NextStep: StepList,
 	}
-	for _, s := range stages {
-		j.Stages = append(j.Stages, &Stage{Stage: s, InputBytes: inputBytes(&s, c.Splits[s.Root])})
+	if c.Unlisted {
+		return j, nil
 	}
-	j.exchanges = exchangesOf(c.Graph, j.Stages)
-	j.NextStep = j.nextStep()
-	return j, nil
+	return j, j.settle(c.Splits, c.Lookups)
+}
+
+// Draft returns the job as it is before its sources are listed. No machine has it.
+func (c Submit) Draft() (*Job, error) {
+	c.Unlisted = true
+	return c.job()
 }
 
 func (c Submit) validate() (Settings, error) {
@@ -127,18 +124,8 @@ func (c Submit) validate() (Settings, error) {
 	if err := c.Graph.Validate(); err != nil {
 		return Settings{}, err
 	}
+	if err := c.Graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
+		return Settings{}, err
+	}
 	return c.Settings.withDefaults()
-}
-
-// inputBytes returns the size of the file ranges that a stage reads from a source.
-func inputBytes(s *plan.Stage, splits []plan.Split) (n int64) {
-	if s.Sampled {
-		splits = plan.Sampled(splits)
-	}
-	for i := range splits {
-		for _, f := range splits[i].Files {
-			n += f.Length
-		}
-	}
-	return n
 }

@@ -3,13 +3,13 @@
 package view
 
 import (
+	"slices"
 	"strings"
 	"time"
 
 	"fletch/engine/plan"
 	"fletch/master/state"
 	"fletch/report"
-	"fletch/storage"
 )
 
 // Attempt is a running attempt.
@@ -44,8 +44,8 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	if j.Status == state.Succeeded {
 		out = out.WithCounters(j.Counters())
 		out.Outputs = outputs(j)
-		if out.FailedRecords > 0 && len(out.Outputs) > 0 {
-			out.Quarantine = storage.QuarantineOf(out.Outputs[0].Path)
+		if i := slices.IndexFunc(j.Graph.Nodes, func(n plan.Node) bool { return n.WritesFiles() }); out.FailedRecords > 0 && i >= 0 {
+			out.Quarantine = j.Graph.Nodes[i].Sink.Quarantine()
 		}
 	}
 	if err := j.Err(); err != nil {

@@ -23,7 +23,8 @@ import (
 type Job struct {
 	Program exec.Program
 	Stages  []plan.Stage           // with their partitions
-	Outputs map[int]storage.Output // by sink
+	Outputs map[int]storage.Output // by sink of files
+	SinkID  func(sink int) string  // of a connector
 	Shuffle *shuffle.Store
 	// Pool is the memory of this process. An attempt waits for a seat in it before it does anything.
 	Pool   *budget.Pool
@@ -82,6 +83,7 @@ type attempt struct {
 	spec      Spec
 	shared    *sharedState
 
+	runs   int                 // so far
 	since  time.Time           // when its last run ended, or when it was asked for
 	failed []exec.FailedRecord // found by this attempt
 	result plan.Result
@@ -129,7 +131,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 	if split := spec.Task.Split; split != nil {
 		ctx = storage.Expect(ctx, split.Files)
 	}
-	r := &run{job: j, spec: a.spec, coroutine: a.coroutine, stage: stage, failed: a.failed, since: a.since, task: &exec.Task{
+	a.runs++
+	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
 		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check, FewParts: j.FewParts,

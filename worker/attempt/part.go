@@ -12,7 +12,7 @@ import (
 	"fletch/storage"
 )
 
-// sinkPart is a part of a sink that is being written: a port that encodes batches into files.
+// sinkPart is a part of a sink that is being written: a port that encodes batches into files, or passes them to a connector.
 type sinkPart interface {
 	exec.Port
 	// close writes what is buffered. It follows the last batch.
@@ -32,6 +32,9 @@ type part struct {
 }
 
 func (r *run) openPart(sink, partition int) (sinkPart, error) {
+	if r.job.Program[sink].Connector != nil {
+		return r.openConnector(sink, partition), nil
+	}
 	if to := r.job.Program[sink].Sink; to.Lists() {
 		return r.openFiles(sink, partition, to)
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // writeQuarantine writes the records that the run has skipped to a part of the quarantine, which belongs to the job's first
-// output. The records of Spec.Quarantined are already in a part of an earlier winner. A sampling stage writes
+// output of files. The records of Spec.Quarantined are already in a part of an earlier winner. A sampling stage writes
 // none, because another stage reads the same records.
 func (r *run) writeQuarantine(result *plan.Result) error {
 	failed := slices.Concat(r.task.Unreadable(), r.skipped())

@@ -28,6 +28,7 @@ type run struct {
 	coroutine *coro.Coroutine
 	stage     *plan.Stage
 	task      *exec.Task
+	number    int                 // among the runs of the attempt, from 1
 	ports     map[int]exec.Port   // for the exchanges that the stage writes
 	spill     *spill.File         // nil until there is a share
 	blocks    *shuffle.Writer     // nil if the stage writes no blocks

@@ -1,0 +1,94 @@
+package connector
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"iter"
+	"reflect"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// Sink writes records of type T in two phases. Each attempt of a task stages its records where readers don't see them, and returns a receipt
+// of type R. When the whole job has succeeded, Commit makes the records of the winning attempts visible.
+//
+// The argument id names this sink in this job, and attempt one call of Write. Both are unique, and consist of letters, digits and the
+// characters . _ -. Begin, Commit and Cleanup may be called more than once for an id, also concurrently and in different processes.
+type Sink[T, R any] struct {
+	// Name says what is written, such as "table orders". Plans, logs and the dashboard show it, so it must contain no secret.
+	Name string
+
+	// Begin checks the destination and creates the place for staged records, before any task runs. If that place exists, it must be kept as it
+	// is. Begin may be nil.
+	Begin func(ctx context.Context, id string) error
+
+	// Write reads all records, and stages them durably and apart from those of other attempts. It may keep the records. It is not called for a
+	// task without records. The receipt is stored as JSON, in up to 4 KiB.
+	//
+	// If the attempt is stopped, ctx ends, the records end early, and the receipt is not used.
+	Write func(ctx context.Context, id, attempt string, records iter.Seq[T]) (R, error)
+
+	// Commit makes the records of these receipts visible, and no others. Each call for an id gets the same receipts, in the order of the
+	// dataset. If an earlier call has committed them, Commit changes nothing and returns nil.
+	//
+	// A Permanent error says that this call has committed nothing, and fails the job. After any other error the outcome counts as unknown,
+	// and Commit is called again.
+	Commit func(ctx context.Context, id string, receipts []R) error
+
+	// Cleanup removes all that is staged for the id, but nothing that is committed. It is called after the job has ended, in whatever way, and
+	// even if Begin was not. A call of Commit from a process that was cut off may overlap with it or follow it, and must
+	// then change nothing. Cleanup may be nil.
+	Cleanup func(ctx context.Context, id string) error
+
+	// Concurrency is the most calls of Write that run at once in the whole job. Zero means one for each free slot.
+	Concurrency int
+}
+
+// Write writes a dataset to a sink. The sinks of a job are committed one after another, in the order in which they were added.
+func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
+	mistake := checkEncodable("receipt", reflect.TypeFor[R]())
+	if sink.Write == nil || sink.Commit == nil {
+		mistake = errors.New("the sink needs the functions Write and Commit")
+	}
+	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: mistake, Open: noFiles})
+	op := attach(in.Job(), sink.Name, sink.Concurrency)
+	op.Sink.Path = sink.Name
+	codec, _ := batch.CodecOf[T]() //nolint:errcheck // To reports it
+	op.Steps = &exec.Connector{
+		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup,
+		Open: func(t *exec.Task, id, attempt string) exec.Transfer {
+			return newTransfer(t, op, codec, func(ctx context.Context, records iter.Seq[T]) (string, error) {
+				return sink.write(ctx, id, attempt, records)
+			})
+		},
+	}
+}
+
+func noFiles(*engine.Task, io.Writer) (engine.Writer, error) { return nil, errors.ErrUnsupported }
+
+func (s *Sink[T, R]) write(ctx context.Context, id, attempt string, records iter.Seq[T]) (string, error) {
+	receipt, err := s.Write(ctx, id, attempt, records)
+	if err != nil {
+		return "", err
+	}
+	text, err := encode("receipt", receipt)
+	if len(text) > plan.MaxReceiptBytes {
+		err = Permanent(fmt.Errorf("a receipt has %d bytes, and the limit is %d: stage the details with the records", len(text), plan.MaxReceiptBytes))
+	}
+	return text, err
+}
+
+func (s *Sink[T, R]) commit(ctx context.Context, id string, texts []string) (err error) {
+	receipts := make([]R, len(texts))
+	for i, text := range texts {
+		if receipts[i], err = decode[R]("receipt", text); err != nil {
+			return err
+		}
+	}
+	return s.Commit(ctx, id, receipts)
+}

@@ -1,0 +1,96 @@
+package connector
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"reflect"
+
+	"fletch/engine"
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// Source reads records of type T. Values of type S describe its splits, and are stored as JSON.
+type Source[T, S any] struct {
+	// Name says what is read, such as "table orders". Plans, logs and the dashboard show it, so it must contain no secret.
+	Name string
+
+	// Plan divides the source into splits, each of which one task reads. It is called before any task runs, and again after ErrPlanLost. All
+	// splits together may take 16 MiB. The context lasts as long as this process keeps the plan, so Plan may leave something open until
+	// then, such as a transaction.
+	Plan func(ctx context.Context) ([]Split[S], error)
+
+	// Read passes the records of a split to emit, and stops at emit's first error. emit copies the record, and is not safe for concurrent use.
+	//
+	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost.
+	Read func(ctx context.Context, split S, emit func(T) error) error
+
+	// Concurrency is the most calls of Read that run at once in the whole job. Zero means one for each free slot.
+	Concurrency int
+}
+
+// Split is the part of a source that one task reads.
+type Split[S any] struct {
+	// Value is what Read gets.
+	Value S
+	// Bytes estimates the size of the records. The engine chooses the number of partitions and the order of a join's inputs by it.
+	Bytes int64
+}
+
+// ErrPlanLost is what Read returns, or wraps, if its split can't be read as it was planned: a snapshot or a cursor has expired, for example.
+// The engine discards all that came from the source, and plans it again, up to 10 times for a job.
+var ErrPlanLost = plan.ErrLost
+
+// Read returns the dataset of a source's records.
+func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
+	mistake := checkEncodable("split", reflect.TypeFor[S]())
+	if source.Plan == nil || source.Read == nil {
+		mistake = errors.New("the source needs the functions Plan and Read")
+	}
+	var op *exec.Operator
+	codec, _ := batch.CodecOf[T]() //nolint:errcheck // From reports it
+	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Err: mistake, Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+		return newReader(t, op, codec, func(ctx context.Context, emit func(T) error) error { return source.read(ctx, split, emit) }), nil
+	}})
+	op = attach(job, source.Name, source.Concurrency)
+	op.Order, op.Steps = plan.LosesOrder, &exec.Connector{Plan: source.plan}
+	return out
+}
+
+func (s *Source[T, S]) plan(ctx context.Context) ([]plan.Split, error) {
+	splits, err := s.Plan(ctx)
+	if err != nil {
+		return nil, err
+	}
+	out, total := make([]plan.Split, len(splits)), 0
+	for i, split := range splits {
+		text, err := encode("split", split.Value)
+		if err != nil {
+			return nil, err
+		}
+		if total += len(text) + splitOverhead; total > plan.MaxPlanBytes {
+			return nil, Permanent(fmt.Errorf("its %d splits take more than %d MiB: plan fewer or smaller ones", len(splits), plan.MaxPlanBytes>>20))
+		}
+		out[i] = plan.Split{Opaque: []string{text}, Bytes: max(split.Bytes, 0)}
+	}
+	return out, nil
+}
+
+// splitOverhead is about what a split takes besides its value, in bytes.
+const splitOverhead = 32
+
+func (s *Source[T, S]) read(ctx context.Context, task plan.Split, emit func(T) error) error {
+	for _, text := range task.Opaque {
+		split, err := decode[S]("split", text)
+		if err == nil {
+			err = s.Read(ctx, split, emit)
+		}
+		if err = cmp.Or(err, context.Cause(ctx)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,70 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/storage"
+)
+
+// Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts by sink. If any output is
+// or may be published, the error begins with the state of each, and wraps storage.ErrPublished or storage.ErrMaybePublished. It wraps
+// storage.ErrLeftovers only if all outputs are complete.
+//
+// repeated says that an earlier call may have committed. Then no error of a connector proves that its sink is not committed.
+func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, repeated bool) error {
+	all := j.sinks()
+	// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
+	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {
+		all = slices.Concat(all[:i], all[i+1:], all[i:i+1])
+	}
+	var failures, leftovers []error
+	for i, n := range all {
+		err := named(n, j.sink(n).Commit(ctx, parts[n.ID], quarantine[n.ID]))
+		switch {
+		case err == nil:
+		case errors.Is(err, storage.ErrLeftovers):
+			leftovers = append(leftovers, err)
+		case errors.Is(err, storage.ErrPublished):
+			failures = append(failures, err)
+		default:
+			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
+			inDoubt := errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || fault.ClassOf(err) != fault.Permanent)
+			return j.commitError(all[:i], all[i:], inDoubt, errors.Join(append([]error{err}, failures...)...))
+		}
+	}
+	if len(failures) > 0 {
+		return j.commitError(all, nil, false, errors.Join(failures...))
+	}
+	return errors.Join(leftovers...)
+}
+
+// commitError puts the states before the cause, because the end of a long message is cut off.
+func (j *Job) commitError(published, rest []*plan.Node, inDoubt bool, cause error) error {
+	const rerunAdvice = "running the job again would write the published records a second time"
+	checkAdvice := j.Graph.CheckAdvice(j.ID)
+	switch {
+	case len(published) == 0 && !inDoubt:
+		return cause
+	case len(published) == 0:
+		return fmt.Errorf("%s %w: %s: %w", pathsOf(rest), storage.ErrMaybePublished, checkAdvice, cause)
+	case len(rest) == 0:
+		return fmt.Errorf("the job's result %w in %s: %s: %w", storage.ErrPublished, pathsOf(published), rerunAdvice, cause)
+	case inDoubt:
+		return fmt.Errorf("the job's result %w in %s, and %w in %s: %s: %w", storage.ErrPublished, pathsOf(published), storage.ErrMaybePublished, pathsOf(rest), checkAdvice, cause)
+	}
+	return fmt.Errorf("the job's result %w in %s, but not in %s: %s: %w", storage.ErrPublished, pathsOf(published), pathsOf(rest), rerunAdvice, cause)
+}
+
+func pathsOf(sinks []*plan.Node) string {
+	paths := make([]string, len(sinks))
+	for i, n := range sinks {
+		paths[i] = n.Sink.Path
+	}
+	return strings.Join(paths, ", ")
+}

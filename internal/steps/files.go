@@ -1,0 +1,106 @@
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/storage"
+)
+
+// Shared is a directory of files that the processes of a cluster write together.
+type Shared struct {
+	ID       string
+	Location plan.Location
+	// Hidden are paths that no output may overlap if it replaces or extends a directory.
+	Hidden []string
+}
+
+// Begin reserves and stages the output.
+func (s Shared) Begin(context.Context) error {
+	if err := s.checkHidden(); err != nil {
+		return err
+	}
+	return storage.Stage(s.ID, s.Location)
+}
+
+// Commit publishes the output.
+func (s Shared) Commit(_ context.Context, parts, quarantine []plan.Part) error {
+	o, err := storage.AdoptOutput(s.ID, s.Location)
+	if err == nil {
+		err = s.checkHidden()
+	}
+	if err != nil { // another process may have opened it
+		return fmt.Errorf("output %s %w: %w", s.Location.Path, storage.ErrMaybePublished, err)
+	}
+	return o.Publish(parts, quarantine...)
+}
+
+// Cleanup removes the staged files and the reservation.
+func (s Shared) Cleanup(context.Context) error {
+	o, err := storage.AdoptOutput(s.ID, s.Location)
+	if err != nil {
+		return err
+	}
+	return o.Abort()
+}
+
+// Unstaged reports whether one of a job's outputs is in a file system, and this machine sees no staging directory of it. A file system that is
+// not mounted looks like an empty directory.
+func (j *Job) Unstaged() bool {
+	for _, n := range j.sinks() {
+		if dir, ok := storage.Directory(n.Sink.Path); ok && n.WritesFiles() {
+			if _, err := os.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir)); err != nil {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// CheckVacant returns an error if a cluster's job could not begin its outputs of files as they are now.
+func (j *Job) CheckVacant() error {
+	var errs []error
+	for _, n := range j.sinks() {
+		if n.WritesFiles() {
+			errs = append(errs, named(n, storage.Vacant(*n.Sink)))
+		}
+	}
+	return errors.Join(errs...)
+}
+
+// checkHidden refuses an output that would replace or extend what is hidden from jobs. The sandbox protects those paths as well, but its errors
+// would not say why.
+func (s Shared) checkHidden() error {
+	path, ok := storage.Directory(s.Location.Path)
+	if !ok || s.Location.Mode == plan.Create {
+		return nil
+	}
+	for _, hidden := range s.Hidden {
+		if contains(path, hidden) || contains(hidden, path) {
+			return fault.WithClass(fault.Permanent, fmt.Errorf("output %s: Fletch hides %s from jobs: choose another output", path, hidden))
+		}
+	}
+	return nil
+}
+
+// contains reports whether a path leads to a directory or below it, through any links or mounts. Both have to exist.
+func contains(directory, path string) bool {
+	dir, err := os.Stat(directory)
+	if err == nil {
+		path, err = filepath.Abs(path)
+	}
+	if err == nil {
+		path, err = filepath.EvalSymlinks(path)
+	}
+	for ; err == nil && path != "/"; path = filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && os.SameFile(dir, info) {
+			return true
+		}
+	}
+	return false
+}

@@ -1,0 +1,116 @@
+// Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins, commits and cleans up the
+// sinks. Executors perform these steps for a cluster, and package local for a job in one process. Files and the connectors of jobs take the
+// same path. Every step may be repeated. The protocol: docs/format/steps.md.
+package steps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strconv"
+	"sync"
+
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// Job performs the steps of one job. Its methods may be called concurrently.
+type Job struct {
+	ID    string
+	Graph *plan.Graph
+	// Program has the code of the job's connectors. It may be nil if there are none.
+	Program exec.Program
+	// Files returns the sink of a node that writes files, with its ID: Shared, or one of this process.
+	Files func(id string, n *plan.Node) Sink
+
+	mu    sync.Mutex
+	plans map[int]context.CancelFunc // by source: ends the context of its current plan
+}
+
+// Sink is one output of a job.
+type Sink interface {
+	// Begin checks the output, and prepares it for the attempts.
+	Begin(ctx context.Context) error
+	// Commit makes the winners' parts visible. Its errors are like those of storage.Output.Publish.
+	Commit(ctx context.Context, parts, quarantine []plan.Part) error
+	// Cleanup removes what is staged.
+	Cleanup(ctx context.Context) error
+}
+
+func (j *Job) sink(n *plan.Node) Sink {
+	if n.Connector != nil {
+		return connectorSink{j.SinkID(n.ID), j.Program[n.ID]}
+	}
+	return j.Files(storage.OutputID(j.ID, n.ID), n)
+}
+
+// SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the job is forgotten, so
+// it includes the time of the submission.
+func (j *Job) SinkID(sink int) string {
+	return storage.OutputID(j.ID, sink) + "-" + strconv.FormatUint(uint64(j.Graph.Submitted), 36)
+}
+
+// sinks returns the nodes that are sinks.
+func (j *Job) sinks() (nodes []*plan.Node) {
+	for i := range j.Graph.Nodes {
+		if n := &j.Graph.Nodes[i]; n.Kind == plan.Sink {
+			nodes = append(nodes, n)
+		}
+	}
+	return nodes
+}
+
+// List returns the splits of the sources that the stages read, by node. It records in g, a copy of the job's graph or the graph itself, which
+// files it has found.
+func (j *Job) List(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
+	splits, err := storage.Inputs(ctx, g, stages)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range stages {
+		if n := &g.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
+			if splits[n.ID], err = j.Plan(ctx, n.ID); err != nil {
+				return nil, err
+			}
+		}
+	}
+	return splits, nil
+}
+
+// Begin begins all sinks, up to the first that fails.
+func (j *Job) Begin(ctx context.Context) error {
+	for _, n := range j.sinks() {
+		if err := j.sink(n).Begin(ctx); err != nil {
+			return named(n, err)
+		}
+	}
+	return nil
+}
+
+// Cleanup removes what the job has staged in any sink.
+func (j *Job) Cleanup(ctx context.Context) error {
+	var errs []error
+	for _, n := range j.sinks() {
+		errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))
+	}
+	return errors.Join(errs...)
+}
+
+// named adds a node's name to an error, which may be nil.
+func named(n *plan.Node, err error) error {
+	switch _, has := errors.AsType[*exec.OperatorError](err); {
+	case has || err == nil:
+		return err
+	case n.Connector != nil:
+		return connectorError{fmt.Errorf("%v: %s: %w", n, n.Connector.Name, err)}
+	}
+	return fmt.Errorf("%v: %w", n, err)
+}
+
+type connectorError struct{ error }
+
+func (e connectorError) Unwrap() error { return e.error }
+
+// OfConnector reports whether a function of a connector has returned the error of a step.
+func OfConnector(err error) bool { return errors.As(err, new(connectorError)) }

@@ -1,0 +1,126 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/internal/backoff"
+	"fletch/internal/mask"
+	"fletch/internal/steps"
+	"fletch/master/state"
+	"fletch/storage"
+)
+
+// ownFiles makes a job's outputs of files belong to this process. The map gets each of them, by sink, when it has begun. The part for standard
+// output is kept in temp.
+func (p *prepared) ownFiles(ctx context.Context, job *steps.Job, temp string) map[int]storage.Output {
+	outputs := map[int]storage.Output{}
+	job.Files = func(id string, n *plan.Node) steps.Sink {
+		return &ownOutput{outputs: outputs, sink: n.ID, open: func() (storage.Output, error) {
+			if n.WritesStdout() {
+				return newStdoutOutput(ctx, p.config, n.Sink.Suffix, temp)
+			}
+			return storage.NewOutput(id, *n.Sink)
+		}}
+	}
+	return outputs
+}
+
+// ownOutput is an output that only this process writes. Unlike steps.Shared it has a lock, by which later jobs know whether it was abandoned.
+type ownOutput struct {
+	outputs map[int]storage.Output
+	sink    int
+	open    func() (storage.Output, error)
+}
+
+func (o *ownOutput) Begin(context.Context) error {
+	output, err := o.open()
+	if err == nil {
+		o.outputs[o.sink] = output
+	}
+	return err
+}
+
+func (o *ownOutput) Commit(_ context.Context, parts, quarantine []plan.Part) error {
+	return o.outputs[o.sink].Publish(parts, quarantine...)
+}
+
+func (o *ownOutput) Cleanup(context.Context) error {
+	if output := o.outputs[o.sink]; output != nil {
+		return output.Abort()
+	}
+	return nil
+}
+
+// How long the steps of connectors are tried. Files on this machine get one try, and the clients of stores retry by themselves.
+const (
+	replanTimeout  = 2 * time.Minute
+	commitTimeout  = 5 * time.Minute
+	cleanupTimeout = 30 * time.Second
+)
+
+// retry calls a step until it succeeds or another try is of no use, but begins no try after the timeout or after ctx has ended.
+func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration, step func() error) error {
+	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
+	for began, warned := time.Now(), false; ; warned = true {
+		err := step()
+		if err == nil || !steps.OfConnector(err) || fault.ClassOf(err) != fault.Retryable || time.Since(began) > timeout || pauses.Wait(ctx) != nil {
+			return err
+		}
+		if !warned {
+			p.config.Log.Warn("could not "+name+", trying again", "for", timeout, "error", mask.Own().Text(err.Error()))
+		}
+	}
+}
+
+// replan plans a source again whose plan is lost, and returns the command that says so.
+func (l *loop) replan(ctx context.Context, source int, why error) state.Command {
+	c := state.Replan{Job: l.id, Source: source, Number: l.job().Replans, Reason: mask.Own().Text(why.Error())}
+	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", c.Reason)
+	err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
+		c.Splits, err = l.steps.Plan(ctx, source)
+		return err
+	})
+	if err != nil {
+		return l.abort(err)
+	}
+	c.At = time.Now()
+	return c
+}
+
+// commit commits the outputs, and returns the command that ends the job. The end of ctx interrupts no try, whose outcome would be unknown.
+func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
+	if slices.ContainsFunc(job.Graph.Nodes, func(n plan.Node) bool { return n.WritesStdout() }) {
+		l.show()
+		l.config.status.printing()
+	}
+	if slices.ContainsFunc(job.Graph.Nodes, func(n plan.Node) bool { return n.Sink != nil && !n.WritesStdout() }) {
+		l.config.status.publishing(l.id)
+	}
+	parts, quarantine := job.Parts(), job.QuarantineParts()
+	repeated := false
+	err := l.retry(ctx, "commit", commitTimeout, func() error {
+		defer func() { repeated = true }()
+		return l.steps.Commit(context.WithoutCancel(ctx), parts, quarantine, repeated)
+	})
+	if err != nil && !errors.Is(err, storage.ErrLeftovers) { // cleanup removes them, or the job logs them
+		return l.abort(err)
+	}
+	return state.Published{Job: l.id, At: time.Now()}
+}
+
+func (l *loop) abort(err error) state.Command {
+	l.stepErr = err
+	return state.Abort{Job: l.id, Class: fault.ClassOf(err), Message: mask.Own().Text(err.Error()), At: time.Now()}
+}
+
+// cleanup removes what the job has staged. It runs even if ctx has ended, but then only once.
+func (p *prepared) cleanup(ctx context.Context) error {
+	trying, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanupTimeout)
+	defer cancel()
+	return p.retry(ctx, "clean up", cleanupTimeout, func() error { return p.steps.Cleanup(trying) })
+}

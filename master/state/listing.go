@@ -1,0 +1,149 @@
+package state
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+)
+
+// Listing is what a list step has found.
+type Listing struct {
+	Splits map[int][]plan.Split // by node, of every source that is listed and that a stage reads; must not change any more
+	Found  map[int]plan.Found   // by node, of the sources of files
+}
+
+// Graph returns a copy of a graph that says which files were found.
+func (l Listing) Graph(g *plan.Graph) *plan.Graph {
+	out := *g
+	out.Nodes = slices.Clone(g.Nodes)
+	for i := range out.Nodes {
+		if found, ok := l.Found[i]; ok && out.Nodes[i].Source != nil {
+			source := *out.Nodes[i].Source
+			source.Found, out.Nodes[i].Source = &found, &source
+		}
+	}
+	return &out
+}
+
+// Listed performs StepList: it gives an unlisted job its splits, and with them its stages.
+type Listed struct {
+	Job string
+	Listing
+	Lookups bool // as in Submit
+}
+
+func (c Listed) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
+
+func (c Listed) change(j *Job) (*Job, error) {
+	if err := j.open(); err != nil || !j.Unlisted {
+		return j, err
+	}
+	after := *j
+	after.Graph = c.Graph(j.Graph)
+	if err := after.settle(c.Splits, c.Lookups); err != nil {
+		return j, err
+	}
+	return &after, nil
+}
+
+// settle gives a new snapshot its splits and stages.
+func (j *Job) settle(splits map[int][]plan.Split, lookups bool) error {
+	stages, err := plan.Stages(j.Graph)
+	if err == nil {
+		stages, err = plan.Settle(j.Graph, stages, plan.Facts{Splits: splits, Partitions: j.Settings.Partitions, OneWayToSinks: !lookups})
+	}
+	if err != nil {
+		return err
+	}
+	j.Unlisted, j.splits = false, splits
+	for _, s := range stages {
+		j.Stages = append(j.Stages, &Stage{Stage: s, InputBytes: inputBytes(&s, splits[s.Root])})
+	}
+	j.exchanges = exchangesOf(j.Graph, j.Stages)
+	j.NextStep = j.nextStep()
+	return nil
+}
+
+// inputBytes returns the size of what a stage reads from a source: of its file ranges, or a connector's estimate.
+func inputBytes(s *plan.Stage, splits []plan.Split) (n int64) {
+	if s.Sampled {
+		splits = plan.Sampled(splits)
+	}
+	for i := range splits {
+		for _, f := range splits[i].Files {
+			n += f.Length
+		}
+		if len(splits[i].Opaque) > 0 {
+			n += splits[i].Bytes
+		}
+	}
+	return n
+}
+
+// MaxReplans is how often the sources of a job may be planned again.
+const MaxReplans = 10
+
+// Replan replaces the splits of a connector's source, whose plan is lost. Every task that reads the source, directly or not, restarts, so no
+// attempt that has read the old plan can win. The stages keep their tasks, among which the new splits are divided.
+type Replan struct {
+	Job    string
+	Source int // node
+	// Number is Job.Replans of the snapshot in which the plan was found lost. The command is refused if the job has another one.
+	Number int
+	Splits []plan.Split
+	Reason string
+	At     time.Time
+}
+
+func (c Replan) apply(m *Machine) (Outcome, error) {
+	return m.change(c.Job, func(j *Job) (*Job, error) { return c.change(j, m.workers) })
+}
+
+func (c Replan) change(j *Job, ws workers) (*Job, error) {
+	switch err := j.open(); {
+	case err != nil:
+		return j, err
+	case c.Number != j.Replans:
+		return j, fault.WithClass(fault.Fenced, fmt.Errorf("a source of job %s was planned again meanwhile", j.ID))
+	case len(j.splits[c.Source]) == 0 || j.Graph.Nodes[c.Source].Connector == nil:
+		return j, fmt.Errorf("operator %d of job %s is not a connector's source", c.Source, j.ID)
+	}
+	why := Failure{Class: fault.Permanent, Message: cut(c.Reason, maxMessage), At: c.At}
+	if j.Replans == MaxReplans {
+		why.Message = fmt.Sprintf("the job's sources were planned again %d times, and once more: %s", MaxReplans, why.Message)
+		return j.end(Failed, &why, c.At), nil
+	}
+	after := *j
+	after.Replans++
+	after.splits = maps.Clone(j.splits)
+	after.splits[c.Source] = plan.Regroup(c.Splits, len(j.splits[c.Source]))
+	l := newLoss(&after, ws, why)
+	for _, s := range j.Stages {
+		if s.Root == c.Source && !l.job.Status.Ended() {
+			l.restart(s.ID)
+			l.job = l.job.resplit(s.ID)
+			l.restartReaders(s.ID)
+		}
+	}
+	l.restoreInvariants(len(j.Stages) - 1)
+	return l.job.note(c.At, fmt.Sprintf("%s is planned again, and read from its beginning: %s", j.Graph.Nodes[c.Source].Connector.Name, why.Message)), nil
+}
+
+// resplit gives the tasks of a source's stage, none of which is committed, the job's current splits.
+func (j *Job) resplit(id int) *Job {
+	was := j.Stages[id]
+	stage, splits := *was, j.splits[was.Root]
+	stage.InputBytes = inputBytes(&was.Stage, splits)
+	if was.Len() > 0 {
+		stage.tasks = newTree(was.Len(), func(i int) *Task {
+			t := *was.Task(i)
+			t.Split = &splits[i]
+			return &t
+		})
+	}
+	return j.with(&stage)
+}

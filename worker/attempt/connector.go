@@ -1,0 +1,62 @@
+package attempt
+
+import (
+	"fmt"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/engine/coro"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// connectorPart is a part of a connector's sink. All partitions of a task share one transfer, and the last of them has its receipt.
+type connectorPart struct {
+	run      *run
+	transfer exec.Transfer
+	part     plan.Part
+}
+
+func (r *run) openConnector(sink, partition int) sinkPart {
+	p := &connectorPart{run: r, part: plan.Part{Sink: sink, Partition: partition}}
+	for _, earlier := range r.parts {
+		if earlier, ok := earlier.(*connectorPart); ok && earlier.part.Sink == sink {
+			p.transfer = earlier.transfer
+		}
+	}
+	if p.transfer == nil {
+		name := fmt.Sprintf("%s-%d-%d", r.spec.Name, sink, r.number)
+		p.transfer = r.job.Program[sink].Steps.Open(r.task, r.job.SinkID(sink), name)
+	}
+	r.parts = append(r.parts, p)
+	return p
+}
+
+func (p *connectorPart) Write(rec arrow.Record, _ []uint32) error {
+	p.part.Rows += rec.NumRows()
+	p.part.Bytes += batch.SizeOf(rec)
+	return p.transfer.Write(rec, nil)
+}
+
+func (p *connectorPart) close() error {
+	if t := &p.run.spec.Task; t.Split == nil && p.part.Partition < t.Hi-1 {
+		return nil
+	}
+	return p.run.job.Program.Guard(p.run.task, p.part.Sink, func() (err error) {
+		p.part.Receipt, err = p.transfer.Finish()
+		return err
+	})
+}
+
+func (p *connectorPart) commit(*coro.Coroutine) *coro.Future[plan.Part] {
+	done := new(coro.Future[plan.Part])
+	done.Complete(p.part, nil)
+	return done
+}
+
+// discard leaves what is staged to the sink's clean-up.
+func (p *connectorPart) discard() error {
+	p.transfer.Stop()
+	return nil
+}
