@@ -158,6 +158,18 @@ linters:
           allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
+        connector:
+          list-mode: lax
+          files: ["${config-path}/connector/*.go", "!$test"]
+          allow: [fletch/fault, fletch/engine]
+          deny:
+            - { pkg: fletch, desc: "package connector is built on the engine alone; internal/steps calls what it declares" }
+        connectortest:
+          list-mode: lax
+          files: ["${config-path}/connector/connectortest/**", "!$test"]
+          allow: [fletch/fault, fletch/engine$, fletch/engine/batch$, fletch/connector$, fletch/local$]
+          deny:
+            - { pkg: fletch, desc: "the conformance test runs in users' modules, on the public packages" }
         saved:
           list-mode: lax
           files: ["${config-path}/internal/saved/**", "!$test"]
