@@ -27,11 +27,9 @@ DrainWorker    admin
 ExplainJob     read submit admin
 GetJob         read submit admin
 GetPlugin      master worker
-HandleOutputs  master
 HavePlugin     submit admin master worker
 JobJournal     read submit admin master
 JobLogs        read submit admin master
-ListInputs     master
 ListJobs       read submit admin worker
 ListTokens     admin
 Ping           read submit admin master worker

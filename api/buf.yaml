@@ -2,6 +2,8 @@ version: v2
 lint:
   use: [STANDARD]
   except:
+    - ENUM_VALUE_PREFIX # enums are nested in messages, whose names they get in Go
+    - ENUM_ZERO_VALUE_SUFFIX
     - PACKAGE_DIRECTORY_MATCH # the .proto files stand beside what is generated from them
     - SERVICE_SUFFIX
     - RPC_REQUEST_STANDARD_NAME

@@ -58,16 +58,17 @@ func (*PingRequest) Descriptor() ([]byte, []int) {
 }
 
 type PingReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Cluster       string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Pid           int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
-	Term          uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`         // the latest that this master knows
-	Protocol      uint32                 `protobuf:"varint,5,opt,name=protocol,proto3" json:"protocol,omitempty"` // api.Protocol; zero before version 1.1
-	Lookups       bool                   `protobuf:"varint,6,opt,name=lookups,proto3" json:"lookups,omitempty"`   // it knows the command submit_with_lookups; false before version 1.2
-	Outputs       bool                   `protobuf:"varint,7,opt,name=outputs,proto3" json:"outputs,omitempty"`   // it can replace and extend outputs; false before version 1.3
-	Tokens        bool                   `protobuf:"varint,8,opt,name=tokens,proto3" json:"tokens,omitempty"`     // it knows the commands for tokens; false before version 1.4
-	Filters       bool                   `protobuf:"varint,9,opt,name=filters,proto3" json:"filters,omitempty"`   // it knows the command submit_with_filters; false before version 1.8
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Cluster string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Pid     int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
+	Term    uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`        // the latest that this master knows
+	Version uint32                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"` // the latest version of the cluster that it supports; zero before release 1.8
+	// For leaders of release 1.7, which ask for each feature:
+	Protocol      uint32 `protobuf:"varint,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Lookups       bool   `protobuf:"varint,6,opt,name=lookups,proto3" json:"lookups,omitempty"`
+	Outputs       bool   `protobuf:"varint,7,opt,name=outputs,proto3" json:"outputs,omitempty"`
+	Tokens        bool   `protobuf:"varint,8,opt,name=tokens,proto3" json:"tokens,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -130,6 +131,13 @@ func (x *PingReply) GetTerm() uint64 {
 	return 0
 }
 
+func (x *PingReply) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 func (x *PingReply) GetProtocol() uint32 {
 	if x != nil {
 		return x.Protocol
@@ -154,13 +162,6 @@ func (x *PingReply) GetOutputs() bool {
 func (x *PingReply) GetTokens() bool {
 	if x != nil {
 		return x.Tokens
-	}
-	return false
-}
-
-func (x *PingReply) GetFilters() bool {
-	if x != nil {
-		return x.Filters
 	}
 	return false
 }
@@ -812,191 +813,6 @@ func (x *GetPluginRequest) GetLocal() bool {
 	return false
 }
 
-type ListInputsRequest struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Graph         *Graph                 `protobuf:"bytes,1,opt,name=graph,proto3" json:"graph,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListInputsRequest) Reset() {
-	*x = ListInputsRequest{}
-	mi := &file_cluster_proto_msgTypes[11]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListInputsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListInputsRequest) ProtoMessage() {}
-
-func (x *ListInputsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[11]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListInputsRequest.ProtoReflect.Descriptor instead.
-func (*ListInputsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{11}
-}
-
-func (x *ListInputsRequest) GetGraph() *Graph {
-	if x != nil {
-		return x.Graph
-	}
-	return nil
-}
-
-type ListInputsReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Sources       []*NodeSplits          `protobuf:"bytes,1,rep,name=sources,proto3" json:"sources,omitempty"`
-	Graph         *Graph                 `protobuf:"bytes,2,opt,name=graph,proto3" json:"graph,omitempty"` // the requested one, with what its patterns named
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *ListInputsReply) Reset() {
-	*x = ListInputsReply{}
-	mi := &file_cluster_proto_msgTypes[12]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *ListInputsReply) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*ListInputsReply) ProtoMessage() {}
-
-func (x *ListInputsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[12]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use ListInputsReply.ProtoReflect.Descriptor instead.
-func (*ListInputsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{12}
-}
-
-func (x *ListInputsReply) GetSources() []*NodeSplits {
-	if x != nil {
-		return x.Sources
-	}
-	return nil
-}
-
-func (x *ListInputsReply) GetGraph() *Graph {
-	if x != nil {
-		return x.Graph
-	}
-	return nil
-}
-
-type HandleOutputsRequest struct {
-	state protoimpl.MessageState `protogen:"open.v1"`
-	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"` // as this master's own state has it
-	// step: 1 stages the outputs, 2 publishes those of a job whose commit is decided, 3 removes what an ended job has staged.
-	Step          uint32 `protobuf:"varint,2,opt,name=step,proto3" json:"step,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *HandleOutputsRequest) Reset() {
-	*x = HandleOutputsRequest{}
-	mi := &file_cluster_proto_msgTypes[13]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *HandleOutputsRequest) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*HandleOutputsRequest) ProtoMessage() {}
-
-func (x *HandleOutputsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[13]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use HandleOutputsRequest.ProtoReflect.Descriptor instead.
-func (*HandleOutputsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{13}
-}
-
-func (x *HandleOutputsRequest) GetJob() string {
-	if x != nil {
-		return x.Job
-	}
-	return ""
-}
-
-func (x *HandleOutputsRequest) GetStep() uint32 {
-	if x != nil {
-		return x.Step
-	}
-	return 0
-}
-
-type HandleOutputsReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
-}
-
-func (x *HandleOutputsReply) Reset() {
-	*x = HandleOutputsReply{}
-	mi := &file_cluster_proto_msgTypes[14]
-	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-	ms.StoreMessageInfo(mi)
-}
-
-func (x *HandleOutputsReply) String() string {
-	return protoimpl.X.MessageStringOf(x)
-}
-
-func (*HandleOutputsReply) ProtoMessage() {}
-
-func (x *HandleOutputsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[14]
-	if x != nil {
-		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
-		if ms.LoadMessageInfo() == nil {
-			ms.StoreMessageInfo(mi)
-		}
-		return ms
-	}
-	return mi.MessageOf(x)
-}
-
-// Deprecated: Use HandleOutputsReply.ProtoReflect.Descriptor instead.
-func (*HandleOutputsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{14}
-}
-
 type SubmitRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -1014,7 +830,7 @@ type SubmitRequest struct {
 
 func (x *SubmitRequest) Reset() {
 	*x = SubmitRequest{}
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1026,7 +842,7 @@ func (x *SubmitRequest) String() string {
 func (*SubmitRequest) ProtoMessage() {}
 
 func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[15]
+	mi := &file_cluster_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1039,7 +855,7 @@ func (x *SubmitRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitRequest.ProtoReflect.Descriptor instead.
 func (*SubmitRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{15}
+	return file_cluster_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *SubmitRequest) GetId() string {
@@ -1121,7 +937,7 @@ type Settings struct {
 
 func (x *Settings) Reset() {
 	*x = Settings{}
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1133,7 +949,7 @@ func (x *Settings) String() string {
 func (*Settings) ProtoMessage() {}
 
 func (x *Settings) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[16]
+	mi := &file_cluster_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1146,7 +962,7 @@ func (x *Settings) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Settings.ProtoReflect.Descriptor instead.
 func (*Settings) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{16}
+	return file_cluster_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Settings) GetPartitions() int32 {
@@ -1208,7 +1024,7 @@ type SubmitReply struct {
 
 func (x *SubmitReply) Reset() {
 	*x = SubmitReply{}
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1220,7 +1036,7 @@ func (x *SubmitReply) String() string {
 func (*SubmitReply) ProtoMessage() {}
 
 func (x *SubmitReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[17]
+	mi := &file_cluster_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1233,7 +1049,7 @@ func (x *SubmitReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SubmitReply.ProtoReflect.Descriptor instead.
 func (*SubmitReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{17}
+	return file_cluster_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *SubmitReply) GetId() string {
@@ -1260,7 +1076,7 @@ type ListJobsRequest struct {
 
 func (x *ListJobsRequest) Reset() {
 	*x = ListJobsRequest{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1088,7 @@ func (x *ListJobsRequest) String() string {
 func (*ListJobsRequest) ProtoMessage() {}
 
 func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,7 +1101,7 @@ func (x *ListJobsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsRequest.ProtoReflect.Descriptor instead.
 func (*ListJobsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *ListJobsRequest) GetLimit() int32 {
@@ -1312,7 +1128,7 @@ type ListJobsReply struct {
 
 func (x *ListJobsReply) Reset() {
 	*x = ListJobsReply{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1324,7 +1140,7 @@ func (x *ListJobsReply) String() string {
 func (*ListJobsReply) ProtoMessage() {}
 
 func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1337,7 +1153,7 @@ func (x *ListJobsReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListJobsReply.ProtoReflect.Descriptor instead.
 func (*ListJobsReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *ListJobsReply) GetJobs() []*Job {
@@ -1363,7 +1179,7 @@ type GetJobRequest struct {
 
 func (x *GetJobRequest) Reset() {
 	*x = GetJobRequest{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1375,7 +1191,7 @@ func (x *GetJobRequest) String() string {
 func (*GetJobRequest) ProtoMessage() {}
 
 func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1388,7 +1204,7 @@ func (x *GetJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetJobRequest.ProtoReflect.Descriptor instead.
 func (*GetJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetJobRequest) GetId() string {
@@ -1429,7 +1245,7 @@ type Job struct {
 
 func (x *Job) Reset() {
 	*x = Job{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1441,7 +1257,7 @@ func (x *Job) String() string {
 func (*Job) ProtoMessage() {}
 
 func (x *Job) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1454,7 +1270,7 @@ func (x *Job) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Job.ProtoReflect.Descriptor instead.
 func (*Job) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Job) GetId() string {
@@ -1622,7 +1438,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +1450,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +1463,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -1687,7 +1503,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1699,7 +1515,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1712,7 +1528,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -1832,7 +1648,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1844,7 +1660,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1857,7 +1673,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -1898,7 +1714,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1910,7 +1726,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1923,7 +1739,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -1949,7 +1765,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1961,7 +1777,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1974,7 +1790,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -1995,7 +1811,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2007,7 +1823,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2020,7 +1836,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2054,7 +1870,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2066,7 +1882,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2079,7 +1895,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2106,7 +1922,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2118,7 +1934,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2131,7 +1947,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2154,7 +1970,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2166,7 +1982,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2179,7 +1995,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2228,7 +2044,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2240,7 +2056,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2253,7 +2069,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2285,7 +2101,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2297,7 +2113,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2310,7 +2126,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 type AddMasterRequest struct {
@@ -2324,7 +2140,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2336,7 +2152,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2349,7 +2165,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2383,7 +2199,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2395,7 +2211,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2408,7 +2224,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2434,7 +2250,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2446,7 +2262,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2459,7 +2275,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2478,7 +2294,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2490,7 +2306,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2503,7 +2319,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2525,7 +2341,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2537,7 +2353,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2550,7 +2366,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -2591,7 +2407,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2603,7 +2419,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2616,7 +2432,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -2641,7 +2457,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2469,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2666,7 +2482,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 type RevokeTokenRequest struct {
@@ -2678,7 +2494,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2690,7 +2506,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2703,7 +2519,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{40}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -2721,7 +2537,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2733,7 +2549,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2746,7 +2562,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{41}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 type ListTokensRequest struct {
@@ -2757,7 +2573,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2769,7 +2585,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2782,7 +2598,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{42}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 type ListTokensReply struct {
@@ -2794,7 +2610,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2806,7 +2622,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2819,7 +2635,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{43}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -2834,17 +2650,19 @@ var File_cluster_proto protoreflect.FileDescriptor
 const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\rcluster.proto\x12\tfletch.v1\x1a\x11environment.proto\x1a\rreplica.proto\x1a\vgraph.proto\"\r\n" +
-	"\vPingRequest\"\xdd\x01\n" +
+	"\vPingRequest\"\xe3\x01\n" +
 	"\tPingReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x12\n" +
-	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x1a\n" +
+	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
+	"\aversion\x18\n" +
+	" \x01(\rR\aversion\x12\x1a\n" +
 	"\bprotocol\x18\x05 \x01(\rR\bprotocol\x12\x18\n" +
 	"\alookups\x18\x06 \x01(\bR\alookups\x12\x18\n" +
 	"\aoutputs\x18\a \x01(\bR\aoutputs\x12\x16\n" +
-	"\x06tokens\x18\b \x01(\bR\x06tokens\x12\x18\n" +
-	"\afilters\x18\t \x01(\bR\afilters\")\n" +
+	"\x06tokens\x18\b \x01(\bR\x06tokensJ\x04\b\t\x10\n" +
+	"\")\n" +
 	"\rStatusRequest\x12\x18\n" +
 	"\amasters\x18\x01 \x01(\bR\amasters\"\xd7\x01\n" +
 	"\vStatusReply\x12\x18\n" +
@@ -2897,16 +2715,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0ePutPluginReply\"@\n" +
 	"\x10GetPluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
-	"\x05local\x18\x02 \x01(\bR\x05local\";\n" +
-	"\x11ListInputsRequest\x12&\n" +
-	"\x05graph\x18\x01 \x01(\v2\x10.fletch.v1.GraphR\x05graph\"j\n" +
-	"\x0fListInputsReply\x12/\n" +
-	"\asources\x18\x01 \x03(\v2\x15.fletch.v1.NodeSplitsR\asources\x12&\n" +
-	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\"<\n" +
-	"\x14HandleOutputsRequest\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
-	"\x04step\x18\x02 \x01(\rR\x04step\"\x14\n" +
-	"\x12HandleOutputsReply\"\xa8\x02\n" +
+	"\x05local\x18\x02 \x01(\bR\x05local\"\xa8\x02\n" +
 	"\rSubmitRequest\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
 	"\x06plugin\x18\x02 \x01(\tR\x06plugin\x12\x12\n" +
@@ -3049,7 +2858,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x10RevokeTokenReply\"\x13\n" +
 	"\x11ListTokensRequest\";\n" +
 	"\x0fListTokensReply\x12(\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x10.fletch.v1.TokenR\x06tokens2\xf1\v\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x10.fletch.v1.TokenR\x06tokens2\xd8\n" +
+	"\n" +
 	"\aCluster\x12:\n" +
 	"\x06Status\x12\x18.fletch.v1.StatusRequest\x1a\x16.fletch.v1.StatusReply\x124\n" +
 	"\x04Ping\x12\x16.fletch.v1.PingRequest\x1a\x14.fletch.v1.PingReply\x12F\n" +
@@ -3057,10 +2867,7 @@ const file_cluster_proto_rawDesc = "" +
 	"HavePlugin\x12\x1c.fletch.v1.HavePluginRequest\x1a\x1a.fletch.v1.HavePluginReply\x12@\n" +
 	"\tPutPlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12B\n" +
 	"\tGetPlugin\x12\x1b.fletch.v1.GetPluginRequest\x1a\x16.fletch.v1.PluginChunk0\x01\x12B\n" +
-	"\vStorePlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12F\n" +
-	"\n" +
-	"ListInputs\x12\x1c.fletch.v1.ListInputsRequest\x1a\x1a.fletch.v1.ListInputsReply\x12O\n" +
-	"\rHandleOutputs\x12\x1f.fletch.v1.HandleOutputsRequest\x1a\x1d.fletch.v1.HandleOutputsReply\x12:\n" +
+	"\vStorePlugin\x12\x16.fletch.v1.PluginChunk\x1a\x19.fletch.v1.PutPluginReply(\x01\x12:\n" +
 	"\x06Submit\x12\x18.fletch.v1.SubmitRequest\x1a\x16.fletch.v1.SubmitReply\x12@\n" +
 	"\bListJobs\x12\x1a.fletch.v1.ListJobsRequest\x1a\x18.fletch.v1.ListJobsReply\x122\n" +
 	"\x06GetJob\x12\x18.fletch.v1.GetJobRequest\x1a\x0e.fletch.v1.Job\x126\n" +
@@ -3093,131 +2900,119 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_cluster_proto_goTypes = []any{
-	(*PingRequest)(nil),          // 0: fletch.v1.PingRequest
-	(*PingReply)(nil),            // 1: fletch.v1.PingReply
-	(*StatusRequest)(nil),        // 2: fletch.v1.StatusRequest
-	(*StatusReply)(nil),          // 3: fletch.v1.StatusReply
-	(*Master)(nil),               // 4: fletch.v1.Master
-	(*Worker)(nil),               // 5: fletch.v1.Worker
-	(*HavePluginRequest)(nil),    // 6: fletch.v1.HavePluginRequest
-	(*HavePluginReply)(nil),      // 7: fletch.v1.HavePluginReply
-	(*PluginChunk)(nil),          // 8: fletch.v1.PluginChunk
-	(*PutPluginReply)(nil),       // 9: fletch.v1.PutPluginReply
-	(*GetPluginRequest)(nil),     // 10: fletch.v1.GetPluginRequest
-	(*ListInputsRequest)(nil),    // 11: fletch.v1.ListInputsRequest
-	(*ListInputsReply)(nil),      // 12: fletch.v1.ListInputsReply
-	(*HandleOutputsRequest)(nil), // 13: fletch.v1.HandleOutputsRequest
-	(*HandleOutputsReply)(nil),   // 14: fletch.v1.HandleOutputsReply
-	(*SubmitRequest)(nil),        // 15: fletch.v1.SubmitRequest
-	(*Settings)(nil),             // 16: fletch.v1.Settings
-	(*SubmitReply)(nil),          // 17: fletch.v1.SubmitReply
-	(*ListJobsRequest)(nil),      // 18: fletch.v1.ListJobsRequest
-	(*ListJobsReply)(nil),        // 19: fletch.v1.ListJobsReply
-	(*GetJobRequest)(nil),        // 20: fletch.v1.GetJobRequest
-	(*Job)(nil),                  // 21: fletch.v1.Job
-	(*JobEvent)(nil),             // 22: fletch.v1.JobEvent
-	(*JobStage)(nil),             // 23: fletch.v1.JobStage
-	(*JobOutput)(nil),            // 24: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),     // 25: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),         // 26: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),       // 27: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),    // 28: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),         // 29: fletch.v1.JournalPiece
-	(*LogLine)(nil),              // 30: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),   // 31: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),     // 32: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),     // 33: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil),  // 34: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),         // 35: fletch.v1.AuditRequest
-	(*AuditReply)(nil),           // 36: fletch.v1.AuditReply
-	(*AuditEntry)(nil),           // 37: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),      // 38: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),        // 39: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),   // 40: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),     // 41: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),    // 42: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),      // 43: fletch.v1.ListTokensReply
-	nil,                          // 44: fletch.v1.Job.CountersEntry
-	(*Graph)(nil),                // 45: fletch.v1.Graph
-	(*NodeSplits)(nil),           // 46: fletch.v1.NodeSplits
-	(*Environment)(nil),          // 47: fletch.v1.Environment
-	(*Metrics)(nil),              // 48: fletch.v1.Metrics
-	(*Skew)(nil),                 // 49: fletch.v1.Skew
-	(*Token)(nil),                // 50: fletch.v1.Token
+	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
+	(*PingReply)(nil),           // 1: fletch.v1.PingReply
+	(*StatusRequest)(nil),       // 2: fletch.v1.StatusRequest
+	(*StatusReply)(nil),         // 3: fletch.v1.StatusReply
+	(*Master)(nil),              // 4: fletch.v1.Master
+	(*Worker)(nil),              // 5: fletch.v1.Worker
+	(*HavePluginRequest)(nil),   // 6: fletch.v1.HavePluginRequest
+	(*HavePluginReply)(nil),     // 7: fletch.v1.HavePluginReply
+	(*PluginChunk)(nil),         // 8: fletch.v1.PluginChunk
+	(*PutPluginReply)(nil),      // 9: fletch.v1.PutPluginReply
+	(*GetPluginRequest)(nil),    // 10: fletch.v1.GetPluginRequest
+	(*SubmitRequest)(nil),       // 11: fletch.v1.SubmitRequest
+	(*Settings)(nil),            // 12: fletch.v1.Settings
+	(*SubmitReply)(nil),         // 13: fletch.v1.SubmitReply
+	(*ListJobsRequest)(nil),     // 14: fletch.v1.ListJobsRequest
+	(*ListJobsReply)(nil),       // 15: fletch.v1.ListJobsReply
+	(*GetJobRequest)(nil),       // 16: fletch.v1.GetJobRequest
+	(*Job)(nil),                 // 17: fletch.v1.Job
+	(*JobEvent)(nil),            // 18: fletch.v1.JobEvent
+	(*JobStage)(nil),            // 19: fletch.v1.JobStage
+	(*JobOutput)(nil),           // 20: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),    // 21: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),        // 22: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),      // 23: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),   // 24: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),        // 25: fletch.v1.JournalPiece
+	(*LogLine)(nil),             // 26: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),  // 27: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),    // 28: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),    // 29: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil), // 30: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),        // 31: fletch.v1.AuditRequest
+	(*AuditReply)(nil),          // 32: fletch.v1.AuditReply
+	(*AuditEntry)(nil),          // 33: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),     // 34: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),       // 35: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),  // 36: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),    // 37: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),   // 38: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),     // 39: fletch.v1.ListTokensReply
+	nil,                         // 40: fletch.v1.Job.CountersEntry
+	(*Graph)(nil),               // 41: fletch.v1.Graph
+	(*Environment)(nil),         // 42: fletch.v1.Environment
+	(*Metrics)(nil),             // 43: fletch.v1.Metrics
+	(*Skew)(nil),                // 44: fletch.v1.Skew
+	(*Token)(nil),               // 45: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	5,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
-	21, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
-	45, // 3: fletch.v1.ListInputsRequest.graph:type_name -> fletch.v1.Graph
-	46, // 4: fletch.v1.ListInputsReply.sources:type_name -> fletch.v1.NodeSplits
-	45, // 5: fletch.v1.ListInputsReply.graph:type_name -> fletch.v1.Graph
-	45, // 6: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
-	16, // 7: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	47, // 8: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
-	21, // 9: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	23, // 10: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	24, // 11: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	44, // 12: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	22, // 13: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	48, // 14: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	49, // 15: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	37, // 16: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	50, // 17: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	50, // 18: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	2,  // 19: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 20: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 21: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 22: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 23: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 24: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 25: fletch.v1.Cluster.ListInputs:input_type -> fletch.v1.ListInputsRequest
-	13, // 26: fletch.v1.Cluster.HandleOutputs:input_type -> fletch.v1.HandleOutputsRequest
-	15, // 27: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	18, // 28: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	20, // 29: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	20, // 30: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	25, // 31: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	20, // 32: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	27, // 33: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	28, // 34: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	31, // 35: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	33, // 36: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	34, // 37: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	35, // 38: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	38, // 39: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	40, // 40: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	42, // 41: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	3,  // 42: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 43: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 44: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 45: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 46: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 47: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	12, // 48: fletch.v1.Cluster.ListInputs:output_type -> fletch.v1.ListInputsReply
-	14, // 49: fletch.v1.Cluster.HandleOutputs:output_type -> fletch.v1.HandleOutputsReply
-	17, // 50: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	19, // 51: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	21, // 52: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	21, // 53: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	21, // 54: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	26, // 55: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	30, // 56: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	29, // 57: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	32, // 58: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 59: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 60: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	36, // 61: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	39, // 62: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	41, // 63: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	43, // 64: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	42, // [42:65] is the sub-list for method output_type
-	19, // [19:42] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	17, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
+	41, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	12, // 4: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
+	42, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	17, // 6: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
+	19, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	20, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	40, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	18, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	43, // 11: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	44, // 12: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	33, // 13: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	45, // 14: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	45, // 15: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	2,  // 16: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 17: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 18: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 19: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 20: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 21: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 22: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	14, // 23: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	16, // 24: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	16, // 25: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	21, // 26: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	16, // 27: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	23, // 28: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	24, // 29: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	27, // 30: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	29, // 31: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	30, // 32: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	31, // 33: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	34, // 34: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	36, // 35: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	38, // 36: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	3,  // 37: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 38: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 39: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 40: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 41: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 42: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	13, // 43: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	15, // 44: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	17, // 45: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	17, // 46: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	17, // 47: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	22, // 48: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	26, // 49: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	25, // 50: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	28, // 51: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 52: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 53: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	32, // 54: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	35, // 55: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	37, // 56: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	39, // 57: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	37, // [37:58] is the sub-list for method output_type
+	16, // [16:37] is the sub-list for method input_type
+	16, // [16:16] is the sub-list for extension type_name
+	16, // [16:16] is the sub-list for extension extendee
+	0,  // [0:16] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3234,7 +3029,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -19,29 +19,27 @@ import (
 const _ = grpc.SupportPackageIsVersion9
 
 const (
-	Cluster_Status_FullMethodName        = "/fletch.v1.Cluster/Status"
-	Cluster_Ping_FullMethodName          = "/fletch.v1.Cluster/Ping"
-	Cluster_HavePlugin_FullMethodName    = "/fletch.v1.Cluster/HavePlugin"
-	Cluster_PutPlugin_FullMethodName     = "/fletch.v1.Cluster/PutPlugin"
-	Cluster_GetPlugin_FullMethodName     = "/fletch.v1.Cluster/GetPlugin"
-	Cluster_StorePlugin_FullMethodName   = "/fletch.v1.Cluster/StorePlugin"
-	Cluster_ListInputs_FullMethodName    = "/fletch.v1.Cluster/ListInputs"
-	Cluster_HandleOutputs_FullMethodName = "/fletch.v1.Cluster/HandleOutputs"
-	Cluster_Submit_FullMethodName        = "/fletch.v1.Cluster/Submit"
-	Cluster_ListJobs_FullMethodName      = "/fletch.v1.Cluster/ListJobs"
-	Cluster_GetJob_FullMethodName        = "/fletch.v1.Cluster/GetJob"
-	Cluster_WatchJob_FullMethodName      = "/fletch.v1.Cluster/WatchJob"
-	Cluster_CancelJob_FullMethodName     = "/fletch.v1.Cluster/CancelJob"
-	Cluster_ExplainJob_FullMethodName    = "/fletch.v1.Cluster/ExplainJob"
-	Cluster_JobLogs_FullMethodName       = "/fletch.v1.Cluster/JobLogs"
-	Cluster_JobJournal_FullMethodName    = "/fletch.v1.Cluster/JobJournal"
-	Cluster_DrainWorker_FullMethodName   = "/fletch.v1.Cluster/DrainWorker"
-	Cluster_AddMaster_FullMethodName     = "/fletch.v1.Cluster/AddMaster"
-	Cluster_RemoveMaster_FullMethodName  = "/fletch.v1.Cluster/RemoveMaster"
-	Cluster_Audit_FullMethodName         = "/fletch.v1.Cluster/Audit"
-	Cluster_AddToken_FullMethodName      = "/fletch.v1.Cluster/AddToken"
-	Cluster_RevokeToken_FullMethodName   = "/fletch.v1.Cluster/RevokeToken"
-	Cluster_ListTokens_FullMethodName    = "/fletch.v1.Cluster/ListTokens"
+	Cluster_Status_FullMethodName       = "/fletch.v1.Cluster/Status"
+	Cluster_Ping_FullMethodName         = "/fletch.v1.Cluster/Ping"
+	Cluster_HavePlugin_FullMethodName   = "/fletch.v1.Cluster/HavePlugin"
+	Cluster_PutPlugin_FullMethodName    = "/fletch.v1.Cluster/PutPlugin"
+	Cluster_GetPlugin_FullMethodName    = "/fletch.v1.Cluster/GetPlugin"
+	Cluster_StorePlugin_FullMethodName  = "/fletch.v1.Cluster/StorePlugin"
+	Cluster_Submit_FullMethodName       = "/fletch.v1.Cluster/Submit"
+	Cluster_ListJobs_FullMethodName     = "/fletch.v1.Cluster/ListJobs"
+	Cluster_GetJob_FullMethodName       = "/fletch.v1.Cluster/GetJob"
+	Cluster_WatchJob_FullMethodName     = "/fletch.v1.Cluster/WatchJob"
+	Cluster_CancelJob_FullMethodName    = "/fletch.v1.Cluster/CancelJob"
+	Cluster_ExplainJob_FullMethodName   = "/fletch.v1.Cluster/ExplainJob"
+	Cluster_JobLogs_FullMethodName      = "/fletch.v1.Cluster/JobLogs"
+	Cluster_JobJournal_FullMethodName   = "/fletch.v1.Cluster/JobJournal"
+	Cluster_DrainWorker_FullMethodName  = "/fletch.v1.Cluster/DrainWorker"
+	Cluster_AddMaster_FullMethodName    = "/fletch.v1.Cluster/AddMaster"
+	Cluster_RemoveMaster_FullMethodName = "/fletch.v1.Cluster/RemoveMaster"
+	Cluster_Audit_FullMethodName        = "/fletch.v1.Cluster/Audit"
+	Cluster_AddToken_FullMethodName     = "/fletch.v1.Cluster/AddToken"
+	Cluster_RevokeToken_FullMethodName  = "/fletch.v1.Cluster/RevokeToken"
+	Cluster_ListTokens_FullMethodName   = "/fletch.v1.Cluster/ListTokens"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -64,11 +62,6 @@ type ClusterClient interface {
 	GetPlugin(ctx context.Context, in *GetPluginRequest, opts ...grpc.CallOption) (grpc.ServerStreamingClient[PluginChunk], error)
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(ctx context.Context, opts ...grpc.CallOption) (grpc.ClientStreamingClient[PluginChunk, PutPluginReply], error)
-	// ListInputs lists the files that a job's graph reads, as this master finds them, and checks that its outputs can be created. The
-	// leader asks other masters if it can't do this itself.
-	ListInputs(ctx context.Context, in *ListInputsRequest, opts ...grpc.CallOption) (*ListInputsReply, error)
-	// HandleOutputs stages, publishes or removes the outputs of a job on this master, for the same reason.
-	HandleOutputs(ctx context.Context, in *HandleOutputsRequest, opts ...grpc.CallOption) (*HandleOutputsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitReply, error)
 	ListJobs(ctx context.Context, in *ListJobsRequest, opts ...grpc.CallOption) (*ListJobsReply, error)
@@ -174,26 +167,6 @@ func (c *clusterClient) StorePlugin(ctx context.Context, opts ...grpc.CallOption
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_StorePluginClient = grpc.ClientStreamingClient[PluginChunk, PutPluginReply]
-
-func (c *clusterClient) ListInputs(ctx context.Context, in *ListInputsRequest, opts ...grpc.CallOption) (*ListInputsReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(ListInputsReply)
-	err := c.cc.Invoke(ctx, Cluster_ListInputs_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
-
-func (c *clusterClient) HandleOutputs(ctx context.Context, in *HandleOutputsRequest, opts ...grpc.CallOption) (*HandleOutputsReply, error) {
-	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
-	out := new(HandleOutputsReply)
-	err := c.cc.Invoke(ctx, Cluster_HandleOutputs_FullMethodName, in, out, cOpts...)
-	if err != nil {
-		return nil, err
-	}
-	return out, nil
-}
 
 func (c *clusterClient) Submit(ctx context.Context, in *SubmitRequest, opts ...grpc.CallOption) (*SubmitReply, error) {
 	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
@@ -392,11 +365,6 @@ type ClusterServer interface {
 	GetPlugin(*GetPluginRequest, grpc.ServerStreamingServer[PluginChunk]) error
 	// StorePlugin stores a plugin on this master only. The leader uses it to reach the quorum of PutPlugin.
 	StorePlugin(grpc.ClientStreamingServer[PluginChunk, PutPluginReply]) error
-	// ListInputs lists the files that a job's graph reads, as this master finds them, and checks that its outputs can be created. The
-	// leader asks other masters if it can't do this itself.
-	ListInputs(context.Context, *ListInputsRequest) (*ListInputsReply, error)
-	// HandleOutputs stages, publishes or removes the outputs of a job on this master, for the same reason.
-	HandleOutputs(context.Context, *HandleOutputsRequest) (*HandleOutputsReply, error)
 	// Submit adds a job. It may be sent again with the same id.
 	Submit(context.Context, *SubmitRequest) (*SubmitReply, error)
 	ListJobs(context.Context, *ListJobsRequest) (*ListJobsReply, error)
@@ -445,12 +413,6 @@ func (UnimplementedClusterServer) GetPlugin(*GetPluginRequest, grpc.ServerStream
 }
 func (UnimplementedClusterServer) StorePlugin(grpc.ClientStreamingServer[PluginChunk, PutPluginReply]) error {
 	return status.Error(codes.Unimplemented, "method StorePlugin not implemented")
-}
-func (UnimplementedClusterServer) ListInputs(context.Context, *ListInputsRequest) (*ListInputsReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method ListInputs not implemented")
-}
-func (UnimplementedClusterServer) HandleOutputs(context.Context, *HandleOutputsRequest) (*HandleOutputsReply, error) {
-	return nil, status.Error(codes.Unimplemented, "method HandleOutputs not implemented")
 }
 func (UnimplementedClusterServer) Submit(context.Context, *SubmitRequest) (*SubmitReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method Submit not implemented")
@@ -596,42 +558,6 @@ func _Cluster_StorePlugin_Handler(srv interface{}, stream grpc.ServerStream) err
 
 // This type alias is provided for backwards compatibility with existing code that references the prior non-generic stream type by name.
 type Cluster_StorePluginServer = grpc.ClientStreamingServer[PluginChunk, PutPluginReply]
-
-func _Cluster_ListInputs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(ListInputsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(ClusterServer).ListInputs(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Cluster_ListInputs_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(ClusterServer).ListInputs(ctx, req.(*ListInputsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
-
-func _Cluster_HandleOutputs_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
-	in := new(HandleOutputsRequest)
-	if err := dec(in); err != nil {
-		return nil, err
-	}
-	if interceptor == nil {
-		return srv.(ClusterServer).HandleOutputs(ctx, in)
-	}
-	info := &grpc.UnaryServerInfo{
-		Server:     srv,
-		FullMethod: Cluster_HandleOutputs_FullMethodName,
-	}
-	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
-		return srv.(ClusterServer).HandleOutputs(ctx, req.(*HandleOutputsRequest))
-	}
-	return interceptor(ctx, in, info, handler)
-}
 
 func _Cluster_Submit_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
 	in := new(SubmitRequest)
@@ -900,14 +826,6 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "HavePlugin",
 			Handler:    _Cluster_HavePlugin_Handler,
-		},
-		{
-			MethodName: "ListInputs",
-			Handler:    _Cluster_ListInputs_Handler,
-		},
-		{
-			MethodName: "HandleOutputs",
-			Handler:    _Cluster_HandleOutputs_Handler,
 		},
 		{
 			MethodName: "Submit",

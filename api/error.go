@@ -8,6 +8,7 @@ import (
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 
+	"fletch/engine/plan"
 	"fletch/fault"
 )
 
@@ -46,7 +47,7 @@ func ErrorOf(err error) *Error {
 	if errors.As(err, &framed) {
 		m.Frames = cut(framed.Frames(), maxFrames)
 	}
-	m.OfMachine = fault.IsOfMachine(err)
+	m.OfMachine, m.PlanLost = fault.IsOfMachine(err), errors.Is(err, plan.ErrLost)
 	return m
 }
 

@@ -38,7 +38,9 @@ type Error struct {
 	// subject is what was not found, if kind is NotFound.
 	Subject string `protobuf:"bytes,7,opt,name=subject,proto3" json:"subject,omitempty"`
 	// of_machine says that another machine may do what failed on this one. A master that does not know the field counts the failure.
-	OfMachine     bool `protobuf:"varint,8,opt,name=of_machine,json=ofMachine,proto3" json:"of_machine,omitempty"`
+	OfMachine bool `protobuf:"varint,8,opt,name=of_machine,json=ofMachine,proto3" json:"of_machine,omitempty"`
+	// plan_lost says that the source of the attempt has to be planned again.
+	PlanLost      bool `protobuf:"varint,9,opt,name=plan_lost,json=planLost,proto3" json:"plan_lost,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -129,11 +131,18 @@ func (x *Error) GetOfMachine() bool {
 	return false
 }
 
+func (x *Error) GetPlanLost() bool {
+	if x != nil {
+		return x.PlanLost
+	}
+	return false
+}
+
 var File_error_proto protoreflect.FileDescriptor
 
 const file_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\xc8\x01\n" +
+	"\verror.proto\x12\tfletch.v1\"\xe5\x01\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -143,7 +152,8 @@ const file_error_proto_rawDesc = "" +
 	"\x06frames\x18\x06 \x01(\tR\x06frames\x12\x18\n" +
 	"\asubject\x18\a \x01(\tR\asubject\x12\x1d\n" +
 	"\n" +
-	"of_machine\x18\b \x01(\bR\tofMachineB\fZ\n" +
+	"of_machine\x18\b \x01(\bR\tofMachine\x12\x1b\n" +
+	"\tplan_lost\x18\t \x01(\bR\bplanLostB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (

@@ -583,7 +583,7 @@ func (*AgentMessage_Epochs) isAgentMessage_Message() {}
 
 func (*AgentMessage_Rates) isAgentMessage_Message() {}
 
-// Load names the executor's only job.
+// Load names the executor's only job. If it has no stages, the executor performs only steps, until a second Load brings them.
 type Load struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Job              string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`

@@ -9,7 +9,7 @@ import (
 
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
-	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty}
+	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps}
 	for i := range g.Nodes {
 		m.Nodes[i] = nodeOf(&g.Nodes[i])
 	}
@@ -22,7 +22,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	if !c.present(m != nil) || !c.count("operators", len(m.GetNodes()), maxNodes) {
 		return nil, c.err
 	}
-	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty()}
+	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps()}
 	for _, n := range m.GetNodes() {
 		g.Nodes = append(g.Nodes, c.node(n))
 	}
@@ -47,7 +47,7 @@ func nodeOf(n *plan.Node) *Node {
 			m.Source.Where = append(m.Source.Where, condition.Encode())
 		}
 		if f := s.Found; f != nil {
-			m.Source.Found = &Found{Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example)}
+			m.Source.Found = foundOf(*f)
 		}
 	}
 	if x := n.Exchange; x != nil {
@@ -61,6 +61,9 @@ func nodeOf(n *plan.Node) *Node {
 	}
 	if c := n.Calls; c != nil {
 		m.Calls = &Calls{Concurrency: narrow(c.Concurrency), Saved: []byte(c.Saved)}
+	}
+	if c := n.Connector; c != nil {
+		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency)}
 	}
 	return m
 }
@@ -102,10 +105,7 @@ func (c *checker) node(m *Node) plan.Node {
 			n.Source.Patterns = append(n.Source.Patterns, string(pattern))
 		}
 		if f := s.GetFound(); f != nil {
-			n.Source.Found = &plan.Found{
-				Files: int(c.size("a number of files", f.GetFiles())), Bytes: c.size("the files' size", f.GetBytes()),
-				LeftOut: int(c.size("a number of names", f.GetLeftOut())), Example: string(f.GetExample()),
-			}
+			n.Source.Found = new(c.found(f))
 		}
 	}
 	if x := m.GetExchange(); x != nil {
@@ -130,6 +130,9 @@ func (c *checker) node(m *Node) plan.Node {
 	}
 	if calls := m.GetCalls(); calls != nil {
 		n.Calls = &plan.Calls{Concurrency: int(calls.GetConcurrency()), Saved: string(calls.GetSaved())}
+	}
+	if connector := m.GetConnector(); connector != nil {
+		n.Connector = &plan.Connector{Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency())}
 	}
 	return n
 }

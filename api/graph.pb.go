@@ -23,6 +23,116 @@ const (
 	_ = protoimpl.EnforceVersion(protoimpl.MaxVersion - 20)
 )
 
+type Step_Kind int32
+
+const (
+	Step_LIST     Step_Kind = 0
+	Step_PLAN     Step_Kind = 1 // one source, again
+	Step_BEGIN    Step_Kind = 2
+	Step_VERIFY   Step_Kind = 3 // that this machine sees the staging directories
+	Step_COMMIT   Step_Kind = 4
+	Step_CLEAN_UP Step_Kind = 5
+)
+
+// Enum value maps for Step_Kind.
+var (
+	Step_Kind_name = map[int32]string{
+		0: "LIST",
+		1: "PLAN",
+		2: "BEGIN",
+		3: "VERIFY",
+		4: "COMMIT",
+		5: "CLEAN_UP",
+	}
+	Step_Kind_value = map[string]int32{
+		"LIST":     0,
+		"PLAN":     1,
+		"BEGIN":    2,
+		"VERIFY":   3,
+		"COMMIT":   4,
+		"CLEAN_UP": 5,
+	}
+)
+
+func (x Step_Kind) Enum() *Step_Kind {
+	p := new(Step_Kind)
+	*p = x
+	return p
+}
+
+func (x Step_Kind) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (Step_Kind) Descriptor() protoreflect.EnumDescriptor {
+	return file_graph_proto_enumTypes[0].Descriptor()
+}
+
+func (Step_Kind) Type() protoreflect.EnumType {
+	return &file_graph_proto_enumTypes[0]
+}
+
+func (x Step_Kind) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use Step_Kind.Descriptor instead.
+func (Step_Kind) EnumDescriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{16, 0}
+}
+
+type StepResult_Published int32
+
+const (
+	StepResult_NO        StepResult_Published = 0
+	StepResult_MAYBE     StepResult_Published = 1
+	StepResult_PARTLY    StepResult_Published = 2 // readers see some outputs at least
+	StepResult_LEFTOVERS StepResult_Published = 3 // all outputs are complete
+)
+
+// Enum value maps for StepResult_Published.
+var (
+	StepResult_Published_name = map[int32]string{
+		0: "NO",
+		1: "MAYBE",
+		2: "PARTLY",
+		3: "LEFTOVERS",
+	}
+	StepResult_Published_value = map[string]int32{
+		"NO":        0,
+		"MAYBE":     1,
+		"PARTLY":    2,
+		"LEFTOVERS": 3,
+	}
+)
+
+func (x StepResult_Published) Enum() *StepResult_Published {
+	p := new(StepResult_Published)
+	*p = x
+	return p
+}
+
+func (x StepResult_Published) String() string {
+	return protoimpl.X.EnumStringOf(x.Descriptor(), protoreflect.EnumNumber(x))
+}
+
+func (StepResult_Published) Descriptor() protoreflect.EnumDescriptor {
+	return file_graph_proto_enumTypes[1].Descriptor()
+}
+
+func (StepResult_Published) Type() protoreflect.EnumType {
+	return &file_graph_proto_enumTypes[1]
+}
+
+func (x StepResult_Published) Number() protoreflect.EnumNumber {
+	return protoreflect.EnumNumber(x)
+}
+
+// Deprecated: Use StepResult_Published.Descriptor instead.
+func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{17, 0}
+}
+
 type Graph struct {
 	state              protoimpl.MessageState `protogen:"open.v1"`
 	Job                string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -31,6 +141,7 @@ type Graph struct {
 	Zone               string                 `protobuf:"bytes,4,opt,name=zone,proto3" json:"zone,omitempty"`                                                          // the client's time zone; empty for the same reason
 	RowBytes           bool                   `protobuf:"varint,5,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`                                 // see plan.Graph; false for programs before version 1.2
 	OmitEmpty          bool                   `protobuf:"varint,6,opt,name=omit_empty,json=omitEmpty,proto3" json:"omit_empty,omitempty"`                              // see plan.Graph; false for programs before version 1.3
+	Steps              bool                   `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                                                       // see plan.Graph; false for programs before version 1.8
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -107,6 +218,13 @@ func (x *Graph) GetOmitEmpty() bool {
 	return false
 }
 
+func (x *Graph) GetSteps() bool {
+	if x != nil {
+		return x.Steps
+	}
+	return false
+}
+
 type Node struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -124,7 +242,8 @@ type Node struct {
 	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
 	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
 	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
-	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"` // since protocol 2
+	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`         // since protocol 2
+	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"` // since protocol 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -271,6 +390,65 @@ func (x *Node) GetCalls() *Calls {
 	return nil
 }
 
+func (x *Node) GetConnector() *Connector {
+	if x != nil {
+		return x.Connector
+	}
+	return nil
+}
+
+type Connector struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Concurrency   int32                  `protobuf:"varint,2,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Connector) Reset() {
+	*x = Connector{}
+	mi := &file_graph_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Connector) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Connector) ProtoMessage() {}
+
+func (x *Connector) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Connector.ProtoReflect.Descriptor instead.
+func (*Connector) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Connector) GetName() []byte {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *Connector) GetConcurrency() int32 {
+	if x != nil {
+		return x.Concurrency
+	}
+	return 0
+}
+
 type Calls struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Concurrency   int32                  `protobuf:"varint,1,opt,name=concurrency,proto3" json:"concurrency,omitempty"`
@@ -281,7 +459,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -293,7 +471,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -306,7 +484,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{2}
+	return file_graph_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -339,7 +517,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -351,7 +529,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -364,7 +542,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_graph_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -435,7 +613,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -447,7 +625,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -460,7 +638,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_graph_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -505,7 +683,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -517,7 +695,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -530,7 +708,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_graph_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -588,7 +766,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -600,7 +778,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -613,7 +791,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Location) GetPath() []byte {
@@ -667,7 +845,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -679,7 +857,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -692,7 +870,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -758,13 +936,14 @@ type Split struct {
 	Count         int64                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
 	Bytes         int64                  `protobuf:"varint,4,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	OneIn         int32                  `protobuf:"varint,5,opt,name=one_in,json=oneIn,proto3" json:"one_in,omitempty"`
+	Opaque        [][]byte               `protobuf:"bytes,6,rep,name=opaque,proto3" json:"opaque,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -776,7 +955,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -789,7 +968,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -827,6 +1006,13 @@ func (x *Split) GetOneIn() int32 {
 	return 0
 }
 
+func (x *Split) GetOpaque() [][]byte {
+	if x != nil {
+		return x.Opaque
+	}
+	return nil
+}
+
 // NodeSplits are the splits of one source.
 type NodeSplits struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -838,7 +1024,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -850,7 +1036,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -863,7 +1049,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -901,7 +1087,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -913,7 +1099,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -926,7 +1112,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Stage) GetId() int32 {
@@ -1030,7 +1216,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1042,7 +1228,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1055,7 +1241,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -1082,7 +1268,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1094,7 +1280,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1107,7 +1293,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -1135,7 +1321,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1333,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1346,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1193,13 +1379,14 @@ type Task struct {
 	Hi            int32                  `protobuf:"varint,5,opt,name=hi,proto3" json:"hi,omitempty"`
 	Weight        float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
 	FiltersJoin   bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
+	Step          *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1211,7 +1398,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1224,7 +1411,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Task) GetStage() int32 {
@@ -1276,6 +1463,304 @@ func (x *Task) GetFiltersJoin() bool {
 	return false
 }
 
+func (x *Task) GetStep() *Step {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
+// Step is work with a job's sources or sinks: see docs/format/steps.md.
+type Step struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          Step_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=fletch.v1.Step_Kind" json:"kind,omitempty"`
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`        // to plan
+	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`           // to commit, in their order
+	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"` // likewise
+	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`    // an earlier try may have committed
+	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`         // paths that no output may replace or extend
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Step) Reset() {
+	*x = Step{}
+	mi := &file_graph_proto_msgTypes[16]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Step) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Step) ProtoMessage() {}
+
+func (x *Step) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[16]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Step.ProtoReflect.Descriptor instead.
+func (*Step) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{16}
+}
+
+func (x *Step) GetKind() Step_Kind {
+	if x != nil {
+		return x.Kind
+	}
+	return Step_LIST
+}
+
+func (x *Step) GetSource() int32 {
+	if x != nil {
+		return x.Source
+	}
+	return 0
+}
+
+func (x *Step) GetParts() []*Part {
+	if x != nil {
+		return x.Parts
+	}
+	return nil
+}
+
+func (x *Step) GetQuarantine() []*Part {
+	if x != nil {
+		return x.Quarantine
+	}
+	return nil
+}
+
+func (x *Step) GetRepeated() bool {
+	if x != nil {
+		return x.Repeated
+	}
+	return false
+}
+
+func (x *Step) GetHidden() [][]byte {
+	if x != nil {
+		return x.Hidden
+	}
+	return nil
+}
+
+// StepResult says that a step was performed, with or without an error.
+type StepResult struct {
+	state    protoimpl.MessageState `protogen:"open.v1"`
+	Listing  *Listing               `protobuf:"bytes,1,opt,name=listing,proto3" json:"listing,omitempty"`
+	Warnings []string               `protobuf:"bytes,2,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	Staged   bool                   `protobuf:"varint,3,opt,name=staged,proto3" json:"staged,omitempty"`   // there is a staging directory in a file system
+	Missing  bool                   `protobuf:"varint,4,opt,name=missing,proto3" json:"missing,omitempty"` // a file or a staging directory is not there, perhaps because this machine lacks its file system
+	// Of an error:
+	Temporary     bool                 `protobuf:"varint,5,opt,name=temporary,proto3" json:"temporary,omitempty"`   // a later try may succeed
+	Conclusive    bool                 `protobuf:"varint,6,opt,name=conclusive,proto3" json:"conclusive,omitempty"` // another worker would fail as well
+	Holder        string               `protobuf:"bytes,7,opt,name=holder,proto3" json:"holder,omitempty"`          // the ID under which another job has reserved an output
+	Published     StepResult_Published `protobuf:"varint,8,opt,name=published,proto3,enum=fletch.v1.StepResult_Published" json:"published,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StepResult) Reset() {
+	*x = StepResult{}
+	mi := &file_graph_proto_msgTypes[17]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StepResult) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StepResult) ProtoMessage() {}
+
+func (x *StepResult) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[17]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
+func (*StepResult) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{17}
+}
+
+func (x *StepResult) GetListing() *Listing {
+	if x != nil {
+		return x.Listing
+	}
+	return nil
+}
+
+func (x *StepResult) GetWarnings() []string {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *StepResult) GetStaged() bool {
+	if x != nil {
+		return x.Staged
+	}
+	return false
+}
+
+func (x *StepResult) GetMissing() bool {
+	if x != nil {
+		return x.Missing
+	}
+	return false
+}
+
+func (x *StepResult) GetTemporary() bool {
+	if x != nil {
+		return x.Temporary
+	}
+	return false
+}
+
+func (x *StepResult) GetConclusive() bool {
+	if x != nil {
+		return x.Conclusive
+	}
+	return false
+}
+
+func (x *StepResult) GetHolder() string {
+	if x != nil {
+		return x.Holder
+	}
+	return ""
+}
+
+func (x *StepResult) GetPublished() StepResult_Published {
+	if x != nil {
+		return x.Published
+	}
+	return StepResult_NO
+}
+
+type Listing struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Splits        []*NodeSplits          `protobuf:"bytes,1,rep,name=splits,proto3" json:"splits,omitempty"`
+	Found         []*NodeFound           `protobuf:"bytes,2,rep,name=found,proto3" json:"found,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Listing) Reset() {
+	*x = Listing{}
+	mi := &file_graph_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Listing) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Listing) ProtoMessage() {}
+
+func (x *Listing) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Listing.ProtoReflect.Descriptor instead.
+func (*Listing) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *Listing) GetSplits() []*NodeSplits {
+	if x != nil {
+		return x.Splits
+	}
+	return nil
+}
+
+func (x *Listing) GetFound() []*NodeFound {
+	if x != nil {
+		return x.Found
+	}
+	return nil
+}
+
+type NodeFound struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Found         *Found                 `protobuf:"bytes,2,opt,name=found,proto3" json:"found,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *NodeFound) Reset() {
+	*x = NodeFound{}
+	mi := &file_graph_proto_msgTypes[19]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *NodeFound) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*NodeFound) ProtoMessage() {}
+
+func (x *NodeFound) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[19]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
+func (*NodeFound) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{19}
+}
+
+func (x *NodeFound) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *NodeFound) GetFound() *Found {
+	if x != nil {
+		return x.Found
+	}
+	return nil
+}
+
 type Metrics struct {
 	state          protoimpl.MessageState `protogen:"open.v1"`
 	RowsIn         int64                  `protobuf:"varint,1,opt,name=rows_in,json=rowsIn,proto3" json:"rows_in,omitempty"`
@@ -1299,7 +1784,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1311,7 +1796,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1324,7 +1809,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -1447,7 +1932,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1459,7 +1944,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1472,7 +1957,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -1534,7 +2019,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1546,7 +2031,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1559,7 +2044,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -1585,13 +2070,14 @@ type Part struct {
 	Bytes         int64                  `protobuf:"varint,5,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	Crc32C        uint32                 `protobuf:"fixed32,6,opt,name=crc32c,proto3" json:"crc32c,omitempty"`
 	Files         int32                  `protobuf:"varint,7,opt,name=files,proto3" json:"files,omitempty"` // see plan.Part
+	Receipt       []byte                 `protobuf:"bytes,8,opt,name=receipt,proto3" json:"receipt,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1603,7 +2089,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1616,7 +2102,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Part) GetSink() int32 {
@@ -1668,6 +2154,13 @@ func (x *Part) GetFiles() int32 {
 	return 0
 }
 
+func (x *Part) GetReceipt() []byte {
+	if x != nil {
+		return x.Receipt
+	}
+	return nil
+}
+
 type Result struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Shuffles      []*ShuffleOutput       `protobuf:"bytes,1,rep,name=shuffles,proto3" json:"shuffles,omitempty"`
@@ -1676,13 +2169,14 @@ type Result struct {
 	Metrics       *Metrics               `protobuf:"bytes,4,opt,name=metrics,proto3" json:"metrics,omitempty"`
 	Quarantine    *Quarantine            `protobuf:"bytes,5,opt,name=quarantine,proto3" json:"quarantine,omitempty"`
 	Frequent      []*Frequent            `protobuf:"bytes,6,rep,name=frequent,proto3" json:"frequent,omitempty"`
+	Step          *StepResult            `protobuf:"bytes,7,opt,name=step,proto3" json:"step,omitempty"` // only of a step
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1694,7 +2188,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1707,7 +2201,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -1752,6 +2246,13 @@ func (x *Result) GetFrequent() []*Frequent {
 	return nil
 }
 
+func (x *Result) GetStep() *StepResult {
+	if x != nil {
+		return x.Step
+	}
+	return nil
+}
+
 type Frequent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -1763,7 +2264,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1775,7 +2276,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1788,7 +2289,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -1823,7 +2324,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1835,7 +2336,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1848,7 +2349,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -1876,7 +2377,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xc2\x01\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\xd8\x01\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -1884,7 +2385,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x04zone\x18\x04 \x01(\tR\x04zone\x12\x1b\n" +
 	"\trow_bytes\x18\x05 \x01(\bR\browBytes\x12\x1d\n" +
 	"\n" +
-	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\"\xb5\x03\n" +
+	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\x12\x14\n" +
+	"\x05steps\x18\a \x01(\bR\x05steps\"\xe9\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -1902,7 +2404,11 @@ const file_graph_proto_rawDesc = "" +
 	"\x05given\x18\r \x03(\x06R\x05given\x12\x1a\n" +
 	"\bfiltered\x18\x0e \x03(\x05R\bfiltered\x12\x18\n" +
 	"\areduces\x18\x0f \x01(\rR\areduces\x12&\n" +
-	"\x05calls\x18\x10 \x01(\v2\x10.fletch.v1.CallsR\x05calls\"?\n" +
+	"\x05calls\x18\x10 \x01(\v2\x10.fletch.v1.CallsR\x05calls\x122\n" +
+	"\tconnector\x18\x11 \x01(\v2\x14.fletch.v1.ConnectorR\tconnector\"A\n" +
+	"\tConnector\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
+	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
 	"\x05saved\x18\x02 \x01(\fR\x05saved\"\xee\x01\n" +
@@ -1945,13 +2451,14 @@ const file_graph_proto_rawDesc = "" +
 	"\x05whole\x18\x05 \x01(\bR\x05whole\x12\x14\n" +
 	"\x05plain\x18\x06 \x01(\bR\x05plain\x12\x14\n" +
 	"\x05stamp\x18\a \x01(\tR\x05stamp\x12\x16\n" +
-	"\x06blocks\x18\b \x01(\bR\x06blocks\"\x8c\x01\n" +
+	"\x06blocks\x18\b \x01(\bR\x06blocks\"\xa4\x01\n" +
 	"\x05Split\x12*\n" +
 	"\x05files\x18\x01 \x03(\v2\x14.fletch.v1.FileRangeR\x05files\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12\x14\n" +
 	"\x05count\x18\x03 \x01(\x03R\x05count\x12\x14\n" +
 	"\x05bytes\x18\x04 \x01(\x03R\x05bytes\x12\x15\n" +
-	"\x06one_in\x18\x05 \x01(\x05R\x05oneIn\"J\n" +
+	"\x06one_in\x18\x05 \x01(\x05R\x05oneIn\x12\x16\n" +
+	"\x06opaque\x18\x06 \x03(\fR\x06opaque\"J\n" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
@@ -1985,7 +2492,7 @@ const file_graph_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xb5\x01\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xda\x01\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
@@ -1993,7 +2500,50 @@ const file_graph_proto_rawDesc = "" +
 	"\x02lo\x18\x04 \x01(\x05R\x02lo\x12\x0e\n" +
 	"\x02hi\x18\x05 \x01(\x05R\x02hi\x12\x16\n" +
 	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
-	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\"\xee\x03\n" +
+	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\x12#\n" +
+	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\"\xa1\x02\n" +
+	"\x04Step\x12(\n" +
+	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
+	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +
+	"\x05parts\x18\x03 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12/\n" +
+	"\n" +
+	"quarantine\x18\x04 \x03(\v2\x0f.fletch.v1.PartR\n" +
+	"quarantine\x12\x1a\n" +
+	"\brepeated\x18\x05 \x01(\bR\brepeated\x12\x16\n" +
+	"\x06hidden\x18\x06 \x03(\fR\x06hidden\"K\n" +
+	"\x04Kind\x12\b\n" +
+	"\x04LIST\x10\x00\x12\b\n" +
+	"\x04PLAN\x10\x01\x12\t\n" +
+	"\x05BEGIN\x10\x02\x12\n" +
+	"\n" +
+	"\x06VERIFY\x10\x03\x12\n" +
+	"\n" +
+	"\x06COMMIT\x10\x04\x12\f\n" +
+	"\bCLEAN_UP\x10\x05\"\xd8\x02\n" +
+	"\n" +
+	"StepResult\x12,\n" +
+	"\alisting\x18\x01 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x1a\n" +
+	"\bwarnings\x18\x02 \x03(\tR\bwarnings\x12\x16\n" +
+	"\x06staged\x18\x03 \x01(\bR\x06staged\x12\x18\n" +
+	"\amissing\x18\x04 \x01(\bR\amissing\x12\x1c\n" +
+	"\ttemporary\x18\x05 \x01(\bR\ttemporary\x12\x1e\n" +
+	"\n" +
+	"conclusive\x18\x06 \x01(\bR\n" +
+	"conclusive\x12\x16\n" +
+	"\x06holder\x18\a \x01(\tR\x06holder\x12=\n" +
+	"\tpublished\x18\b \x01(\x0e2\x1f.fletch.v1.StepResult.PublishedR\tpublished\"9\n" +
+	"\tPublished\x12\x06\n" +
+	"\x02NO\x10\x00\x12\t\n" +
+	"\x05MAYBE\x10\x01\x12\n" +
+	"\n" +
+	"\x06PARTLY\x10\x02\x12\r\n" +
+	"\tLEFTOVERS\x10\x03\"d\n" +
+	"\aListing\x12-\n" +
+	"\x06splits\x18\x01 \x03(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12*\n" +
+	"\x05found\x18\x02 \x03(\v2\x14.fletch.v1.NodeFoundR\x05found\"G\n" +
+	"\tNodeFound\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12&\n" +
+	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\xee\x03\n" +
 	"\aMetrics\x12\x17\n" +
 	"\arows_in\x18\x01 \x01(\x03R\x06rowsIn\x12\x19\n" +
 	"\bbytes_in\x18\x02 \x01(\x03R\abytesIn\x12\x19\n" +
@@ -2026,7 +2576,7 @@ const file_graph_proto_rawDesc = "" +
 	"\astarted\x18\a \x01(\x03R\astarted\"A\n" +
 	"\rShuffleOutput\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x14\n" +
-	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\"\xa4\x01\n" +
+	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\"\xbe\x01\n" +
 	"\x04Part\x12\x12\n" +
 	"\x04sink\x18\x01 \x01(\x05R\x04sink\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x12\n" +
@@ -2034,7 +2584,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06crc32c\x18\x06 \x01(\aR\x06crc32c\x12\x14\n" +
-	"\x05files\x18\a \x01(\x05R\x05files\"\xf5\x02\n" +
+	"\x05files\x18\a \x01(\x05R\x05files\x12\x18\n" +
+	"\areceipt\x18\b \x01(\fR\areceipt\"\xa0\x03\n" +
 	"\x06Result\x124\n" +
 	"\bshuffles\x18\x01 \x03(\v2\x18.fletch.v1.ShuffleOutputR\bshuffles\x12%\n" +
 	"\x05parts\x18\x02 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12;\n" +
@@ -2043,7 +2594,8 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"quarantine\x18\x05 \x01(\v2\x15.fletch.v1.QuarantineR\n" +
 	"quarantine\x12/\n" +
-	"\bfrequent\x18\x06 \x03(\v2\x13.fletch.v1.FrequentR\bfrequent\x1a;\n" +
+	"\bfrequent\x18\x06 \x03(\v2\x13.fletch.v1.FrequentR\bfrequent\x12)\n" +
+	"\x04step\x18\a \x01(\v2\x15.fletch.v1.StepResultR\x04step\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"N\n" +
@@ -2070,57 +2622,76 @@ func file_graph_proto_rawDescGZIP() []byte {
 	return file_graph_proto_rawDescData
 }
 
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
+var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
 var file_graph_proto_goTypes = []any{
-	(*Graph)(nil),         // 0: fletch.v1.Graph
-	(*Node)(nil),          // 1: fletch.v1.Node
-	(*Calls)(nil),         // 2: fletch.v1.Calls
-	(*Input)(nil),         // 3: fletch.v1.Input
-	(*Found)(nil),         // 4: fletch.v1.Found
-	(*Shuffle)(nil),       // 5: fletch.v1.Shuffle
-	(*Location)(nil),      // 6: fletch.v1.Location
-	(*FileRange)(nil),     // 7: fletch.v1.FileRange
-	(*Split)(nil),         // 8: fletch.v1.Split
-	(*NodeSplits)(nil),    // 9: fletch.v1.NodeSplits
-	(*Stage)(nil),         // 10: fletch.v1.Stage
-	(*KeyFilter)(nil),     // 11: fletch.v1.KeyFilter
-	(*Condition)(nil),     // 12: fletch.v1.Condition
-	(*Skew)(nil),          // 13: fletch.v1.Skew
-	(*Task)(nil),          // 14: fletch.v1.Task
-	(*Metrics)(nil),       // 15: fletch.v1.Metrics
-	(*CallCounts)(nil),    // 16: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil), // 17: fletch.v1.ShuffleOutput
-	(*Part)(nil),          // 18: fletch.v1.Part
-	(*Result)(nil),        // 19: fletch.v1.Result
-	(*Frequent)(nil),      // 20: fletch.v1.Frequent
-	(*Quarantine)(nil),    // 21: fletch.v1.Quarantine
-	nil,                   // 22: fletch.v1.Result.CountersEntry
+	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
+	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
+	(*Graph)(nil),             // 2: fletch.v1.Graph
+	(*Node)(nil),              // 3: fletch.v1.Node
+	(*Connector)(nil),         // 4: fletch.v1.Connector
+	(*Calls)(nil),             // 5: fletch.v1.Calls
+	(*Input)(nil),             // 6: fletch.v1.Input
+	(*Found)(nil),             // 7: fletch.v1.Found
+	(*Shuffle)(nil),           // 8: fletch.v1.Shuffle
+	(*Location)(nil),          // 9: fletch.v1.Location
+	(*FileRange)(nil),         // 10: fletch.v1.FileRange
+	(*Split)(nil),             // 11: fletch.v1.Split
+	(*NodeSplits)(nil),        // 12: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 13: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 14: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 15: fletch.v1.Condition
+	(*Skew)(nil),              // 16: fletch.v1.Skew
+	(*Task)(nil),              // 17: fletch.v1.Task
+	(*Step)(nil),              // 18: fletch.v1.Step
+	(*StepResult)(nil),        // 19: fletch.v1.StepResult
+	(*Listing)(nil),           // 20: fletch.v1.Listing
+	(*NodeFound)(nil),         // 21: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 22: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 23: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 24: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 25: fletch.v1.Part
+	(*Result)(nil),            // 26: fletch.v1.Result
+	(*Frequent)(nil),          // 27: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 28: fletch.v1.Quarantine
+	nil,                       // 29: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
-	1,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	3,  // 1: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	5,  // 2: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	6,  // 3: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	2,  // 4: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	4,  // 5: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	7,  // 6: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	8,  // 7: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	12, // 8: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	11, // 9: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	8,  // 10: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	16, // 11: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	17, // 12: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	18, // 13: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	22, // 14: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	15, // 15: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	21, // 16: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	20, // 17: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	18, // 18: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	19, // [19:19] is the sub-list for method output_type
-	19, // [19:19] is the sub-list for method input_type
-	19, // [19:19] is the sub-list for extension type_name
-	19, // [19:19] is the sub-list for extension extendee
-	0,  // [0:19] is the sub-list for field type_name
+	3,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
+	6,  // 1: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	8,  // 2: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	9,  // 3: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	5,  // 4: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	4,  // 5: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	7,  // 6: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	10, // 7: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	11, // 8: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	15, // 9: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	14, // 10: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	11, // 11: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	18, // 12: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	0,  // 13: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	25, // 14: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	25, // 15: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	20, // 16: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 17: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	12, // 18: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	21, // 19: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	7,  // 20: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	23, // 21: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	24, // 22: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	25, // 23: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	29, // 24: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	22, // 25: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	28, // 26: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	27, // 27: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	19, // 28: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	25, // 29: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	30, // [30:30] is the sub-list for method output_type
+	30, // [30:30] is the sub-list for method input_type
+	30, // [30:30] is the sub-list for extension type_name
+	30, // [30:30] is the sub-list for extension extendee
+	0,  // [0:30] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -2133,13 +2704,14 @@ func file_graph_proto_init() {
 		File: protoimpl.DescBuilder{
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
-			NumEnums:      0,
-			NumMessages:   23,
+			NumEnums:      2,
+			NumMessages:   28,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
 		GoTypes:           file_graph_proto_goTypes,
 		DependencyIndexes: file_graph_proto_depIdxs,
+		EnumInfos:         file_graph_proto_enumTypes,
 		MessageInfos:      file_graph_proto_msgTypes,
 	}.Build()
 	File_graph_proto = out.File

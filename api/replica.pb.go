@@ -93,6 +93,8 @@ type LogCommand struct {
 	//	*LogCommand_SubmitWithFilters
 	//	*LogCommand_SubmitWithProtocol
 	//	*LogCommand_Reseal_
+	//	*LogCommand_Listed_
+	//	*LogCommand_Replan_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -316,6 +318,24 @@ func (x *LogCommand) GetReseal() *LogCommand_Reseal {
 	return nil
 }
 
+func (x *LogCommand) GetListed() *LogCommand_Listed {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_Listed_); ok {
+			return x.Listed
+		}
+	}
+	return nil
+}
+
+func (x *LogCommand) GetReplan() *LogCommand_Replan {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_Replan_); ok {
+			return x.Replan
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -403,12 +423,20 @@ type LogCommand_SubmitWithFilters struct {
 }
 
 type LogCommand_SubmitWithProtocol struct {
-	// A job of protocol 2: earlier masters would drop its calls and its environment.
+	// A job of protocol 2, or an unlisted one: earlier masters would drop its calls, its connectors and its environment.
 	SubmitWithProtocol *LogCommand_Submit `protobuf:"bytes,20,opt,name=submit_with_protocol,json=submitWithProtocol,proto3,oneof"`
 }
 
 type LogCommand_Reseal_ struct {
 	Reseal *LogCommand_Reseal `protobuf:"bytes,21,opt,name=reseal,proto3,oneof"`
+}
+
+type LogCommand_Listed_ struct {
+	Listed *LogCommand_Listed `protobuf:"bytes,22,opt,name=listed,proto3,oneof"`
+}
+
+type LogCommand_Replan_ struct {
+	Replan *LogCommand_Replan `protobuf:"bytes,23,opt,name=replan,proto3,oneof"`
 }
 
 func (*LogCommand_Submit_) isLogCommand_Command() {}
@@ -450,6 +478,10 @@ func (*LogCommand_SubmitWithFilters) isLogCommand_Command() {}
 func (*LogCommand_SubmitWithProtocol) isLogCommand_Command() {}
 
 func (*LogCommand_Reseal_) isLogCommand_Command() {}
+
+func (*LogCommand_Listed_) isLogCommand_Command() {}
+
+func (*LogCommand_Replan_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -1095,7 +1127,7 @@ type SnapshotRecord_JobWithFilters struct {
 }
 
 type SnapshotRecord_JobWithProtocol struct {
-	JobWithProtocol *SnapshotRecord_Job `protobuf:"bytes,12,opt,name=job_with_protocol,json=jobWithProtocol,proto3,oneof"` // a job of submit_with_protocol that has not ended
+	JobWithProtocol *SnapshotRecord_Job `protobuf:"bytes,12,opt,name=job_with_protocol,json=jobWithProtocol,proto3,oneof"` // a job of submit_with_protocol that has not ended, or has leftovers
 }
 
 type SnapshotRecord_End_ struct {
@@ -1142,6 +1174,7 @@ type LogCommand_Submit struct {
 	// Only in submit_with_protocol:
 	Lookups       bool                   `protobuf:"varint,10,opt,name=lookups,proto3" json:"lookups,omitempty"` // as if it were submit_with_lookups
 	Environment   *ReplicatedEnvironment `protobuf:"bytes,11,opt,name=environment,proto3" json:"environment,omitempty"`
+	Unlisted      bool                   `protobuf:"varint,12,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1253,6 +1286,141 @@ func (x *LogCommand_Submit) GetEnvironment() *ReplicatedEnvironment {
 	return nil
 }
 
+func (x *LogCommand_Submit) GetUnlisted() bool {
+	if x != nil {
+		return x.Unlisted
+	}
+	return false
+}
+
+type LogCommand_Listed struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Listing       *Listing               `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
+	Lookups       bool                   `protobuf:"varint,3,opt,name=lookups,proto3" json:"lookups,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Listed) Reset() {
+	*x = LogCommand_Listed{}
+	mi := &file_replica_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Listed) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Listed) ProtoMessage() {}
+
+func (x *LogCommand_Listed) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Listed.ProtoReflect.Descriptor instead.
+func (*LogCommand_Listed) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 1}
+}
+
+func (x *LogCommand_Listed) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *LogCommand_Listed) GetListing() *Listing {
+	if x != nil {
+		return x.Listing
+	}
+	return nil
+}
+
+func (x *LogCommand_Listed) GetLookups() bool {
+	if x != nil {
+		return x.Lookups
+	}
+	return false
+}
+
+type LogCommand_Replan struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Splits        *NodeSplits            `protobuf:"bytes,2,opt,name=splits,proto3" json:"splits,omitempty"`
+	Number        int32                  `protobuf:"varint,3,opt,name=number,proto3" json:"number,omitempty"`
+	Reason        string                 `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Replan) Reset() {
+	*x = LogCommand_Replan{}
+	mi := &file_replica_proto_msgTypes[10]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Replan) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Replan) ProtoMessage() {}
+
+func (x *LogCommand_Replan) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[10]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Replan.ProtoReflect.Descriptor instead.
+func (*LogCommand_Replan) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 2}
+}
+
+func (x *LogCommand_Replan) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *LogCommand_Replan) GetSplits() *NodeSplits {
+	if x != nil {
+		return x.Splits
+	}
+	return nil
+}
+
+func (x *LogCommand_Replan) GetNumber() int32 {
+	if x != nil {
+		return x.Number
+	}
+	return 0
+}
+
+func (x *LogCommand_Replan) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
 type LogCommand_Reseal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1263,7 +1431,7 @@ type LogCommand_Reseal struct {
 
 func (x *LogCommand_Reseal) Reset() {
 	*x = LogCommand_Reseal{}
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1275,7 +1443,7 @@ func (x *LogCommand_Reseal) String() string {
 func (*LogCommand_Reseal) ProtoMessage() {}
 
 func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[9]
+	mi := &file_replica_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1288,7 +1456,7 @@ func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
 func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 1}
+	return file_replica_proto_rawDescGZIP(), []int{1, 3}
 }
 
 func (x *LogCommand_Reseal) GetJob() string {
@@ -1316,7 +1484,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1496,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[10]
+	mi := &file_replica_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1509,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 2}
+	return file_replica_proto_rawDescGZIP(), []int{1, 4}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1378,7 +1546,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1390,7 +1558,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1403,7 +1571,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 3}
+	return file_replica_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -1457,7 +1625,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1469,7 +1637,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1482,7 +1650,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_replica_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -1550,7 +1718,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1562,7 +1730,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1575,7 +1743,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_replica_proto_rawDescGZIP(), []int{1, 7}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -1594,7 +1762,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1606,7 +1774,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1619,7 +1787,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_replica_proto_rawDescGZIP(), []int{1, 8}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -1640,7 +1808,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1652,7 +1820,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1665,7 +1833,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_replica_proto_rawDescGZIP(), []int{1, 9}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -1701,7 +1869,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1713,7 +1881,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1726,7 +1894,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_replica_proto_rawDescGZIP(), []int{1, 10}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -1768,7 +1936,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1780,7 +1948,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1793,7 +1961,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_replica_proto_rawDescGZIP(), []int{1, 11}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -1829,7 +1997,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1841,7 +2009,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1854,7 +2022,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_replica_proto_rawDescGZIP(), []int{1, 12}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -1899,7 +2067,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1911,7 +2079,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1924,7 +2092,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_replica_proto_rawDescGZIP(), []int{1, 13}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -1970,16 +2138,19 @@ func (x *LogCommand_Ordered) GetCalls() *CallCounts {
 }
 
 type LogCommand_Note struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	state protoimpl.MessageState `protogen:"open.v1"`
+	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	// The commands Cleaned and Raise are safe to lose. They travel as notes without a job, which masters before version 1.8 ignore.
+	Cleaned       string `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"` // a job
+	Version       uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1991,7 +2162,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2004,7 +2175,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_replica_proto_rawDescGZIP(), []int{1, 14}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -2021,6 +2192,20 @@ func (x *LogCommand_Note) GetText() string {
 	return ""
 }
 
+func (x *LogCommand_Note) GetCleaned() string {
+	if x != nil {
+		return x.Cleaned
+	}
+	return ""
+}
+
+func (x *LogCommand_Note) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 type LogCommand_Expire struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -2031,7 +2216,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2043,7 +2228,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2056,7 +2241,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_replica_proto_rawDescGZIP(), []int{1, 15}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2084,7 +2269,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2096,7 +2281,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2109,7 +2294,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_replica_proto_rawDescGZIP(), []int{1, 16}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2143,7 +2328,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2155,7 +2340,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2168,7 +2353,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 15}
+	return file_replica_proto_rawDescGZIP(), []int{1, 17}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2188,13 +2373,14 @@ func (x *LogCommand_RevokeToken) GetUser() string {
 type SnapshotRecord_Head struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
+	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2206,7 +2392,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2229,6 +2415,13 @@ func (x *SnapshotRecord_Head) GetEpoch() uint64 {
 	return 0
 }
 
+func (x *SnapshotRecord_Head) GetVersion() uint32 {
+	if x != nil {
+		return x.Version
+	}
+	return 0
+}
+
 type SnapshotRecord_Worker struct {
 	state           protoimpl.MessageState `protogen:"open.v1"`
 	Id              string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -2243,7 +2436,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2448,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2325,7 +2518,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2337,7 +2530,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2404,13 +2597,16 @@ type SnapshotRecord_Job struct {
 	Program       string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
 	Protocol      uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	Environment   *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol
+	Unlisted      bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
+	Replans       int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
+	Leftovers     bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2422,7 +2618,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2571,6 +2767,27 @@ func (x *SnapshotRecord_Job) GetEnvironment() *ReplicatedEnvironment {
 	return nil
 }
 
+func (x *SnapshotRecord_Job) GetUnlisted() bool {
+	if x != nil {
+		return x.Unlisted
+	}
+	return false
+}
+
+func (x *SnapshotRecord_Job) GetReplans() int32 {
+	if x != nil {
+		return x.Replans
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Job) GetLeftovers() bool {
+	if x != nil {
+		return x.Leftovers
+	}
+	return false
+}
+
 type SnapshotRecord_Quarantined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
@@ -2582,7 +2799,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2594,7 +2811,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2641,7 +2858,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2653,7 +2870,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2695,7 +2912,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2707,7 +2924,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2764,7 +2981,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2776,7 +2993,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2845,7 +3062,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2857,7 +3074,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2954,7 +3171,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3183,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3005,7 +3222,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3017,7 +3234,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3060,7 +3277,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3072,7 +3289,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3182,7 +3399,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3194,7 +3411,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3234,7 +3451,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3246,7 +3463,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3275,7 +3492,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd2\x19\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf1\x1c\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3298,8 +3515,10 @@ const file_replica_proto_rawDesc = "" +
 	"\frevoke_token\x18\x12 \x01(\v2!.fletch.v1.LogCommand.RevokeTokenH\x00R\vrevokeToken\x12N\n" +
 	"\x13submit_with_filters\x18\x13 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x11submitWithFilters\x12P\n" +
 	"\x14submit_with_protocol\x18\x14 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithProtocol\x126\n" +
-	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x12\"\n" +
-	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xfe\x02\n" +
+	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x126\n" +
+	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x126\n" +
+	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x12\"\n" +
+	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\x9a\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x12-\n" +
@@ -3312,7 +3531,17 @@ const file_replica_proto_rawDesc = "" +
 	"\bprotocol\x18\t \x01(\rR\bprotocol\x12\x18\n" +
 	"\alookups\x18\n" +
 	" \x01(\bR\alookups\x12B\n" +
-	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x1a2\n" +
+	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
+	"\bunlisted\x18\f \x01(\bR\bunlisted\x1ab\n" +
+	"\x06Listed\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12,\n" +
+	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x18\n" +
+	"\alookups\x18\x03 \x01(\bR\alookups\x1ay\n" +
+	"\x06Replan\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12-\n" +
+	"\x06splits\x18\x02 \x01(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12\x16\n" +
+	"\x06number\x18\x03 \x01(\x05R\x06number\x12\x16\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1aS\n" +
@@ -3363,10 +3592,12 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a,\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a`\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
-	"\x04text\x18\x02 \x01(\tR\x04text\x1aS\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
+	"\acleaned\x18\x03 \x01(\tR\acleaned\x12\x18\n" +
+	"\aversion\x18\x04 \x01(\rR\aversion\x1aS\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
 	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1aM\n" +
@@ -3413,7 +3644,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xdf\x1b\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xcd\x1c\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -3428,9 +3659,10 @@ const file_replica_proto_rawDesc = "" +
 	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
 	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
 	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x121\n" +
-	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a\x1c\n" +
+	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a6\n" +
 	"\x04Head\x12\x14\n" +
-	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x1a\xab\x01\n" +
+	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\x1a\xab\x01\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -3442,7 +3674,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xf5\x06\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xc9\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -3463,7 +3695,10 @@ const file_replica_proto_rawDesc = "" +
 	"\vquarantined\x18\x10 \x03(\v2%.fletch.v1.SnapshotRecord.QuarantinedR\vquarantined\x12\x18\n" +
 	"\aprogram\x18\x11 \x01(\tR\aprogram\x12\x1a\n" +
 	"\bprotocol\x18\x12 \x01(\rR\bprotocol\x12B\n" +
-	"\venvironment\x18\x13 \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x1a;\n" +
+	"\venvironment\x18\x13 \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
+	"\bunlisted\x18\x14 \x01(\bR\bunlisted\x12\x18\n" +
+	"\areplans\x18\x15 \x01(\x05R\areplans\x12\x1c\n" +
+	"\tleftovers\x18\x16 \x01(\bR\tleftovers\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1an\n" +
@@ -3540,7 +3775,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 39)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -3551,121 +3786,128 @@ var file_replica_proto_goTypes = []any{
 	(*SnapshotMeta)(nil),               // 6: fletch.v1.SnapshotMeta
 	(*SnapshotRecord)(nil),             // 7: fletch.v1.SnapshotRecord
 	(*LogCommand_Submit)(nil),          // 8: fletch.v1.LogCommand.Submit
-	(*LogCommand_Reseal)(nil),          // 9: fletch.v1.LogCommand.Reseal
-	(*LogCommand_Plan)(nil),            // 10: fletch.v1.LogCommand.Plan
-	(*LogCommand_Commit)(nil),          // 11: fletch.v1.LogCommand.Commit
-	(*LogCommand_Fail)(nil),            // 12: fletch.v1.LogCommand.Fail
-	(*LogCommand_Publish)(nil),         // 13: fletch.v1.LogCommand.Publish
-	(*LogCommand_Published)(nil),       // 14: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 15: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 16: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 17: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 18: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 19: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 20: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 21: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 22: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 23: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 24: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 25: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 26: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 27: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Quarantined)(nil), // 28: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 29: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 30: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 31: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 32: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 33: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 34: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 35: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 36: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 37: fletch.v1.SnapshotRecord.End
-	nil,                                // 38: fletch.v1.SnapshotRecord.Job.CountersEntry
-	(*NodeSplits)(nil),                 // 39: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 40: fletch.v1.Graph
-	(*Task)(nil),                       // 41: fletch.v1.Task
-	(*Result)(nil),                     // 42: fletch.v1.Result
-	(*CallCounts)(nil),                 // 43: fletch.v1.CallCounts
-	(*Quarantine)(nil),                 // 44: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 45: fletch.v1.Stage
-	(*Metrics)(nil),                    // 46: fletch.v1.Metrics
-	(*Skew)(nil),                       // 47: fletch.v1.Skew
+	(*LogCommand_Listed)(nil),          // 9: fletch.v1.LogCommand.Listed
+	(*LogCommand_Replan)(nil),          // 10: fletch.v1.LogCommand.Replan
+	(*LogCommand_Reseal)(nil),          // 11: fletch.v1.LogCommand.Reseal
+	(*LogCommand_Plan)(nil),            // 12: fletch.v1.LogCommand.Plan
+	(*LogCommand_Commit)(nil),          // 13: fletch.v1.LogCommand.Commit
+	(*LogCommand_Fail)(nil),            // 14: fletch.v1.LogCommand.Fail
+	(*LogCommand_Publish)(nil),         // 15: fletch.v1.LogCommand.Publish
+	(*LogCommand_Published)(nil),       // 16: fletch.v1.LogCommand.Published
+	(*LogCommand_Abort)(nil),           // 17: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 18: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 19: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 20: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 21: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 22: fletch.v1.LogCommand.Note
+	(*LogCommand_Expire)(nil),          // 23: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 24: fletch.v1.LogCommand.Audit
+	(*LogCommand_RevokeToken)(nil),     // 25: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 26: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 27: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 28: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 29: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Quarantined)(nil), // 30: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 31: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 32: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 33: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 34: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 35: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 36: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 37: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 38: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 39: fletch.v1.SnapshotRecord.End
+	nil,                                // 40: fletch.v1.SnapshotRecord.Job.CountersEntry
+	(*NodeSplits)(nil),                 // 41: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 42: fletch.v1.Graph
+	(*Listing)(nil),                    // 43: fletch.v1.Listing
+	(*Task)(nil),                       // 44: fletch.v1.Task
+	(*Result)(nil),                     // 45: fletch.v1.Result
+	(*CallCounts)(nil),                 // 46: fletch.v1.CallCounts
+	(*Quarantine)(nil),                 // 47: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 48: fletch.v1.Stage
+	(*Metrics)(nil),                    // 49: fletch.v1.Metrics
+	(*Skew)(nil),                       // 50: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
 	8,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	10, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	11, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	12, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	13, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	14, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	15, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	16, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	17, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	18, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	22, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	20, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	21, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	12, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	13, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	14, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	15, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	16, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	17, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	18, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	19, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	20, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	24, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	22, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	23, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
 	8,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	23, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	25, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
 	8,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	9,  // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
-	24, // 21: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	25, // 22: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	26, // 23: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	27, // 24: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	39, // 25: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	32, // 26: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	34, // 27: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	33, // 28: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	27, // 29: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 30: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	27, // 31: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	27, // 32: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	37, // 33: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	40, // 34: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	39, // 35: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 36: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 37: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	41, // 38: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 39: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 40: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 41: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 42: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	19, // 43: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	19, // 44: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	19, // 45: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 46: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	43, // 47: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	19, // 48: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	40, // 49: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 50: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	31, // 51: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	38, // 52: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	30, // 53: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	29, // 54: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	28, // 55: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 56: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	44, // 57: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 58: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	45, // 59: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	46, // 60: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	47, // 61: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	35, // 62: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	41, // 63: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	36, // 64: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 65: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	36, // 66: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	42, // 67: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	31, // 68: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	69, // [69:69] is the sub-list for method output_type
-	69, // [69:69] is the sub-list for method input_type
-	69, // [69:69] is the sub-list for extension type_name
-	69, // [69:69] is the sub-list for extension extendee
-	0,  // [0:69] is the sub-list for field type_name
+	11, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	9,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
+	10, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
+	26, // 23: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	27, // 24: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	28, // 25: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	29, // 26: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	41, // 27: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	34, // 28: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	36, // 29: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	35, // 30: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	29, // 31: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 32: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	29, // 33: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	29, // 34: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	39, // 35: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	42, // 36: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	41, // 37: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 38: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 39: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	43, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	41, // 41: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	44, // 42: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	3,  // 43: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	45, // 44: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 45: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 46: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	21, // 47: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	21, // 48: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	21, // 49: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 50: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	46, // 51: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	21, // 52: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	42, // 53: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 54: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	33, // 55: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	40, // 56: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	32, // 57: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	31, // 58: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	30, // 59: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 60: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	47, // 61: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 62: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	48, // 63: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	49, // 64: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	50, // 65: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	37, // 66: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	44, // 67: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	38, // 68: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 69: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	38, // 70: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	45, // 71: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	33, // 72: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	73, // [73:73] is the sub-list for method output_type
+	73, // [73:73] is the sub-list for method input_type
+	73, // [73:73] is the sub-list for extension type_name
+	73, // [73:73] is the sub-list for extension extendee
+	0,  // [0:73] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -3695,6 +3937,8 @@ func file_replica_proto_init() {
 		(*LogCommand_SubmitWithFilters)(nil),
 		(*LogCommand_SubmitWithProtocol)(nil),
 		(*LogCommand_Reseal_)(nil),
+		(*LogCommand_Listed_)(nil),
+		(*LogCommand_Replan_)(nil),
 	}
 	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -3717,7 +3961,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   39,
+			NumMessages:   41,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -18,7 +18,7 @@ func ResultOf(r *plan.Result) *Result {
 }
 
 func partOf(p *plan.Part) *Part {
-	return &Part{Sink: narrow(p.Sink), Partition: narrow(p.Partition), Name: p.Name, Rows: p.Rows, Bytes: p.Bytes, Crc32C: p.CRC32C, Files: narrow(p.Files)}
+	return &Part{Sink: narrow(p.Sink), Partition: narrow(p.Partition), Name: p.Name, Rows: p.Rows, Bytes: p.Bytes, Crc32C: p.CRC32C, Files: narrow(p.Files), Receipt: []byte(p.Receipt)}
 }
 
 // maxFrequent is how many frequent keys of a result are kept. More would only fill the masters' logs.
@@ -61,6 +61,7 @@ func (c *checker) part(p *Part) plan.Part {
 		Bytes:     c.size("a part's size", p.GetBytes()),
 		CRC32C:    p.GetCrc32C(),
 		Files:     c.index("a part's files", p.GetFiles(), maxTasks),
+		Receipt:   string(p.GetReceipt()),
 	}
 }
 

@@ -152,6 +152,9 @@ func (m *Task) Plan() (*plan.Task, error) {
 // SplitOf returns the message for a split.
 func SplitOf(s *plan.Split) *Split {
 	m := &Split{First: s.First, Count: s.Count, Bytes: s.Bytes, OneIn: narrow(s.OneIn)}
+	for _, text := range s.Opaque {
+		m.Opaque = append(m.Opaque, []byte(text))
+	}
 	for _, f := range s.Files {
 		m.Files = append(m.Files, &FileRange{
 			Path: []byte(f.Path), Offset: f.Offset, Length: f.Length, Size: f.Size, Whole: f.Whole, Plain: f.Plain, Blocks: f.Blocks, Stamp: f.Stamp,
@@ -174,6 +177,9 @@ func (m *Split) Plan() (*plan.Split, error) {
 	}
 	if s.First > math.MaxInt64-s.Count {
 		c.fail("%d items starting at item %d are too many", s.Count, s.First)
+	}
+	for _, text := range m.GetOpaque() {
+		s.Opaque = append(s.Opaque, string(text))
 	}
 	for _, f := range m.GetFiles() {
 		s.Files = append(s.Files, c.fileRange(f))

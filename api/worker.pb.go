@@ -140,6 +140,7 @@ type Hello struct {
 	Unconfined        string                 `protobuf:"bytes,16,opt,name=unconfined,proto3" json:"unconfined,omitempty"`                                         // why it can
 	Limited           bool                   `protobuf:"varint,17,opt,name=limited,proto3" json:"limited,omitempty"`                                              // the kernel limits the memory of jobs
 	UnconfinedSecrets bool                   `protobuf:"varint,18,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"` // it may get the secrets of jobs even if it does not confine them
+	Mounts            string                 `protobuf:"bytes,19,opt,name=mounts,proto3" json:"mounts,omitempty"`                                                 // equal for workers that certainly see the same file systems; empty if unknown
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -298,6 +299,13 @@ func (x *Hello) GetUnconfinedSecrets() bool {
 		return x.UnconfinedSecrets
 	}
 	return false
+}
+
+func (x *Hello) GetMounts() string {
+	if x != nil {
+		return x.Mounts
+	}
+	return ""
 }
 
 // Heartbeat says that a worker is running, with its news since the last one. It repeats ended attempts until the master has sent Done.
@@ -733,10 +741,10 @@ func (x *Welcome) GetRates() bool {
 type JobOrder struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Job              string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Plugin           string                 `protobuf:"bytes,2,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256
+	Plugin           string                 `protobuf:"bytes,2,opt,name=plugin,proto3" json:"plugin,omitempty"` // SHA-256; empty if the executor only performs steps with files
 	Args             []string               `protobuf:"bytes,3,rep,name=args,proto3" json:"args,omitempty"`
 	Graph            *Graph                 `protobuf:"bytes,4,opt,name=graph,proto3" json:"graph,omitempty"`
-	Stages           []*Stage               `protobuf:"bytes,5,rep,name=stages,proto3" json:"stages,omitempty"`
+	Stages           []*Stage               `protobuf:"bytes,5,rep,name=stages,proto3" json:"stages,omitempty"` // none if the executor only performs steps
 	MaxLineBytes     int64                  `protobuf:"varint,6,opt,name=max_line_bytes,json=maxLineBytes,proto3" json:"max_line_bytes,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,7,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
 	Program          string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`          // SHA-256 of the program that opens the plugin; empty: the worker's own
@@ -1317,7 +1325,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\xe7\x03\n" +
+	"\amessage\"\xff\x03\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1339,7 +1347,8 @@ const file_worker_proto_rawDesc = "" +
 	"unconfined\x18\x10 \x01(\tR\n" +
 	"unconfined\x12\x18\n" +
 	"\alimited\x18\x11 \x01(\bR\alimited\x12-\n" +
-	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\"\xa6\x02\n" +
+	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
+	"\x06mounts\x18\x13 \x01(\tR\x06mounts\"\xa6\x02\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +

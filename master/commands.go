@@ -37,17 +37,26 @@ func (l *leader) flush() {
 		for i, p := range batch {
 			commands[i] = p.command
 		}
+		pass[state.Published](commands, failpoint.MasterPublished)
 		failpoint.Pass(failpoint.MasterApplying)
 		began := time.Now()
 		outcomes := l.replica.Apply(l.ctx, commands...)
 		l.metrics.applied.Observe(time.Since(began).Seconds())
 		failpoint.Pass(failpoint.MasterApplied)
+		pass[state.Publish](commands, failpoint.MasterPublishing)
 		if slices.ContainsFunc(outcomes, func(o replica.Outcome) bool { return undecided(o.Err) }) {
 			backoff.Sleep(l.ctx, undecidedPause) //nolint:errcheck // the batch is finished in either case
 		}
 		l.post(func() { l.finishBatch(batch, outcomes) })
 		return nil
 	})
+}
+
+// pass passes a failpoint if there is a command of type C.
+func pass[C state.Command](commands []state.Command, p failpoint.Point) {
+	if slices.ContainsFunc(commands, func(c state.Command) bool { _, is := c.(C); return is }) {
+		failpoint.Pass(p)
+	}
 }
 
 // undecidedPause is the wait before a command is proposed again.

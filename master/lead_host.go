@@ -7,6 +7,7 @@ import (
 	"syscall"
 	"time"
 
+	"fletch/internal/failpoint"
 	"fletch/master/lead"
 	"fletch/master/state"
 )
@@ -21,20 +22,12 @@ func (l *leader) Propose(c state.Command, then lead.Then) {
 	l.queue = append(l.queue, proposal{c, then})
 }
 
-// RunStep implements lead.Host.
-func (l *leader) RunStep(j *state.Job, then func(time.Time, state.Command)) {
+// Plan implements lead.Host.
+func (l *leader) Plan(j *state.Job, then func(time.Time, state.Command)) {
 	l.work.Go(func() error {
-		var outcome state.Command
-		if j.NextStep == state.StepPlan {
-			outcome = l.planStages(j)
-		} else {
-			outcome = l.publishJob(j)
-		}
-		select {
-		case <-l.ctx.Done(): // the end of the term has interrupted the step, so it has no result: the next leader performs it
-		default:
-			l.post(func() { then(time.Now(), outcome) })
-		}
+		next := j.PlanNext(time.Now())
+		failpoint.Pass(failpoint.MasterPlanning)
+		l.post(func() { then(time.Now(), next) })
 		return nil
 	})
 }

@@ -3,6 +3,7 @@ package master
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -17,7 +18,10 @@ type leader struct {
 	*Master
 	term uint64          // safe for concurrent use
 	ctx  context.Context // ends with the term; safe for concurrent use
-	work *errgroup.Group // the loop's background work; see join
+	work *errgroup.Group // the loop's background work
+
+	upToDate atomic.Bool // the cluster has the latest version; safe for concurrent use
+
 	// calls are functions for the loop to run. It is unbuffered and never closed.
 	calls           chan func()
 	lead            *lead.Coordinator
@@ -41,39 +45,23 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Log: m.config.Log,
 		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
 		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
-		Incompatibility: l.incompatibility, MachineFault: l.stageOnOthers, Machine: machineOf(), Secrets: l.secretsOf,
+		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Program: ownProgram, Hidden: m.config.hidden(),
 	}, l, time.Now())
 	m.leading.Store(l)
+	l.work.Go(l.raiseVersion)
 	err := l.loop()
 	m.leading.Store(nil)
 	m.metrics.leads.Set(0)
 	m.metrics.workers.Set(0)
 	m.metrics.running.Set(0)
 	m.metrics.setJobs(0, 0)
-	err = errors.Join(err, l.join())
+	err = errors.Join(err, l.work.Wait())
 	m.config.Log.Info("no longer leading", "term", term)
 	select {
 	case <-ctx.Done(): // the end of the term is not a failure of the master
 		return nil
 	default:
 		return err
-	}
-}
-
-// joinTimeout is how long a master waits for its loop's background work after the term has ended.
-const joinTimeout = 5 * time.Second
-
-// join waits for the loop's background work. Work that hangs in the storage of an output is left behind, as this master
-// may have to lead again. If it finishes later, that does no more harm than a slow master.
-func (l *leader) join() error {
-	ended := make(chan error, 1)
-	go func() { ended <- l.work.Wait() }()
-	select {
-	case err := <-ended:
-		return err
-	case <-time.After(joinTimeout):
-		l.config.Log.Warn("the storage of an output does not respond: unfinished work there was abandoned", "term", l.term)
-		return nil
 	}
 }
 

@@ -1,12 +1,12 @@
 // Package master is one master of a cluster. Each master holds a replica of the jobs' state. The leader also runs the
-// loop that plans jobs, hands tasks to workers, records which attempts won and publishes outputs. A master sees plans,
-// sizes, names, and frequent keys. It never opens a plugin and never sees a record.
+// loop that plans jobs, hands tasks and steps to workers, and records which attempts won. A master sees plans,
+// sizes, names, and frequent keys. It never opens a plugin, an input or an output, and never sees a record.
 //
 //	clients --gRPC--> server.go, submit.go ---- commands ----> replica (Raft, disk) ---> state.Machine
 //	                                                              ^                         |
 //	workers --stream--> connection.go --> leader.go: the loop ----+--- reads snapshots -----+
 //	                                        | package lead: decisions
-//	                                        | lead_host.go, job_steps.go, outputs.go: slow work
+//	                                        | lead_host.go: slow work
 //	                                        | commands.go: batches of proposals
 //
 // One goroutine, the leader's loop, owns everything that lives for one term: the lead.Coordinator, which knows what
@@ -23,6 +23,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -93,6 +94,21 @@ func (c Config) withDefaults() (Config, error) {
 	return c, errors.Join(errs...)
 }
 
+// StateDirs returns the directories in which a master stores its state. dir may hold other files as well.
+func StateDirs(dir string) []string {
+	return []string{filepath.Join(dir, "raft"), filepath.Join(dir, "journals"), filepath.Join(dir, "plugins")}
+}
+
+// hidden returns the paths that no output may replace or extend, for workers that see this master's files.
+func (c Config) hidden() (paths [][]byte) {
+	for _, path := range slices.Concat(StateDirs(c.Dir), c.Hide) {
+		if absolute, err := filepath.Abs(path); err == nil {
+			paths = append(paths, []byte(absolute))
+		}
+	}
+	return paths
+}
+
 // Master is one master.
 type Master struct {
 	config          Config
@@ -107,7 +123,6 @@ type Master struct {
 	decisions       *decisionLog
 	plugins         *plugins.Store
 	program         program
-	upToDate        sync.Map // by address: the Ping replies of masters that have all features
 	quorums         quorums
 	builds          builds
 	peers           peers

@@ -6,7 +6,6 @@ import (
 	"fletch/master/lead"
 	"fletch/master/state"
 	"fletch/serve"
-	"fletch/storage"
 )
 
 // metrics are what this master reports at /metrics.
@@ -60,11 +59,7 @@ func newMetrics() *metrics {
 		Namespace: "fletch", Subsystem: "master", Name: "requests_total",
 		Help: "Requests that have changed something, by call and authenticated user; the user is empty if the cluster is open.",
 	}, []string{"call", "user"})
-	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied, serve.Stores{Traffic: func(yield func(string, int64, int64, int64)) {
-		for store, t := range storage.Totals() {
-			yield(store, t.Requests, t.Read, t.Written)
-		}
-	}})
+	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied)
 	return m
 }
 

@@ -106,7 +106,7 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 // Ping returns this master's identity, term and features.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{
-		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Protocol: api.Protocol,
-		Lookups: true, Outputs: true, Tokens: true, Filters: true,
+		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Version: latestVersion,
+		Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true,
 	}, nil
 }

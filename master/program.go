@@ -14,6 +14,12 @@ import (
 // program is the state of that copy.
 type program struct{ storing atomic.Bool }
 
+// ownProgram returns the SHA-256 of this master's program. If that can't be read, workers can't fetch it either, and say so.
+func ownProgram() string {
+	sum, _ := plugins.ThisSum() //nolint:errcheck // see above
+	return sum
+}
+
 // file returns the file of a plugin or program that this master has.
 func (m *Master) file(sha256 string) (path string, ok bool) {
 	if path, ok := m.plugins.Path(sha256); ok {

@@ -53,10 +53,10 @@ func (l *leader) unseal(j *state.Job) (secrets []byte, current bool, err error) 
 	return secrets, current, err
 }
 
-// resealSecrets seals the secrets of jobs again if the cluster has a new key, and forgets those of jobs that have ended.
+// resealSecrets seals the secrets of jobs again if the cluster has a new key, and forgets those that no job needs any more.
 func (l *leader) resealSecrets() {
 	var active []*state.Job
-	l.Read(func(s *state.Machine) { active = s.Active() })
+	l.Read(func(s *state.Machine) { active = append(s.Active(), s.Leftovers()...) })
 	needed := map[string][]byte{}
 	for _, j := range active {
 		if len(j.Environment.Sealed) == 0 {

@@ -46,7 +46,28 @@ func (l *leader) job(ctx context.Context, id string) (*api.Job, error) {
 	if err != nil {
 		return nil, err
 	}
+	if s.Leftovers {
+		l.awaitCleanup(ctx, id)
+	}
 	return describe(s, running, waits), nil
+}
+
+// cleanupWait is how long the answer about an ended job waits for its clean-up. So a script usually finds nothing staged once it knows of the end.
+const cleanupWait = 5 * time.Second
+
+func (l *leader) awaitCleanup(ctx context.Context, id string) {
+	ctx, cancel := context.WithTimeout(ctx, cleanupWait)
+	defer cancel()
+	for {
+		changed, cleaning := l.replica.Changed(), false
+		if l.do(ctx, func() { cleaning = l.lead.Cleaning(id) }) != nil || !cleaning {
+			return
+		}
+		select {
+		case <-changed:
+		case <-time.After(watchInterval):
+		}
+	}
 }
 
 func describe(s *state.Job, running []view.Attempt, waits string) *api.Job {

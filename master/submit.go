@@ -15,113 +15,101 @@ import (
 	"fletch/fault"
 	"fletch/internal/trust"
 	"fletch/master/state"
-	"fletch/storage"
 )
 
-// Submit plans a job as far as its graph and inputs allow, and adds it. A client that got no answer sends the same
-// request again. That succeeds if the job is known, whatever has happened to the job, its inputs and its outputs
-// meanwhile.
+// Submit adds a job, once a worker has listed its inputs. A client that got no answer sends the same request again. That succeeds if the job is
+// known, whatever has happened to the job, its inputs and its outputs meanwhile.
 func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.SubmitReply, error) {
-	graph, stages, err := stagesOf(r.GetGraph())
+	graph, err := graphOf(r.GetGraph())
 	if err != nil {
 		return nil, err
 	}
-	if err = s.submit(ctx, r, graph, stages); err != nil {
-		// The job may be known already, and the error may come from its own output.
+	reply := &api.SubmitReply{Id: r.GetId()}
+	l, err := s.leader()
+	if err == nil {
+		reply.Warnings, err = l.submit(ctx, r, graph)
+	}
+	if err != nil {
 		if known, why := s.isSubmitted(ctx, r, graph); known || why != nil {
 			err = why
 		}
 	}
-	reply := &api.SubmitReply{Id: r.GetId()}
-	for _, warning := range storage.Warnings(graph) {
-		reply.Warnings = append(reply.Warnings, api.Text(warning))
-	}
 	return reply, err
 }
 
-// submit adds a job. It does nothing if the same job is there.
-func (s *clusterServer) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph, stages []plan.Stage) error {
-	l, err := s.leader()
+// submit adds a job. It fails if one with its ID is there.
+func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (warnings []string, err error) {
+	c, err := l.submission(ctx, r, graph)
 	if err != nil {
-		return err
+		return nil, err
 	}
-	code := state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()}
-	if code.Protocol, err = l.protocolOf(ctx, r, graph); err != nil {
-		return fault.WithClass(fault.Permanent, err)
-	}
-	env, err := l.environmentOf(ctx, r)
+	result := make(chan error, 1)
+	var withdraw func(time.Time)
+	err = l.do(ctx, func() {
+		if why := l.lead.WhyNoneCompatible(time.Now(), c.Code, &c.Environment); why != "" {
+			result <- fault.WithClass(fault.Permanent, errors.New(why))
+			return
+		}
+		withdraw = l.lead.Submit(time.Now(), c, func(found []string, err error) { warnings = found; result <- err })
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := l.ensureOnQuorum(ctx, code.Plugin); err != nil {
-		return err
-	}
-	lookups := (graph.Joins() || graph.HasOptional()) && graph.RowBytes
-	outputs := slices.ContainsFunc(graph.Nodes, func(n plan.Node) bool { return n.Sink != nil && (n.Sink.Mode != plan.Create || n.Sink.Lists()) })
-	omitEmpty := graph.OmitEmpty // all masters have to publish the same parts
-	filters := false
-	if code.Program != "" || lookups || outputs || omitEmpty {
-		missing := l.negotiateFeatures(ctx)
-		if code.Program != "" && missing.programs != "" {
-			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.1, which can't run this job: upgrade all masters first", missing.programs))
+	select {
+	case err := <-result:
+		return warnings, err
+	case <-l.ctx.Done():
+		return nil, l.notLeader()
+	case <-ctx.Done():
+		if withdraw != nil {
+			l.post(func() { withdraw(time.Now()) })
 		}
-		if outputs && missing.outputModes != "" {
-			return fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.3, which can't replace or extend an output, or write its files by size or into directories: upgrade all masters first", missing.outputModes))
-		}
-		lookups = lookups && missing.lookups == ""
-		filters = lookups && missing.filters == ""
-		omitEmpty = omitEmpty && missing.outputModes == ""
+		return nil, context.Cause(ctx)
 	}
-	if code.Program != "" {
-		if err := l.ensureOnQuorum(ctx, code.Program); err != nil {
-			return err
-		}
-	}
-	if path, here := l.plugins.Path(r.GetPlugin()); here {
-		l.builds.read(r.GetPlugin(), path)
-	}
-	var incompatible string
-	if err := l.do(ctx, func() { incompatible = l.lead.WhyNoneCompatible(time.Now(), code, &env) }); err != nil {
-		return err
-	}
-	if incompatible != "" {
-		return fault.WithClass(fault.Permanent, errors.New(incompatible))
-	}
-	found, err := l.inspect(ctx, r.GetGraph(), graph, stages)
-	if err != nil {
-		return err
-	}
-	found.graph.OmitEmpty = omitEmpty
-	if !filters {
-		dropFilters(found.graph)
-	}
-	settings := r.GetSettings()
-	return l.apply(ctx, state.Submit{
-		ID: r.GetId(), Graph: found.graph, Splits: found.splits, Code: code, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), At: time.Now(),
-		Lookups: lookups, Environment: env,
+}
+
+// submission checks a request, makes sure that a quorum of masters has the job's files, and returns the command without its splits.
+func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (c state.Submit, err error) {
+	settings, version := r.GetSettings(), l.version(ctx)
+	c = state.Submit{
+		ID: r.GetId(), Graph: graph, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), Lookups: graph.MayLookUp(), Unlisted: version.number >= 2,
+		Code: state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()},
 		Settings: state.Settings{
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(),
 		},
-	})
+	}
+	if version.number < 2 {
+		dropFilters(graph)
+	}
+	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
+		return c, fault.WithClass(fault.Permanent, err)
+	}
+	if c.Environment, err = l.environmentOf(ctx, r); err == nil {
+		err = l.ensureOnQuorum(ctx, c.Code.Plugin)
+	}
+	if err == nil && c.Code.Program != "" {
+		err = l.ensureOnQuorum(ctx, c.Code.Program)
+	}
+	if path, here := l.plugins.Path(c.Code.Plugin); here {
+		l.builds.read(c.Code.Plugin, path)
+	}
+	return c, err
 }
 
 // protocolOf returns the version of the protocol that a job needs, or an error if its submitter or a master does not know it.
-func (l *leader) protocolOf(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (uint32, error) {
+func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (uint32, error) {
 	said, needed := r.GetProtocol(), api.ProtocolFor(graph, r.GetEnvironment())
 	switch {
 	case said > api.Protocol:
 		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
-		return 0, errors.New("the job makes calls, which this fletch does not support: submit it with version 1.8 or later")
+		return 0, errors.New("the job makes calls or has connectors, which this fletch does not support: submit it with version 1.8 or later")
 	case needed == api.BaseProtocol:
-		return said, nil
+		return said, version.require(minVersion, "jobs")
 	}
-	if old := l.negotiateFeatures(ctx).protocol; old != "" {
-		return 0, fmt.Errorf("master %s runs a fletch before version 1.8, which can't run jobs with calls, variables, secrets or files: upgrade all masters first", old)
-	}
-	return needed, nil
+	return needed, version.require(2, "jobs with connectors, calls, variables, secrets or files")
 }
 
 // dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.
@@ -159,17 +147,16 @@ func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, g
 	}
 }
 
-// stagesOf decodes a job's graph and cuts it into stages.
-func stagesOf(m *api.Graph) (*plan.Graph, []plan.Stage, error) {
+// graphOf decodes and checks a job's graph.
+func graphOf(m *api.Graph) (*plan.Graph, error) {
 	graph, err := m.Plan()
 	if err == nil {
 		err = graph.Validate()
 	}
-	if err != nil {
-		return nil, nil, fault.WithClass(fault.Permanent, err)
+	if err == nil {
+		_, err = plan.Stages(graph)
 	}
-	stages, err := plan.Stages(graph)
-	return graph, stages, fault.WithClass(fault.Permanent, err)
+	return graph, fault.WithClass(fault.Permanent, err)
 }
 
 // nameOf returns the authenticated name of the user, or else the name that the client claims.

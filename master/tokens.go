@@ -49,8 +49,8 @@ func (s *clusterServer) AddToken(ctx context.Context, r *api.AddTokenRequest) (*
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if old := l.negotiateFeatures(ctx).tokens; old != "" {
-		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("master %s runs a fletch before version 1.4, which knows no tokens: upgrade all masters first", old))
+	if err := l.version(ctx).require(minVersion, "tokens"); err != nil {
+		return nil, err
 	}
 	now := time.Now()
 	return &api.AddTokenReply{}, l.apply(ctx, state.AddToken{At: now, Token: state.Token{

@@ -27,20 +27,30 @@ type attempt struct {
 	reason     string    // why it was stopped
 }
 
+// isStep reports whether the leader has ordered a step, which is handled like an attempt. The leader limits its time.
+func (t *attempt) isStep() bool { return t.order.GetTask().GetStep() != nil }
+
 // start handles the order to start an attempt.
 func (a *agent) start(m *api.StartOrder) {
 	name := m.GetAttempt()
 	if a.attempts[name] != nil || a.outcomes.has(name) || a.held[name] != nil {
 		return // a repeated order
 	}
-	a.metrics.started.Inc()
-	if a.leaving.begun() && !a.leaving.shutdown {
-		a.conclude(a.epoch, &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(errLeaving)})
+	step := m.GetTask().GetStep()
+	if step == nil {
+		a.metrics.started.Inc()
+	} else {
+		for _, path := range a.hidden {
+			step.Hidden = append(step.Hidden, []byte(path))
+		}
+	}
+	if a.leaving.begun() && !a.leaving.shutdown && step == nil { // a job needs its last worker to publish
+		a.refuse(name, errLeaving)
 		return
 	}
 	j := a.jobs[m.GetJob()]
 	if j == nil {
-		a.conclude(a.epoch, &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(errNoJob)})
+		a.refuse(name, errNoJob)
 		return
 	}
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
@@ -55,12 +65,18 @@ func (a *agent) stop(m *api.StopOrder) {
 	switch {
 	case t == nil && a.outcomes.has(m.GetAttempt()):
 	case t == nil:
-		err := fault.WithClass(fault.Cancelled, errors.New("the attempt is not running on this worker"))
-		a.conclude(a.epoch, &api.AttemptEnded{Attempt: m.GetAttempt(), Error: api.ErrorOf(err)})
+		a.refuse(m.GetAttempt(), fault.WithClass(fault.Cancelled, errors.New("the attempt is not running on this worker")))
 	case !t.stopBy.IsZero():
 	default:
 		a.halt(t, m.GetReason())
 	}
+}
+
+// refuse ends an attempt that is not here.
+func (a *agent) refuse(name string, err error) {
+	m := &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(err)}
+	a.metrics.conclude(m)
+	a.conclude(a.epoch, m)
 }
 
 // halt stops an attempt.
@@ -111,6 +127,8 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 		return
 	}
 	switch {
+	case t.isStep():
+		a.finish(t, m)
 	case m.GetError() != nil && t.stuck:
 		a.fail(t, t.stopped())
 	case m.GetError() != nil:
@@ -149,6 +167,10 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 		}
 	}
 	a.warn("free the memory of an attempt", t.job.outputs.release(t.name))
+	if !t.isStep() {
+		a.metrics.conclude(m)
+	}
+	a.metrics.bill(m)
 	a.conclude(t.epoch, m)
 }
 
@@ -156,7 +178,6 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 // ordered.
 func (a *agent) conclude(epoch uint64, m *api.AttemptEnded) {
 	m.Epoch = epoch
-	a.metrics.conclude(m)
 	a.outcomes.add(m)
 	a.link.wake()
 }

@@ -29,7 +29,7 @@ type job struct {
 // order handles the description of a job.
 func (a *agent) order(m *api.JobOrder) {
 	if j := a.jobs[m.GetJob()]; j != nil {
-		j.order = m // the previous process has left only the job's ID
+		j.order = m // the previous process has left only the job's ID, or the earlier order was only for steps
 		a.prepare(j)
 		return
 	}
@@ -129,12 +129,17 @@ func (a *agent) advance(j *job) {
 	switch c := j.child; {
 	case len(j.waiting) == 0 || j.sweeping:
 	case c == nil:
-		if path, here := a.plugins.Path(j.order.GetPlugin()); here && a.hasFiles(j) {
-			a.giveExecutor(j, path)
+		if a.hasFiles(j) {
+			a.giveExecutor(j)
 		} else {
 			a.prepare(j)
 		}
 	case !c.loaded || c.killReason != nil:
+	case c.plugin != j.order.GetPlugin(): // an earlier leader has left one for steps with files
+		c.killReason = &killReason{}
+		c.end()
+	case !c.stages && j.hasWaitingTasks():
+		a.load(c)
 	default:
 		for _, t := range j.waiting {
 			t.sent, t.progressAt = true, time.Now()
@@ -146,24 +151,41 @@ func (a *agent) advance(j *job) {
 	}
 }
 
+func (j *job) hasWaitingTasks() bool {
+	return slices.ContainsFunc(j.waiting, func(t *attempt) bool { return !t.isStep() })
+}
+
 // giveExecutor gives a job the spare executor, or a new one.
-func (a *agent) giveExecutor(j *job, path string) {
+func (a *agent) giveExecutor(j *job) {
 	c := a.executorFor(j)
 	c.job, j.child = j, c
 	a.hideStaging(c)
 	c.outputs.Store(j.outputs)
 	c.printed.attach(j.log)
+	a.load(c)
+}
+
+// load tells an executor to load its job.
+func (a *agent) load(c *child) {
+	j, o := c.job, c.job.order
+	c.loaded, c.plugin, c.stages = false, o.GetPlugin(), j.hasWaitingTasks()
+	path, stages := "", o.GetStages()
+	if c.plugin != "" {
+		path, _ = a.plugins.Path(c.plugin)
+	}
+	if !c.stages { // tasks need the job's staging directories, which are not there before its first steps and after its last ones
+		stages = nil
+	}
 	c.limit = a.shareBytes()
 	c.granted = c.limit
 	c.loadBy = time.Now().Add(a.config.waits.load)
 	if c.env.archive != "" {
 		c.loadBy = c.loadBy.Add(a.config.waits.fetch) // for unpacking
 	}
-	o := j.order
 	tickets, servers := a.config.Credentials.Tickets(o.GetJob())
 	c.access = slices.Concat(tickets, servers)
 	c.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: &api.Load{
-		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: o.GetStages(), Dir: j.dir,
+		Job: o.GetJob(), Plugin: path, Sha256: o.GetPlugin(), Args: o.GetArgs(), Graph: o.GetGraph(), Stages: stages, Dir: j.dir,
 		MaxLineBytes: o.GetMaxLineBytes(), Parallelism: int32(a.config.Parallelism), Slots: int32(a.config.Slots),
 		Limits: &api.SetLimits{MemoryBytes: c.limit}, MaxFailedRecords: o.GetMaxFailedRecords(), Tickets: tickets, Servers: servers,
 		Profile: o.GetProfile(),
@@ -183,10 +205,9 @@ func (a *agent) loaded(c *child, m *api.Loaded) {
 		return
 	}
 	c.loaded = true
-	if j.order.GetProfile() {
+	if j.order.GetProfile() && c.stages {
 		a.expectProfile(c)
 	}
-	a.hideFromOthers(j.order.GetJob()) // if the leader lacks the file system, another master has staged here later
 	if a.epochs != nil {
 		c.send(epochsMessage(a.epochs))
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // The worker promises no more memory than it has. One part is for outputs, which are counted before they are written.
-// The rest is divided equally among the executors that have a job. An executor promises its attempts less than its
-// share: see package executor. The agent and a spare executor are not included.
+// The rest is divided equally among the executors that run tasks. An executor promises its attempts less than its
+// share: see package executor. The agent, a spare executor and those that only perform steps are not included.
 
 // blockShare is the fraction of the memory that is for outputs.
 const blockShare = 4
@@ -23,7 +23,7 @@ func (c *Config) blockBytes() int64 { return c.MemoryBytes / blockShare }
 func (a *agent) shareBytes() int64 {
 	busy := int64(0)
 	for c := range a.children {
-		if c.job != nil && c.killReason == nil {
+		if c.stages && c.killReason == nil {
 			busy++
 		}
 	}

@@ -80,12 +80,16 @@ func (m *metrics) stores(yield func(store string, requests, read, written int64)
 }
 
 // conclude counts the end of an attempt.
-func (m *metrics) conclude(e *api.AttemptEnded) {
+func (m *metrics) bill(e *api.AttemptEnded) {
 	m.traffic.Lock()
 	for store, t := range storage.Billed(e.GetResult().GetCounters()) {
 		m.traffic.byStore[store] = m.traffic.byStore[store].Plus(t)
 	}
 	m.traffic.Unlock()
+}
+
+// conclude counts the end of an attempt.
+func (m *metrics) conclude(e *api.AttemptEnded) {
 	outcome := "succeeded"
 	if err := e.GetError().Err(); err != nil {
 		outcome = fault.ClassOf(err).String()

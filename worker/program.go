@@ -27,7 +27,10 @@ func (w *Worker) storeOf(f file) *plugins.Store {
 // files returns the files that a job needs.
 func (j *job) files() []file {
 	program := j.order.GetProgram()
-	files := []file{{sha256: j.order.GetPlugin(), opensHere: program == ""}}
+	var files []file
+	if plugin := j.order.GetPlugin(); plugin != "" {
+		files = append(files, file{sha256: plugin, opensHere: program == ""})
+	}
 	if program != "" {
 		files = append(files, file{sha256: program})
 	}
@@ -73,6 +76,9 @@ func (a *agent) executorFor(j *job) *child {
 	}
 	if j.order.GetEnvironment() != nil { // a process gets its variables when it starts
 		return a.spawn(program, data, a.environmentOf(j))
+	}
+	if j.order.GetPlugin() == "" && a.program != "" { // the spare stays for the next job
+		return a.spawn("", data, jobEnvironment{})
 	}
 	a.spare, a.program = nil, program
 	if c != nil && c.program == program && c.assignDataDir(j) {

@@ -6,6 +6,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"strings"
 
 	"fletch/worker/confine"
 )
@@ -70,6 +71,16 @@ func privateMounts() string {
 		return ""
 	}
 	return string(mounts)
+}
+
+// mountNamespace identifies this process's mount namespace among those of all machines. It is empty if that is unknown.
+func mountNamespace() string {
+	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	namespace, unknown := os.Readlink("/proc/self/ns/mnt")
+	if err != nil || unknown != nil {
+		return ""
+	}
+	return strings.TrimSpace(string(boot)) + " " + namespace
 }
 
 var sharedRoot = regexp.MustCompile(`(?m)^(\S+ ){4}/ .* (shared|master):`)

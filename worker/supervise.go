@@ -196,11 +196,16 @@ func (j *job) whatRan(victims []*attempt) string {
 	if !victims[0].sent {
 		return "while it loaded the job (init functions, and the function Job)"
 	}
+	if !slices.ContainsFunc(victims, func(t *attempt) bool { return !t.isStep() }) {
+		return "while it performed the step " + victims[0].name
+	}
 	names := make([]string, len(victims))
 	stages := map[int32]bool{}
 	for i, t := range victims {
 		names[i] = t.name
-		stages[t.order.GetTask().GetStage()] = true
+		if !t.isStep() {
+			stages[t.order.GetTask().GetStage()] = true
+		}
 	}
 	return fmt.Sprintf("while it ran %s (%s)", abbreviate(names), abbreviate(j.operators(stages)))
 }
@@ -261,7 +266,7 @@ func (a *agent) checkAttempts(now time.Time) {
 		c := t.job.child
 		switch {
 		case !t.sent || c.killReason != nil:
-		case t.stopBy.IsZero() && now.Sub(t.progressAt) > a.config.StuckAfter:
+		case t.stopBy.IsZero() && now.Sub(t.progressAt) > a.config.StuckAfter && !t.isStep():
 			t.stuck = true
 			operators := abbreviate(t.job.operators(map[int32]bool{t.order.GetTask().GetStage(): true}))
 			a.halt(t, fmt.Sprintf("the attempt finished no record for %v: does the function ever return? It is one of %s", a.config.StuckAfter, operators))

@@ -48,6 +48,9 @@ func (g *Graph) Joins() bool {
 	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Lookup) > 0 })
 }
 
+// MayLookUp reports whether the graph has a join or a sort that may avoid a shuffle before a sink, and its program supports that.
+func (g *Graph) MayLookUp() bool { return (g.Joins() || g.HasOptional()) && g.RowBytes }
+
 // Filters reports whether the graph has a join whose inputs may be filtered. Only then do Node.Filtered and Node.Reduces affect the plan.
 func (g *Graph) Filters() bool {
 	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Filtered) > 0 })

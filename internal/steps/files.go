@@ -49,17 +49,16 @@ func (s Shared) Cleanup(context.Context) error {
 	return o.Abort()
 }
 
-// Unstaged reports whether one of a job's outputs is in a file system, and this machine sees no staging directory of it. A file system that is
-// not mounted looks like an empty directory.
-func (j *Job) Unstaged() bool {
+// Staged looks for the staging directories of a cluster's job in this machine's file systems, and reports whether some are there, and whether
+// some are not. A file system that is not mounted looks like an empty directory.
+func (j *Job) Staged() (some, missing bool) {
 	for _, n := range j.sinks() {
 		if dir, ok := storage.Directory(n.Sink.Path); ok && n.WritesFiles() {
-			if _, err := os.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir)); err != nil {
-				return true
-			}
+			_, err := os.Lstat(storage.StagingDirectory(storage.OutputID(j.ID, n.ID), dir))
+			some, missing = some || err == nil, missing || err != nil
 		}
 	}
-	return false
+	return some, missing
 }
 
 // CheckVacant returns an error if a cluster's job could not begin its outputs of files as they are now.

@@ -19,7 +19,7 @@ import (
 type Job struct {
 	ID    string
 	Graph *plan.Graph
-	// Program has the code of the job's connectors. It may be nil if there are none.
+	// Program has the code of the job's connectors. If it is nil, only the sinks of files can be cleaned up.
 	Program exec.Program
 	// Files returns the sink of a node that writes files, with its ID: Shared, or one of this process.
 	Files func(id string, n *plan.Node) Sink
@@ -92,7 +92,9 @@ func (j *Job) Begin(ctx context.Context) error {
 func (j *Job) Cleanup(ctx context.Context) error {
 	var errs []error
 	for _, n := range j.sinks() {
-		errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))
+		if n.WritesFiles() || j.Program != nil {
+			errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))
+		}
 	}
 	return errors.Join(errs...)
 }

@@ -231,7 +231,7 @@ const maxReads = 10
 // begin appends the first line. partial says that earlier ones are missing.
 func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 	w.Continues = true
-	b := Begin{Event: "job", Format: Format, ID: j.ID, Name: j.Name(), User: j.User, Submitted: j.Submitted, Attempt: columns[:], Partial: partial}
+	b := Begin{Event: "job", Format: Format, ID: j.ID, Name: j.Name(), User: j.User, Submitted: j.Submitted, Stages: []Stage{}, Attempt: columns[:], Partial: partial}
 	for i := range j.Graph.Nodes {
 		n := &j.Graph.Nodes[i]
 		o := Operator{ID: n.ID, Op: n.Op, Site: n.Site, Kind: kinds[n.Kind], Inputs: n.Inputs}

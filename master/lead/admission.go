@@ -41,14 +41,14 @@ func (l *Coordinator) jobsAtOnce() int {
 func (l *Coordinator) holdBack(active []*state.Job) {
 	running, limit := 0, l.jobsAtOnce()
 	for _, s := range active {
-		if j := l.jobs[s.ID]; j.stepRunning || s.Status != state.Waiting && l.whyNoWorker(j) == "" {
+		if j := l.jobs[s.ID]; (j.stepRunning || s.Status != state.Waiting) && !s.Unlisted && l.whyNoWorker(j) == "" {
 			running++
 		}
 	}
 	for _, s := range active {
 		j := l.jobs[s.ID]
-		j.heldBack = s.Status == state.Waiting && !j.stepRunning && running >= limit
-		if s.Status == state.Waiting && !j.stepRunning && !j.heldBack {
+		next := s.Status == state.Waiting && !j.stepRunning && !s.Unlisted
+		if j.heldBack = next && running >= limit; next && !j.heldBack {
 			running++
 		}
 	}

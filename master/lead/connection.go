@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -40,6 +41,8 @@ type Connection struct {
 // sentJob is what a worker has been told about a job.
 type sentJob struct {
 	producers map[int]uint64 // version by stage
+	stages    bool           // the order had the job's stages
+	filesOnly bool           // the order had no code of the job
 }
 
 func (c *Connection) send(m *api.MasterMessage) { c.stream.Send(m) }
@@ -120,6 +123,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	}
 	known := w.running
 	w.epoch, w.address, w.connection, c.worker = registered.Epoch, c.hello.GetAddress(), c, w
+	w.mounts = cmp.Or(c.hello.GetMounts(), w.id)
 	w.leaving, w.ending, w.restarting, w.probe = c.hello.GetLeaving(), false, false, probe{}
 	w.suspended = l.faults.tooMany(w.id, now) // until Tick compares all workers
 	w.running = map[state.AttemptID]*attempt{}
@@ -161,6 +165,9 @@ func (l *Coordinator) welcome(c *Connection) {
 			c.worker.endJob(id)
 		}
 	}
+	for _, id := range sorted(l.cleaning) {
+		c.sendStaging(l.cleaning[id])
+	}
 }
 
 // adopt tracks an attempt that a worker reports as running.
@@ -183,6 +190,7 @@ func (l *Coordinator) Disconnect(now time.Time, c *Connection, why error) {
 	c.ended = why
 	if w := c.worker; w != nil && w.connection == c {
 		w.connection, w.gone = nil, now
+		l.interruptTries(now, w)
 		l.scheduler.SetSlots(w.id, 0)
 		l.arbiter.Withdraw(func(s ratelimit.Source) bool { return s.Worker == w.id })
 		l.config.Log.Warn("worker disconnected", "worker", w.id, "reason", why)

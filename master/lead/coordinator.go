@@ -1,10 +1,10 @@
 // Package lead makes the decisions of the leading master during its term: which workers are there and which are lost,
-// what runs where, what follows from the end of an attempt, and which job cannot continue. It is pure. Messages of
+// what runs where, what follows from the end of an attempt, which worker performs a step, and which job cannot continue. It is pure. Messages of
 // workers, results of commands and the time come in as calls. Commands, orders and slow work go out through a Host. So
 // the simulator runs the same code as a master.
 //
 //	Connect, Heartbeat, Disconnect ----> Coordinator ----> Host.Propose: commands for the replicated state
-//	Tick, Step (the time) -------------^   |  `----------> Host.RunStep, Abandon, Probe: slow work
+//	Tick, Step (the time) -------------^   |  `----------> Host.Plan, Probe: slow work
 //	the functions that the Host was given -'  `----------> Stream.Send: orders
 //
 // What must survive the term is in the replicated state. A Coordinator learns the rest, which attempt runs where, from
@@ -29,11 +29,8 @@ type Host interface {
 	Read(f func(*state.Machine))
 	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed.
 	Propose(c state.Command, then Then)
-	// RunStep runs the next step of a job, planning or publishing, and passes on the command that reports the
-	// result.
-	RunStep(j *state.Job, then func(now time.Time, outcome state.Command))
-	// Abandon removes the staged outputs of a job that has not succeeded.
-	Abandon(j *state.Job)
+	// Plan calls j.PlanNext, which may take long, and passes on its command.
+	Plan(j *state.Job, then func(now time.Time, outcome state.Command))
 	// Probe finds out whether an address refuses connections, because no process listens there any more.
 	Probe(address string, then func(now time.Time, refused bool))
 }
@@ -58,11 +55,12 @@ type Config struct {
 	// otherwise with the program that the job names. It returns "" if the worker can, or if that is not known. build is
 	// Hello.build. It must not block. Default: every program can open every plugin.
 	Incompatibility func(plugin, build string, ownProgram bool) string
-	// MachineFault is called the first time that a worker's machine lacks what a job reads or writes. The cause may be
-	// that this master sees another file system than the workers. Default: do nothing.
-	MachineFault func(*state.Job)
 	// Machine reports whether an address is a loopback address, or belongs to another machine (remote). Default: neither.
 	Machine func(address string) (loopback, remote bool)
+	// Program returns the SHA-256 of this master's program, in which workers of version 1.7 perform steps. It must not block for long.
+	Program func() string
+	// Hidden are paths that no output may replace or extend.
+	Hidden [][]byte
 	// Secrets unseals the secrets of a job that has some, each as NAME=value. It must not block.
 	Secrets func(*state.Job) ([][]byte, error)
 }
@@ -72,14 +70,18 @@ type Coordinator struct {
 	config Config
 	host   Host
 
-	number    uint64              // of the next attempt
-	scheduler *schedule.Scheduler // the workers and what they run, as below
-	workers   map[string]*worker
-	running   map[state.AttemptID]*attempt
-	jobs      map[string]*job    // those that have not ended, and those whose last step is still under way
-	arbiter   *ratelimit.Arbiter // the cluster's rate limits
-	faults    faults
-	excluded  exclusions // nil: it has to be computed again
+	number     uint64              // of the next attempt
+	scheduler  *schedule.Scheduler // the workers and what they run, as below
+	workers    map[string]*worker
+	running    map[state.AttemptID]*attempt
+	jobs       map[string]*job // those that have not ended, and those that wait for their work to stop
+	drafts     map[string]*job // submissions that are not in the state yet
+	cleaning   map[string]*job // ended jobs that are being cleaned up
+	steps      []*step
+	stepNumber uint64             // of the next try
+	arbiter    *ratelimit.Arbiter // the cluster's rate limits
+	faults     faults
+	excluded   exclusions // nil: it has to be computed again
 	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
 	mixedAddresses bool
 	gracePeriod
@@ -93,21 +95,18 @@ type Coordinator struct {
 // TickInterval is how often Tick must be called.
 const TickInterval = 250 * time.Millisecond
 
-// New returns a Coordinator. It takes the known workers from the state, and cleans up after jobs that have ended
-// without success.
+// New returns a Coordinator. It takes the known workers from the state, and cleans up after ended jobs that have
+// leftovers.
 func New(config Config, host Host, now time.Time) *Coordinator {
 	if config.Incompatibility == nil {
 		config.Incompatibility = func(string, string, bool) string { return "" }
-	}
-	if config.MachineFault == nil {
-		config.MachineFault = func(*state.Job) {}
 	}
 	if config.Machine == nil {
 		config.Machine = func(string) (loopback, remote bool) { return false, false }
 	}
 	l := &Coordinator{
 		config: config, host: host, scheduler: schedule.New(), workers: map[string]*worker{}, running: map[state.AttemptID]*attempt{},
-		jobs: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
+		jobs: map[string]*job{}, drafts: map[string]*job{}, cleaning: map[string]*job{}, faults: faults{}, gracePeriod: newGracePeriod(now), began: now, ticked: now,
 	}
 	var ended, active []*state.Job
 	host.Read(func(s *state.Machine) {
@@ -122,8 +121,8 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 	})
 	l.arbiter = ratelimit.NewArbiter(now, len(ended)+len(active) > 0) // no earlier leader has granted a call if there never was a job
 	for _, j := range ended {
-		if j.Status.Ended() && j.Status != state.Succeeded {
-			host.Abandon(j)
+		if j.Leftovers {
+			l.cleanUp(now, newJob(j))
 		}
 	}
 	for _, j := range active {
@@ -142,9 +141,9 @@ func (l *Coordinator) note(job string, now time.Time, text string) {
 
 // Step does what the state asks for: it performs next steps, ends jobs, starts and stops attempts, and grants calls. Call it
 // after each change of the state, after other calls, and at the time that it returns, unless that is zero.
-func (l *Coordinator) Step(now time.Time) (wake time.Time) {
+func (l *Coordinator) Step(now time.Time) time.Time {
 	due := l.grant(now) // first, because grants go stale
-	active := l.activeJobs()
+	active := l.activeJobs(now)
 	l.holdBack(active)
 	for _, s := range active {
 		j := l.jobs[s.ID]
@@ -152,14 +151,15 @@ func (l *Coordinator) Step(now time.Time) (wake time.Time) {
 		if !j.stepRunning && !j.heldBack && s.NextStep != state.NoStep {
 			l.runStep(now, j)
 		}
+		if j.heldBack && j.home != nil { // its executors would take memory while it waits
+			l.dismiss(j)
+		}
 	}
+	due = earlier(due, l.advanceSteps(now))
 	if l.stale {
 		l.sendEpochs()
 	}
-	if wake = l.assign(now, active); wake.IsZero() || !due.IsZero() && due.Before(wake) {
-		return due
-	}
-	return wake
+	return earlier(due, l.assign(now, active))
 }
 
 // assign starts and stops attempts of the jobs that activeJobs returned.

@@ -38,7 +38,7 @@ func (l *Coordinator) watchLeaving(now time.Time, w *worker) {
 	switch {
 	case w.ending:
 		l.lose(now, w, "it has left before its work was done")
-	case w.leaving && len(w.running) == 0 && !l.needed(w):
+	case w.leaving && len(w.running)+len(w.tries) == 0 && !l.needed(w):
 		l.lose(now, w, "it has left")
 	}
 }

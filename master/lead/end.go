@@ -13,8 +13,7 @@ import (
 func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 	id, err := state.ParseAttemptID(e.GetAttempt())
 	if err != nil {
-		l.config.Log.Error("a worker reported an invalid attempt", "worker", c.worker.id, "attempt", e.GetAttempt())
-		c.done(e.GetAttempt(), true)
+		l.stepEnded(now, c, e)
 		return
 	}
 	a := l.running[id]
@@ -44,7 +43,9 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		if e.GetError().GetOfMachine() {
 			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}
-		c.Ordered = a.ordered
+		if c.Ordered = a.ordered; e.GetError().GetPlanLost() && l.holdForReplan(now, a, c) {
+			return
+		}
 		command = c
 	}
 	l.decide(a, command)

@@ -41,12 +41,8 @@ type exclusions map[string]map[string]bool
 // in which case the failure does not count.
 func (l *Coordinator) excludeWorker(now time.Time, a *attempt, why string) bool {
 	j := l.jobs[a.id.Job]
-	if j == nil || j.state == nil || j.state.Status.Ended() {
+	if j == nil || j.state.Status.Ended() {
 		return false
-	}
-	if !j.hadMachineFault {
-		j.hadMachineFault = true
-		l.config.MachineFault(j.state)
 	}
 	u, known := j.machineFaults[a.worker.id]
 	again := known && a.ordered.After(u.since)
@@ -69,7 +65,7 @@ func (l *Coordinator) excludeWorker(now time.Time, a *attempt, why string) bool 
 // on this machine can succeed, but another worker's may.
 func (l *Coordinator) machineFaultClass(now time.Time, id string, class fault.Class) fault.Class {
 	j := l.jobs[id]
-	if class == fault.Permanent && j != nil && j.state != nil && l.canRunElsewhere(now, j) {
+	if class == fault.Permanent && j != nil && l.canRunElsewhere(now, j) {
 		return fault.Retryable
 	}
 	return class
@@ -98,7 +94,7 @@ func takesSecrets(hello *api.Hello) bool { return hello.GetConfined() || hello.G
 func (l *Coordinator) incompatibilityOf(code state.Code, hello *api.Hello) string {
 	switch {
 	case code.Protocol > api.BaseProtocol && hello.GetProtocol() <= api.BaseProtocol:
-		return "the job has calls, variables, secrets or files, which need version 1.8: upgrade the worker"
+		return "the job has connectors, calls, variables, secrets or files, which need version 1.8: upgrade the worker"
 	case code.Program == "" || hello.GetProtocol() == 0 && len(hello.GetBuild()) > 0: // the worker's own program opens the plugin
 		return l.config.Incompatibility(code.Plugin, string(hello.GetBuild()), true)
 	case code.Protocol > hello.GetProtocol():

@@ -1,11 +1,11 @@
 package lead
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/ratelimit"
 	"fletch/master/state"
@@ -13,39 +13,55 @@ import (
 
 // job is what the Coordinator knows about a job besides its replicated state.
 type job struct {
-	state           *state.Job
-	stepRunning     bool                    // its next step is under way
-	heldBack        bool                    // it may not start yet, because others run
-	expiring        bool                    // its deadline has passed
-	producers       map[int]*producers      // by stage
-	machineFaults   map[string]machineFault // by ID, workers whose machines lack something
-	hadMachineFault bool                    // Config.MachineFault was called for the job
-	staging         *api.StagingOrder       // what the workers were told; nil before
-	progress        progress
+	state         *state.Job
+	stepRunning   bool                    // its next step is under way
+	heldBack      bool                    // it may not start yet, because others run
+	expiring      bool                    // its deadline has passed
+	producers     map[int]*producers      // by stage
+	machineFaults map[string]machineFault // by ID, workers whose machines lack something
+	staging       *api.StagingOrder       // what the workers were told; nil before
+	progress      progress
+
+	home             *worker       // where a step has last succeeded; nil if there is none
+	held             []heldFailure // the first one's source is being planned again
+	unstaged         bool          // it was submitted in this term, and its outputs were not begun
+	mayHaveCommitted bool          // a try of its commit, perhaps of an earlier term, has not certainly failed
+	untidy           bool          // its commit has taken several tries, which may have left something
+	filesOnly        bool          // its steps leave out connectors
+	ended            time.Time     // when it was first seen to have ended
+}
+
+func newJob(s *state.Job) *job {
+	return &job{state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided}
 }
 
 // activeJobs reads the snapshots of the jobs that have not ended, in the order of submission, and forgets the others.
 // Until the next call l.jobs keeps these snapshots. So one step makes all its decisions about one state, although
 // commands are applied meanwhile.
-func (l *Coordinator) activeJobs() (active []*state.Job) {
+func (l *Coordinator) activeJobs(now time.Time) (active []*state.Job) {
 	l.host.Read(func(s *state.Machine) {
 		active = s.Active()
 		for id, j := range l.jobs {
-			j.state = s.Job(id)
+			if known := s.Job(id); known != nil {
+				j.state = known
+			} else if !j.state.Status.Ended() { // it has ended, and has left the history already
+				forgotten := *j.state
+				forgotten.Status, forgotten.Leftovers = state.Failed, true
+				j.state = &forgotten
+			}
 		}
 	})
 	for _, a := range active {
 		if l.jobs[a.ID] == nil {
-			l.jobs[a.ID] = &job{producers: map[int]*producers{}, machineFaults: map[string]machineFault{}}
+			l.jobs[a.ID] = cmp.Or(l.drafts[a.ID], newJob(a))
 			l.excluded = nil
 		}
 		l.jobs[a.ID].state = a
 	}
 	if len(l.jobs) > len(active) {
 		for _, id := range sorted(l.jobs) {
-			// Wait for the running step: only then are all its staged files there to be removed.
-			if j := l.jobs[id]; !j.stepRunning && (j.state == nil || j.state.Status.Ended()) {
-				l.releaseJob(id, j)
+			if j := l.jobs[id]; j.state.Status.Ended() && !l.stopSteps(now, j) {
+				l.releaseJob(now, id, j)
 			}
 		}
 	}
@@ -59,7 +75,7 @@ func (l *Coordinator) sendStaging(j *job) {
 	}
 	j.staging = &api.StagingOrder{Job: j.state.ID, Outputs: map[int32][]byte{}}
 	for i := range j.state.Graph.Nodes {
-		if n := &j.state.Graph.Nodes[i]; n.Kind == plan.Sink {
+		if n := &j.state.Graph.Nodes[i]; n.WritesFiles() {
 			j.staging.Outputs[int32(n.ID)] = []byte(n.Sink.Path)
 		}
 	}
@@ -75,8 +91,8 @@ func (c *Connection) sendStaging(j *job) {
 	}
 }
 
-// releaseJob ends a job on the workers. Unless the job was published, it also removes what the job staged.
-func (l *Coordinator) releaseJob(id string, j *job) {
+// releaseJob ends a job on the workers. It also has what the job has staged removed.
+func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 	delete(l.jobs, id)
 	l.arbiter.Withdraw(func(s ratelimit.Source) bool { return s.Job == id })
 	for _, w := range sorted(l.workers) {
@@ -87,12 +103,10 @@ func (l *Coordinator) releaseJob(id string, j *job) {
 			l.forget(r)
 		}
 	}
-	if j.state != nil {
-		l.config.JobEnded(j.state.Status)
-		l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
-		if j.state.Status != state.Succeeded || j.hadMachineFault { // staged files may be left, even on another file system than the published ones
-			l.host.Abandon(j.state)
-		}
+	l.config.JobEnded(j.state.Status)
+	l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
+	if j.state.Leftovers || j.untidy {
+		l.cleanUp(now, j)
 	}
 }
 
@@ -101,11 +115,26 @@ func (l *Coordinator) runStep(now time.Time, j *job) {
 	j.stepRunning = true
 	snapshot := j.state
 	done := func(now time.Time, o state.Outcome, err error) { l.finishStep(now, j, snapshot, o, err) }
-	if snapshot.NextStep == state.StepCommit {
-		l.host.Propose(state.Publish{Job: snapshot.ID, At: now}, done)
-		return
+	propose := func(_ time.Time, outcome state.Command) { l.host.Propose(outcome, done) }
+	switch {
+	case snapshot.NextStep == state.StepList:
+		l.list(now, j, propose)
+	case snapshot.NextStep == state.StepCommit:
+		propose(now, state.Publish{Job: snapshot.ID, At: now})
+	case snapshot.NextStep == state.StepPublish:
+		l.commit(now, j, propose)
+	case snapshot.Status == state.Waiting:
+		g := &staging{Coordinator: l, job: j, then: func(now time.Time, err error) {
+			if err != nil {
+				propose(now, abort(now, snapshot, err))
+			} else {
+				l.host.Plan(snapshot, propose)
+			}
+		}}
+		g.begin(now)
+	default:
+		l.host.Plan(snapshot, propose)
 	}
-	l.host.RunStep(snapshot, func(_ time.Time, outcome state.Command) { l.host.Propose(outcome, done) })
 }
 
 // finishStep handles the result of a step on snapshot. Some commands would be refused again and again, because they are too

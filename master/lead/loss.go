@@ -61,6 +61,7 @@ func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 			return // another incarnation of the worker has connected meanwhile
 		}
 		l.noteLoss(now, w, reason)
+		l.interruptTries(now, w)
 		for _, a := range w.running {
 			delete(l.running, a.id)
 		}

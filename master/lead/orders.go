@@ -36,17 +36,10 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 	}
 
 	c := w.connection
-	sent := c.jobs[j.state.ID]
-	if sent == nil {
-		described := jobOrder(j.state)
-		var err error
-		if described.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
-			l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: err.Error(), At: now}, func(time.Time, state.Outcome, error) {})
-			return // the slot becomes free when the job ends
-		}
-		sent = &sentJob{producers: map[int]uint64{}}
-		c.jobs[j.state.ID] = sent
-		c.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: described}})
+	sent, err := l.describe(c, j, false)
+	if err != nil {
+		l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: err.Error(), At: now}, func(time.Time, state.Outcome, error) {})
+		return // the slot becomes free when the job ends
 	}
 	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
@@ -64,6 +57,37 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 		order.Producers = p.version
 	}
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: order}})
+}
+
+// describe sends a worker the order for a job, unless it has it. If filesOnly is set, the job's executor runs none of its code, and can perform
+// only steps with files. The job is then ended on the worker first, so nothing that it holds there may be needed.
+func (l *Coordinator) describe(c *Connection, j *job, filesOnly bool) (*sentJob, error) {
+	id, before := j.state.ID, c.jobs[j.state.ID]
+	sent := &sentJob{producers: map[int]uint64{}, filesOnly: filesOnly, stages: !filesOnly && !j.state.Unlisted}
+	if before != nil && before.filesOnly == filesOnly && (before.stages || !sent.stages) {
+		return before, nil
+	}
+	order := jobOrder(j.state)
+	var err error
+	if order.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
+		return nil, err
+	}
+	if !sent.stages {
+		order.Stages, order.Profile = nil, false
+	}
+	if filesOnly {
+		order.Plugin, order.Program, order.Args = "", "", nil
+		if c.hello.GetProtocol() <= api.BaseProtocol { // its own program knows no steps, and it insists on a plugin, which is never opened
+			order.Plugin, order.Program = l.config.Program(), l.config.Program()
+		}
+	}
+	if filesOnly || before != nil && before.filesOnly {
+		c.worker.endJob(id)
+		c.sendStaging(j)
+	}
+	c.jobs[id] = sent
+	c.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: order}})
+	return sent, nil
 }
 
 // maxProducersBytes leaves room in a message for what surrounds the list.

@@ -2,6 +2,7 @@ package lead
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,7 +32,7 @@ type mark struct {
 // watchJob ends a job at its deadline. If a job makes no progress, it notes what the job waits for.
 func (l *Coordinator) watchJob(now time.Time, j *job) {
 	s := j.state
-	if s == nil || s.Status.Ended() {
+	if s.Status.Ended() {
 		return
 	}
 	if d := s.Settings.Deadline; d > 0 && now.Sub(s.Submitted) > d && !s.Decided && !j.expiring {
@@ -73,10 +74,17 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state == nil || j.state.Status.Ended() || !j.heldBack && j.state.NextStep != state.NoStep || l.countRunning(id) > 0 {
+	if j == nil || j.state.Status.Ended() || l.stepping(j) || l.countRunning(id) > 0 {
 		return ""
 	}
 	return l.waits(j)
+}
+
+// stepping reports whether a job is busy with its next step, and does not wait for a worker or for other jobs.
+func (l *Coordinator) stepping(j *job) bool {
+	return !j.heldBack && j.state.NextStep != state.NoStep && !slices.ContainsFunc(l.steps, func(s *step) bool {
+		return s.job == j && !s.done && len(s.tries) == 0 && !l.hasConnected(func(w *worker) bool { return l.canPerform(s, w.connection.hello) })
+	})
 }
 
 // countRunning returns the number of running attempts of a job.
@@ -102,9 +110,9 @@ func (l *Coordinator) waits(j *job) string {
 		}
 	}
 	switch {
-	case j.state.Decided:
+	case j.state.Decided && l.stepping(j):
 		return "its outputs are being published"
-	case j.state.NextStep != state.NoStep && !j.heldBack:
+	case l.stepping(j) || len(j.held) > 0:
 		return "it is being planned"
 	case l.countRunning(j.state.ID) > 0:
 		return l.describeRunning(j.state.ID)

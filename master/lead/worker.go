@@ -14,6 +14,8 @@ type worker struct {
 	id      string
 	epoch   uint64
 	address string // of its shuffle service
+	mounts  string // equal for workers that see the same file systems
+	tries   []*try // of steps, on its current connection, the oldest first
 	// running are the attempts that it was ordered to run. They stay while it is disconnected.
 	running    map[state.AttemptID]*attempt
 	connection *Connection // nil while it is disconnected

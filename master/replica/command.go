@@ -22,8 +22,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		}
 		m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
 		switch {
-		case c.Code.Protocol > api.BaseProtocol:
-			submit.Lookups, submit.Environment = c.Lookups, environmentOf(&c.Environment)
+		case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
+			submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
 			m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
 		case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
 			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
@@ -80,6 +80,17 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Note:
 		note := &api.LogCommand_Note{Job: api.Text(c.Job), Text: api.Text(c.Text)}
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}, AtUnixNanos: nanos(c.At)}, nil
+	case state.Cleaned:
+		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Cleaned: api.Text(c.Job)}}}, nil
+	case state.Raise:
+		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Version: c.Version}}}, nil
+	case state.Listed:
+		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Splits, c.Found), Lookups: c.Lookups}
+		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
+	case state.Replan:
+		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
+		replan := &api.LogCommand_Replan{Job: api.Text(c.Job), Splits: splits, Number: narrow(c.Number), Reason: api.Text(c.Reason)}
+		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Reseal:
 		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Sealed}}}, nil
 	case state.Expire:
@@ -159,7 +170,14 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Lose_:
 		return state.Lose{Worker: c.Lose.GetWorker(), Epoch: c.Lose.GetEpoch(), Reason: c.Lose.GetReason(), At: at, Running: running(c.Lose.GetRunning())}, nil
 	case *api.LogCommand_Note_:
-		return state.Note{Job: c.Note.GetJob(), Text: c.Note.GetText(), At: at}, nil
+		return noted(c.Note, at), nil
+	case *api.LogCommand_Listed_:
+		splits, found, err := c.Listed.GetListing().Plan()
+		return state.Listed{Job: c.Listed.GetJob(), Listing: state.Listing{Splits: splits, Found: found}, Lookups: c.Listed.GetLookups()}, err
+	case *api.LogCommand_Replan_:
+		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
+		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
+		return state.Replan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
 	case *api.LogCommand_Reseal_:
 		return state.Reseal{Job: c.Reseal.GetJob(), Sealed: c.Reseal.GetSealed()}, nil
 	case *api.LogCommand_Expire_:
@@ -174,6 +192,17 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	return nil, errUnknownKind
 }
 
+// noted returns the command that a note carries.
+func noted(m *api.LogCommand_Note, at time.Time) state.Command {
+	switch {
+	case m.GetCleaned() != "":
+		return state.Cleaned{Job: m.GetCleaned()}
+	case m.GetVersion() > 0:
+		return state.Raise{Version: m.GetVersion()}
+	}
+	return state.Note{Job: m.GetJob(), Text: m.GetText(), At: at}
+}
+
 func submit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.Command, error) {
 	graph, err := m.GetGraph().Plan()
 	if err != nil {
@@ -184,7 +213,7 @@ func submit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.Command
 		return nil, err
 	}
 	return state.Submit{
-		ID: m.GetId(), Graph: graph, Splits: splits, Settings: settings(m.GetSettings()), Code: codeOf(m),
+		ID: m.GetId(), Graph: graph, Splits: splits, Unlisted: m.GetUnlisted(), Settings: settings(m.GetSettings()), Code: codeOf(m),
 		Args: textsOf(m.GetArgs()), User: m.GetUser(), At: at, Lookups: lookups, Environment: environment(m.GetEnvironment()),
 	}, nil
 }

@@ -51,7 +51,7 @@ func readSnapshot(from io.Reader) (*state.Machine, int64, error) {
 func (l *loader) add(record *api.SnapshotRecord) error {
 	switch m := record.GetRecord().(type) {
 	case *api.SnapshotRecord_Head_:
-		l.snapshot.Epoch = m.Head.GetEpoch()
+		l.snapshot.Epoch, l.snapshot.Version = m.Head.GetEpoch(), m.Head.GetVersion()
 	case *api.SnapshotRecord_Worker_:
 		w := m.Worker
 		l.snapshot.Workers = append(l.snapshot.Workers, state.Worker{
@@ -107,6 +107,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 		Job: state.Job{
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
+			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(),
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 		},
 		Splits:   make(map[int][]plan.Split),

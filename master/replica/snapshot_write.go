@@ -21,7 +21,7 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: &api.SnapshotRecord_Head{Epoch: s.Epoch}}}); err != nil {
+	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: &api.SnapshotRecord_Head{Epoch: s.Epoch, Version: s.Version}}}); err != nil {
 		return 0, err
 	}
 	for _, worker := range s.Workers {
@@ -91,7 +91,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Id: j.ID, Graph: api.GraphOf(j.Graph), Settings: settingsOf(j.Settings), Plugin: j.Code.Plugin, Program: j.Code.Program, Protocol: j.Code.Protocol, Args: bytesOf(j.Args), User: j.User,
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
-		Counters: s.Counters, Environment: environmentOf(&j.Environment),
+		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
 	}
 	for _, o := range s.Outputs {
 		m.Outputs = append(m.Outputs, &api.SnapshotRecord_Output{Sink: narrow(o.Sink), Parts: narrow(o.Parts), Rows: o.Rows, Bytes: o.Bytes})
@@ -103,7 +103,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	for _, e := range j.Events {
 		m.Events = append(m.Events, &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text})
 	}
-	if j.Code.Protocol > api.BaseProtocol && !j.Status.Ended() {
+	if j.Code.Protocol > api.BaseProtocol && (!j.Status.Ended() || j.Leftovers) || j.Unlisted && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
 	}
 	if (j.Graph.Filters() || j.Graph.HasOptional()) && !j.Status.Ended() {

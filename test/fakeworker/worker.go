@@ -32,6 +32,9 @@ type Worker struct {
 	// goroutine if Inline is set, and otherwise on a new goroutine. Its ctx ends with a StopOrder.
 	Attempt func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded
 	Inline  bool
+	// Step, if set, is called like Attempt in place of Perform.
+	Step func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded
+
 	// Connected, if set, is called after each Welcome.
 	Connected func(*api.Welcome)
 
@@ -133,7 +136,7 @@ func (w *Worker) connect(ctx context.Context, address string, attempts *sync.Wai
 func (w *Worker) hello() *api.Hello {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	h := &api.Hello{Id: w.ID, Incarnation: w.Incarnation, Address: w.address, Slots: int32(w.Slots), Epoch: w.mu.epoch}
+	h := &api.Hello{Id: w.ID, Incarnation: w.Incarnation, Address: w.address, Slots: int32(w.Slots), Protocol: api.Protocol, Mounts: "fake", Epoch: w.mu.epoch}
 	for name := range w.mu.stops {
 		h.Running = append(h.Running, name)
 	}
@@ -187,14 +190,17 @@ func (w *Worker) take(ctx context.Context, m *api.MasterMessage, attempts *sync.
 	case m.GetStart() != nil:
 		start := m.GetStart()
 		job, epoch := w.mu.jobs[start.GetJob()], w.mu.epoch
-		if w.Inline {
-			w.endLocked(w.Attempt(ctx, job, start), epoch)
+		run := w.Attempt
+		if start.GetTask().GetStep() != nil {
+			run = w.step
+		} else if w.Inline {
+			w.endLocked(run(ctx, job, start), epoch)
 			return
 		}
 		ctx, stop := context.WithCancel(context.WithoutCancel(ctx))
 		w.mu.stops[start.GetAttempt()] = stop
 		attempts.Go(func() {
-			end := w.Attempt(ctx, job, start)
+			end := run(ctx, job, start)
 			if end == nil {
 				<-ctx.Done()
 				end = Failed(start, context.Canceled)

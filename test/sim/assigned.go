@@ -14,6 +14,8 @@ type assigned struct {
 	producers map[int32]*api.ProducersOrder // the latest, by stage
 	loaded    time.Duration                 // when its executor is ready; zero if there is none
 	executor  *executor                     // nil before its first call
+	filesOnly bool                          // its latest order had no plugin
+	plans     []int                         // those that its executor holds
 }
 
 // job returns a job that the agent has been told about, or nil.
@@ -28,13 +30,14 @@ func (a *agent) job(id string) *assigned {
 
 // take takes the description of a job.
 func (a *agent) take(m *api.JobOrder) {
-	if a.job(m.GetJob()) == nil {
-		j := a.world.job(m.GetJob())
-		if err := j.learn(m); err != nil {
-			a.world.violated(noFault, "%s can't read the order for job %s: %v", a.id, j.id, err)
-		}
+	j := a.world.job(m.GetJob())
+	if err := j.learn(m); err != nil {
+		a.world.violated(noFault, "%s can't read the order for job %s: %v", a.id, j.id, err)
+	}
+	if a.job(j.id) == nil {
 		a.jobs = append(a.jobs, &assigned{job: j, producers: map[int32]*api.ProducersOrder{}})
 	}
+	a.job(j.id).filesOnly = m.GetPlugin() == ""
 }
 
 // endJob forgets a job.
@@ -44,6 +47,7 @@ func (a *agent) endJob(id string) {
 		return
 	}
 	a.jobs = slices.DeleteFunc(a.jobs, func(o *assigned) bool { return o == j })
+	a.endSteps(j, fault.Cancelled)
 	for _, t := range slices.Clone(a.attempts) {
 		if t.job == j {
 			t.fail(fault.Cancelled, "the job has ended")

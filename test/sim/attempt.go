@@ -61,9 +61,13 @@ func (a *agent) begin(m *api.StartOrder) {
 	if a.attempt(name) != nil || a.hasEnded(name) || a.held[name] != nil {
 		return // an order that was repeated
 	}
+	if m.GetTask().GetStep() != nil {
+		a.perform(m)
+		return
+	}
 	id, err := state.ParseAttemptID(name)
 	j := a.job(m.GetJob())
-	if err != nil || j == nil {
+	if err != nil || j == nil || j.filesOnly {
 		a.world.violated(noFault, "%s is ordered from %s, which does not know the job", name, a.id)
 		return
 	}
@@ -130,6 +134,10 @@ func (t *attempt) work() {
 		t.fail(fault.Permanent, err.Error())
 		return
 	}
+	if t.planLost(task) {
+		t.finish(&api.AttemptEnded{Error: api.ErrorOf(plan.ErrLost)})
+		return
+	}
 	quarantined, err := api.PlanRecords(t.order.GetOmit())
 	if err != nil {
 		t.fail(fault.Permanent, err.Error())
@@ -170,11 +178,14 @@ func (t *attempt) store(w *written) (*plan.Result, error) {
 		parts = append(slices.Clone(parts), quarantined)
 	}
 	for _, p := range parts {
-		if err := t.agent.world.storage.output(outputID(t.id.Job, p.Sink)).create(p.Name, p.content); err != nil {
+		if err := t.job.output(p.Sink).create(p.Name, p.content); err != nil {
 			return nil, err
 		}
 	}
 	for _, p := range w.parts {
+		if t.job.graph.Nodes[p.Sink].Connector != nil {
+			p.Receipt = p.Name
+		}
 		r.Parts = append(r.Parts, p.Part)
 	}
 	for _, x := range t.job.stages[t.id.Stage].Outputs {

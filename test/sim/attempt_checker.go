@@ -28,6 +28,7 @@ func (x *attemptChecker) begun(t *attempt) {
 	if filled > a.slots {
 		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, filled)
 	}
+	x.checkConcurrency(t)
 	id := stageAttemptOf(t.id)
 	x.known[id] = append(x.known[id], t)
 	if len(x.known[id]) > 1 {

@@ -27,6 +27,8 @@ const (
 	pausesKept
 	callsAtOnce
 	callsOnce
+	stepsAllowed
+	concurrencyKept
 )
 
 // checks compares what happens with the invariants.
@@ -52,6 +54,9 @@ const hasLeft = "it has left"
 func (c *checks) applied(command state.Command, before []*state.Job) {
 	if lose, isLose := command.(state.Lose); isLose && lose.Reason == hasLeft {
 		c.letGo(lose)
+	}
+	if _, isReplan := command.(state.Replan); isReplan {
+		c.world.stats.Replans++
 	}
 	if fail, isFail := command.(state.Fail); isFail {
 		c.world.attemptChecker.decided(fail.Attempt)
@@ -101,8 +106,8 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 		return
 	}
 	lost := false
-	for i, s := range j.Stages {
-		before := was.Stages[i]
+	for i, before := range was.Stages {
+		s := j.Stages[i]
 		if s == before || before.Len() == 0 {
 			continue
 		}
@@ -179,6 +184,9 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	if fail, isFail := command.(state.Fail); isFail && slices.Contains(fail.Lost, t.Winner) {
 		return
 	}
+	if replan, isReplan := command.(state.Replan); isReplan && dependsOn(j, t.Stage, replan.Source) {
+		return
+	}
 	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 && !j.Stages[t.Stage].MakesCalls(j.Graph) {
 		return // it has read a record that a later stage has quarantined
 	}
@@ -198,6 +206,12 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 		return // a stage restarts with the input of its key filter, even if its tasks have not used the filter
 	}
 	w.violated(neededAgain, "%T has %s run again, whose output is there, or not needed", command, t.Winner)
+}
+
+// dependsOn reports whether a stage reads a source, directly or not.
+func dependsOn(j *state.Job, stage, source int) bool {
+	s := j.Stages[stage]
+	return s.Root == source || slices.ContainsFunc(s.Parents, func(p int) bool { return dependsOn(j, p, source) })
 }
 
 // needed reports whether a stage has incomplete readers.
@@ -238,7 +252,7 @@ func (c *checks) ended(j *state.Job) {
 		if own.graph.Nodes[i].Sink == nil {
 			continue
 		}
-		o := w.storage.output(outputID(j.ID, i))
+		o := own.output(i)
 		want := own.answer.nodes[i]
 		switch {
 		case j.Status != state.Succeeded && o.times > 0:
@@ -262,6 +276,8 @@ func (c *checks) left() (left string) {
 			switch {
 			case len(a.attempts) > 0:
 				left = cmp.Or(left, fmt.Sprintf("%s runs %s", a.id, a.attempts[0].name))
+			case len(a.steps) > 0:
+				left = cmp.Or(left, fmt.Sprintf("%s performs %s", a.id, a.steps[0].name))
 			case len(a.outcomes) > 0:
 				left = cmp.Or(left, fmt.Sprintf("%s reports %s", a.id, a.outcomes[0].ended.GetAttempt()))
 			case len(a.jobs) > 0 || len(a.held) > 0:
@@ -269,9 +285,12 @@ func (c *checks) left() (left string) {
 			}
 		}
 	}
+	if jobs := w.raft.truth.Leftovers(); len(jobs) > 0 {
+		left = cmp.Or(left, fmt.Sprintf("job %s is not cleaned up", jobs[0].ID))
+	}
 	for _, j := range w.jobs {
 		for i := range j.graph.Nodes {
-			if o := w.storage.outputs[outputID(j.id, i)]; o != nil && (o.staged || len(o.parts) > 0) {
+			if o := w.storage.outputs[outputID(j.id, i)]; o != nil && !o.late && (o.staged || len(o.parts) > 0) {
 				left = cmp.Or(left, fmt.Sprintf("sink %d of job %s has %d parts that nobody will publish", i, j.id, len(o.parts)))
 			}
 		}

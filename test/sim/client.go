@@ -1,8 +1,11 @@
 package sim
 
 import (
+	"errors"
+	"strings"
 	"time"
 
+	"fletch/api"
 	"fletch/fault"
 	"fletch/master/state"
 )
@@ -20,8 +23,8 @@ func newClient(w *world) *client {
 // clientPause is how long the client waits for an answer.
 const clientPause = 3 * time.Second
 
-// ask has the leader apply a command. Then it calls then with what the state says about it.
-func (c *client) ask(command func(now time.Time) state.Command, then func(error)) {
+// ask calls request on the leader. Then it calls then with the answer.
+func (c *client) ask(request func(r *leaderTerm, answer func(error)), then func(error)) {
 	w := c.world
 	done := false
 	w.network.call(c.process, pick(w, w.masters).name, func(served any, answer func(any)) {
@@ -30,7 +33,11 @@ func (c *client) ask(command func(now time.Time) state.Command, then func(error)
 			return // it says so, and the client asks another master
 		}
 		m.leaderTerm.do(func() {
-			m.leaderTerm.Propose(command(m.clock()), func(_ time.Time, _ state.Outcome, err error) { answer(reply{err}) })
+			request(m.leaderTerm, func(err error) {
+				if _, again := errors.AsType[*api.NotLeader](err); !again {
+					answer(reply{err})
+				}
+			})
 		})
 	}, func(got any, err error) {
 		if err == nil && !done {
@@ -41,7 +48,7 @@ func (c *client) ask(command func(now time.Time) state.Command, then func(error)
 	c.process.after(w.between(50*time.Millisecond, clientPause), func() {
 		if !done {
 			done = true
-			c.ask(command, then)
+			c.ask(request, then)
 		}
 	})
 }
@@ -52,10 +59,11 @@ type reply struct{ err error }
 func (c *client) submit(j *job) {
 	w := c.world
 	j.submitAt = w.now
-	c.ask(func(now time.Time) state.Command {
-		return state.Submit{ID: j.id, Graph: j.graph, Settings: j.settings, At: now}
+	submit := state.Submit{ID: j.id, Graph: j.graph, Settings: j.settings, Code: state.Code{Plugin: strings.Repeat("0", 64)}, Unlisted: true}
+	c.ask(func(r *leaderTerm, answer func(error)) {
+		r.leader.Submit(r.clock(), submit, func(_ []string, err error) { answer(err) })
 	}, func(err error) {
-		if err != nil || w.raft.truth.Job(j.id) == nil {
+		if w.raft.truth.Job(j.id) == nil { // the job is there after an error if an earlier request has added it
 			w.violated(jobKept, "job %s was submitted, and %v", j.id, err)
 		}
 		w.happened("client", "submitted", j.id)
@@ -69,7 +77,9 @@ func (c *client) submit(j *job) {
 func (c *client) cancel(j *job) {
 	w := c.world
 	j.cancelled = true
-	c.ask(func(now time.Time) state.Command { return state.Cancel{Job: j.id, Reason: "a change of mind", At: now} }, func(err error) {
+	c.ask(func(r *leaderTerm, answer func(error)) {
+		r.Propose(state.Cancel{Job: j.id, Reason: "a change of mind", At: r.clock()}, func(_ time.Time, _ state.Outcome, err error) { answer(err) })
+	}, func(err error) {
 		w.happened("client", "cancelled", j.id)
 		if err != nil && fault.ClassOf(err) != fault.Fenced {
 			w.violated(jobKept, "job %s can't be cancelled: %v", j.id, err)

@@ -10,8 +10,8 @@
 //	network    hosts, connections, calls      process   runs, is stopped as by SIGSTOP, ends
 //	raft       terms and the log              replica   a master's copy of the state
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
-//	worker     an agent; link: its connection to the leader; leaving; attempt: what it runs
-//	job        a random graph; its answer     records, operators: what attempts do with data
+//	worker     an agent; link: its connection to the leader; leaving; attempt and step: what it runs
+//	job        a random graph; its answer     records, operators, connector: what attempts do with data
 //	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants
 //	checks     the invariants, with attempt_checker and journals; planned_failures: the failures that are no bugs
 //
@@ -35,7 +35,8 @@
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
 //     producers have read.
 //  7. No worker runs more attempts than it has slots, besides those that make calls.
-//  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published.
+//  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published. Only a worker that begins
+//     an output after its job has ended may leave it staged.
 //  9. One leader has at most two attempts of a task running, and second attempts take at most a quarter of the slots.
 //  10. A task only fails for its own faults, and a job also for its deadline. Neither fails for faults of the network, of masters or of
 //     lost workers. Letting a worker leave costs no task anything.
@@ -48,6 +49,8 @@
 //     it after 5 ms.
 //  16. A task that makes calls does not wait for a slot. A leader orders no attempt at it beside one that it knows of.
 //  17. A call is repeated only if its attempt was lost or stopped before it had saved the result, or if two leaders have ordered its task.
+//  18. A commit is ordered only after it is decided, and a clean-up only after the job's end.
+//  19. The attempts that one leader has ordered keep to the concurrency of connectors.
 //
 // # Running it
 //

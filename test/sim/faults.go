@@ -15,7 +15,7 @@ type luck struct {
 	kinds     []func(*world)
 	failures  int           // one in so many attempts fails; zero if none does
 	undecided int           // the outcome of one in so many batches of commands is unknown; zero if none is
-	duty      time.Duration // the longest time that planning and publishing take
+	duty      time.Duration // the longest time that planning and steps take
 	moves     bool          // a restarted worker has another address
 }
 
@@ -135,6 +135,7 @@ func (w *world) killExecutor() {
 		}
 	}
 	j.loaded = 0
+	a.endSteps(j, fault.Interrupted)
 	a.dropExecutor(j)
 }
 

@@ -25,6 +25,7 @@ type job struct {
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool
+	planned   int          // how often its sources were
 	stages    []plan.Stage // as masters describe them to workers
 }
 
@@ -33,7 +34,7 @@ const mostLost = 50
 
 // newJob makes a random job.
 func newJob(w *world, id string) *job {
-	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim"}, poison: w.chance(1, 4), calls: map[int]*callOperator{}}
+	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim", Steps: w.chance(3, 4), RowBytes: w.chance(1, 2)}, poison: w.chance(1, 4), calls: map[int]*callOperator{}}
 	d.draw()
 	j := &job{
 		world: w, id: id, graph: d.graph, salt: w.rand.Uint64(), perItem: 1 + w.rand.IntN(3), bytes: 1 << w.rand.IntN(23),
@@ -61,7 +62,7 @@ func (j *job) late() bool {
 
 // learn records how the job is cut into stages. Every order must say the same.
 func (j *job) learn(m *api.JobOrder) error {
-	if j.stages != nil {
+	if j.stages != nil || len(m.GetStages()) == 0 {
 		return nil
 	}
 	stages, err := api.PlanStages(m.GetStages())
@@ -81,7 +82,11 @@ func (j *job) sizes(b *blocks) []int64 {
 // records returns what a source reads from a split.
 func (j *job) records(source int, s *plan.Split) []record {
 	records := make([]record, 0, int(s.Count)*j.perItem)
+	items, _ := j.items(s)
 	for item := s.First; item < s.First+s.Count; item++ {
+		items = append(items, item)
+	}
+	for _, item := range items {
 		for k := range j.perItem {
 			records = append(records, record(mix(j.salt^uint64(source)<<48^uint64(item)<<8^uint64(k))))
 		}
@@ -135,7 +140,9 @@ func (d *graphGenerator) source() {
 	if d.world.chance(1, 3) {
 		in.ItemBytes = 1 << 19
 	}
-	d.add(plan.Node{Kind: plan.Source, Source: in}, true)
+	if id := d.add(plan.Node{Kind: plan.Source, Source: in}, true); d.connector() {
+		in.Items, d.graph.Nodes[id].Order = connectorItems, plan.LosesOrder
+	}
 }
 
 func (d *graphGenerator) narrow() { d.add(plan.Node{Kind: plan.Narrow, Inputs: d.inputs()}, true) }
@@ -205,4 +212,7 @@ func (d *graphGenerator) call() {
 func (d *graphGenerator) sink(in int) {
 	location := &plan.Location{Path: fmt.Sprintf("out/%d", len(d.graph.Nodes))}
 	d.add(plan.Node{Kind: plan.Sink, Inputs: []int{in}, Sink: location}, false)
+	if !d.poison { // the quarantine needs files
+		d.connector()
+	}
 }

@@ -82,13 +82,13 @@ func (a *agent) lookAtPause() {
 			a.leave("what it holds is kept")
 		}
 	case l.frozen:
-	case w.now >= l.by, len(a.attempts) == 0 && (alone || len(a.outcomes) == 0):
+	case w.now >= l.by, len(a.attempts)+len(a.steps) == 0 && (alone || len(a.outcomes) == 0):
 		l.frozen = true
 		for _, t := range a.attempts {
 			t.over = true
 			w.attemptChecker.forgotten(t)
 		}
-		a.attempts = nil
+		a.attempts, a.steps = nil, nil
 		a.process.after(w.skewed(time.Millisecond, 5*time.Second), func() {
 			l.kept = w.now
 			a.link.news()

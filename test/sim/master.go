@@ -3,13 +3,10 @@ package sim
 import (
 	"fmt"
 	"log/slog"
-	"maps"
 	"slices"
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
-	"fletch/fault"
 	"fletch/master/lead"
 	"fletch/master/state"
 )
@@ -201,58 +198,9 @@ func (r *leaderTerm) land(batch []proposal, outcomes []outcome) {
 	}
 }
 
-// RunStep implements lead.Host.
-func (r *leaderTerm) RunStep(j *state.Job, then func(time.Time, state.Command)) {
-	takes := r.world.skewed(time.Millisecond, r.world.luck.duty)
-	outcome := r.plan
-	switch {
-	case j.NextStep == state.StepPublish:
-		outcome = r.publish
-		r.process.after(r.world.between(0, takes), func() { r.publishSome(j, 1) }) // the master may end between two outputs
-	case j.Status == state.Waiting:
-		for _, o := range r.sinks(j) {
-			r.process.after(r.world.between(0, takes), o.stage)
-		}
-	}
-	r.later(takes, func() { then(r.clock(), outcome(j)) })
-}
-
-// plan plans the next stages of a job.
-func (r *leaderTerm) plan(j *state.Job) state.Command { return j.PlanNext(r.clock()) }
-
-// publish publishes the outputs of a job.
-func (r *leaderTerm) publish(j *state.Job) state.Command { return r.publishSome(j, len(j.Graph.Nodes)) }
-
-// publishSome publishes the first outputs of a job, up to a number.
-func (r *leaderTerm) publishSome(j *state.Job, most int) state.Command {
-	parts, quarantine := j.Parts(), j.QuarantineParts()
-	sinks := slices.Sorted(maps.Keys(parts))
-	for _, sink := range sinks[:min(len(sinks), most)] {
-		if err := r.world.storage.output(outputID(j.ID, sink)).publish(parts[sink], quarantine[sink]); err != nil {
-			return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: r.clock()}
-		}
-	}
-	return state.Published{Job: j.ID, At: r.clock()}
-}
-
-// Abandon implements lead.Host.
-func (r *leaderTerm) Abandon(j *state.Job) {
-	sinks := r.sinks(j)
-	r.process.after(r.world.skewed(time.Millisecond, r.world.luck.duty), func() {
-		for _, o := range sinks {
-			o.abort()
-		}
-	})
-}
-
-// sinks returns the outputs of a job.
-func (r *leaderTerm) sinks(j *state.Job) (outputs []*output) {
-	for i := range j.Graph.Nodes {
-		if j.Graph.Nodes[i].Kind == plan.Sink {
-			outputs = append(outputs, r.world.storage.output(outputID(j.ID, i)))
-		}
-	}
-	return outputs
+// Plan implements lead.Host.
+func (r *leaderTerm) Plan(j *state.Job, then func(time.Time, state.Command)) {
+	r.later(r.world.skewed(time.Millisecond, r.world.luck.duty), func() { then(r.clock(), j.PlanNext(r.clock())) })
 }
 
 // Probe implements lead.Host.

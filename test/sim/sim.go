@@ -30,6 +30,7 @@ type Result struct {
 // Stats counts events, so that a test can tell whether its faults had an effect.
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms int
+	Steps, Replans                            int
 	Calls, Repeats, Pauses                    int
 	Ended                                     [state.Cancelled + 1]int // jobs, by status
 }
@@ -41,6 +42,8 @@ func (s *Stats) Add(o Stats) {
 	s.Reruns += o.Reruns
 	s.Seconds += o.Seconds
 	s.Terms += o.Terms
+	s.Steps += o.Steps
+	s.Replans += o.Replans
 	s.Calls += o.Calls
 	s.Repeats += o.Repeats
 	s.Pauses += o.Pauses
@@ -93,7 +96,7 @@ func (w *world) finish() {
 	}
 }
 
-// settle waits until nothing is left of the jobs. What a stopped master leaves, the next one removes.
+// settle waits until nothing is left of the jobs. The next leader has to clean up, too.
 func (w *world) settle() {
 	w.after(clearWithin/2, w.raft.elect)
 	looked := w.now

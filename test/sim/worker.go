@@ -35,7 +35,8 @@ type agent struct {
 	epochs   *api.Epochs
 	jobs     []*assigned
 	attempts []*attempt // waiting or running
-	outcomes []*ending  // that the leader has not acknowledged
+	steps    []*step
+	outcomes []*ending // that the leader has not acknowledged
 	held     map[string]*written
 	leaving  leaving
 	pauses   ratelimit.Pauses
@@ -109,7 +110,7 @@ func (w *worker) kill(machine bool) {
 func (a *agent) hello() *api.Hello {
 	h := &api.Hello{
 		Id: a.id, Incarnation: a.incarnation, Cluster: "sim", Address: a.address, Slots: int32(a.slots), Epoch: a.epoch,
-		Leaving: a.leaving.begun,
+		Leaving: a.leaving.begun, Protocol: api.Protocol,
 	}
 	for _, t := range a.attempts {
 		h.Running = append(h.Running, t.name)
@@ -202,6 +203,7 @@ func (a *agent) stop(m *api.StopOrder) {
 	case t != nil && !t.stopping:
 		t.stopping = true
 		a.process.after(a.world.skewed(time.Millisecond, 5*time.Second), func() { t.fail(fault.Cancelled, "stopped: "+m.GetReason()) })
+	case slices.ContainsFunc(a.steps, func(s *step) bool { return s.name == m.GetAttempt() }): // it goes on, as a call in the kernel does
 	case t == nil && !a.hasEnded(m.GetAttempt()):
 		a.conclude(nil, &api.AttemptEnded{
 			Attempt: m.GetAttempt(), Epoch: a.epoch, Error: &api.Error{Class: uint32(fault.Cancelled), Message: "the attempt is not running on this worker"},

@@ -1,11 +1,9 @@
 package executor
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"time"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -13,7 +11,6 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/trust"
 	"fletch/shuffle"
@@ -33,22 +30,20 @@ type job struct {
 	producers map[int]producers  // by stage
 	running   map[string]*running
 
-	program        exec.Program
-	grace          time.Duration
-	closeResources func(limit time.Duration) error
+	program exec.Program
 }
 
 // open prepares a job from its description.
-func (x *executor) open(d *description, l limits) (*job, error) {
-	code, err := d.load(x.config.Open)
-	if err != nil {
-		return nil, err
+func (x *executor) open(d *description, c *code, l limits) (*job, error) {
+	code := c.job
+	if code == nil {
+		return nil, fault.WithClass(fault.Permanent, errors.New("the job has tasks, but no plugin"))
 	}
 	outputs, err := d.outputs()
 	if err != nil {
 		return nil, err
 	}
-	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: cmp.Or(x.config.grace, grace), OnBlocked: func(name string, running time.Duration) {
+	scheduler, err := coro.New(coro.Config{Runners: d.parallelism, Grace: x.grace(), OnBlocked: func(name string, running time.Duration) {
 		if !code.Program().Opening() {
 			x.blocked(name, running)
 		}
@@ -67,9 +62,9 @@ func (x *executor) open(d *description, l limits) (*job, error) {
 	return &job{
 		description: d, fetch: fetch, scheduler: scheduler, stopped: make(chan error, 1),
 		producers: map[int]producers{}, running: map[string]*running{},
-		program: code.Program(), grace: cmp.Or(x.config.grace, grace), closeResources: code.Program().Begin(),
+		program: code.Program(),
 		attempts: &attempt.Job{
-			Program: code.Program(), Stages: d.stages, Outputs: outputs, Shuffle: store, Memory: memory.NewGoAllocator(),
+			Program: code.Program(), Stages: d.stages, Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
 			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
@@ -85,13 +80,13 @@ func accessOf(tickets, servers []string) transfer.Access {
 	return access
 }
 
-// outputs opens the outputs that the master has staged. The client has made their paths absolute, which this process
+// outputs opens the outputs of files, which a step has staged. The client has made their paths absolute, which this process
 // could not do.
 func (d *description) outputs() (map[int]storage.Output, error) {
 	outputs := map[int]storage.Output{}
 	for i := range d.graph.Nodes {
 		n := &d.graph.Nodes[i]
-		if n.Kind != plan.Sink {
+		if !n.WritesFiles() {
 			continue
 		}
 		o, err := storage.JoinOutput(storage.OutputID(d.id, n.ID), *n.Sink)
@@ -115,15 +110,11 @@ func (j *job) serve() {
 	go func() { j.stopped <- j.scheduler.Run(ctx) }()
 }
 
-// close cancels the coroutines, whose contexts have ended with the executor, and gives them a moment to unwind. Then it closes the resources.
+// close cancels the coroutines, whose contexts have ended with the executor, and gives them a moment to unwind.
 // Committed outputs stay with the agent.
 func (j *job) close() error {
-	killed := time.Now().Add(2 * j.grace) // by the agent
 	j.stop()
 	defer j.fetch.Close()
 	stuck := <-j.stopped
-	if err := j.closeResources(time.Until(killed) - j.grace/4); err != nil {
-		fmt.Fprintln(os.Stderr, "not all resources were closed:", err) // the agent adds it to the job's log
-	}
 	return errors.Join(stuck, j.attempts.Shuffle.Close())
 }

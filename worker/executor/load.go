@@ -1,9 +1,11 @@
 package executor
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"time"
@@ -13,6 +15,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/ratelimit"
+	"fletch/internal/steps"
 )
 
 // description is the job as the agent has described it.
@@ -35,8 +38,9 @@ type description struct {
 
 // loaded is the result of loading.
 type loaded struct {
-	job *job
-	err error
+	code *code
+	job  *job // nil if there are no stages
+	err  error
 }
 
 // load starts loading the job. User code runs then, so loading may never end.
@@ -46,10 +50,18 @@ func (x *executor) load(m *api.Load) error {
 	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
-	limits := x.limits
+	limits, l := x.limits, loaded{code: x.code}
 	go func() {
-		job, err := x.open(d, limits)
-		x.loaded <- loaded{job, err}
+		if l.code == nil {
+			l.code = &code{steps: &steps.Job{ID: d.id, Graph: d.graph}}
+		}
+		if l.code.job == nil && d.plugin != "" && (len(d.stages) > 0 || d.graph.HasConnectors()) {
+			l.code, l.err = d.open(x.config.Open)
+		}
+		if l.err == nil && len(d.stages) > 0 {
+			l.job, l.err = x.open(d, l.code, limits)
+		}
+		x.loaded <- l
 	}()
 	return nil
 }
@@ -57,7 +69,8 @@ func (x *executor) load(m *api.Load) error {
 // begin answers Load. If the job was loaded, attempts may follow.
 func (x *executor) begin(l loaded) {
 	x.loading = false
-	if l.err == nil {
+	x.code = cmp.Or(l.code, x.code)
+	if l.job != nil {
 		x.job, x.ticks = l.job, time.Tick(reportEvery)
 		l.job.limit(x.limits) // they may have changed during loading
 		if l.job.profile {
@@ -116,6 +129,32 @@ func checkStages(g *plan.Graph, stages []plan.Stage) error {
 		}
 	}
 	return nil
+}
+
+// code is what an executor has for its job's steps, which lasts from the first Load on.
+type code struct {
+	steps          *steps.Job
+	job            *engine.Job // nil unless the plugin is open
+	closeResources func(limit time.Duration) error
+}
+
+// open opens the plugin.
+func (d *description) open(open Opener) (*code, error) {
+	job, err := d.load(open)
+	if err != nil {
+		return nil, err
+	}
+	return &code{steps: &steps.Job{ID: d.id, Graph: d.graph, Program: job.Program()}, job: job, closeResources: job.Program().Begin()}, nil
+}
+
+// close ends the plans of connectors, and closes the job's resources in time before the process is killed.
+func (c *code) close(killed time.Time) {
+	if c.steps.Close(); c.job == nil {
+		return
+	}
+	if err := c.closeResources(time.Until(killed) - grace/4); err != nil {
+		fmt.Fprintln(os.Stderr, "not all resources were closed:", err) // the agent adds it to the job's log
+	}
 }
 
 // load opens the plugin, calls its function Job, and checks that the graph is the submitted one.

@@ -1,6 +1,7 @@
 package executor
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,6 +15,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/coro"
+	"fletch/fault"
 	"fletch/internal/ratelimit"
 )
 
@@ -51,8 +53,12 @@ type executor struct {
 	loaded chan loaded            // capacity 1; never closed
 	ended  chan ended             // unbuffered; never closed
 
+	performing map[string]context.CancelCauseFunc // the running steps, by name
+	performed  chan *api.AttemptEnded             // unbuffered; never closed
+
 	loading bool
-	job     *job             // nil until it is loaded
+	code    *code            // nil until the first Load is answered
+	job     *job             // nil until it is loaded with its stages
 	ticks   <-chan time.Time // nil until there is something to report
 	limits  limits
 
@@ -75,6 +81,7 @@ func Serve(ctx context.Context, config Config) (err error) {
 	x := &executor{
 		config: config, agent: api.NewExecutorsClient(conn), out: newOutbox(), files: newDescriptors(config.Files), serving: serving,
 		orders: make(chan *api.AgentMessage), loaded: make(chan loaded, 1), ended: make(chan ended), rates: ratelimit.New(),
+		performing: map[string]context.CancelCauseFunc{}, performed: make(chan *api.AttemptEnded),
 	}
 	var g errgroup.Group
 	defer func() {
@@ -103,6 +110,8 @@ func Serve(ctx context.Context, config Config) (err error) {
 	})
 	return x.loop()
 }
+
+func (x *executor) grace() time.Duration { return cmp.Or(x.config.grace, grace) }
 
 // errEnded is the cause with which everything is cancelled when the executor ends.
 var errEnded = errors.New("the executor is ending")
@@ -148,6 +157,9 @@ func (x *executor) loop() error {
 			x.begin(l)
 		case e := <-x.ended:
 			x.end(e)
+		case e := <-x.performed:
+			delete(x.performing, e.GetAttempt())
+			x.sendEnded(e)
 		case <-x.ticks:
 			x.report(time.Now())
 		case <-x.serving.Done():
@@ -174,6 +186,18 @@ func (x *executor) handle(m *api.AgentMessage) error {
 			}
 		}
 		return nil
+	case *api.AgentMessage_Start:
+		if step := m.Start.GetTask().GetStep(); step != nil && x.code != nil {
+			x.startStep(m.Start.GetAttempt(), step)
+			return nil
+		}
+	case *api.AgentMessage_Stop:
+		if stop := x.performing[m.Stop.GetAttempt()]; stop != nil {
+			stop(fault.WithClass(fault.Cancelled, errors.New(m.Stop.GetReason())))
+		}
+	}
+	if x.job == nil && x.code != nil && m.GetStart() == nil {
+		return nil // it concerns only tasks, and the agent repeats it after the next Load
 	}
 	if x.job == nil {
 		return errors.New("there is no job yet")
@@ -196,6 +220,10 @@ func (x *executor) handle(m *api.AgentMessage) error {
 
 // unwind cancels the running attempts and waits for them. Those that do not return in time are left behind.
 func (x *executor) unwind() error {
+	if x.code == nil {
+		return nil
+	}
+	defer x.code.close(time.Now().Add(2 * x.grace())) // then the agent kills the process
 	if x.job == nil {
 		return nil
 	}

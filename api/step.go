@@ -1,0 +1,64 @@
+package api
+
+import (
+	"maps"
+	"slices"
+
+	"google.golang.org/protobuf/proto"
+
+	"fletch/engine/plan"
+)
+
+// ListingOf returns the message for splits, and for the files that were found, both by source.
+func ListingOf(splits map[int][]plan.Split, found map[int]plan.Found) *Listing {
+	m := &Listing{Splits: SplitsOf(splits)}
+	for _, node := range slices.Sorted(maps.Keys(found)) {
+		m.Found = append(m.Found, &NodeFound{Node: narrow(node), Found: foundOf(found[node])})
+	}
+	return m
+}
+
+// Plan returns the contents of a message.
+func (m *Listing) Plan() (splits map[int][]plan.Split, found map[int]plan.Found, err error) {
+	c, found := &checker{message: "Listing"}, map[int]plan.Found{}
+	for _, f := range m.GetFound() {
+		found[c.index("a source", f.GetNode(), maxNodes)] = c.found(f.GetFound())
+	}
+	splits, err = PlanSplits(m.GetSplits())
+	c.keep(err)
+	return splits, found, c.err
+}
+
+// TooLarge reports whether the message would not fit into another one.
+func (m *Listing) TooLarge() bool { return proto.Size(m) > MaxMessageBytes-2<<20 }
+
+func foundOf(f plan.Found) *Found {
+	return &Found{Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example)}
+}
+
+func (c *checker) found(m *Found) plan.Found {
+	return plan.Found{
+		Files: int(c.size("a number of files", m.GetFiles())), Bytes: c.size("the files' size", m.GetBytes()),
+		LeftOut: int(c.size("a number of names", m.GetLeftOut())), Example: string(m.GetExample()),
+	}
+}
+
+// PartsOf returns the messages for the parts of sinks, in their order.
+func PartsOf(bySink map[int][]plan.Part) (list []*Part) {
+	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
+		for i := range bySink[sink] {
+			list = append(list, partOf(&bySink[sink][i]))
+		}
+	}
+	return list
+}
+
+// PlanParts returns the parts in messages, by sink.
+func PlanParts(list []*Part) (map[int][]plan.Part, error) {
+	c, bySink := &checker{message: "Part"}, map[int][]plan.Part{}
+	for _, m := range list {
+		p := c.part(m)
+		bySink[p.Sink] = append(bySink[p.Sink], p)
+	}
+	return bySink, c.err
+}

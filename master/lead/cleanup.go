@@ -1,0 +1,80 @@
+package lead
+
+import (
+	"errors"
+	"slices"
+	"time"
+
+	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/master/state"
+)
+
+// cleanupPatience is how long what a job has staged is tried to be removed.
+const cleanupPatience = 24 * time.Hour
+
+// stopSteps cancels the steps of a job that has ended. It reports whether the clean-up has to wait, for work that could stage something after it.
+// The attempts of a job without connectors can't, once the staging directory is gone.
+func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
+	if j.ended.IsZero() {
+		j.ended = now
+		for _, h := range j.held {
+			l.acknowledge(h.attempt, refused, true)
+		}
+		j.held = nil
+	}
+	for _, s := range l.steps {
+		if s.job == j {
+			s.cancel(now)
+			wait = wait || s.order.GetKind() == api.Step_BEGIN && len(s.tries) > 0
+		}
+	}
+	if j.state.Graph.HasConnector(plan.Sink) {
+		for id, a := range l.running {
+			wait = wait || id.Job == j.state.ID && a.worker.connection != nil
+		}
+	}
+	return wait && now.Sub(j.ended) < stopTimeout
+}
+
+// cleanUp removes what an ended job has staged. Until then the workers keep hiding it from other jobs.
+func (l *Coordinator) cleanUp(now time.Time, j *job) {
+	id := j.state.ID
+	cleaned := func() {
+		l.host.Propose(state.Cleaned{Job: id}, func(time.Time, state.Outcome, error) { delete(l.cleaning, id) })
+	}
+	if l.cleaning[id] = j; j.unstaged {
+		cleaned()
+		return
+	}
+	j.staging = nil
+	l.sendStaging(j)
+	s := &step{job: j, order: &api.Step{Kind: api.Step_CLEAN_UP}, patience: cleanupPatience, idle: forever}
+	// A worker that sees no staging directory may lack its file system, so one with other mounts is asked as well.
+	s.allows = func(w *worker) bool {
+		for asked := range s.round.asked {
+			if errors.Is(s.round.best.err, errUnseen) && asked.mounts == w.mounts {
+				return false
+			}
+		}
+		return true
+	}
+	s.then = func(_ time.Time, o outcome) {
+		if o.err != nil && !errors.Is(o.err, errUnseen) {
+			l.config.Log.Warn("could not remove all that a job has staged", "job", id, "error", o.err)
+		}
+		for _, w := range sorted(l.workers) {
+			l.workers[w].endJob(id)
+		}
+		j.staging = nil
+		cleaned()
+	}
+	l.perform(now, s)
+}
+
+// Cleaning reports whether the clean-up of an ended job will probably end soon: a worker is there, and no round has failed.
+func (l *Coordinator) Cleaning(id string) bool {
+	var j *state.Job
+	l.host.Read(func(s *state.Machine) { j = s.Job(id) })
+	return j != nil && j.Leftovers && l.Connected() > 0 && !slices.ContainsFunc(l.steps, func(s *step) bool { return s.job == l.cleaning[id] && s.rounds > 0 })
+}

@@ -1,0 +1,186 @@
+package lead
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/master/state"
+)
+
+// How long the temporary failures of a source or a sink are tried again. A wrong address looks temporary, so there is little patience with a
+// connector that has never answered.
+const (
+	firstPatience = 3 * time.Second
+	patience      = 2 * time.Minute
+)
+
+// unlistedWait is how long a submission waits for a worker if the job can't be stored without its splits.
+const unlistedWait = 30 * time.Second
+
+var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this ID exists"))
+
+// Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits. So a job that can't begin leaves
+// nothing in the state. If no worker is there, it adds the job without splits, provided that c.Unlisted allows that. then gets warnings for
+// people. Until the worker has answered, withdraw cancels the submission, and then is not called.
+func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings []string, err error)) (withdraw func(now time.Time)) {
+	draft, err := c.Draft()
+	l.host.Read(func(s *state.Machine) {
+		if s.Job(c.ID) != nil {
+			err = errSubmitted
+		}
+	})
+	if err = fault.WithClass(fault.Permanent, err); l.drafts[c.ID] != nil {
+		err = &api.NotLeader{} // an earlier request is still under way, and the client asks again
+	}
+	if err != nil {
+		then(nil, err)
+		return func(time.Time) {}
+	}
+	j := newJob(draft)
+	j.unstaged, l.drafts[c.ID] = true, j
+	listed := slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
+	s := &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience}
+	if listed && !c.Unlisted {
+		s.idle = unlistedWait
+	}
+	s.then = func(now time.Time, o outcome) {
+		listing, err := listingOf(c.Graph, o)
+		switch {
+		case err == nil:
+			c.Graph, c.Splits, c.Unlisted = listing.Graph(c.Graph), listing.Splits, false
+		case errors.Is(err, errNoWorker) && listed && !c.Unlisted:
+			err = errors.New("no worker is there to list the job's inputs, and the job can't wait for one until all masters run version 1.8")
+		case errors.Is(err, errNoWorker):
+			c.Unlisted, err = listed, nil
+		}
+		end := func(_ time.Time, _ state.Outcome, err error) {
+			l.dropDraft(j, err == nil)
+			then(o.result.GetWarnings(), err)
+		}
+		if c.At = now; err != nil {
+			end(now, state.Outcome{}, err)
+			return
+		}
+		l.host.Propose(c, end)
+	}
+	l.perform(now, s)
+	return func(now time.Time) {
+		if !s.done {
+			s.cancel(now)
+			l.dropDraft(j, false)
+		}
+	}
+}
+
+// dropDraft forgets a submission. If the job was added, it takes over what is known of it.
+func (l *Coordinator) dropDraft(j *job, added bool) {
+	delete(l.drafts, j.state.ID)
+	switch id := j.state.ID; {
+	case l.jobs[id] == j || !j.ended.IsZero():
+	case added && l.jobs[id] == nil:
+		l.jobs[id], l.excluded = j, nil
+	case l.jobs[id] == nil:
+		l.dismiss(j)
+	}
+}
+
+// dismiss ends a job on the workers that have performed its steps. It has no attempts yet.
+func (l *Coordinator) dismiss(j *job) {
+	j.home = nil
+	for _, id := range sorted(l.workers) {
+		if w := l.workers[id]; w.connection != nil && w.connection.jobs[j.state.ID] != nil {
+			w.endJob(j.state.ID)
+		}
+	}
+}
+
+// list lists the sources of a job that was added without its splits.
+func (l *Coordinator) list(now time.Time, j *job, then func(time.Time, state.Command)) {
+	snapshot := j.state
+	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience, idle: forever, then: func(now time.Time, o outcome) {
+		listing, err := listingOf(snapshot.Graph, o)
+		if err != nil {
+			then(now, abort(now, snapshot, err))
+			return
+		}
+		for _, warning := range o.result.GetWarnings() {
+			l.note(snapshot.ID, now, warning)
+		}
+		then(now, state.Listed{Job: snapshot.ID, Listing: listing, Lookups: snapshot.Graph.MayLookUp()})
+	}})
+}
+
+func abort(now time.Time, j *state.Job, err error) state.Abort {
+	return state.Abort{Job: j.ID, Class: fault.ClassOf(err), Message: err.Error(), At: now}
+}
+
+// listingOf returns what a step has found. The job's own process has sent it, so it is checked like a submission.
+func listingOf(g *plan.Graph, o outcome) (listing state.Listing, err error) {
+	if o.err != nil {
+		return listing, o.err
+	}
+	if listing.Splits, listing.Found, err = o.result.GetListing().Plan(); err != nil {
+		return listing, fault.WithClass(fault.Permanent, err)
+	}
+	for _, node := range sorted(listing.Splits) {
+		splits := listing.Splits[node]
+		valid := node >= 0 && node < len(g.Nodes) && g.Nodes[node].Listed()
+		if valid && g.Nodes[node].Connector != nil {
+			valid = len(splits) > 0 && !slices.ContainsFunc(splits, func(s plan.Split) bool { return len(s.Files) > 0 })
+		}
+		if !valid {
+			return listing, fault.WithClass(fault.Permanent, fmt.Errorf("worker %s has sent splits that don't fit operator %d", o.worker.id, node))
+		}
+	}
+	return listing, nil
+}
+
+// holdForReplan reports whether the failure of an attempt says that its source's plan is lost. Then the failure waits until the source is planned
+// again, which fences the attempt. Meanwhile its task does not run again, and its worker would report it to the next leader.
+func (l *Coordinator) holdForReplan(now time.Time, a *attempt, fail state.Fail) bool {
+	var s *state.Job
+	l.host.Read(func(m *state.Machine) { s = m.Job(a.id.Job) })
+	j := l.jobs[a.id.Job]
+	if j == nil || s == nil || s.Fence(a.id) != nil || fail.Epoch != a.worker.epoch || s.Graph.Nodes[s.Stages[a.id.Stage].Root].Connector == nil {
+		return false
+	}
+	a.deciding = true
+	source := s.Stages[a.id.Stage].Root
+	if j.held = append(j.held, heldFailure{a, fail, source}); len(j.held) > 1 {
+		return true
+	}
+	release := func(now time.Time, err error) {
+		held := j.held
+		j.held = nil
+		for _, h := range held {
+			if err != nil && h.source == source && fault.ClassOf(err) != fault.Fenced {
+				h.fail.Class, h.fail.Message = fault.Permanent, "its plan is lost, and could not be made again: "+err.Error()
+			} else if l.holdForReplan(now, h.attempt, h.fail) {
+				continue
+			}
+			l.decide(h.attempt, h.fail)
+		}
+	}
+	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_PLAN, Source: int32(source)}, patience: patience, idle: forever, then: func(now time.Time, o outcome) {
+		listing, err := listingOf(s.Graph, o)
+		if err != nil {
+			release(now, err)
+			return
+		}
+		c := state.Replan{Job: s.ID, Source: source, Number: s.Replans, Splits: listing.Splits[source], Reason: fail.Message, At: now}
+		l.host.Propose(c, func(now time.Time, _ state.Outcome, err error) { release(now, err) })
+	}})
+	return true
+}
+
+// heldFailure is the failure of an attempt whose source is being planned again.
+type heldFailure struct {
+	attempt *attempt
+	fail    state.Fail
+	source  int
+}

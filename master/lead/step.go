@@ -1,0 +1,351 @@
+package lead
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/fault"
+)
+
+// A step is work with a job's sources or sinks that one worker does: see docs/format/steps.md. It is tried in rounds. A round ends with the
+// first success, or when several workers have failed. If the most telling of their failures is temporary, another round follows.
+const (
+	// A round asks minAsked workers, and for files more of them while it is younger than roundTime.
+	minAsked  = 3
+	roundTime = 500 * time.Millisecond
+	// hedgeAfter is how long a try with files may take before one more starts elsewhere.
+	hedgeAfter = 10 * time.Second
+	// maxStarting is how many tries a worker gets within a second, unless they end. Each may need a process.
+	maxStarting = 2
+	// maxCrashes is how often the job's code may end the process of a step.
+	maxCrashes = 3
+	// The limits of one try.
+	quickTry = 2 * time.Minute
+	longTry  = time.Hour
+	// stopTimeout is how long stopped work is waited for. A worker kills an executor sooner.
+	stopTimeout = 15 * time.Second
+	forever     = time.Duration(1<<63 - 1)
+)
+
+// step is a step that is under way.
+type step struct {
+	job   *job
+	order *api.Step
+	// patience is how long temporary failures are tried again, from the first try on. idle is how long the step waits if no worker can take it.
+	patience, idle time.Duration
+	allows         func(*worker) bool // nil: all that can
+	// review sees the most telling outcome of each failed round, and returns the one that counts. It may be nil.
+	review func(now time.Time, o outcome) outcome
+	then   func(now time.Time, o outcome)
+
+	created, began time.Time // began is zero before the first try
+	tries          []*try
+	ordered        int // tries so far
+	crashes        int
+	rounds         int // that have failed
+	round          round
+	done           bool
+}
+
+type round struct {
+	begins time.Time
+	asked  map[*worker]bool
+	best   outcome // of its failures; without a worker before the first
+}
+
+// try is an order to perform a step. Its result counts only on the connection on which it was sent.
+type try struct {
+	step       *step
+	name       string
+	worker     *worker
+	connection *Connection
+	ordered    time.Time
+	stopped    time.Time // zero unless its stop was ordered
+}
+
+// outcome is how a try or a step has ended.
+type outcome struct {
+	worker *worker
+	result *api.StepResult // nil if the step may or may not have been performed
+	err    error
+}
+
+var (
+	errNoWorker = errors.New("no worker can take it")
+	errUnseen   = errors.New("the worker sees no staging directory")
+)
+
+// temporary reports whether a failure may be gone at a later try.
+func (o outcome) temporary() bool { return o.result == nil || o.result.GetTemporary() }
+
+// rank orders failures by how much they tell. A worker that misses files may only lack their file system.
+func (o outcome) rank() int {
+	switch {
+	case o.worker == nil:
+		return 0
+	case o.result.GetPublished() >= api.StepResult_PARTLY:
+		return 4 + int(o.result.GetPublished())
+	case o.result.GetConclusive():
+		return 4
+	case o.result.GetMissing():
+		return 1
+	case o.result == nil:
+		return 2
+	}
+	return 3
+}
+
+// perform begins a step. Its function then is called once, unless the step is cancelled.
+func (l *Coordinator) perform(now time.Time, s *step) {
+	s.created, s.round = now, round{begins: now, asked: map[*worker]bool{}}
+	l.steps = append(l.steps, s)
+}
+
+// advanceSteps orders the tries that are due, and returns when the next round begins, or zero.
+func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
+	for i := 0; i < len(l.steps); i++ { // a step that ends may add another one
+		s := l.steps[i]
+		for _, t := range slices.Clone(s.tries) {
+			l.watchTry(now, t)
+		}
+		if !s.done && !now.Before(s.round.begins) {
+			l.advance(now, s)
+		}
+		if !s.done && s.round.begins.After(now) {
+			wake = earlier(wake, s.round.begins)
+		}
+	}
+	l.steps = slices.DeleteFunc(l.steps, func(s *step) bool { return s.done && len(s.tries) == 0 })
+	return wake
+}
+
+// advance orders a try, or ends the round.
+func (l *Coordinator) advance(now time.Time, s *step) {
+	files := !s.needsCode()
+	if s.round.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {
+		l.endRound(now, s)
+		return
+	}
+	if n := len(s.tries); n > 0 && (!files || n >= minAsked || now.Sub(s.tries[n-1].ordered) < hedgeAfter<<(n-1)) {
+		return
+	}
+	r := &s.round
+	w, busy := l.pick(now, s)
+	more := len(r.asked) < minAsked || files && now.Sub(r.begins) < roundTime
+	switch {
+	case w != nil && (more || len(s.tries) > 0):
+		l.order(now, s, w)
+	case busy && more:
+	case r.best.worker != nil && len(s.tries) == 0:
+		l.endRound(now, s)
+	case r.best.worker != nil: // a try hangs, and those beside it have failed
+		if now.Sub(r.begins) > hedgeAfter<<len(s.tries) {
+			r.begins, r.asked = now, map[*worker]bool{}
+		}
+	case len(s.tries) == 0 && l.graceOver(now) && now.Sub(s.created) >= s.idle:
+		l.finish(now, s, outcome{err: errNoWorker})
+	}
+}
+
+// endRound ends a step after a failed round, or schedules the next one.
+func (l *Coordinator) endRound(now time.Time, s *step) {
+	o, spent := s.round.best, now.Sub(s.began)
+	if s.review != nil {
+		o = s.review(now, o)
+	}
+	patience := s.patience
+	if o.result == nil {
+		patience = max(patience, quickTry) // the cluster has failed, not the source or the sink
+	}
+	if !o.temporary() || s.crashes >= maxCrashes || spent >= patience {
+		l.finish(now, s, o)
+		return
+	}
+	if s.rounds++; s.rounds == 1 && l.jobs[s.job.state.ID] == s.job && !s.job.state.Status.Ended() {
+		l.note(s.job.state.ID, now, fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(o.err.Error())))
+	}
+	s.round = round{begins: now.Add(min(max(spent/8, 100*time.Millisecond), time.Minute)), asked: map[*worker]bool{}}
+}
+
+var doing = map[api.Step_Kind]string{
+	api.Step_LIST: "listing", api.Step_PLAN: "planning a source", api.Step_BEGIN: "staging", api.Step_VERIFY: "staging", api.Step_COMMIT: "publishing",
+	api.Step_CLEAN_UP: "cleaning up",
+}
+
+func (l *Coordinator) finish(now time.Time, s *step, o outcome) {
+	s.cancel(now)
+	s.then(now, o)
+}
+
+// cancel ends a step, and stops its tries.
+func (s *step) cancel(now time.Time) {
+	s.done = true
+	for _, t := range s.tries {
+		t.stop(now, "its result is not needed any more")
+	}
+}
+
+func (t *try) stop(now time.Time, why string) {
+	if t.stopped.IsZero() {
+		t.stopped = now
+		t.connection.send(&api.MasterMessage{Message: &api.MasterMessage_Stop{Stop: &api.StopOrder{Attempt: t.name, Reason: why}}})
+	}
+}
+
+// needsCode reports whether the step calls a connector.
+func (s *step) needsCode() bool {
+	switch g := s.job.state.Graph; s.order.GetKind() {
+	case api.Step_LIST, api.Step_PLAN:
+		return g.HasConnector(plan.Source)
+	case api.Step_VERIFY:
+		return false
+	default:
+		return g.HasConnector(plan.Sink) && !s.job.filesOnly
+	}
+}
+
+// pick returns the best worker that the round has not asked. busy says that one will be free soon.
+func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
+	j := s.job
+	cost := func(w *worker) []int {
+		_, faulty := j.machineFaults[w.id]
+		return []int{count(w.leaving), count(w != j.home), count(faulty), count(w.suspended), len(w.tries), len(w.running)}
+	}
+	for _, w := range l.workers {
+		if w.connection == nil || w.restarting || s.round.asked[w] || s.allows != nil && !s.allows(w) || !l.canPerform(s, w.connection.hello) {
+			continue
+		}
+		if slices.ContainsFunc(s.tries, func(t *try) bool { return t.worker == w }) {
+			continue
+		}
+		if n := len(w.tries); n >= maxStarting && now.Sub(w.tries[n-maxStarting].ordered) < time.Second && w.connection.jobs[j.state.ID] == nil {
+			busy = true
+		} else if best == nil || cmp.Or(slices.Compare(cost(w), cost(best)), cmp.Compare(w.id, best.id)) < 0 {
+			best = w
+		}
+	}
+	return best, busy
+}
+
+func count(b bool) int {
+	if b {
+		return 1
+	}
+	return 0
+}
+
+// canPerform reports whether a worker may get a step.
+func (l *Coordinator) canPerform(s *step, hello *api.Hello) bool {
+	j := s.job.state
+	if whyNoSecrets(&j.Environment, hello) != "" || hello.GetProtocol() < max(j.Code.Protocol, api.BaseProtocol) {
+		return false
+	}
+	return !s.needsCode() || l.incompatibilityOf(j.Code, hello) == ""
+}
+
+// order sends a try to a worker.
+func (l *Coordinator) order(now time.Time, s *step, w *worker) {
+	j, c := s.job, w.connection
+	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself.
+	own := s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
+		s.crashes+s.rounds == 0 && !j.filesOnly && l.incompatibility(j, w) == ""
+	if _, err := l.describe(c, j, !own); err != nil {
+		l.finish(now, s, outcome{err: fault.WithClass(fault.Permanent, err)})
+		return
+	}
+	t := &try{step: s, worker: w, connection: c, ordered: now}
+	t.name = fmt.Sprintf("%s_%s_%d.%d", j.state.ID, strings.ToLower(s.order.GetKind().String()), l.config.Term, l.stepNumber)
+	l.stepNumber++
+	if s.ordered++; s.ordered == 1 {
+		s.began = now
+	}
+	s.tries, w.tries, s.round.asked[w] = append(s.tries, t), append(w.tries, t), true
+	order := &api.Step{
+		Kind: s.order.GetKind(), Source: s.order.GetSource(), Parts: s.order.GetParts(), Quarantine: s.order.GetQuarantine(), Hidden: l.config.Hidden,
+		Repeated: j.mayHaveCommitted,
+	}
+	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: t.name, Job: j.state.ID, Task: &api.Task{Step: order}}}})
+}
+
+// watchTry gives up on a try that takes too long.
+func (l *Coordinator) watchTry(now time.Time, t *try) {
+	s, limit := t.step, quickTry
+	if s.needsCode() || s.order.GetKind() == api.Step_COMMIT || s.job.state.Environment.Files != "" { // the job's files have to arrive first
+		limit = longTry
+	} else if s.order.GetKind() == api.Step_VERIFY {
+		limit = hedgeAfter
+	}
+	if now.Sub(t.ordered) > limit {
+		t.stop(now, fmt.Sprintf("it has not ended within %v: does a file system or a server hang?", limit))
+	}
+	if !t.stopped.IsZero() && now.Sub(t.stopped) > stopTimeout {
+		l.endTry(now, t, outcome{err: fmt.Errorf("worker %s has not finished it within %v: does a file system or a server hang?", t.worker.id, limit)})
+	}
+}
+
+// stepEnded handles the report about something that is not an attempt. It may be a try that this connection knows nothing of.
+func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnded) {
+	c.done(e.GetAttempt(), true)
+	i := slices.IndexFunc(c.worker.tries, func(t *try) bool { return t.name == e.GetAttempt() })
+	if i < 0 {
+		return
+	}
+	o := outcome{result: e.GetResult().GetStep(), err: e.GetError().Err()}
+	if frames := e.GetError().GetFrames(); frames != "" {
+		o.err = fmt.Errorf("%w\n%s", o.err, frames)
+	}
+	switch {
+	case o.err == nil && o.result == nil:
+		o.err = fmt.Errorf("worker %s has not performed it", c.worker.id)
+	case o.err == nil && o.result.GetMissing():
+		o.err = errUnseen
+	}
+	if o.result == nil {
+		delete(c.jobs, c.worker.tries[i].step.job.state.ID) // perhaps the worker could not start the job
+	}
+	l.endTry(now, c.worker.tries[i], o)
+}
+
+// endTry handles the end of a try.
+func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
+	s, is := t.step, func(other *try) bool { return other == t }
+	s.tries, t.worker.tries, o.worker = slices.DeleteFunc(s.tries, is), slices.DeleteFunc(t.worker.tries, is), t.worker
+	if s.done {
+		return
+	}
+	if o.err == nil {
+		s.job.home = t.worker
+		l.finish(now, s, o)
+		return
+	}
+	if s.order.GetKind() == api.Step_COMMIT && (o.result == nil || o.result.GetPublished() != api.StepResult_NO) {
+		s.job.mayHaveCommitted = true
+	}
+	if class := fault.ClassOf(o.err); o.result == nil && (class == fault.User || class == fault.Permanent) {
+		s.crashes++
+	}
+	if o.rank() > s.round.best.rank() {
+		s.round.best = o
+	}
+}
+
+// interruptTries ends the tries of a worker whose connection has ended. They may still be performed.
+func (l *Coordinator) interruptTries(now time.Time, w *worker) {
+	for _, t := range slices.Clone(w.tries) {
+		l.endTry(now, t, outcome{err: fault.WithClass(fault.Interrupted, fmt.Errorf("worker %s has gone", w.id))})
+	}
+}
+
+// earlier returns the earlier of two times. It ignores a zero time.
+func earlier(a, b time.Time) time.Time {
+	if a.IsZero() || !b.IsZero() && b.Before(a) {
+		return b
+	}
+	return a
+}

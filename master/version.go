@@ -1,0 +1,84 @@
+package master
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"fletch/api"
+	"fletch/fault"
+	"fletch/internal/backoff"
+	"fletch/master/state"
+)
+
+// The versions of a cluster. A leader uses only what the cluster's version allows, because an older master would stop at it: see
+// docs/format/raft.md.
+const (
+	minVersion    = 1 // releases 1.4 to 1.7
+	latestVersion = 2 // 1.8
+)
+
+// versionOf returns the version that a master supports.
+func versionOf(reply *api.PingReply) uint32 {
+	if reply.GetTokens() {
+		return max(reply.GetVersion(), minVersion)
+	}
+	return 0
+}
+
+// clusterVersion is the version that all masters support.
+type clusterVersion struct {
+	number uint32
+	oldest string // a master that keeps it from rising
+}
+
+// require returns an error unless the cluster has a version that something needs.
+func (v clusterVersion) require(number uint32, what string) error {
+	if v.number >= number {
+		return nil
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("%s need version %d of the cluster, but %s: upgrade and start all masters first", what, number, v.oldest))
+}
+
+// version returns the cluster's version, and raises it if all masters have a later one. A master that does not answer counts with the version
+// that the state has.
+func (l *leader) version(ctx context.Context) clusterVersion {
+	v := clusterVersion{number: latestVersion}
+	if l.upToDate.Load() {
+		return v
+	}
+	var stored uint32
+	l.Read(func(s *state.Machine) { stored = max(s.Version(), minVersion) })
+	for _, address := range l.others() {
+		number, why := stored, "has not answered yet"
+		if reply, err := l.ping(ctx, address); err == nil {
+			number, why = versionOf(reply), "runs an earlier fletch"
+		}
+		if number < v.number {
+			v = clusterVersion{number, "the master at " + address + " " + why}
+		}
+	}
+	if v.number <= stored || l.apply(ctx, state.Raise{Version: v.number}) == nil {
+		l.upToDate.Store(v.number == latestVersion)
+	}
+	return v
+}
+
+func (m *Master) ping(ctx context.Context, address string) (*api.PingReply, error) {
+	peer, err := m.peers.cluster(address)
+	if err != nil {
+		return nil, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
+	defer cancel()
+	return peer.Ping(ctx, &api.PingRequest{})
+}
+
+// raiseVersion raises the version as soon as it can, so that a master may fail afterwards.
+func (l *leader) raiseVersion() error {
+	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
+	for l.version(l.ctx); !l.upToDate.Load() && pauses.Wait(l.ctx) == nil; {
+		l.version(l.ctx)
+	}
+	return nil
+}

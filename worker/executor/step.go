@@ -1,0 +1,153 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"time"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/internal/steps"
+	"fletch/storage"
+	"fletch/worker/confine"
+)
+
+// listTimeout is how long listing a job's files may take.
+const listTimeout = time.Minute
+
+// Perform performs a step of a cluster's job, and returns the report about it. A job without a program has only its files.
+func Perform(ctx context.Context, job *steps.Job, name string, m *api.Step) *api.AttemptEnded {
+	result := &api.StepResult{}
+	err := perform(ctx, job, m, result)
+	if err != nil {
+		classify(m.GetKind(), err, result)
+	}
+	// The worker's metrics count the requests to stores.
+	return &api.AttemptEnded{Attempt: name, Error: api.ErrorOf(confine.Explain(err)), Result: &api.Result{Step: result, Counters: storage.Bill()}}
+}
+
+func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepResult) error {
+	var hidden []string
+	for _, path := range m.GetHidden() {
+		hidden = append(hidden, string(path))
+	}
+	outputs := &steps.Job{ID: job.ID, Graph: job.Graph, Program: job.Program, Files: func(id string, n *plan.Node) steps.Sink {
+		return steps.Shared{ID: id, Location: *n.Sink, Hidden: hidden}
+	}}
+	switch m.GetKind() {
+	case api.Step_LIST:
+		return list(ctx, job, result)
+	case api.Step_PLAN:
+		splits, err := job.Plan(ctx, int(m.GetSource()))
+		result.Listing = api.ListingOf(map[int][]plan.Split{int(m.GetSource()): splits}, nil)
+		return err
+	case api.Step_BEGIN:
+		err := outputs.Begin(ctx)
+		result.Staged, _ = outputs.Staged()
+		return err
+	case api.Step_VERIFY:
+		_, result.Missing = outputs.Staged()
+		return nil
+	case api.Step_COMMIT:
+		parts, err := api.PlanParts(m.GetParts())
+		quarantine, unread := api.PlanParts(m.GetQuarantine())
+		if err = cmp.Or(err, unread); err != nil {
+			return fault.WithClass(fault.Permanent, err)
+		}
+		return outputs.Commit(ctx, parts, quarantine, m.GetRepeated())
+	case api.Step_CLEAN_UP:
+		_, missing := outputs.Staged()
+		err := outputs.Cleanup(ctx)
+		result.Missing = missing && err == nil
+		return err
+	}
+	return fault.WithClass(fault.Permanent, fmt.Errorf("the step %v is unknown to the job's program", m.GetKind()))
+}
+
+// list lists the job's sources, and checks its outputs of files.
+func list(ctx context.Context, job *steps.Job, result *api.StepResult) error {
+	if !job.Graph.HasConnector(plan.Source) {
+		var cancel context.CancelFunc
+		ctx, cancel = context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("the inputs could not be listed within %v", listTimeout))
+		defer cancel()
+	}
+	graph := *job.Graph
+	graph.Nodes = slices.Clone(graph.Nodes)
+	stages, err := plan.Stages(&graph)
+	if err != nil {
+		return fault.WithClass(fault.Permanent, err)
+	}
+	splits, err := job.List(ctx, &graph, stages)
+	if err != nil {
+		return err
+	}
+	found := map[int]plan.Found{}
+	for i := range graph.Nodes {
+		if source := graph.Nodes[i].Source; source != nil && source.Found != nil {
+			found[i] = *source.Found
+		}
+	}
+	for _, warning := range storage.Warnings(&graph) {
+		result.Warnings = append(result.Warnings, api.Text(warning))
+	}
+	if result.Listing = api.ListingOf(splits, found); result.Listing.TooLarge() {
+		result.Listing, result.Conclusive = nil, true
+		return fault.WithClass(fault.Permanent, errors.New("the list of the job's input files is too large: read fewer, larger files"))
+	}
+	return job.CheckVacant()
+}
+
+// classify says in a result what the leader has to know about an error.
+func classify(kind api.Step_Kind, err error, result *api.StepResult) {
+	switch {
+	case errors.Is(err, storage.ErrLeftovers):
+		result.Published = api.StepResult_LEFTOVERS
+	case errors.Is(err, storage.ErrPublished):
+		result.Published = api.StepResult_PARTLY
+	case errors.Is(err, storage.ErrMaybePublished):
+		result.Published = api.StepResult_MAYBE
+	}
+	class := fault.ClassOf(err)
+	result.Temporary = class != fault.User && class != fault.Permanent || fault.IsOfMachine(err)
+	if steps.OfConnector(err) {
+		result.Conclusive = !result.GetTemporary()
+		return
+	}
+	if reserved, ok := errors.AsType[*storage.ReservedError](err); ok {
+		result.Holder = api.Text(reserved.Holder)
+	}
+	// What exists here exists, even if a worker without this file system would not see it.
+	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist)
+	result.Missing = errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist)
+	if kind == api.Step_LIST || kind == api.Step_BEGIN { // the user waits, and no work is lost
+		result.Temporary = class == fault.Cancelled || serverIsDown(err)
+	}
+}
+
+// serverIsDown reports whether network file systems return this error while their server is down.
+func serverIsDown(err error) bool {
+	return slices.ContainsFunc([]error{unix.EIO, unix.ESTALE, unix.ENOTCONN, unix.ETIMEDOUT, unix.EHOSTDOWN}, func(away error) bool {
+		return errors.Is(err, away)
+	})
+}
+
+// startStep performs a step on its own goroutine. It needs no slot and no share of the memory.
+func (x *executor) startStep(name string, m *api.Step) {
+	ctx, stop := context.WithCancelCause(x.serving)
+	x.performing[name] = stop
+	job := x.code.steps
+	go func() {
+		defer stop(nil)
+		select {
+		case x.performed <- Perform(ctx, job, name, m):
+		case <-x.serving.Done():
+		}
+	}()
+}
