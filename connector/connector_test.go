@@ -88,7 +88,9 @@ func (d *table) sink() connector.Sink[row, string] {
 		},
 		Commit: func(_ context.Context, _ string, receipts []string) error {
 			d.call("commit")
-			d.rows = nil
+			if d.rows = nil; len(receipts) == 0 {
+				return connector.Permanent(errors.New("there is no receipt"))
+			}
 			for _, attempt := range receipts {
 				d.rows = append(d.rows, d.staged[attempt]...)
 			}

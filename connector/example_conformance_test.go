@@ -4,7 +4,6 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
@@ -39,41 +38,21 @@ func TestOrderSink(t *testing.T) {
 		dir := t.TempDir()
 		return connectortest.Sink[Order, string]{
 			New:     func(*engine.Job) connector.Sink[Order, string] { return OrderSink(dir) },
-			Records: orders,                                                 // at least 6, with different keys
-			Visible: func() ([]Order, error) { return listedOrders(dir) },   // what a reader sees
-			Staged:  func() ([]string, error) { return unlistedFiles(dir) }, // markers, such as manifests, don't count
+			Records: orders,                                                  // at least 6, with different keys
+			Visible: func() ([]Order, error) { return committedOrders(dir) }, // what a reader sees
+			Staged:  func() ([]string, error) { return filepath.Glob(filepath.Join(dir, ".*")) },
 		}
 	})
 }
 
 // listedOrders reads the files that the manifests list.
-func listedOrders(dir string) (all []Order, err error) {
-	files, err := listedFiles(dir)
+func committedOrders(dir string) (all []Order, err error) {
+	files, err := filepath.Glob(filepath.Join(dir, "[^.]*", "*"))
 	for _, file := range files {
 		some, loadErr := load[Order](file)
 		all, err = append(all, some...), errors.Join(err, loadErr)
 	}
 	return all, err
-}
-
-func unlistedFiles(dir string) ([]string, error) {
-	listed, err := listedFiles(dir)
-	files, globErr := filepath.Glob(filepath.Join(dir, "*", "*"))
-	return slices.DeleteFunc(files, func(f string) bool { return filepath.Base(f) == "manifest" || slices.Contains(listed, f) }), errors.Join(err, globErr)
-}
-
-func listedFiles(dir string) (files []string, err error) {
-	jobs, err := os.ReadDir(dir)
-	for _, job := range jobs {
-		lists, err := load[[]string](filepath.Join(dir, job.Name(), "manifest"))
-		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return nil, err
-		}
-		for _, attempt := range slices.Concat(lists...) {
-			files = append(files, filepath.Join(dir, job.Name(), attempt))
-		}
-	}
-	return files, err
 }
 
 func load[T any](path string) (values []T, err error) {

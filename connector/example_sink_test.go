@@ -9,55 +9,41 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"fletch/connector"
 )
 
-// OrderSink appends to dir. An attempt writes the file dir/ID/ATTEMPT, and readers read only the files that a dir/ID/manifest lists.
+// OrderSink adds a directory of files to dir for each job. Readers ignore names that begin with a dot.
 func OrderSink(dir string) connector.Sink[Order, string] {
+	staging := func(id string) string { return filepath.Join(dir, "."+id) }
 	return connector.Sink[Order, string]{
 		Name:  "orders in " + dir,
-		Begin: func(_ context.Context, id string) error { return os.MkdirAll(filepath.Join(dir, id), 0o777) },
+		Begin: func(_ context.Context, id string) error { return os.MkdirAll(staging(id), 0o777) },
 		Write: func(_ context.Context, id, attempt string, orders iter.Seq[Order]) (string, error) {
-			return attempt, save(filepath.Join(dir, id, attempt), orders)
+			return attempt, save(filepath.Join(staging(id), attempt), orders)
 		},
 		Commit: func(_ context.Context, id string, attempts []string) error {
-			listed, err := decide(filepath.Join(dir, id), attempts)
-			if err == nil && !slices.Equal(listed, attempts) {
-				return connector.Permanent(errors.New("the job has ended without a commit"))
+			draft, final := filepath.Join(staging(id), rand.Text()), filepath.Join(dir, id)
+			err := os.Mkdir(draft, 0o777)
+			for _, attempt := range attempts {
+				err = errors.Join(err, os.Link(filepath.Join(staging(id), attempt), filepath.Join(draft, attempt)))
 			}
-			return err
+			if err = errors.Join(err, syncDir(draft)); err == nil {
+				err = os.Rename(draft, final) // fails if final exists
+			}
+			if _, missing := os.Stat(final); missing != nil {
+				return errors.Join(err, missing)
+			}
+			return syncDir(dir) // this call has committed, or an earlier one
 		},
 		Cleanup: func(_ context.Context, id string) error {
-			listed, err := decide(filepath.Join(dir, id), nil) // an empty manifest stops a late Commit
-			if err != nil {
+			dead := staging(id) + ".dead" // renamed first, so that a late Commit finds all or nothing
+			if err := errors.Join(os.RemoveAll(dead), os.Rename(staging(id), dead)); err != nil && !errors.Is(err, os.ErrNotExist) {
 				return err
 			}
-			files, err := os.ReadDir(filepath.Join(dir, id))
-			for _, f := range files {
-				if f.Name() != "manifest" && !slices.Contains(listed, f.Name()) {
-					err = errors.Join(err, os.RemoveAll(filepath.Join(dir, id, f.Name())))
-				}
-			}
-			return err
+			return os.RemoveAll(dead)
 		},
 	}
-}
-
-// decide creates a job's manifest unless it has one, and returns what the manifest lists.
-func decide(dir string, attempts []string) (listed []string, err error) {
-	draft, manifest := filepath.Join(dir, rand.Text()), filepath.Join(dir, "manifest")
-	if err := errors.Join(os.MkdirAll(dir, 0o777), save(draft, slices.Values([][]string{attempts}))); err != nil {
-		return nil, err
-	}
-	linkErr := os.Link(draft, manifest) // atomic like a rename, but it never replaces a file
-	data, err := os.ReadFile(manifest)
-	if err != nil {
-		return nil, errors.Join(linkErr, err)
-	}
-	err = errors.Join(json.Unmarshal(data, &listed), syncDir(dir), syncDir(filepath.Dir(dir)))
-	return listed, err
 }
 
 // save writes values as lines of JSON, durably.

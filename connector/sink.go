@@ -27,22 +27,23 @@ type Sink[T, R any] struct {
 	// is. Begin may be nil.
 	Begin func(ctx context.Context, id string) error
 
-	// Write reads all records, and stages them durably and apart from those of other attempts. It may keep the records. It is not called for a
-	// task without records. The receipt is stored as JSON, in up to 4 KiB.
+	// Write reads all records, and stages them durably and apart from those of other attempts. It may keep the records. Of the tasks without
+	// records, only the first calls it. The receipt is stored as JSON, in up to 4 KiB.
 	//
 	// If the attempt is stopped, ctx ends, the records end early, and the receipt is not used.
 	Write func(ctx context.Context, id, attempt string, records iter.Seq[T]) (R, error)
 
-	// Commit makes the records of these receipts visible, and no others. Each call for an id gets the same receipts, in the order of the
-	// dataset. If an earlier call has committed them, Commit changes nothing and returns nil.
+	// Commit makes the records of these receipts visible in one atomic action, and no others. Each call for an id gets the same receipts, at
+	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If what a receipt
+	// stands for is gone, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
 	//
 	// A Permanent error says that this call has committed nothing, and fails the job. After any other error the outcome counts as unknown,
 	// and Commit is called again.
 	Commit func(ctx context.Context, id string, receipts []R) error
 
 	// Cleanup removes all that is staged for the id, but nothing that is committed. It is called after the job has ended, in whatever way, and
-	// even if Begin was not. A call of Commit from a process that was cut off may overlap with it or follow it, and must
-	// then change nothing. Cleanup may be nil.
+	// even if Begin was not. A late call of Commit may overlap with it, and must then commit all records or none. Cleanup
+	// may be nil.
 	Cleanup func(ctx context.Context, id string) error
 
 	// Concurrency is the most calls of Write that run at once in the whole job. Zero means one for each free slot.

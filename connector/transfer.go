@@ -35,15 +35,17 @@ func newTransfer[T any](t *exec.Task, op *exec.Operator, codec *batch.Codec[T], 
 	ctx, cancel := context.WithCancel(t.Context)
 	x := &transfer{task: t, cancel: cancel, batches: make(chan arrow.Record, 1), taken: make(chan *coro.Future[empty], 1)}
 	x.start = func() {
+		x.receipt = new(coro.Future[string])
 		d := &decoder[T]{task: t, decoder: codec.NewDecoder(), rows: make([]T, 0, vectorRows), next: func() (arrow.Record, error) { return x.next(ctx) }}
 		var receipt string
 		op.Go(func() (err error) {
 			receipt, err = write(ctx, d.records)
 			return err
 		}, func(err error) {
-			if err = cmp.Or(d.err, err); err == nil && !d.ended {
+			if err = cmp.Or(d.err, err); err == nil && !d.ended && (d.at < len(d.rows) || d.fill()) {
 				err = errUnread
 			}
+			err = cmp.Or(err, d.err)
 			x.receipt.Complete(receipt, err)
 			for { // the task must learn of an error without waiting for its last batch
 				select {
@@ -76,7 +78,6 @@ func (x *transfer) Write(rec arrow.Record, _ []uint32) error {
 		return nil
 	}
 	if x.receipt == nil {
-		x.receipt = new(coro.Future[string])
 		x.start()
 	}
 	taken := new(coro.Future[empty])
@@ -86,8 +87,11 @@ func (x *transfer) Write(rec arrow.Record, _ []uint32) error {
 	return err
 }
 
-func (x *transfer) Finish() (string, error) {
+func (x *transfer) Finish(needed bool) (string, error) {
 	defer x.cancel()
+	if needed && x.receipt == nil {
+		x.start()
+	}
 	if close(x.batches); x.receipt == nil {
 		return "", nil
 	}

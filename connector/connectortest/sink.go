@@ -22,7 +22,7 @@ type Sink[T, R any] struct {
 	Records []T
 	// Visible returns the records that a reader of the destination sees.
 	Visible func() ([]T, error)
-	// Staged names what is staged and not committed, such as tables or files. Markers of how jobs have ended don't count.
+	// Staged names what is staged and not committed, such as tables or files.
 	Staged func() ([]string, error)
 }
 

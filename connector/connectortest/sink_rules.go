@@ -32,8 +32,8 @@ func sinkRules[T, R any]() []rule[*sinkJob[T, R]] {
 			"atomic action that makes the records visible, and look for it first.", (*job).repeatedCommit},
 		{"concurrent Commit", "Calls of Commit may overlap. Let a lock or a unique key choose the one that commits, and return nil only once the " +
 			"records are visible.", (*job).concurrentCommit},
-		{"no receipts", "A job without records commits no receipts. Don't assume that Write was called.",
-			func(j *job) { j.tasks = nil; j.stage(); j.finish() }},
+		{"no records", "A job without records calls Write without any, and commits its receipt. Stage something for it all the same.",
+			func(j *job) { j.tasks = [][]T{nil}; j.stage(); j.finish() }},
 		{"failed job", "A job that fails leaves the destination as it was. Change it only in Commit, and let Cleanup remove all that the id has staged.",
 			func(j *job) { j.other().complete(); j.unchanged("Begin or Write", j.stage); j.clean() }},
 		{"repeated Cleanup", "Cleanup may be called without Begin, again, and concurrently. Treat what is missing as removed.", func(j *job) {
@@ -66,15 +66,15 @@ func sinkRules[T, R any]() []rule[*sinkJob[T, R]] {
 		}},
 		{"stale calls after success", staleRule, func(j *job) { j.complete(); j.stale() }},
 		{"stale calls after failure", staleRule, func(j *job) { j.stage(); j.clean(); j.stale() }},
-		{"stale calls without receipts", staleRule, func(j *job) { j.tasks = nil; j.complete(); j.stale() }},
+		{"stale calls without records", staleRule, func(j *job) { j.tasks = [][]T{nil}; j.complete(); j.stale() }},
 		{"Commit during Cleanup", "A Commit that the engine has given up on may overlap with Cleanup, and commits all records or none. Let both take " +
-			"the same lock, or compete for the same marker.", (*job).commitDuringCleanup},
+			"the same lock, or remove all that is staged in one atomic action.", (*job).commitDuringCleanup},
 		{"real job", "The sink must work in a job. The engine's error says what to change.", (*job).realJob},
 	}
 }
 
-const staleRule = "A process that was cut off may make any call after Cleanup, which must not change the visible records. Keep a marker that the " +
-	"id has ended, which Cleanup writes if Commit has not, and let Commit check it."
+const staleRule = "A process that was cut off may make any call after Cleanup, which must not change the visible records. Let Commit " +
+	"check that what each receipt stands for is still staged, also if that has no records, and fail otherwise."
 
 func (j *sinkJob[T, R]) losers() {
 	j.do("Begin", j.begin)

@@ -89,7 +89,7 @@ func (c *client) begin(ctx context.Context, id string) (err error) {
 		case c.bug == "empties the staging", c.staged[id] == nil && !exists:
 			c.staged[id] = map[string][]int{}
 		}
-		if c.bug == "truncates in Begin" && !c.ended[id] && len(c.ended) > 0 && len(c.staged) == 1 {
+		if c.bug == "truncates in Begin" {
 			c.rows = nil
 		}
 	}), err)
@@ -114,9 +114,12 @@ func (c *client) write(ctx context.Context, id, attempt string, records iter.Seq
 	if rows = slices.Collect(records); c.bug == "shares a buffer" {
 		c.request(ctx, func() { c.buffer = rows })
 	}
+	if c.bug == "does not check an empty receipt" && len(rows) == 0 {
+		attempt += " empty"
+	}
 	return attempt, errors.Join(c.request(ctx, func() {
 		switch delete(c.scratch, attempt); {
-		case c.bug == "writes directly", c.bug == "writes directly if late" && c.ended[id]:
+		case c.bug == "writes directly", c.bug == "writes directly if late" && c.staged[id] == nil:
 			c.rows = append(c.rows, rows...)
 		case c.staged[id] == nil:
 			err = errors.New("no staging")
@@ -124,17 +127,20 @@ func (c *client) write(ctx context.Context, id, attempt string, records iter.Seq
 			c.staged[id][attempt] = c.buffer
 		default:
 			c.staged[id][attempt] = rows
+			if c.bug == "stages nothing for no records" && len(rows) == 0 {
+				delete(c.staged[id], attempt)
+			}
 		}
 	}), err)
 }
 
 func (c *client) commit(ctx context.Context, id string, receipts []string) error {
 	marker, id := id, c.key(id)
-	if c.bug == "needs a receipt" && len(receipts) == 0 {
-		return errors.New("no receipt")
+	complete := func() bool {
+		return !slices.ContainsFunc(receipts, func(attempt string) bool { _, ok := c.staged[id][attempt]; return !ok })
 	}
-	var ended bool
-	if err := c.request(ctx, func() { ended = c.ended[marker] }); err != nil {
+	var ended, staged bool
+	if err := c.request(ctx, func() { ended, staged = c.ended[marker], complete() }); err != nil {
 		return err
 	}
 	latency() // a Cleanup that has started at the first request comes before the second
@@ -144,14 +150,21 @@ func (c *client) commit(ctx context.Context, id string, receipts []string) error
 		case "has no marker":
 			ended = c.done
 		case "checks the marker early":
-		case "trusts its first look":
-			ended = ended || c.ended[marker] && c.staged[id] != nil
-		case "commits no receipts without a marker":
-			ended = c.ended[marker] && len(receipts) > 0
 		default:
 			ended = c.ended[marker]
 		}
-		if ended {
+		switch c.bug {
+		case "trusts its first look":
+		case "does not check the receipts":
+			staged = true
+		case "relies on a lasting marker":
+			staged = c.staged[id] != nil
+		case "does not check an empty receipt":
+			staged = complete() || strings.HasSuffix(receipts[0], " empty")
+		default:
+			staged = complete()
+		}
+		if ended || !staged {
 			return
 		}
 		if c.bug == "commits all attempts" {
@@ -171,6 +184,9 @@ func (c *client) commit(ctx context.Context, id string, receipts []string) error
 			c.rows = append(c.rows, 0)
 		}
 	})
+	if err == nil && !ended && !staged {
+		err = errors.New("the records are not staged")
+	}
 	if err != nil {
 		return err
 	}
@@ -196,9 +212,6 @@ func (c *client) cleanup(ctx context.Context, id string) (err error) {
 		case "removes committed records":
 			c.rows = nil
 		}
-		if c.bug != "marks no failed job" {
-			c.ended[marker] = true
-		}
 		if c.bug == "trusts its first look" {
 			delete(c.staged, id)
 		}
@@ -209,7 +222,7 @@ func (c *client) cleanup(ctx context.Context, id string) (err error) {
 		if delete(c.staged, id); c.bug != "leaves a partial Begin" {
 			delete(c.scratch, id)
 		}
-		if c.bug == "drops the marker" {
+		if c.bug != "relies on a lasting marker" {
 			delete(c.ended, marker)
 		}
 	}), err)
@@ -250,25 +263,25 @@ func TestBrokenSinks(t *testing.T) {
 		{"commits all attempts", false, "losers", "wrong after Commit: 6 unexpected"},
 		{"shares a buffer", false, "concurrent attempts", "wrong after Commit"},
 		{"creates twice", false, "repeated Begin", "a concurrent Begin has failed"},
-		{"empties the staging", false, "repeated Begin", "wrong after Commit: 4 missing"},
+		{"empties the staging", false, "repeated Begin", "Commit has failed"},
 		{"has no marker", false, "repeated Commit", "a Commit in another process has changed"},
 		{"has no marker", true, "repeated Commit", "a Commit after that of a later job has changed"},
 		{"checks the marker early", false, "concurrent Commit", "wrong after concurrent calls of Commit"},
-		{"needs a receipt", false, "no receipts", "Commit has failed"},
+		{"stages nothing for no records", false, "no records", "Commit has failed"},
 		{"truncates in Begin", true, "failed job", "Begin or Write has changed"},
 		{"cleans only after Commit", false, "failed job", "Cleanup has left something staged"},
 		{"needs Begin", false, "repeated Cleanup", "Cleanup has failed"},
-		{"shortens the id", false, "two jobs", "wrong after the second job"},
+		{"shortens the id", false, "two jobs", "Commit of the second job has failed"},
 		{"does not complete Begin", false, "crash in Begin", "Write has failed"},
 		{"leaves a partial Begin", false, "crash in Begin of a failed job", "Cleanup has left something staged"},
 		{"leaves a partial attempt", false, "crash in Write", "Cleanup has left something staged"},
 		{"commits in two steps", false, "crash in Commit", "wrong after an interrupted Commit: 2 missing"},
 		{"calls a lost reply permanent", false, "crash in Commit", "wrong after Commit has returned a Permanent error"},
 		{"marks Cleanup as done first", false, "crash in Cleanup", "Cleanup has left something staged"},
-		{"drops the marker", true, "stale calls after success", "a stale Commit has changed"},
+		{"does not check the receipts", true, "stale calls after success", "a stale Commit has changed"},
 		{"writes directly if late", false, "stale calls after success", "a stale Write has changed"},
-		{"marks no failed job", true, "stale calls after failure", "a stale Commit has changed"},
-		{"commits no receipts without a marker", true, "stale calls without receipts", "a stale Commit has changed"},
+		{"relies on a lasting marker", true, "stale calls after failure", "a stale Commit after a stale Begin has changed"},
+		{"does not check an empty receipt", true, "stale calls without records", "a stale Commit has changed"},
 		{"trusts its first look", false, "Commit during Cleanup", "wrong after Commit and Cleanup have overlapped"},
 		{"has a large receipt", false, "real job", "the limit is 4096"},
 	} {

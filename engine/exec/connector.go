@@ -21,8 +21,8 @@ type Connector struct {
 // Transfer passes the records of one attempt to a connector.
 type Transfer interface {
 	Port
-	// Finish follows the last batch. The receipt is empty if there were no records.
-	Finish() (receipt string, err error)
+	// Finish follows the last batch. If there were no records, the receipt is empty, unless one is needed.
+	Finish(needed bool) (receipt string, err error)
 	// Stop cancels the transfer unless it has finished, and waits for its end.
 	Stop()
 }

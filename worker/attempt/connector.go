@@ -44,7 +44,8 @@ func (p *connectorPart) close() error {
 		return nil
 	}
 	return p.run.job.Program.Guard(p.run.task, p.part.Sink, func() (err error) {
-		p.part.Receipt, err = p.transfer.Finish()
+		// With a receipt to check, even the commit of a job without records can tell that it comes after the clean-up.
+		p.part.Receipt, err = p.transfer.Finish(p.run.spec.Task.Index == 0)
 		return err
 	})
 }
