@@ -1,6 +1,7 @@
 package connector
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,6 +49,9 @@ type Sink[T, R any] struct {
 
 	// Concurrency is the most calls of Write that run at once in the whole job. Zero means one for each free slot.
 	Concurrency int
+
+	// Err is a mistake in the declaration of the sink, such as a wrong option. It is reported before the job is run or submitted.
+	Err error
 }
 
 // Write writes a dataset to a sink. The sinks of a job are committed one after another, in the order in which they were added.
@@ -56,7 +60,7 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 	if sink.Write == nil || sink.Commit == nil {
 		mistake = errors.New("the sink needs the functions Write and Commit")
 	}
-	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: mistake, Open: noFiles})
+	engine.To(in, engine.Sink[T]{Op: "connector.Write", Location: plan.Location{Path: "connector"}, Err: cmp.Or(sink.Err, mistake), Open: noFiles})
 	op := attach(in.Job(), sink.Name, sink.Concurrency)
 	op.Sink.Path = sink.Name
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // To reports it

@@ -30,6 +30,9 @@ type Source[T, S any] struct {
 
 	// Concurrency is the most calls of Read that run at once in the whole job. Zero means one for each free slot.
 	Concurrency int
+
+	// Err is a mistake in the declaration of the source, such as a wrong option. It is reported before the job is run or submitted.
+	Err error
 }
 
 // Split is the part of a source that one task reads.
@@ -52,7 +55,7 @@ func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
 	}
 	var op *exec.Operator
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // From reports it
-	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Err: mistake, Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Err: cmp.Or(source.Err, mistake), Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		return newReader(t, op, codec, func(ctx context.Context, emit func(T) error) error { return source.read(ctx, split, emit) }), nil
 	}})
 	op = attach(job, source.Name, source.Concurrency)
