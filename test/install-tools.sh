@@ -1,14 +1,17 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite and the Python
-# packages, in pinned versions.
+# packages, in pinned versions. With the argument postgres, it installs only that.
 set -euo pipefail
 
 missing=()
-command -v chromium >/dev/null || missing+=(chromium)
-command -v node >/dev/null || missing+=(nodejs)
-command -v npm >/dev/null || missing+=(npm)
-command -v g++ >/dev/null || missing+=(g++) # DuckDB links libstdc++
-python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
+compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || command -v initdb >/dev/null || missing+=(postgresql)
+if [[ ${1:-} != postgres ]]; then
+	command -v chromium >/dev/null || missing+=(chromium)
+	command -v node >/dev/null || missing+=(nodejs)
+	command -v npm >/dev/null || missing+=(npm)
+	command -v g++ >/dev/null || missing+=(g++) # DuckDB links libstdc++
+	python3 -c 'import ensurepip, venv' 2>/dev/null || missing+=(python3-venv)
+fi
 
 if ((${#missing[@]} > 0)); then
 	if ! command -v apt-get >/dev/null; then
@@ -21,6 +24,8 @@ if ((${#missing[@]} > 0)); then
 	"${sudo[@]}" apt-get update -qq
 	"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
 fi
+
+[[ ${1:-} != postgres ]] || exit 0
 
 # Installing another version beside the system's is the user's decision.
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo 'put Python 3.11 or later first in PATH' >&2; exit 1; }
