@@ -124,6 +124,18 @@ linters:
             - { pkg: fletch/engine/agg/sketch, desc: "only jobs that use sketches link their libraries" }
             - { pkg: github.com/axiomhq/hyperloglog, desc: "only jobs that use sketches link their libraries" }
             - { pkg: github.com/DataDog/sketches-go, desc: "only jobs that use sketches link their libraries" }
+        pgx:
+          list-mode: lax
+          files: ["!${config-path}/connector/postgres/**", "!${config-path}/examples/**", "!${config-path}/bench/**", "!$test"]
+          deny:
+            - { pkg: fletch/connector/postgres, desc: "only jobs that use PostgreSQL link its driver" }
+            - { pkg: github.com/jackc, desc: "only jobs that use PostgreSQL link its driver" }
+        postgres:
+          list-mode: lax
+          files: ["${config-path}/connector/postgres/**", "!$test"]
+          allow: [fletch/connector$, fletch/engine$]
+          deny:
+            - { pkg: fletch, desc: "this connector proves that the public interface is enough" }
         protobuf:
           list-mode: lax
           files: ["${config-path}/engine/protobuf/**", "!$test"]

@@ -21,7 +21,7 @@ import (
 //go:embed format/internal/absent/*.go format/internal/form/*.go internal/convert/*.go format/internal/exact/*.go format/internal/names/*.go format/internal/strict/*.go internal/keyset/*.go internal/warning/*.go
 //go:embed engine/httpcall/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go
-//go:embed connector/*.go connector/connectortest/*.go internal/steps/*.go
+//go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
 //go:embed internal/probe/*.go internal/saved/*.go
 //go:embed internal/mask/*.go internal/shipped/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go

@@ -1,0 +1,193 @@
+package postgres
+
+import (
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math"
+	"reflect"
+	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// codec converts between a Go value and PostgreSQL's binary form. It returns an error rather than change a value. The codecs of pgx round
+// floats, numbers and times silently, and check a type only when they meet a value.
+type codec struct {
+	// decode sets an addressable value, which then shares no memory with the bytes or with its earlier contents.
+	decode func(from []byte, to reflect.Value) error
+	// encode appends an addressable value.
+	encode func(to []byte, from reflect.Value) ([]byte, error)
+	// isNull is nil unless the Go type has nulls. Its zero value is then a null.
+	isNull func(reflect.Value) bool
+}
+
+type direction bool
+
+const (
+	reading direction = false
+	writing direction = true
+)
+
+var (
+	errNull      = errors.New("a value is NULL: use a pointer or an engine.Optional")
+	errMalformed = errors.New("the server has sent a malformed value")
+)
+
+// read decodes a value, which is NULL if the bytes are nil.
+func (c *codec) read(from []byte, to reflect.Value) error {
+	switch {
+	case from != nil:
+		return c.decode(from, to)
+	case c.isNull == nil:
+		return errNull
+	}
+	to.SetZero()
+	return nil
+}
+
+// write appends a value after its length, as rows and arrays have it.
+func (c *codec) write(to []byte, from reflect.Value) ([]byte, error) {
+	start := len(to)
+	to = binary.BigEndian.AppendUint32(to, math.MaxUint32) // NULL
+	if c.isNull != nil && c.isNull(from) {
+		return to, nil
+	}
+	to, err := c.encode(to, from)
+	if err != nil {
+		return nil, err
+	}
+	binary.BigEndian.PutUint32(to[start:], uint32(len(to)-start-4))
+	return to, nil
+}
+
+// codecOf returns the codec between two types, if they match.
+func codecOf(t *dataType, g reflect.Type, d direction) (codec, bool) {
+	switch {
+	case g.Kind() == reflect.Pointer:
+		value, ok := codecOf(t, g.Elem(), d)
+		return pointerCodec(value), ok
+	case isOptional(g):
+		value, ok := codecOf(t, g.Field(0).Type, d)
+		return optionalCodec(value), ok
+	case t.element != nil:
+		if g.Kind() != reflect.Slice {
+			return codec{}, false
+		}
+		element, ok := codecOf(t.element, g.Elem(), d)
+		return arrayCodec(element, t.elementOID), ok
+	}
+	c, ok := scalarCodec(t, g, d)
+	if k := g.Kind(); k == reflect.Slice || k == reflect.Map || k == reflect.Interface {
+		c.isNull = reflect.Value.IsNil
+	}
+	return c, ok
+}
+
+func scalarCodec(t *dataType, g reflect.Type, d direction) (codec, bool) {
+	switch t.oid {
+	case pgtype.BoolOID:
+		return boolCodec(), g.Kind() == reflect.Bool
+	case pgtype.Int2OID:
+		return integerCodec(2), isInteger(g)
+	case pgtype.Int4OID:
+		return integerCodec(4), isInteger(g)
+	case pgtype.Int8OID:
+		return integerCodec(8), isInteger(g)
+	case pgtype.Float4OID:
+		return float4Codec(), g.Kind() == reflect.Float32 || g.Kind() == reflect.Float64 && d == reading
+	case pgtype.Float8OID:
+		return float8Codec(), g.Kind() == reflect.Float64 || g.Kind() == reflect.Float32 && d == writing
+	case pgtype.NumericOID:
+		return numericCodec(g, t.modifier)
+	case pgtype.ByteaOID:
+		return bytesCodec(), isBytes(g)
+	case pgtype.DateOID:
+		return dateCodec(g), g == dateType || g == timeType
+	case pgtype.TimestampOID, pgtype.TimestamptzOID:
+		return timestampCodec(t.modifier), g == timeType
+	case pgtype.UUIDOID:
+		return uuidCodec(g)
+	case pgtype.JSONOID:
+		return jsonCodec(g), true
+	case pgtype.JSONBOID:
+		return jsonbCodec(g), true
+	}
+	return textCodec(g)
+}
+
+// isOptional recognises engine.Optional, sql.Null, sql.NullString and the like: a value, followed by the field Valid.
+func isOptional(g reflect.Type) bool {
+	return g.PkgPath() == dateType.PkgPath() && strings.HasPrefix(g.Name(), "Optional[") || g.PkgPath() == "database/sql" && strings.HasPrefix(g.Name(), "Null")
+}
+
+func pointerCodec(value codec) codec {
+	return codec{
+		decode: func(from []byte, to reflect.Value) error {
+			to.Set(reflect.New(to.Type().Elem()))
+			return value.decode(from, to.Elem())
+		},
+		encode: func(to []byte, from reflect.Value) ([]byte, error) { return value.encode(to, from.Elem()) },
+		isNull: func(v reflect.Value) bool { return v.IsNil() || value.isNull != nil && value.isNull(v.Elem()) },
+	}
+}
+
+func optionalCodec(value codec) codec {
+	return codec{
+		decode: func(from []byte, to reflect.Value) error {
+			to.Field(1).SetBool(true)
+			return value.decode(from, to.Field(0))
+		},
+		encode: func(to []byte, from reflect.Value) ([]byte, error) { return value.encode(to, from.Field(0)) },
+		isNull: func(v reflect.Value) bool {
+			return !v.Field(1).Bool() || value.isNull != nil && value.isNull(v.Field(0))
+		},
+	}
+}
+
+// arrayCodec is for arrays of one dimension. An array begins with 32-bit words: the number of dimensions, flags, the type of the elements,
+// and the length and the first index of each dimension. An empty array has no dimensions.
+func arrayCodec(element codec, oid uint32) codec {
+	return codec{
+		decode: func(from []byte, to reflect.Value) error { return decodeArray(&element, from, to) },
+		encode: func(to []byte, from reflect.Value) (_ []byte, err error) {
+			for _, word := range [...]uint32{1, 0, oid, uint32(from.Len()), 1} {
+				to = binary.BigEndian.AppendUint32(to, word)
+			}
+			for i := 0; i < from.Len() && err == nil; i++ {
+				to, err = element.write(to, from.Index(i))
+			}
+			return to, err
+		},
+		isNull: reflect.Value.IsNil,
+	}
+}
+
+func decodeArray(element *codec, from []byte, to reflect.Value) error {
+	word := func(i int) int { return int(int32(binary.BigEndian.Uint32(from[4*i:]))) }
+	switch {
+	case len(from) == 12 && word(0) == 0:
+		to.Set(reflect.MakeSlice(to.Type(), 0, 0))
+		return nil
+	case len(from) < 20 || word(3) < 0 || word(3) > len(from)/4:
+		return errMalformed
+	case word(0) != 1 || word(4) != 1:
+		return fmt.Errorf("an array has %d dimensions and begins at index %d, which a slice can't hold: cast it to text in a query", word(0), word(4))
+	}
+	to.Set(reflect.MakeSlice(to.Type(), word(3), word(3)))
+	from = from[20:]
+	for i := range to.Len() {
+		if len(from) < 4 || word(0) > len(from)-4 {
+			return errMalformed
+		}
+		var value []byte
+		if n := word(0); n >= 0 {
+			value = from[4:][:n]
+		}
+		if err := element.read(value, to.Index(i)); err != nil {
+			return err
+		}
+		from = from[4+len(value):]
+	}
+	return nil
+}

@@ -1,0 +1,140 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// field is a field of a record.
+type field struct {
+	name  string // of its column, in any case
+	index []int
+	typ   reflect.Type
+}
+
+// fieldsOf returns the fields of a record. Those of an embedded struct without a tag count as the record's.
+func fieldsOf(record reflect.Type) ([]field, error) {
+	var fields []field
+	if record.Kind() == reflect.Struct {
+		fields = appendFields(nil, record, nil)
+	}
+	if len(fields) == 0 {
+		return nil, fmt.Errorf("a record must be a struct with an exported field for each column, and %v is not", record)
+	}
+	return fields, nil
+}
+
+func appendFields(fields []field, t reflect.Type, path []int) []field {
+	for f := range t.Fields() {
+		name, index := f.Tag.Get("fletch"), slices.Concat(path, f.Index)
+		if f.Anonymous && name == "" && f.Type.Kind() == reflect.Struct {
+			if more := appendFields(fields, f.Type, index); len(more) > len(fields) {
+				fields = more
+				continue
+			}
+		}
+		if name == "" {
+			name = f.Name
+		}
+		if name != "-" && f.IsExported() {
+			fields = append(fields, field{name, index, f.Type})
+		}
+	}
+	return fields
+}
+
+// column is a column of the database, and the field that holds it.
+type column struct {
+	name  string
+	typ   *dataType
+	field field
+	codec codec
+}
+
+// fail returns the error for a value that does not fit.
+func (c *column) fail(err error) error {
+	return refuse("column %q (%s, as %v): %w", c.name, c.typ.name, c.field.typ, err)
+}
+
+// heading has the names and types of all columns of a table or a query.
+type heading struct {
+	names []string
+	types []typeID
+}
+
+// describe returns the heading of an item of a FROM clause. It needs no privileges.
+func describe(ctx context.Context, s session, from string) (h heading, err error) {
+	statement, err := s.PgConn().Prepare(ctx, "", "SELECT * FROM "+from, nil)
+	if err != nil {
+		return h, err
+	}
+	for _, f := range statement.Fields {
+		h.names, h.types = append(h.names, f.Name), append(h.types, typeID{f.DataTypeOID, f.TypeModifier})
+	}
+	return h, nil
+}
+
+// bind finds the column of each field, and checks that values can move between them in the given direction.
+func (h heading) bind(ctx context.Context, s session, fields []field, d direction) ([]column, error) {
+	columns, types := make([]column, len(fields)), map[typeID]*dataType{}
+	for i, f := range fields {
+		at, err := find(h.names, f.name)
+		if err != nil {
+			return nil, fmt.Errorf(`%w; give the field a tag such as fletch:"name", or fletch:"-" to leave it out`, err)
+		}
+		name, id := h.names[at], h.types[at]
+		if slices.Contains(namesOf(columns[:i]), name) {
+			return nil, refuse("column %q has two fields", name)
+		}
+		if types[id] == nil {
+			if types[id], err = lookUpType(ctx, s, id); err != nil {
+				return nil, err
+			}
+		}
+		c, ok := codecOf(types[id], f.typ, d)
+		if !ok {
+			return nil, refuse("column %q has the type %s, which does not match %v: use %s", name, types[id].name, f.typ, types[id].advice())
+		}
+		columns[i] = column{name, types[id], f, c}
+	}
+	return columns, nil
+}
+
+// find returns the position of a column's name. An exact match beats one in another case.
+func find(names []string, name string) (int, error) {
+	if at := slices.Index(names, name); at >= 0 {
+		return at, nil
+	}
+	matches := func(other string) bool { return strings.EqualFold(name, other) }
+	at := slices.IndexFunc(names, matches)
+	switch {
+	case at < 0:
+		return 0, refuse("there is no column %q among %q", name, names)
+	case slices.ContainsFunc(names[at+1:], matches):
+		return 0, refuse("several columns among %q are %q in another case", names, name)
+	}
+	return at, nil
+}
+
+func namesOf(columns []column) []string {
+	return each(columns, func(c column) string { return c.name })
+}
+
+// valuesOf returns the fields of the record that a pointer points to.
+func valuesOf(record any, columns []column) []reflect.Value {
+	return each(columns, func(c column) reflect.Value { return reflect.ValueOf(record).Elem().FieldByIndex(c.field.index) })
+}
+
+func each[A, B any](in []A, f func(A) B) []B {
+	out := make([]B, len(in))
+	for i, a := range in {
+		out[i] = f(a)
+	}
+	return out
+}
+
+// commas returns a list in SQL.
+func commas[A any](in []A, f func(A) string) string { return strings.Join(each(in, f), ", ") }

@@ -1,0 +1,138 @@
+package postgres
+
+import (
+	"bufio"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"math/rand/v2"
+	"net/url"
+	"regexp"
+	"time"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgproto3"
+
+	"fletch/connector"
+)
+
+const (
+	// taskPatience is how long a task waits for a server that is restarting or full, because a task has only a few quick attempts. Steps
+	// don't wait: the engine repeats them, and a wrong address must be reported at once.
+	taskPatience   = 2 * time.Minute
+	connectTimeout = 10 * time.Second
+	closeTimeout   = 2 * time.Second
+	bufferBytes    = 64 << 10
+)
+
+// These find a password in the user information of a URL, even if it has unescaped punctuation, and among parameters or keywords.
+var (
+	userPassword = regexp.MustCompile(`^[^/=]*//[^/]*:([^/]*|[^=]*)@`)
+	keyPassword  = regexp.MustCompile(`(?i)password\s*=`)
+)
+
+// checkURL refuses a URL with a password. It does not parse the URL as a connection does, because that depends on the environment.
+func checkURL(text string) error {
+	unescaped, err := url.PathUnescape(text)
+	if err != nil {
+		unescaped = text
+	}
+	if !userPassword.MatchString(text) && !keyPassword.MatchString(unescaped) {
+		return nil
+	}
+	return errors.New("the URL has a password, and a job's arguments are stored in clear text: " +
+		"remove it, and use --secret-env PGPASSWORD, ~/.pgpass or a service file")
+}
+
+// session is a connection that serves one transaction. All settings are local to that transaction.
+type session struct{ *pgx.Conn }
+
+// begin connects and starts a transaction with the given statements. It tries for as long as its patience lasts. The caller must close
+// the session, which rolls back what is not committed.
+func begin(ctx context.Context, url string, patience time.Duration, statements string) (session, error) {
+	config, err := configure(url)
+	if err != nil {
+		return session{}, err
+	}
+	deadline := time.Now().Add(patience)
+	for pause := 50 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+		s, err := tryBegin(ctx, config, statements)
+		if err == nil || isPermanent(err) || !time.Now().Before(deadline) {
+			return s, classify(err)
+		}
+		select {
+		case <-ctx.Done():
+			return session{}, context.Cause(ctx)
+		case <-time.After(pause/2 + rand.N(pause/2)):
+		}
+	}
+}
+
+func configure(url string) (*pgx.ConnConfig, error) {
+	config, err := pgx.ParseConfig(url)
+	if err != nil {
+		if parse, ok := errors.AsType[*pgconn.ParseConfigError](err); ok {
+			parse.ConnString = "URL" // a malformed one may have a password in any place
+		}
+		return nil, connector.Permanent(err)
+	}
+	config.ConnectTimeout = cmp.Or(config.ConnectTimeout, connectTimeout)
+	config.RuntimeParams["application_name"] = cmp.Or(config.RuntimeParams["application_name"], "fletch")
+	config.RuntimeParams["client_encoding"] = "UTF8"
+	config.DefaultQueryExecMode = pgx.QueryExecModeDescribeExec // no statement runs often, and binary results need the extended protocol
+	config.BuildFrontend = func(r io.Reader, w io.Writer) *pgproto3.Frontend {
+		return pgproto3.NewFrontend(bufio.NewReaderSize(r, bufferBytes), w)
+	}
+	return config, nil
+}
+
+func tryBegin(ctx context.Context, config *pgx.ConnConfig, statements string) (session, error) {
+	conn, err := pgx.ConnectConfig(ctx, config)
+	if err != nil {
+		return session{}, err
+	}
+	s := session{conn}
+	// Limits that a server sets for interactive clients would end every large job. Keepalives release the locks of a machine that has vanished.
+	statements += "; SET LOCAL statement_timeout = 0; SET LOCAL tcp_keepalives_idle = 60; SET LOCAL tcp_keepalives_interval = 10"
+	if s.version() >= 17 {
+		statements += "; SET LOCAL transaction_timeout = 0"
+	}
+	if _, err := s.Exec(ctx, statements); err != nil {
+		s.close()
+		return session{}, err
+	}
+	return s, nil
+}
+
+// version returns the server's major version, or 0 if it does not say.
+func (s session) version() (major int) {
+	if _, err := fmt.Sscanf(s.PgConn().ParameterStatus("server_version"), "%d", &major); err != nil {
+		return 0
+	}
+	return major
+}
+
+// close waits until pgx has cancelled a statement whose context has ended. Otherwise the process might exit first.
+func (s session) close() {
+	ctx, cancel := context.WithTimeout(context.Background(), closeTimeout)
+	defer cancel()
+	s.Close(ctx) //nolint:errcheck // the transaction's outcome is known, and a server may hang up before TLS has said goodbye
+	select {
+	case <-s.PgConn().CleanupDone():
+	case <-ctx.Done():
+	}
+}
+
+// list returns the first column of a query's rows.
+func list[V any](ctx context.Context, s session, sql string, args ...any) ([]V, error) {
+	rows, err := s.Query(ctx, sql, args...)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[V])
+}
+
+func quote(name string) string { return pgx.Identifier{name}.Sanitize() }

@@ -1,0 +1,89 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5/pgtype"
+)
+
+// typeID names a type with its modifier, such as the length of a varchar. The modifier is -1 if there is none.
+type typeID struct {
+	oid      uint32
+	modifier int32
+}
+
+// dataType is the type of a column. For a domain, it is the underlying type.
+type dataType struct {
+	typeID
+	name       string    // in SQL, without the modifier
+	enum       bool      // its binary form is its label
+	element    *dataType // of an array
+	elementOID uint32    // as declared, which may be a domain
+}
+
+// scalars has the types whose binary form this package knows, and the Go types that hold their values.
+var scalars = map[uint32]struct{ name, advice string }{
+	pgtype.BoolOID:        {"boolean", "bool"},
+	pgtype.Int2OID:        {"smallint", "an integer"},
+	pgtype.Int4OID:        {"integer", "an integer"},
+	pgtype.Int8OID:        {"bigint", "an integer"},
+	pgtype.Float4OID:      {"real", "float32"},
+	pgtype.Float8OID:      {"double precision", "float64"},
+	pgtype.NumericOID:     {"numeric", "engine.Decimal, an integer or string"},
+	pgtype.TextOID:        {"text", "string"},
+	pgtype.VarcharOID:     {"varchar", "string"},
+	pgtype.BPCharOID:      {"bpchar", "string"},
+	pgtype.NameOID:        {"name", "string"},
+	pgtype.ByteaOID:       {"bytea", "[]byte"},
+	pgtype.DateOID:        {"date", "engine.Date or time.Time"},
+	pgtype.TimestampOID:   {"timestamp", "time.Time"},
+	pgtype.TimestamptzOID: {"timestamptz", "time.Time"},
+	pgtype.UUIDOID:        {"uuid", "[16]byte or string"},
+	pgtype.JSONOID:        {"json", "json.RawMessage"},
+	pgtype.JSONBOID:       {"jsonb", "json.RawMessage"},
+}
+
+func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
+	t := &dataType{typeID: id, name: scalars[id.oid].name}
+	if t.name != "" {
+		return t, nil
+	}
+	var base typeID
+	err := s.QueryRow(ctx, `
+		SELECT format_type(oid, -1), typtype = 'e', typbasetype, typtypmod, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END
+		FROM pg_type WHERE oid = $1`, id.oid).Scan(&t.name, &t.enum, &base.oid, &base.modifier, &t.elementOID)
+	switch {
+	case err != nil:
+		return nil, err
+	case base.oid != 0:
+		return lookUpType(ctx, s, base)
+	case t.elementOID != 0:
+		t.element, err = lookUpType(ctx, s, typeID{t.elementOID, id.modifier})
+	}
+	return t, err
+}
+
+// textType returns "text" or "text[]" if the server has to cast values to that type and from it, because their binary form is unknown.
+// Otherwise it returns "".
+func (t *dataType) textType() string {
+	switch _, known := scalars[t.oid]; {
+	case known || t.enum:
+		return ""
+	case t.element == nil:
+		return "text"
+	case t.element.textType() != "":
+		return "text[]"
+	}
+	return ""
+}
+
+// advice names the Go types that hold the type's values.
+func (t *dataType) advice() string {
+	if t.element != nil {
+		return "a slice, with elements of " + t.element.advice()
+	}
+	if scalar, ok := scalars[t.oid]; ok {
+		return scalar.advice
+	}
+	return "string"
+}

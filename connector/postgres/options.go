@@ -1,0 +1,89 @@
+package postgres
+
+import (
+	"errors"
+	"fmt"
+)
+
+// ReadOption is an option of Read.
+type ReadOption interface{ applyRead(*source) error }
+
+// WriteOption is an option of Write.
+type WriteOption interface{ applyWrite(*sink) error }
+
+type (
+	readOption  func(*source) error
+	writeOption func(*sink) error
+)
+
+func (o readOption) applyRead(s *source) error { return o(s) }
+func (o writeOption) applyWrite(s *sink) error { return o(s) }
+
+// Connections is an option of Read and Write: the most connections that its tasks have open at once in the whole job. The default is 8.
+// A Read has one more, which holds its snapshot.
+type Connections int
+
+const defaultConnections = 8
+
+func (n Connections) applyRead(s *source) error { return n.store(&s.connections) }
+func (n Connections) applyWrite(s *sink) error  { return n.store(&s.connections) }
+
+func (n Connections) store(to *int) error {
+	if n < 1 {
+		return fmt.Errorf("the number of connections, %d, is below 1", n)
+	}
+	*to = int(n)
+	return nil
+}
+
+// Where reads only the rows of a Table that meet a condition in SQL. The arguments are its parameters $1, $2 and so on. The condition must
+// have the same result whenever it is evaluated, so pass a time as an argument instead of calling now().
+func Where(condition string, args ...any) ReadOption {
+	return readOption(func(s *source) error {
+		switch {
+		case s.query != "":
+			return errors.New("the option Where is for tables: put the condition into the query")
+		case s.condition != "":
+			return errors.New("the option Where is given twice: join the conditions with AND")
+		}
+		s.condition, s.args = condition, args
+		return nil
+	})
+}
+
+// SplitBy divides the rows into ranges of a column that have about equally many rows. Without it, a table is divided by its pages, and a
+// view or a query is not divided. The column may have any type that has an order, and should have an index.
+func SplitBy(column string) ReadOption {
+	return readOption(func(s *source) error {
+		s.splitBy = column
+		return nil
+	})
+}
+
+var errTwoModes = errors.New("give only one of the options Replace and Upsert")
+
+// Replace deletes all rows of the table in the transaction that inserts the job's.
+func Replace() WriteOption {
+	return writeOption(func(s *sink) error {
+		if s.keys != nil {
+			return errTwoModes
+		}
+		s.replace = true
+		return nil
+	})
+}
+
+// Upsert updates the row that has a record's key, and inserts the record if there is none. The key's columns need a unique index. If two
+// records have the same key, the job fails and changes nothing, unless the records consist only of the key.
+func Upsert(key ...string) WriteOption {
+	return writeOption(func(s *sink) error {
+		switch {
+		case s.replace || s.keys != nil:
+			return errTwoModes
+		case len(key) == 0:
+			return errors.New("the option Upsert needs the columns of the key")
+		}
+		s.keys = key
+		return nil
+	})
+}

@@ -1,0 +1,119 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"reflect"
+	"strings"
+
+	"fletch/connector"
+	"fletch/engine"
+)
+
+// Relation is what Read reads: a Table or a Query.
+type Relation struct {
+	table, query string // one is empty
+	args         []any
+}
+
+// Table is a table or a view. Its name is written as in SQL: orders, shop.orders or "Order Lines".
+func Table(name string) Relation { return Relation{table: name} }
+
+// Query is the result of a SELECT. The arguments are its parameters $1, $2 and so on. It runs once for each attempt of each split, and must
+// return the same rows from the same snapshot. So it must not depend on now(), random(), or a LIMIT without a total order.
+func Query(sql string, args ...any) Relation {
+	return Relation{query: strings.TrimRight(sql, "; \t\r\n"), args: args}
+}
+
+// Read returns the rows of a table or a query, in no particular order. It reads only the columns that T has fields for. All rows are from
+// one snapshot, whatever is written meanwhile. If that snapshot is lost, the job discards what it has read, and begins with a new one.
+func Read[T any](job *engine.Job, url string, from Relation, options ...ReadOption) engine.Dataset[T] {
+	return connector.Read(job, newSource[T](url, from, options...))
+}
+
+// source is the part of a Read that does not depend on the type of its records.
+type source struct {
+	Relation
+	url         string
+	fields      []field
+	condition   string
+	splitBy     string
+	connections int
+}
+
+// split is the rows of a snapshot that meet a condition.
+type split struct {
+	Snapshot snapshot
+	Range    string // in SQL
+}
+
+func newSource[T any](url string, from Relation, options ...ReadOption) connector.Source[T, split] {
+	fields, err := fieldsOf(reflect.TypeFor[T]())
+	s := &source{Relation: from, url: url, fields: fields, connections: defaultConnections}
+	for _, o := range options {
+		err = cmp.Or(err, o.applyRead(s))
+	}
+	name := "table " + from.table
+	if from.query != "" {
+		name = "query"
+	} else if from.table == "" {
+		err = errors.New("no table or query is given")
+	}
+	return connector.Source[T, split]{
+		Name: name, Plan: s.plan, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Read: func(ctx context.Context, part split, emit func(T) error) error {
+			var record T
+			return s.read(ctx, part, &record, func() error { return emit(record) })
+		},
+	}
+}
+
+func (s *source) plan(ctx context.Context) ([]connector.Split[split], error) {
+	holder, err := begin(ctx, s.url, 0, beginHolder)
+	if err != nil {
+		return nil, err
+	}
+	splits, err := s.planIn(ctx, holder)
+	if err != nil {
+		holder.close()
+		return nil, classify(err)
+	}
+	go hold(ctx, holder)
+	return splits, nil
+}
+
+func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[split], error) {
+	sel, err := s.prepare(ctx, holder)
+	if err != nil {
+		return nil, err
+	}
+	snap, err := exportSnapshot(ctx, holder)
+	if err != nil {
+		return nil, err
+	}
+	ranges, err := s.divide(ctx, holder, sel)
+	return each(ranges, func(r string) connector.Split[split] {
+		return connector.Split[split]{Value: split{snap, r}, Bytes: int64(min(sel.bytes(), 1e18)) / int64(len(ranges))}
+	}), err
+}
+
+// read decodes each row of a split into the record that a pointer points to, and calls emit.
+func (s *source) read(ctx context.Context, part split, record any, emit func() error) error {
+	reader, err := begin(ctx, s.url, taskPatience, beginReader)
+	if err != nil {
+		return err
+	}
+	defer reader.close()
+	if err := part.Snapshot.adopt(ctx, reader); err != nil {
+		return classify(err)
+	}
+	sel, err := s.prepare(ctx, reader)
+	if err == nil {
+		err = part.Snapshot.verify(ctx, reader)
+	}
+	if err == nil {
+		err = sel.scan(ctx, reader, part.Range, record, emit)
+	}
+	return classify(err)
+}

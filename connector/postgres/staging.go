@@ -1,0 +1,125 @@
+package postgres
+
+import (
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+)
+
+// staging is the table that holds a sink's rows until the job ends. It has the rows of all attempts, each with its
+// attempt's tag. It is logged, because a crash of the server empties an unlogged table. Its comment says whether the rows are committed.
+type staging struct {
+	oid  uint32
+	name string // with its schema, quoted
+}
+
+const (
+	tagColumn = "fletch_attempt"
+	committed = "Fletch has committed these rows"
+)
+
+var errNoStaging = refuse("the job's staging table has been dropped")
+
+// stagingName hashes the id, because the server truncates names to 63 bytes.
+func stagingName(id string) string {
+	sum := sha256.Sum256([]byte(id))
+	return fmt.Sprintf("fletch_staging_%x", sum[:16])
+}
+
+// findStaging looks in all schemas, so that the table is found even if the target has been dropped or a privilege has changed.
+func findStaging(ctx context.Context, tx session, id string) (s staging, err error) {
+	err = tx.QueryRow(ctx, `
+		SELECT c.oid, format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+		WHERE relname = $1 AND pg_get_userbyid(relowner) = current_user`, stagingName(id)).Scan(&s.oid, &s.name)
+	if errors.Is(err, pgx.ErrNoRows) {
+		return s, errNoStaging
+	}
+	return s, err
+}
+
+// lockName makes those who create or drop a staging table take turns. IF NOT EXISTS does not see a table that is being created.
+func lockName(ctx context.Context, tx session, id string) error {
+	_, err := tx.Exec(ctx, "SELECT pg_advisory_xact_lock(hashtextextended($1, 0))", stagingName(id))
+	return err
+}
+
+// createStaging creates the table unless it exists. Its columns have the target's types, so that a value that does not fit fails its task.
+func createStaging(ctx context.Context, tx session, id string, to *target) (staging, error) {
+	if err := lockName(ctx, tx, id); err != nil {
+		return staging{}, err
+	}
+	if s, err := findStaging(ctx, tx, id); !errors.Is(err, errNoStaging) {
+		return s, err
+	}
+	schemas, err := list[string](ctx, tx, `
+		SELECT name FROM unnest($1::text || current_schemas(false)::text[]) WITH ORDINALITY AS s (name, i)
+		WHERE has_schema_privilege(name, 'CREATE') ORDER BY i`, to.schema)
+	if err != nil {
+		return staging{}, err
+	}
+	if len(schemas) == 0 {
+		return staging{}, refuse("permission denied: to stage rows, the user needs CREATE on the schema %q, or on one in the URL's search_path", to.schema)
+	}
+	definitions, err := list[string](ctx, tx, `
+		SELECT format('%I %s', attname, coalesce(nullif(text_type, ''), format_type(atttypid, atttypmod)))
+		FROM unnest($2::text[], $3::text[]) WITH ORDINALITY AS c (name, text_type, i) JOIN pg_attribute ON attrelid = $1 AND attname = name ORDER BY i`,
+		to.oid, namesOf(to.columns), each(to.columns, func(c column) string { return c.typ.textType() }))
+	if err != nil {
+		return staging{}, err
+	}
+	_, err = tx.Exec(ctx, fmt.Sprintf("CREATE TABLE %s.%s (%s bigint, %s) WITH (autovacuum_enabled = false, toast.autovacuum_enabled = false)",
+		quote(schemas[0]), stagingName(id), tagColumn, strings.Join(definitions, ", ")))
+	if err != nil {
+		return staging{}, err
+	}
+	return findStaging(ctx, tx, id)
+}
+
+// claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
+// only with the transaction. The lock excludes commits and DROP TABLE, but not the COPY of an attempt that has lost.
+func (s staging) claim(ctx context.Context, tx session) (first bool, err error) {
+	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); err != nil {
+		return false, err
+	}
+	var comment string
+	err = tx.QueryRow(ctx, "SELECT coalesce(obj_description(oid, 'pg_class'), '') FROM pg_class WHERE oid = $1", s.oid).Scan(&comment)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows): // the lock is on another table of that name
+		return false, errNoStaging
+	case err != nil || comment == committed:
+		return false, err
+	}
+	_, err = tx.Exec(ctx, "COMMENT ON TABLE "+s.name+" IS '"+committed+"'")
+	return true, err
+}
+
+// winners returns the clauses that select the rows whose tags are in the parameter $1.
+func (s staging) winners() string {
+	return " FROM " + s.name + " WHERE " + tagColumn + " = ANY ($1::bigint[])"
+}
+
+// dropStaging drops the table if it exists. It first ends the job's own sessions that still write or commit: they belong to processes that
+// were cut off, and may keep their locks for ever.
+func dropStaging(ctx context.Context, tx session, id string) error {
+	if err := lockName(ctx, tx, id); err != nil {
+		return err
+	}
+	s, err := findStaging(ctx, tx, id)
+	if errors.Is(err, errNoStaging) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	_, err = tx.Exec(ctx, `
+		SELECT pg_terminate_backend(pid) FROM pg_locks l JOIN pg_stat_activity USING (pid)
+		WHERE relation = $1 AND l.database = datid AND datname = current_database() AND usename = current_user
+			AND mode IN ('RowExclusiveLock', 'ShareUpdateExclusiveLock') AND application_name = current_setting('application_name')`, s.oid)
+	if err == nil {
+		_, err = tx.Exec(ctx, "DROP TABLE "+s.name)
+	}
+	return err
+}

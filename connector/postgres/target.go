@@ -1,0 +1,116 @@
+package postgres
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// target is the table that a sink writes, with its names and types resolved.
+type target struct {
+	table
+	columns []column
+	replace bool
+	keys    []string // of an upsert
+	updated []string // the other columns of an upsert
+}
+
+func (s *sink) findTarget(ctx context.Context, tx session) (to *target, err error) {
+	to = &target{replace: s.replace}
+	if to.table, err = findTable(ctx, tx, s.table); err != nil {
+		return nil, err
+	}
+	if to.kind != "r" && to.kind != "p" {
+		return nil, refuse("%s is not a table of this database: views and foreign tables can't be written", to.name)
+	}
+	h, err := describe(ctx, tx, to.name)
+	if err != nil {
+		return nil, err
+	}
+	if to.columns, err = h.bind(ctx, tx, s.fields, writing); err != nil || s.keys == nil {
+		return to, err
+	}
+	names := namesOf(to.columns)
+	for _, key := range s.keys {
+		at, err := find(names, key)
+		if err != nil {
+			return nil, fmt.Errorf("the record needs a field for each column of the key: %w", err)
+		}
+		to.keys = append(to.keys, names[at])
+	}
+	to.updated = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(to.keys, name) })
+	return to, nil
+}
+
+// checkColumns checks the privileges on the columns, and that those without a field can do without a value.
+func (t *target) checkColumns(ctx context.Context, tx session) error {
+	if err := t.checkRight(ctx, tx, "INSERT", namesOf(t.columns)); err != nil {
+		return err
+	}
+	if err := t.checkRight(ctx, tx, "UPDATE", t.updated); err != nil {
+		return err
+	}
+	if err := t.checkRight(ctx, tx, "SELECT", slices.Concat(t.keys, t.updated)); err != nil {
+		return err
+	}
+	// A trigger before INSERT, for each row, may supply a value. These are the low three bits of its type.
+	needed, err := list[string](ctx, tx, `
+		SELECT attname::text FROM pg_attribute JOIN pg_type t ON t.oid = atttypid
+		WHERE attrelid = $1 AND attnum > 0 AND attname <> ALL ($2::text[]) AND (attnotnull OR typnotnull) AND NOT atthasdef AND attidentity = ''
+			AND typdefault IS NULL AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid = $1 AND tgtype & 7 = 7)
+		ORDER BY attnum`, t.oid, namesOf(t.columns))
+	if err == nil && len(needed) > 0 {
+		return refuse("column %q is NOT NULL and has no default: give the record a field for it", needed[0])
+	}
+	return err
+}
+
+// checkStatements has the server plan the statements of the commit. That finds generated columns, a key without a unique index, and the
+// remaining privileges.
+func (t *target) checkStatements(ctx context.Context, tx session, from staging) error {
+	_, err := tx.Exec(ctx, "EXPLAIN "+t.insert(from), []int64{})
+	if code(err) == codeNoUniqueIndex {
+		return refuse("the key %q of Upsert needs a primary key or a unique index on exactly these columns", t.keys)
+	}
+	if err == nil && t.replace {
+		if _, err := tx.Exec(ctx, "EXPLAIN DELETE FROM "+t.name); err != nil {
+			return fmt.Errorf("delete the rows that Replace replaces: %w", err)
+		}
+	}
+	return err
+}
+
+// move inserts the staged rows that have the given tags, and returns how many rows the statement has affected.
+func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) (int64, error) {
+	if t.replace {
+		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
+		// this job's holder, and show older snapshots an empty table.
+		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
+			return 0, err
+		}
+	}
+	result, err := tx.Exec(ctx, t.insert(from), tags)
+	if code(err) == codeCardinality && t.keys != nil {
+		return 0, fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.Reduce: %w", t.keys, err)
+	}
+	return result.RowsAffected(), err
+}
+
+// insert returns a statement that takes the tags as $1. Like COPY, it writes the records' values into identity columns.
+func (t *target) insert(from staging) string {
+	values := commas(t.columns, func(c column) string {
+		if c.typ.textType() != "" {
+			return quote(c.name) + "::" + c.typ.name // without the modifier, to which a cast would truncate
+		}
+		return quote(c.name)
+	})
+	sql := fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, from.winners())
+	if t.keys == nil {
+		return sql
+	}
+	sql += " ON CONFLICT (" + commas(t.keys, quote) + ") DO "
+	if len(t.updated) == 0 {
+		return sql + "NOTHING"
+	}
+	return sql + "UPDATE SET " + commas(t.updated, func(name string) string { return quote(name) + " = EXCLUDED." + quote(name) })
+}

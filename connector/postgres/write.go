@@ -1,0 +1,155 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"iter"
+	"math/rand/v2"
+	"reflect"
+	"slices"
+	"time"
+
+	"fletch/connector"
+	"fletch/engine"
+)
+
+// Write appends records to an existing table, whose name is written as in SQL. The options Replace and Upsert change that. Readers of the
+// table see all of the job's rows or none, and each row once, whatever fails. Columns that T has no fields for get their defaults.
+//
+// Until the job ends, the rows are in a staging table. So the user must be allowed to create tables in the table's schema, or in one on
+// the search path.
+func Write[T any](in engine.Dataset[T], url, table string, options ...WriteOption) {
+	connector.Write(in, newSink[T](url, table, options...))
+}
+
+// sink is the part of a Write that does not depend on the type of its records.
+type sink struct {
+	url, table  string
+	fields      []field
+	replace     bool
+	keys        []string // of an upsert
+	connections int
+}
+
+// receipt identifies the rows of one attempt in the staging table.
+type receipt struct {
+	Tag, Rows int64
+	// Table is the staging table's OID. A process that was cut off may create the table again after the clean-up, and then commit. If the
+	// job has no rows, their number would not give that away, and Replace would empty the target a second time.
+	Table uint32
+}
+
+func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T, receipt] {
+	fields, err := fieldsOf(reflect.TypeFor[T]())
+	s := &sink{url: url, table: table, fields: fields, connections: defaultConnections}
+	for _, o := range options {
+		err = cmp.Or(err, o.applyWrite(s))
+	}
+	if table == "" {
+		err = errors.New("no table is given")
+	}
+	return connector.Sink[T, receipt]{
+		Name: "table " + table, Begin: s.begin, Commit: s.commit, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Write: func(ctx context.Context, id, _ string, records iter.Seq[T]) (receipt, error) {
+			var record T
+			return s.write(ctx, id, &record, func(next func() bool) {
+				for record = range records {
+					if !next() {
+						return
+					}
+				}
+			})
+		},
+	}
+}
+
+// transact calls f in a transaction, and commits that durably. It is READ COMMITTED, so a statement after a lock sees what the previous owner
+// of the lock has done. The server ends it if this process stops, or the lock would block all later tries.
+func (s *sink) transact(ctx context.Context, patience time.Duration, f func(session) error) error {
+	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE;
+		SET LOCAL idle_in_transaction_session_timeout = '1min';
+		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`)
+	if err != nil {
+		return err
+	}
+	defer tx.close()
+	if err = f(tx); err == nil {
+		_, err = tx.Exec(ctx, "COMMIT")
+	}
+	return classify(err)
+}
+
+func (s *sink) begin(ctx context.Context, id string) error {
+	return s.transact(ctx, 0, func(tx session) error {
+		to, err := s.findTarget(ctx, tx)
+		if err != nil {
+			return err
+		}
+		if err := to.checkColumns(ctx, tx); err != nil {
+			return err
+		}
+		staged, err := createStaging(ctx, tx, id, to)
+		if err != nil {
+			return err
+		}
+		return to.checkStatements(ctx, tx, staged)
+	})
+}
+
+// write stages records. The function records puts each of them where the pointer record points, and calls its argument.
+func (s *sink) write(ctx context.Context, id string, record any, records func(func() bool)) (receipt, error) {
+	r := receipt{Tag: rand.Int64()}
+	err := s.transact(ctx, taskPatience, func(tx session) error {
+		staged, err := findStaging(ctx, tx, id)
+		if err != nil {
+			return err
+		}
+		r.Table = staged.oid
+		h, err := describe(ctx, tx, staged.name)
+		if err != nil {
+			return err
+		}
+		columns, err := h.bind(ctx, tx, s.fields, writing)
+		if err == nil {
+			r.Rows, err = staged.copy(ctx, tx, r.Tag, columns, record, records)
+		}
+		return err
+	})
+	return r, err
+}
+
+func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error {
+	return s.transact(ctx, 0, func(tx session) error {
+		staged, err := findStaging(ctx, tx, id)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
+			return errNoStaging
+		}
+		if first, err := staged.claim(ctx, tx); err != nil || !first {
+			return err
+		}
+		to, err := s.findTarget(ctx, tx)
+		if err != nil {
+			return err
+		}
+		tags, want := make([]int64, len(receipts)), int64(0)
+		for i, r := range receipts {
+			tags[i], want = r.Tag, want+r.Rows
+		}
+		got, err := to.move(ctx, tx, staged, tags)
+		if err == nil && got != want { // triggers and conflicts may skip rows
+			err = tx.QueryRow(ctx, "SELECT count(*)"+staged.winners(), tags).Scan(&got)
+		}
+		if err == nil && got != want {
+			return refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", staged.name, got, want)
+		}
+		return err
+	})
+}
+
+func (s *sink) cleanup(ctx context.Context, id string) error {
+	return s.transact(ctx, 0, func(tx session) error { return dropStaging(ctx, tx, id) })
+}
