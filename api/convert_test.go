@@ -42,9 +42,9 @@ func pairOf[T any, M proto.Message](out func(*T) M, in func(M) (*T, error), open
 var pairs = []pair{
 	pairOf(GraphOf, (*Graph).Plan),
 	pairOf(StageOf, (*Stage).Plan),
-	pairOf(TaskOf, (*Task).Plan),
+	pairOf(TaskOf, (*Task).Plan, "fletch.v1.Task.step"),
 	pairOf(SplitOf, (*Split).Plan),
-	pairOf(ResultOf, (*Result).Plan),
+	pairOf(ResultOf, (*Result).Plan, "fletch.v1.Result.step"),
 	pairOf(JobOf, (*Job).Report, "fletch.v1.Job.user", "fletch.v1.Job.submitted_unix_nanos", "fletch.v1.Job.error_class"),
 }
 

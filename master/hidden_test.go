@@ -1,6 +1,7 @@
 package master
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -8,10 +9,11 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
+	"fletch/test/fakeworker"
 )
 
-// A job that appends to a directory sees its files in the staging directory. So it may not append to one that has hidden files.
-func TestOutputsAvoidHiddenFiles(t *testing.T) {
+// TestWorkersLearnWhatIsHidden checks that the steps of outputs know what a master hides.
+func TestWorkersLearnWhatIsHidden(t *testing.T) {
 	dir := t.TempDir()
 	for _, err := range []error{
 		os.Mkdir(dir+"/keys", 0o700), os.WriteFile(dir+"/keys/secret", nil, 0o600), os.Symlink(".", dir+"/link"), os.Mkdir(dir+"/counts", 0o700),
@@ -26,6 +28,7 @@ func TestOutputsAvoidHiddenFiles(t *testing.T) {
 	m.stop()
 	m.config.Hide = []string{dir + "/keys/secret", dir + "/private"}
 	c.start(m)
+	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Attempt: func(context.Context, *api.JobOrder, *api.StartOrder) *api.AttemptEnded { return nil }})
 	for output, refused := range map[string]bool{
 		dir + "/keys": true, dir + "/private/counts": true, "file://" + dir + "/link/keys": true, m.config.Dir + "/plugins": true, dir + "/counts": false,
 	} {

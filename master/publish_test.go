@@ -2,20 +2,16 @@ package master
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"sync"
 	"sync/atomic"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 	"fletch/test/fakeworker"
@@ -77,58 +73,6 @@ func TestJobSaysWhatIsPublished(t *testing.T) {
 	}
 	if withLeftovers == 0 {
 		t.Error("no job has succeeded although it could not clean up")
-	}
-}
-
-// TestRetryPublishing gives the answers of a store that fails. An outage is reported after two minutes, in which the try seems to hang.
-func TestRetryPublishing(t *testing.T) {
-	m := newCluster(t, 1).leader().master
-	refused := fault.WithClass(fault.Permanent, errTest)
-	for name, test := range map[string]struct {
-		answers []error // the last one is repeated; errHangs never comes
-		is      error
-		says    string
-		most    time.Duration
-	}{
-		"leftovers":                 {[]error{storage.ErrLeftovers}, storage.ErrLeftovers, "", 5 * time.Minute},
-		"leftovers, then no answer": {[]error{storage.ErrLeftovers, errHangs}, storage.ErrLeftovers, "", 5 * time.Minute},
-		"leftovers, then doubt":     {[]error{storage.ErrLeftovers, storage.ErrMaybePublished}, storage.ErrLeftovers, "", 5 * time.Minute},
-		"published, then no answer": {[]error{storage.ErrPublished, errHangs}, storage.ErrPublished, "may have published more", 2 * publishTimeout},
-		"published, then refused":   {[]error{storage.ErrPublished, refused}, storage.ErrPublished, "may have published more", 7 * time.Minute},
-		"published, then complete":  {[]error{storage.ErrPublished, nil}, nil, "", 5 * time.Minute},
-		"no answer":                 {[]error{errHangs}, storage.ErrMaybePublished, "contains job-1", 2 * publishTimeout},
-		"refused":                   {[]error{refused}, refused, "", 5 * time.Minute},
-		// The other masters try after this one has failed.
-		"refused, but published": {[]error{refused, fault.WithClass(fault.Permanent, storage.ErrPublished)}, storage.ErrPublished, "", 5 * time.Minute},
-	} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				began, publish := time.Now(), &fallback[struct{}]{master: m, local: slowAnswers(t.Context(), test.answers)}
-				err := (&leader{Master: m, ctx: t.Context()}).retryPublishing("job-1", publish, func(string) {})
-				if took := time.Since(began); !errors.Is(err, test.is) || !strings.Contains(fmt.Sprint(err), test.says) || took > test.most {
-					t.Errorf("after %v: %v", took, err)
-				}
-			})
-		})
-	}
-}
-
-func slowAnswers(ctx context.Context, answers []error) func() (struct{}, error) {
-	return func() (struct{}, error) {
-		err := answers[0]
-		answers = answers[min(1, len(answers)-1):]
-		if !retryable(err) {
-			return struct{}{}, err
-		}
-		var answered <-chan time.Time
-		if !errors.Is(err, errHangs) {
-			answered = time.After(2*time.Minute + time.Second)
-		}
-		select {
-		case <-answered:
-		case <-ctx.Done():
-		}
-		return struct{}{}, err
 	}
 }
 

@@ -39,7 +39,7 @@ func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.
 
 // submit adds a job. It fails if one with its ID is there.
 func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (warnings []string, err error) {
-	c, err := l.submission(ctx, r, graph)
+	c, err := l.submission(ctx, r, graph, l.version(ctx))
 	if err != nil {
 		return nil, err
 	}
@@ -69,8 +69,8 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 }
 
 // submission checks a request, makes sure that a quorum of masters has the job's files, and returns the command without its splits.
-func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (c state.Submit, err error) {
-	settings, version := r.GetSettings(), l.version(ctx)
+func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (c state.Submit, err error) {
+	settings := r.GetSettings()
 	c = state.Submit{
 		ID: r.GetId(), Graph: graph, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), Lookups: graph.MayLookUp(), Unlisted: version.number >= 2,
 		Code: state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()},

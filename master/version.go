@@ -3,6 +3,8 @@ package master
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"fletch/api"
@@ -40,38 +42,49 @@ func (v clusterVersion) require(number uint32, what string) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf("%s need version %d of the cluster, but %s: upgrade and start all masters first", what, number, v.oldest))
 }
 
-// version returns the cluster's version, and raises it if all masters have a later one. A master that does not answer counts with the version
-// that the state has.
-func (l *leader) version(ctx context.Context) clusterVersion {
+// lowestVersion returns the version that this master and the others support. One without a reply counts with the stored version.
+func lowestVersion(stored uint32, others map[string]*api.PingReply) clusterVersion {
 	v := clusterVersion{number: latestVersion}
-	if l.upToDate.Load() {
-		return v
-	}
-	var stored uint32
-	l.Read(func(s *state.Machine) { stored = max(s.Version(), minVersion) })
-	for _, address := range l.others() {
-		number, why := stored, "has not answered yet"
-		if reply, err := l.ping(ctx, address); err == nil {
+	for _, address := range slices.Sorted(maps.Keys(others)) {
+		number, why := max(stored, minVersion), "has not answered yet"
+		if reply := others[address]; reply != nil {
 			number, why = versionOf(reply), "runs an earlier fletch"
 		}
 		if number < v.number {
 			v = clusterVersion{number, "the master at " + address + " " + why}
 		}
 	}
-	if v.number <= stored || l.apply(ctx, state.Raise{Version: v.number}) == nil {
+	return v
+}
+
+// version returns the cluster's version, and raises it if all masters have a later one.
+func (l *leader) version(ctx context.Context) clusterVersion {
+	if l.upToDate.Load() {
+		return clusterVersion{number: latestVersion}
+	}
+	var stored uint32
+	l.Read(func(s *state.Machine) { stored = s.Version() })
+	others := map[string]*api.PingReply{}
+	for _, address := range l.others() {
+		others[address] = l.ping(ctx, address)
+	}
+	v := lowestVersion(stored, others)
+	if v.number <= max(stored, minVersion) || l.apply(ctx, state.Raise{Version: v.number}) == nil {
 		l.upToDate.Store(v.number == latestVersion)
 	}
 	return v
 }
 
-func (m *Master) ping(ctx context.Context, address string) (*api.PingReply, error) {
+// ping returns another master's reply, or nil.
+func (m *Master) ping(ctx context.Context, address string) *api.PingReply {
 	peer, err := m.peers.cluster(address)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
 	defer cancel()
-	return peer.Ping(ctx, &api.PingRequest{})
+	reply, _ := peer.Ping(ctx, &api.PingRequest{}) //nolint:errcheck // there is no reply then
+	return reply
 }
 
 // raiseVersion raises the version as soon as it can, so that a master may fail afterwards.

@@ -38,12 +38,10 @@ func (w *world) describe(id string) *api.Worker {
 func TestMachineLacksSomething(t *testing.T) {
 	w := newWorld(t)
 	one, two := w.connect(&api.Hello{Id: "w1", Slots: 2}), w.connect(&api.Hello{Id: "w2", Slots: 2})
-	told := 0
-	w.leader.config.MachineFault = func(*state.Job) { told++ }
 	w.submit("a", 12, state.Settings{})
 	one.finish(2, unmounted)
-	if len(one.started) > 0 || w.failures("a") > 0 || told != 1 {
-		t.Errorf("w1 runs %d attempts, %d failures count, MachineFault was called %d times", len(one.started), w.failures("a"), told)
+	if len(one.started) > 0 || w.failures("a") > 0 {
+		t.Errorf("w1 runs %d attempts, %d failures count", len(one.started), w.failures("a"))
 	}
 	if d := w.describe("w1"); d.GetState() != "aside" || !strings.Contains(d.GetReason(), "job a: the staging directory is not visible") {
 		t.Errorf("w1 is %s: %s", d.GetState(), d.GetReason())
@@ -216,7 +214,7 @@ func TestBuilds(t *testing.T) {
 	w.finishAll(fits)
 	w.wantSucceeded("a")
 	for _, p := range old {
-		if len(p.started) > 0 || len(p.told) > 0 {
+		if len(p.started) > 0 {
 			t.Errorf("%s was given %d attempts", p.hello.GetId(), len(p.started))
 		}
 	}

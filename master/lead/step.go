@@ -215,7 +215,7 @@ func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 	j := s.job
 	cost := func(w *worker) []int {
 		_, faulty := j.machineFaults[w.id]
-		return []int{count(w.leaving), count(w != j.home), count(faulty), count(w.suspended), len(w.tries), len(w.running)}
+		return []int{count(w.leaving), count(w != j.home), count(faulty || l.incompatibility(j, w) != ""), count(w.suspended), len(w.tries), len(w.running)}
 	}
 	for _, w := range l.workers {
 		if w.connection == nil || w.restarting || s.round.asked[w] || s.allows != nil && !s.allows(w) || !l.canPerform(s, w.connection.hello) {

@@ -19,16 +19,17 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 // world plays everything around a Coordinator: the state of one master, the workers and the time. Slow work is done
 // when settle is called.
 type world struct {
-	t         *testing.T
-	leader    *Coordinator
-	machine   *state.Machine
-	now       time.Time
-	term      uint64
-	work      []func()        // slow work that has started and not finished
-	refuse    map[string]bool // addresses where no process listens
-	abandoned []string
-	ended     map[string]int // attempts by outcome
-	peers     []*peer
+	t       *testing.T
+	leader  *Coordinator
+	machine *state.Machine
+	now     time.Time
+	term    uint64
+	work    []func()        // slow work that has started and not finished
+	refuse  map[string]bool // addresses where no process listens
+	perform answer          // of new peers
+	steps   []string        // that were ordered, each as its kind and its worker
+	ended   map[string]int  // attempts by outcome
+	peers   []*peer
 
 	environment state.Environment // of the jobs that submit adds
 }
@@ -37,7 +38,7 @@ const lostAfter = 10 * time.Second
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
-	w := &world{t: t, machine: state.New(), now: time.Unix(1000, 0), refuse: map[string]bool{}, ended: map[string]int{}}
+	w := &world{t: t, perform: performed, machine: state.New(), now: time.Unix(1000, 0), refuse: map[string]bool{}, ended: map[string]int{}}
 	w.lead()
 	return w
 }
@@ -48,7 +49,7 @@ func (w *world) lead() {
 	w.work, w.peers = nil, nil
 	w.leader = New(Config{
 		Master: "m1", Cluster: "c", Term: w.term, LostAfter: lostAfter, Log: slog.New(slog.DiscardHandler),
-		Ended: func(outcome string) { w.ended[outcome]++ }, JobEnded: func(state.Status) {},
+		Ended: func(outcome string) { w.ended[outcome]++ }, JobEnded: func(state.Status) {}, Program: func() string { return "the master's" },
 	}, w, w.now)
 	w.settle()
 }
@@ -62,17 +63,9 @@ func (w *world) Propose(c state.Command, then Then) {
 	})
 }
 
-func (w *world) RunStep(j *state.Job, then func(time.Time, state.Command)) {
-	w.work = append(w.work, func() {
-		if j.NextStep == state.StepPublish {
-			then(w.now, state.Published{Job: j.ID, At: w.now})
-			return
-		}
-		then(w.now, j.PlanNext(w.now))
-	})
+func (w *world) Plan(j *state.Job, then func(time.Time, state.Command)) {
+	w.work = append(w.work, func() { then(w.now, j.PlanNext(w.now)) })
 }
-
-func (w *world) Abandon(j *state.Job) { w.abandoned = append(w.abandoned, j.ID) }
 
 func (w *world) Probe(address string, then func(time.Time, bool)) {
 	w.work = append(w.work, func() { then(w.now, w.refuse[address]) })
@@ -105,15 +98,27 @@ func (w *world) pass(d time.Duration) {
 	}
 }
 
-// submit adds a job that reads this many files, shuffles into two partitions and writes.
-func (w *world) submit(id string, files int, settings state.Settings) {
-	w.t.Helper()
-	graph := &plan.Graph{Job: id, Nodes: []plan.Node{
+// graphOf returns a job that reads files, shuffles into two partitions and writes.
+func graphOf(id string) *plan.Graph {
+	return &plan.Graph{Job: id, Steps: true, Nodes: []plan.Node{
 		{ID: 0, Kind: plan.Source, Op: "Read", Source: &plan.Input{Patterns: []string{"in"}}},
 		{ID: 1, Kind: plan.Exchange, Op: "Reduce", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 2}},
 		{ID: 2, Kind: plan.Sink, Op: "Write", Inputs: []int{1}, Sink: &plan.Location{Path: "/out"}},
 	}}
-	submit := state.Submit{ID: id, Graph: graph, Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, Environment: w.environment, At: w.now}
+}
+
+func (w *world) cancel(id string) {
+	w.t.Helper()
+	if _, err := w.machine.Apply(state.Cancel{Job: id, At: w.now}); err != nil {
+		w.t.Fatal(err)
+	}
+	w.settle()
+}
+
+// submit adds such a job with this many files.
+func (w *world) submit(id string, files int, settings state.Settings) {
+	w.t.Helper()
+	submit := state.Submit{ID: id, Graph: graphOf(id), Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, Environment: w.environment, At: w.now}
 	if _, err := w.machine.Apply(submit); err != nil {
 		w.t.Fatal(err)
 	}
@@ -130,6 +135,9 @@ type peer struct {
 	epoch      uint64 // of its Welcome
 	latest     *api.Epochs
 	started    []*api.StartOrder // neither ended nor stopped
+	answer     answer
+	hanging    *api.StartOrder // the latest step that has not ended
+	programs   []string        // of the jobs' orders
 	stopped    []string
 	told       []string // jobs
 	let        []string // jobs that it was told to release
@@ -155,7 +163,8 @@ func (w *world) connect(hello *api.Hello) *peer {
 
 // introduce is connect without waiting for the registration.
 func (w *world) introduce(hello *api.Hello) *peer {
-	p := &peer{world: w, hello: hello}
+	p := &peer{world: w, hello: hello, answer: w.perform}
+	hello.Protocol, hello.Mounts = cmp.Or(hello.Protocol, api.Protocol), cmp.Or(hello.Mounts, "shared")
 	if hello.Incarnation == "" {
 		hello.Incarnation = "one"
 	}
@@ -177,12 +186,20 @@ func (p *peer) Send(m *api.MasterMessage) {
 		p.latest = m.GetEpochs()
 	case m.GetJob() != nil:
 		p.told = append(p.told, m.GetJob().GetJob())
+		p.programs = append(p.programs, m.GetJob().GetProgram())
+	case m.GetStart().GetTask().GetStep() != nil:
+		p.world.steps = append(p.world.steps, m.GetStart().GetTask().GetStep().GetKind().String()+" "+p.hello.GetId())
+		p.world.work = append(p.world.work, func() { p.hanging = m.GetStart(); p.report(p.answer) })
 	case m.GetStart() != nil:
 		p.started = append(p.started, m.GetStart())
 	case m.GetStop() != nil:
 		p.stopped = append(p.stopped, m.GetStop().GetAttempt())
 	case m.GetDone() != nil:
-		p.dropped = append(p.dropped, m.GetDone().GetDropped()...)
+		for _, name := range m.GetDone().GetDropped() {
+			if _, err := state.ParseAttemptID(name); err == nil {
+				p.dropped = append(p.dropped, name)
+			}
+		}
 	case m.GetEndJob() != nil:
 		p.let = append(p.let, m.GetEndJob().GetJob())
 	case m.GetRates() != nil:
@@ -198,6 +215,19 @@ func (p *peer) Send(m *api.MasterMessage) {
 func (p *peer) Close(why error) {
 	if p.closed == nil {
 		p.closed = why
+	}
+}
+
+// end ends the step that hangs.
+func (p *peer) end(a answer) {
+	p.report(a)
+	p.world.settle()
+}
+
+func (p *peer) report(a answer) {
+	if e := a(p.hanging.GetTask().GetStep()); e != nil {
+		e.Attempt = p.hanging.GetAttempt()
+		p.say(&api.Heartbeat{Ended: []*api.AttemptEnded{e}})
 	}
 }
 

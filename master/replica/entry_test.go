@@ -35,10 +35,17 @@ func commands() []state.Command {
 	calling := looking
 	calling.Code.Protocol = 2
 	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Sealed: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
+	unlisted := looking
+	unlisted.Unlisted = true
 	return []state.Command{
 		submit,
 		looking,
 		calling,
+		unlisted,
+		state.Listed{Job: "b", Listing: state.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Lookups: true},
+		state.Replan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
+		state.Cleaned{Job: "b"},
+		state.Raise{Version: 2},
 		state.Reseal{Job: "b", Sealed: [][]byte{{3}}},
 		planOf(submit),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, At: at},

@@ -104,6 +104,12 @@ func TestHistoryGoesByTheEnd(t *testing.T) {
 		t.Error("the plugin of the last job is not needed")
 	}
 	add(Cancel{Job: "0"})
+	for _, j := range m.Leftovers() {
+		if !m.Plugins()[plugin] {
+			t.Fatal("the plugin is not needed for the clean-up")
+		}
+		add(Cleaned{Job: j.ID})
+	}
 	if m.Job("0") == nil || m.Job("1") != nil || m.Job("2") == nil || len(m.Plugins()) > 0 {
 		t.Errorf("of the jobs 0, 1 and 2 are known %v %v %v", m.Job("0") != nil, m.Job("1") != nil, m.Job("2") != nil)
 	}

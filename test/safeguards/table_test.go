@@ -191,7 +191,7 @@ var quick = []file{
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
-	{"master/hidden.go", []safeguard{
+	{"internal/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
 	{"worker/directory.go", []safeguard{

@@ -1,0 +1,87 @@
+package master
+
+import (
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/api"
+	"fletch/engine/plan"
+	"fletch/master/state"
+)
+
+func TestLowestVersion(t *testing.T) {
+	current, released := &api.PingReply{Tokens: true, Version: latestVersion}, &api.PingReply{Tokens: true}
+	for i, test := range []struct {
+		stored uint32
+		other  *api.PingReply // nil: it does not answer
+		want   uint32
+		why    string
+	}{
+		{0, current, 2, ""},
+		{0, &api.PingReply{Tokens: true, Version: latestVersion + 1}, 2, ""},
+		{0, released, 1, "b runs an earlier fletch"},
+		{0, nil, 1, "b has not answered yet"},
+		{2, nil, 2, ""},
+		{2, released, 1, "b runs an earlier fletch"}, // a rollback
+		{0, &api.PingReply{}, 0, "b runs an earlier fletch"},
+	} {
+		v := lowestVersion(test.stored, map[string]*api.PingReply{"a": current, "b": test.other})
+		if v.number != test.want || !strings.HasSuffix(v.oldest, test.why) {
+			t.Errorf("case %d: %+v", i, v)
+		}
+	}
+}
+
+// TestVersionOutlastsAMaster checks that the version is raised without a job, so that the next leader has it while a master is down.
+func TestVersionOutlastsAMaster(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3)
+	eventually(t, "the version has risen", func() (risen bool) {
+		c.leader().master.replica.Read(func(s *state.Machine) { risen = s.Version() == latestVersion })
+		return risen
+	})
+	c.leader().stop()
+	graph := twoStages(filepath.Join(t.TempDir(), "out"), 1)
+	graph.Nodes[2].Connector = &api.Connector{Name: []byte("a table")}
+	c.submit(&api.SubmitRequest{Id: "job-1", Graph: graph})
+}
+
+// TestSubmissionByVersion checks that a command has only what all masters understand.
+func TestSubmissionByVersion(t *testing.T) {
+	c := newCluster(t, 1)
+	sum, err := c.plugin(c.client())
+	if err != nil {
+		t.Fatal(err)
+	}
+	plain, calls := func() *plan.Graph { return &plan.Graph{} }, func() *plan.Graph { return &plan.Graph{Nodes: []plan.Node{{Calls: &plan.Calls{}}}} }
+	for i, test := range []struct {
+		graph               *plan.Graph
+		env                 *api.Environment
+		said, version, want uint32
+		refusal             string
+	}{
+		{graph: plain(), said: 0, version: 1, want: 0},
+		{graph: plain(), said: 1, version: 1, want: 1},
+		{graph: plain(), said: 1, version: 2, want: 1},
+		{graph: calls(), said: 1, version: 2, want: 2},
+		{graph: plain(), env: &api.Environment{}, said: 2, version: 2, want: 2},
+		{graph: plain(), said: 1, version: 0, refusal: "upgrade and start all masters first"},
+		{graph: calls(), said: 2, version: 1, refusal: "upgrade and start all masters first"},
+		{graph: &plan.Graph{Nodes: []plan.Node{{Connector: &plan.Connector{}}}}, said: 2, version: 1, refusal: "upgrade and start all masters first"},
+		{graph: plain(), env: &api.Environment{}, said: 1, version: 1, refusal: "upgrade and start all masters first"},
+		{graph: plain(), said: 2, version: 2, refusal: "submit it with version 1.8"},
+		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
+	} {
+		g := test.graph
+		g.Nodes = append(g.Nodes, plan.Node{Filtered: []int{1}}, plan.Node{Exchange: &plan.Shuffle{Optional: true}})
+		r := &api.SubmitRequest{Plugin: sum, Protocol: test.said, Environment: test.env}
+		have, err := c.leader().master.leading.Load().submission(t.Context(), r, g, clusterVersion{number: test.version})
+		if (err != nil) != (test.refusal != "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
+			t.Errorf("case %d: %v", i, err)
+		}
+		if latest := test.version == 2; err == nil && (have.Code.Protocol != test.want || have.Unlisted != latest || g.Filters() != latest || g.HasOptional() != latest) {
+			t.Errorf("case %d: %+v, with %+v", i, have, g)
+		}
+	}
+}
