@@ -164,6 +164,16 @@ func (c *cluster) worker(w *fakeworker.Worker) (stop func()) {
 	return stop
 }
 
+// idleWorker connects a worker that performs steps, but finishes no attempt.
+func (c *cluster) idleWorker() {
+	c.t.Helper()
+	c.worker(&fakeworker.Worker{ID: "idle", Slots: 1, Attempt: func(context.Context, *api.JobOrder, *api.StartOrder) *api.AttemptEnded { return nil }})
+	eventually(c.t, "the worker is connected", func() bool {
+		reply, err := c.client().Status(c.t.Context(), &api.StatusRequest{})
+		return err == nil && len(reply.GetWorkers()) > 0
+	})
+}
+
 // plugin uploads bytes that pass for a plugin: masters never look inside.
 func (c *cluster) plugin(client api.ClusterClient) (string, error) {
 	data := bytes.Repeat([]byte("plugin "), 300_000)

@@ -1,7 +1,6 @@
 package master
 
 import (
-	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -9,7 +8,6 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
-	"fletch/test/fakeworker"
 )
 
 // TestWorkersLearnWhatIsHidden checks that the steps of outputs know what a master hides.
@@ -28,7 +26,7 @@ func TestWorkersLearnWhatIsHidden(t *testing.T) {
 	m.stop()
 	m.config.Hide = []string{dir + "/keys/secret", dir + "/private"}
 	c.start(m)
-	c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Attempt: func(context.Context, *api.JobOrder, *api.StartOrder) *api.AttemptEnded { return nil }})
+	c.idleWorker()
 	for output, refused := range map[string]bool{
 		dir + "/keys": true, dir + "/private/counts": true, "file://" + dir + "/link/keys": true, m.config.Dir + "/plugins": true, dir + "/counts": false,
 	} {

@@ -49,6 +49,7 @@ func TestJobRunsToItsEnd(t *testing.T) {
 // about an output that will be an input the next time.
 func TestSubmission(t *testing.T) {
 	c := newCluster(t, 1)
+	c.idleWorker()
 	client := c.client()
 	plugin, err := c.plugin(client)
 	if err != nil {

@@ -48,6 +48,7 @@ func TestOversizedEnds(t *testing.T) {
 func TestOversizedPlan(t *testing.T) {
 	c := newCluster(t, 1)
 	l := c.leader().master.leading.Load()
+	c.idleWorker()
 	const entry, count = 48 << 20, 50_000
 	var splits []plan.Split
 	for i := range count {
@@ -109,7 +110,7 @@ func TestOutputAppears(t *testing.T) {
 	}
 }
 
-// TestLeftOverOutput leaves an output reserved for a job that has ended, as a stopped leader may do.
+// TestLeftOverOutput leaves an output reserved for a job that has ended, as a worker may do that was cut off.
 func TestLeftOverOutput(t *testing.T) {
 	c := newCluster(t, 1)
 	dir := t.TempDir()
@@ -118,6 +119,12 @@ func TestLeftOverOutput(t *testing.T) {
 		entries, err := os.ReadDir(dir)
 		return err != nil || len(entries) > 0
 	}
+	c.worker(&fakeworker.Worker{ID: "w1", Slots: 10, Attempt: func(ctx context.Context, job *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
+		if job.GetJob() == "old-job" {
+			return nil
+		}
+		return succeed(ctx, job, start)
+	}})
 	c.submit(&api.SubmitRequest{Id: "old-job", Graph: twoStages(output, 10)})
 	eventually(t, "the output is staged", staged)
 	if _, err := c.client().CancelJob(t.Context(), &api.CancelJobRequest{Id: "old-job"}); err != nil {
@@ -132,7 +139,6 @@ func TestLeftOverOutput(t *testing.T) {
 	if err := storage.Stage(storage.OutputID("old-job", sink.ID), *sink.Sink); err != nil {
 		t.Fatal(err)
 	}
-	c.worker(&fakeworker.Worker{ID: "w1", Slots: 10, Attempt: succeed})
 	c.submit(&api.SubmitRequest{Id: "job-2", Graph: twoStages(output, 10)})
 	if j := c.wait("job-2"); j.GetState() != "succeeded" || lines(t, output) != 4 {
 		t.Errorf("the job is %s: %s", j.GetState(), j.GetError())

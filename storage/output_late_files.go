@@ -15,7 +15,7 @@ import (
 // the staging directory, where it would be removed.
 func (o *dirOutput) keepLateFiles(old string) error {
 	err := errors.Join(linkDirectory(old, o.path, o.disk), o.disk.syncDir(o.path))
-	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another master may have cleaned up
+	if info, gone := os.Lstat(old); err == nil || isMissing(gone) || gone == nil && !info.IsDir() { // another process may have cleaned up
 		return nil
 	}
 	if old != o.kept() {

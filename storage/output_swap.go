@@ -28,7 +28,7 @@ import (
 //	.<base>.fletch-<job>/swap-<16 hex digits>-<inode>/  gets the output's name, and then holds what was there before, which has this inode
 //
 // Each call assembles a directory of its own, of hard links. It swaps once, from a name that no other call knows. So a
-// stale master can't bring the old directory back: at worst, it swaps the output with an identical copy.
+// stale process can't bring the old directory back: at worst, it swaps the output with an identical copy.
 const (
 	previousName = "previous"
 	swapName     = "swap-"

@@ -13,8 +13,8 @@ import (
 	"fletch/fault"
 )
 
-// A reservation is the staging directory of a cluster's job. Many processes write to it, and the current leader
-// publishes or removes it. So it belongs to no single process and has no lock, and sweeps ignore its name:
+// A reservation is the staging directory of a cluster's job. Many processes write to it, and any of them may
+// publish or remove it. So it belongs to no single process and has no lock, and sweeps ignore its name:
 //
 //	.<base>.fletch-.cluster/<job>/                      the staging directory
 //	.<base>.fletch-<job>.new-<16 hex digits>/<job>/     one that is being made
@@ -122,7 +122,7 @@ func (r *reservation) removePartial() error {
 
 // ErrNotVisible means that this machine does not see what a job has staged: it lacks the file system, or the staging
 // directory was removed.
-var ErrNotVisible = errors.New("is not visible on this machine: masters and workers need the same file system under the same path")
+var ErrNotVisible = errors.New("is not visible on this machine: all workers need the same file system under the same path")
 
 // check explains why something in the staging directory is missing or can't be used. A file system that is not mounted
 // looks like an empty directory, so another machine may see the files.
@@ -132,7 +132,7 @@ func (r *reservation) check() error {
 	case err == nil && info.IsDir():
 		return nil
 	case errors.Is(err, fs.ErrPermission):
-		return fault.OfMachine(permanentf("this user may not enter the staging directory %s: run masters and workers as the same user: %w", r.dir(), err))
+		return fault.OfMachine(permanentf("this user may not enter the staging directory %s: run all workers as the same user: %w", r.dir(), err))
 	case err != nil && !isMissing(err):
 		return fault.OfMachine(fmt.Errorf("staging directory: %w", err))
 	}

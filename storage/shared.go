@@ -11,8 +11,8 @@ import (
 )
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system
-// under the same path. A master stages the output. Executors join it and create parts. The leader adopts it and
-// publishes or aborts it; if the leader changes, the next one does the same.
+// under the same path. One stages the output. Executors join it and create parts. Any process may adopt it, and
+// publish or abort it: see docs/format/steps.md.
 
 // Stage begins an output of a cluster's job and reserves it against other jobs. It fails if the path holds something that the job may not change,
 // or if another job has reserved it; the error then names that job. Stage may be called again for the same job.
@@ -45,7 +45,7 @@ func stage(jobID string, loc plan.Location, d disk) error {
 	return nil
 }
 
-// JoinOutput returns an output that a master has staged, so that an executor can create parts. A committed part is
+// JoinOutput returns an output that Stage has begun, so that an executor can create parts. A committed part is
 // durable, and so is its name. Publish returns an error, and Abort does nothing.
 func JoinOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
@@ -72,8 +72,8 @@ func joinOutput(jobID string, loc plan.Location, d disk) (*joinedOutput, error) 
 	return &joinedOutput{dirOutput: o, reservation: r}, nil
 }
 
-// AdoptOutput returns an output that this or another master has staged, to publish or abort it. Any master may repeat
-// either, whatever happened to the master that began. Masters that publish the same parts at the same time don't
+// AdoptOutput returns an output that Stage has begun, to publish or abort it. Any process may repeat
+// either, whatever happened to the one that began. Processes that publish the same parts at the same time don't
 // disturb each other.
 func AdoptOutput(jobID string, loc plan.Location) (Output, error) {
 	if o, err := sharedInStore(jobID, loc); o != nil || err != nil {
@@ -127,7 +127,7 @@ func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, *reserva
 	}, r, nil
 }
 
-// joinedOutput is a shared output in an executor.
+// joinedOutput is a shared output for attempts.
 type joinedOutput struct {
 	*dirOutput
 	reservation *reservation
@@ -144,12 +144,12 @@ func (o *joinedOutput) Create(attempt string, partition int) (*PartWriter, error
 }
 
 func (o *joinedOutput) Publish([]plan.Part, ...plan.Part) error {
-	return permanentf("output %s: only a master can publish it, not an executor", o.path)
+	return permanentf("output %s: only the commit step can publish it, not an attempt", o.path)
 }
 
 func (*joinedOutput) Abort() error { return nil }
 
-// adoptedOutput is a shared output in a master.
+// adoptedOutput is a shared output for the steps that end a job.
 type adoptedOutput struct {
 	*dirOutput
 	reservation *reservation
@@ -167,7 +167,7 @@ func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) erro
 	if isMissing(err) {
 		err = missing
 	}
-	// Publishing removes the staging directory. Another master may have done that in a file system that this one lacks, or another job may
+	// Publishing removes the staging directory. Another process may have done that in a file system that this one lacks, or another job may
 	// have replaced the output since.
 	return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
 }

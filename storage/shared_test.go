@@ -414,7 +414,7 @@ func TestSharedOutputOutOfReach(t *testing.T) {
 			t.Errorf("%v is not of this machine alone", err)
 		}
 	}
-	const missing = "is not visible on this machine: masters and workers need the same file system under the same path"
+	const missing = "is not visible on this machine: all workers need the same file system under the same path"
 	_, err := JoinOutput("job-1", at(filepath.Join(dir, "never")))
 	wantElsewhere(err, fault.Retryable, missing)
 	o, err := AdoptOutput("job-1", at(filepath.Join(dir, "never")))
@@ -445,7 +445,7 @@ func TestJoinedOutput(t *testing.T) {
 	o, err := JoinOutput("job-1", at(path))
 	must(t, err)
 	part := writePart(t, o, "a", 0, "text")
-	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, "only a master can publish it")
+	faulttest.Want(t, o.Publish([]plan.Part{part}), fault.Permanent, "only the commit step can publish it")
 	must(t, o.Abort())
 	open, err := o.Create("b", 0)
 	must(t, err)

@@ -54,7 +54,7 @@ type Store interface {
 	Output(jobID string, loc plan.Location) (StoreOutput, error)
 }
 
-// StoreOutput is an Output in a Store. Each process that writes it has a separate StoreOutput: masters, executors, or the one process
+// StoreOutput is an Output in a Store. Each process that writes it has a separate StoreOutput: executors, or the one process
 // of an embedded job.
 type StoreOutput interface {
 	Output
@@ -121,7 +121,7 @@ func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
 type executorOutput struct{ StoreOutput }
 
 func (executorOutput) Publish([]plan.Part, ...plan.Part) error {
-	return permanentf("only a master can publish the output of a cluster's job, not an executor")
+	return permanentf("only the commit step can publish the output of a cluster's job, not an attempt")
 }
 
 func (executorOutput) Abort() error { return nil }

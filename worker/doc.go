@@ -1,5 +1,5 @@
 // Package worker is the agent of one machine. It takes orders from the leader, runs them in executors, and keeps and serves what these have
-// written.
+// written. A step, which lists, stages, publishes or cleans up, passes through the agent like an attempt.
 //
 //	leader <--- one stream ---> agent --- socket, one per executor ---> executor (child process, one job each)
 //	other workers, masters --- HTTP: blocks, logs, health ---> agent

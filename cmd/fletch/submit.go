@@ -51,7 +51,7 @@ func submitCommand() *cli.Command {
 	return clientCommand(&cli.Command{Name: "submit", Usage: "run a job on a cluster", ArgsUsage: "JOB [job flags]", Flags: environmentFlags(),
 		Description: `JOB is the directory of a job's package, or a plugin FILE.so that fletch build made. A package is
 built as a plugin first. Flags before JOB are those of Fletch, listed below. Flags after JOB are
-those of the job. All masters and workers must see the inputs and outputs under the same names.
+those of the job. All workers must see the inputs and outputs under the same names.
 On the workers, the job has only the variables, secrets and files that the flags below give it.
 
 Progress and errors go to standard error. After Ctrl-C the job continues, and the command prints

@@ -11,7 +11,7 @@ const (
 	MasterApplied  Point = "master.applied"
 	// MasterPlanning is after outputs were staged and tasks planned, before a command records it.
 	MasterPlanning Point = "master.planning"
-	// MasterPublishing is after the replicated decision to publish a job's outputs, before the first one is published.
+	// MasterPublishing is after the replicated decision to publish a job's outputs, before the leader orders that.
 	// MasterPublished is after the last one, before the command that ends the job.
 	MasterPublishing Point = "master.publishing"
 	MasterPublished  Point = "master.published"

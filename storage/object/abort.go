@@ -10,13 +10,13 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// On a cluster, a master may abort a job while a stale master still publishes it. The manifest decides who was first:
+// On a cluster, a process may abort a job while a stale process still publishes it. The manifest decides who was first:
 //
-//   - The aborting master marks the reservation, before it looks for parts. A master that sees the mark publishes nothing, and removes what it
-//     has made appear since. So all other parts are among those that the aborting master sees.
-//   - If there are any, the other master may be about to write the manifest. If one is there already, the aborting master changes its version,
+//   - The aborting process marks the reservation, before it looks for parts. A process that sees the mark publishes nothing, and removes what it
+//     has made appear since. So all other parts are among those that the aborting process sees.
+//   - If there are any, the other process may be about to write the manifest. If one is there already, the aborting process changes its version,
 //     so that this fails. If that was too late, the output is published, and stays.
-//   - If there was none, the write can't be fenced. So the last master finds that the manifest names removed parts, and removes it.
+//   - If there was none, the write can't be fenced. So the last process finds that the manifest names removed parts, and removes it.
 
 // Abort implements storage.Output.
 func (o *output) Abort() error {
@@ -45,7 +45,7 @@ func (o *output) markAborted(ctx context.Context) error {
 	if err == nil {
 		_, err = o.client.Put(ctx, o.key(reservedName), text, Condition{Version: version})
 	}
-	if errors.Is(err, ErrChanged) { // another master has marked or removed it, or an answer was lost
+	if errors.Is(err, ErrChanged) { // another process has marked or removed it, or an answer was lost
 		return nil
 	}
 	return err

@@ -15,7 +15,7 @@ import (
 // clean removes what the manifest does not name: parts and uploads of this job, and of ended ones before it; what it has replaced; what was
 // staged; and in the end its reservation.
 //
-// Another master may have done that already, and another job may have begun. Its parts are safe: the listing was made before the reservation
+// Another process may have done that already, and another job may have begun. Its parts are safe: the listing was made before the reservation
 // was read, so it does not contain them.
 func (o *output) clean(ctx context.Context) error {
 	there, err := o.list(ctx, nil)
@@ -43,14 +43,14 @@ func (o *output) clean(ctx context.Context) error {
 		return err
 	}
 	mode := o.loc.Mode
-	if holder.Job == o.jobID { // the master of another job may have found this reservation
+	if holder.Job == o.jobID { // the process of another job may have found this reservation
 		mode = holder.Mode
 	}
 	left := o.orphanedParts(there, m, mode, reserved)
 	aborted := holder.Aborted && !o.isPublished(m) && len(left) > 0
 	if aborted && version != "" {
 		if err := o.fence(ctx, version); errors.Is(err, ErrChanged) || errors.Is(err, ErrNotFound) {
-			return o.clean(ctx) // another master was faster: the output is published
+			return o.clean(ctx) // another process was faster: the output is published
 		} else if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ const (
 type reservation struct {
 	Job  string    `json:"job"` // as in the manifest
 	Mode plan.Mode `json:"mode,omitempty"`
-	// Process is the process that the output belongs to. It is empty if any master may finish it.
+	// Process is the process that the output belongs to. It is empty if any process may finish it.
 	Process string `json:"process,omitempty"`
 }
 

@@ -84,7 +84,7 @@ func (o *output) create(f *file, partition int) (*storage.PartWriter, error) {
 	return storage.NewPartWriter(f, f.name, partition), nil
 }
 
-// CreateList implements storage.StoreOutput. What the master reads before it publishes the output is an object of its own.
+// CreateList implements storage.StoreOutput. What the process reads before it publishes the output is an object of its own.
 func (o *output) CreateList(attempt string, partition int) (*storage.PartWriter, error) {
 	name := stagedName(attempt, partition)
 	return storage.NewPartWriter(&file{output: o, name: name, key: o.staged(name)}, name, partition), nil

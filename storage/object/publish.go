@@ -15,7 +15,7 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// parallel is how many requests a master makes at once while it publishes an output.
+// parallel is how many requests a process makes at once while it publishes an output.
 const parallel = 32
 
 // Publish implements storage.Output.
@@ -26,7 +26,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	ctx := context.Background()
 	m, found, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
-		if _, held := o.held(ctx); errors.Is(held, errEnded) { // another master has aborted the job: what has appeared after that must go
+		if _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
 			err = errors.Join(err, o.clean(ctx))
 		}
 		return err
@@ -60,7 +60,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 		if failed == nil {
 			return next, false, nil
 		}
-		m, version, err = o.readManifest(ctx) // another master may have been faster, or an answer was lost
+		m, version, err = o.readManifest(ctx) // another process may have been faster, or an answer was lost
 		if err == nil && !o.isPublished(m) && (tries == maxReads || !errors.Is(failed, ErrChanged)) {
 			if !errors.Is(failed, errEnded) { // otherwise the job may have published the output, and another one has replaced it since
 				return m, false, fmt.Errorf("publish output %s: %w", o.name, failed)

@@ -13,7 +13,7 @@ import (
 // The quarantine has one name for all jobs, so a job that replaces or extends an output may change it only after it has written the manifest.
 // It stages the whole file before. Then any process that finds the manifest can finish the work, without knowing which attempts have won.
 
-// stagedQuarantine returns the key of the staged file that a manifest describes. A stale master may stage another content, so the key has the
+// stagedQuarantine returns the key of the staged file that a manifest describes. A stale process may stage another content, so the key has the
 // checksum.
 func (o *output) stagedQuarantine(m manifest.Manifest) string {
 	return o.staged("quarantine-" + m.Quarantine.CRC32C)
@@ -94,7 +94,7 @@ func (o *output) publishQuarantine(ctx context.Context, m manifest.Manifest) err
 	return err
 }
 
-// replaceQuarantine completes the quarantine, unless a later job has published the output: this master may be stale. That job changes the file
+// replaceQuarantine completes the quarantine, unless a later job has published the output: this process may be stale. That job changes the file
 // only after the manifest, so a write that is conditional on a version from before the check can't undo its work. An upload has no condition.
 func (o *output) replaceQuarantine(ctx context.Context, c committed) error {
 	key := o.key(manifest.QuarantineName)
@@ -112,7 +112,7 @@ func (o *output) replaceQuarantine(ctx context.Context, c committed) error {
 			return o.complete(ctx, key, c, Condition{})
 		}
 		_, err = o.client.Put(ctx, key, c.Content, Condition{Absent: was.Version == "", Version: was.Version})
-		if !errors.Is(err, ErrChanged) || tries == maxReads { // another master of the job may have written it, or an answer was lost
+		if !errors.Is(err, ErrChanged) || tries == maxReads { // another process of the job may have written it, or an answer was lost
 			return err
 		}
 	}

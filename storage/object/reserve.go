@@ -18,7 +18,7 @@ import (
 type reserved struct {
 	reservation
 	Previous string `json:"previous,omitempty"` // the version of the manifest when the job began
-	Aborted  bool   `json:"aborted,omitempty"`  // a master removes what the job has written
+	Aborted  bool   `json:"aborted,omitempty"`  // a process removes what the job has written
 }
 
 // Reserve implements storage.StoreOutput.
@@ -54,7 +54,7 @@ func (o *output) Reserve(shared bool) error {
 	if err == nil {
 		err = o.write(ctx, o.key(reservedName), text, Condition{Absent: true})
 	}
-	if errors.Is(err, ErrChanged) { // by another job, by another master, or by an earlier try whose answer was lost
+	if errors.Is(err, ErrChanged) { // by another job, by another process, or by an earlier try whose answer was lost
 		return o.Reserve(shared)
 	}
 	if err == nil && !fs.ValidPath(o.name.key) {
@@ -64,7 +64,7 @@ func (o *output) Reserve(shared bool) error {
 }
 
 // checkKeyPreserved gives up the reservation if the store has put it under another name. Stores that keep objects as files turn a//b into a/b, so
-// the master would not find the parts.
+// the process would not find the parts.
 func (o *output) checkKeyPreserved(ctx context.Context) error {
 	page, err := o.client.List(ctx, o.key(reservedName), Cursor{})
 	if err == nil && has(page.Objects, o.key(reservedName)) {

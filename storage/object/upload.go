@@ -23,7 +23,7 @@ type committed struct {
 	Tags   []string `json:"tags,omitempty"`
 }
 
-// inlineBytes is how large a part may be to pass through the master that publishes it.
+// inlineBytes is how large a part may be to pass through the process that publishes it.
 const inlineBytes = 256 << 10
 
 // maxRecord limits how much of a record is read, in bytes. It has room for the tags of MaxPieces.

@@ -21,6 +21,7 @@ var packages = map[string]string{
 	"terasort":      "../../examples/terasort",
 	"wordcount":     "../../examples/wordcount",
 	"careless":      "testdata/jobs/careless",
+	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",
 	"pipeline":      "testdata/jobs/pipeline",
 	"service":       "testdata/jobs/service",

@@ -65,8 +65,8 @@ func TestStore(t *testing.T) {
 			for _, p := range processes {
 				sum += p.Metric(t, "fletch_store_"+name+`_total{store="s3"}`)
 			}
-			if sum == 0 {
-				t.Errorf("the metrics of the %s count no %s", role, name)
+			if (sum > 0) != (role == "workers") {
+				t.Errorf("the metrics of the %s count %.0f %s", role, sum, name)
 			}
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -73,5 +74,32 @@ func TestUpgrade(t *testing.T) {
 		if r := by.Run(t, 0, "cluster", "up", "--dir", by.Dir); strings.Contains(r.Stderr, "another build") != outdated {
 			t.Errorf("a process was not replaced: %s", r.Stderr)
 		}
+	}
+}
+
+// TestRollback passes through the mixtures that TestUpgrade does not: a new master with a worker of the last release, which can't perform steps
+// by itself, and the master's return to that release.
+func TestRollback(t *testing.T) {
+	t.Parallel()
+	released, sources := fletch.Released(t, lastRelease)
+	dir := t.TempDir()
+	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
+	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	after := before.By(fletch)
+	turns := []*harness.Cluster{before, after, before}
+	for i, next := range turns[1:] {
+		output := filepath.Join(dir, strconv.Itoa(i))
+		id := before.Detach(t, "--single-attempts", "--partitions", "3", dir+"/released.so", "--wait", output+".free", "--output", output)
+		harness.Eventually(t, "the job is half done", func() bool { return halfDone(before.Job(t, id)) })
+		fletch.Kill(t, turns[i].Masters[0].PID)
+		harness.Must(t, next.Up())
+		harness.Must(t, os.WriteFile(output+".free", nil, 0o600))
+		before.Run(t, 0, "job", "wait", "--quiet", id)
+		wantDigits(t, output)
+		after.Run(t, 0, "submit", "--quiet", plugin(t, "unruly"), "--output", output+".new")
+		wantDigits(t, output+".new")
+		before.Complains(t, 1, "already exists", "submit", "--detach", dir+"/released.so", "--output", output)
+		before.Run(t, 1, "submit", "--quiet", dir+"/released.so", "--do", "error", "--output", output+".failed")
+		harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	}
 }

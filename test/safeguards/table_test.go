@@ -24,6 +24,12 @@ var quick = []file{
 	{"master/state/loss.go", []safeguard{
 		{"readers keep what was made of other records", `if «l.job.Stages[i].OrderDependent» && `, "false", "TestScripts/order"},
 	}},
+	{"master/state/plan.go", []safeguard{
+		{"tasks of a lost plan", `if «j.Graph.Nodes[s.Root].Connector != nil» && !slices.EqualFunc(`, "false", "TestReplanFences"},
+	}},
+	{"master/state/listing.go", []safeguard{
+		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
+	}},
 	{"master/state/finish.go", []safeguard{
 		{"a commit of a job that has tasks to run", `if «j.NextStep != StepCommit» {`, "false", "TestScripts/success"},
 		{"a published job that was not decided", `case «!j.Decided»:`, "false", "TestScripts/success"},

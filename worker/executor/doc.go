@@ -5,6 +5,7 @@
 //	agent                                                     executor
 //	  |  --- starts it, with two sockets: 3 and 4 --->           |
 //	  |  <-------------------- Hello ------------------------    |  a warm spare waits here, small
+//	  |  --- Load without stages, then steps (optional) ---->    |  lists and stages; each step is a goroutine
 //	  |  --- Load: plugin, arguments, graph, stages -------->    |  opens the plugin, calls Job, compares the graphs
 //	  |  <-------------------- Loaded -----------------------    |  or the error why not
 //	  |  --- Producers, Epochs, StartAttempt, StopAttempt, ... ->|  each attempt is a coroutine

@@ -2,7 +2,7 @@
 // files are live, that is, hold the table's current rows. Other files hold deleted, outdated or uncommitted rows. A Checker accepts an input in a
 // table only if the table's JSON metadata proves that the input's files are exactly the live ones that its pattern names.
 //
-// The package reads no Parquet or Avro, and never chooses rows. Masters run it on files that anybody may have written, so it limits all that it
+// The package reads no Parquet or Avro, and never chooses rows. It runs on files that anybody may have written, so it limits all that it
 // lists and parses. It reaches files through a Tree.
 package table
 

@@ -31,7 +31,7 @@ type Tree interface {
 	Open(ctx context.Context, f File) (io.ReadCloser, error)
 }
 
-// The limits for one table. They keep a master's memory below some hundred MiB, and the time within what a listing may take.
+// The limits for one table. They keep its memory below some hundred MiB, and the time within what a listing may take.
 const (
 	maxRequests = 16 // at the same time
 	maxListed   = 500_000

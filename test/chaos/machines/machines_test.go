@@ -33,6 +33,8 @@ var trials = []struct {
 	{"worker's disk full", (*trial).fullWorker},
 	{"masters' disks full", (*trial).fullMasters},
 	{"a worker lacks a mount", (*trial).workerWithoutMount},
+	{"a worker lacks the output's mount", (*trial).outputWithoutMount},
+	{"no master has a mount", (*trial).mastersWithoutMount},
 	{"the leader lacks a mount", (*trial).leaderWithoutMount},
 	{"a job is cancelled whose output the leader does not see", (*trial).cancelledWithoutMount},
 	{"masters' disks full at a write to their logs", (*trial).fullInAWrite},

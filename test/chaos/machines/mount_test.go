@@ -56,6 +56,24 @@ func (r *trial) workerWithoutMount() {
 	}
 }
 
+// outputWithoutMount makes only the directory of the job's output empty for the first worker, which stages it if all are idle. The output must
+// not end up there.
+func (r *trial) outputWithoutMount() {
+	dir := r.t.TempDir()
+	r.hide(r.t, r.workers[0], dir)
+	r.Run(r.t, 0, "submit", "--quiet", "--partitions", partitions, plugin(r.t), "--output", dir+"/out")
+	harness.Same(r.t, dir+"/out", r.quiet)
+}
+
+// mastersWithoutMount lets no master see the job's input and output.
+func (r *trial) mastersWithoutMount() {
+	dir := r.t.TempDir()
+	for _, m := range r.masters {
+		r.hide(r.t, m, dir)
+	}
+	r.count(dir)
+}
+
 // leaderWithoutMount lets only one master see the job's input and output, while another one leads.
 func (r *trial) leaderWithoutMount() {
 	dir := r.t.TempDir()
