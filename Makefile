@@ -116,7 +116,7 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store calls schedules history jobs properties)
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store calls postgres schedules history jobs properties)
 STORMS = $(filter-out schedules history jobs properties,$(RUNS))
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
@@ -124,7 +124,8 @@ soak: export RAPID_SEED = $(NEW_SEED)
 soak: export FLETCH_TEST_SEED = $(NEW_SEED)
 soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failover,schedules,... SEED=1 SCALE=1, or JOBS=1 in place of SCALE
 	@echo 'SEED=$(NEW_SEED) repeats this run'
-	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Flips|Store|Calls)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
+	$(if $(filter postgres,$(RUNS)),test/install-tools.sh postgres)
+	$(if $(STORMS),go test -tags=integration ./test/chaos -count=1 -timeout=0 -v -run='^Test(Storms|Flips|Store|Calls|Postgres)$$/^($(subst $(SPACE),|,$(strip $(STORMS))))$$' \
 		-seed=$(NEW_SEED) -scale=$(SCALE) $(if $(JOBS),-jobs=$(JOBS)))
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
@@ -133,6 +134,7 @@ soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failov
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
 bench: ## Compare with other engines, GNU sort and a cluster: SIZE=1GB MEMORY=256MiB ROUNDS=3 RUN=wordcount,terasort,groupby,...
+	$(if $(findstring postgres,$(RUN)),test/install-tools.sh postgres)
 	cd bench && go run ./cmd/bench --size=$(SIZE) --memory=$(MEMORY) --rounds=$(ROUNDS) $(if $(RUN),--run=$(RUN))
 
 generate: ## Generate code
