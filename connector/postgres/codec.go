@@ -151,9 +151,7 @@ func arrayCodec(element codec, oid uint32) codec {
 	return codec{
 		decode: func(from []byte, to reflect.Value) error { return decodeArray(&element, from, to) },
 		encode: func(to []byte, from reflect.Value) (_ []byte, err error) {
-			for _, word := range [...]uint32{1, 0, oid, uint32(from.Len()), 1} {
-				to = binary.BigEndian.AppendUint32(to, word)
-			}
+			to = appendArrayHeader(to, oid, from.Len())
 			for i := 0; i < from.Len() && err == nil; i++ {
 				to, err = element.write(to, from.Index(i))
 			}
@@ -163,19 +161,28 @@ func arrayCodec(element codec, oid uint32) codec {
 	}
 }
 
+const arrayHeaderBytes = 20
+
+func appendArrayHeader(to []byte, oid uint32, length int) []byte {
+	for _, word := range [...]uint32{1, 0, oid, uint32(length), 1} {
+		to = binary.BigEndian.AppendUint32(to, word)
+	}
+	return to
+}
+
 func decodeArray(element *codec, from []byte, to reflect.Value) error {
 	word := func(i int) int { return int(int32(binary.BigEndian.Uint32(from[4*i:]))) }
 	switch {
 	case len(from) == 12 && word(0) == 0:
 		to.Set(reflect.MakeSlice(to.Type(), 0, 0))
 		return nil
-	case len(from) < 20 || word(3) < 0 || word(3) > len(from)/4:
+	case len(from) < arrayHeaderBytes || word(3) < 0 || word(3) > len(from)/4:
 		return errMalformed
 	case word(0) != 1 || word(4) != 1:
 		return fmt.Errorf("an array has %d dimensions and begins at index %d, which a slice can't hold: cast it to text in a query", word(0), word(4))
 	}
 	to.Set(reflect.MakeSlice(to.Type(), word(3), word(3)))
-	from = from[20:]
+	from = from[arrayHeaderBytes:]
 	for i := range to.Len() {
 		if len(from) < 4 || word(0) > len(from)-4 {
 			return errMalformed

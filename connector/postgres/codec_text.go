@@ -34,10 +34,18 @@ func textCodec(g reflect.Type) (codec, bool) {
 	}, reflect.PointerTo(g).Implements(reflect.TypeFor[textual]())
 }
 
+// stringCodec cuts short strings from blocks, which saves an allocation for each. It is for one goroutine.
 func stringCodec() codec {
+	const blockBytes = 4 << 10
+	var block strings.Builder
 	return codec{
 		decode: func(from []byte, to reflect.Value) error {
-			to.SetString(string(from))
+			if block.Cap()-block.Len() < len(from) {
+				block.Reset()
+				block.Grow(max(len(from), blockBytes))
+			}
+			block.Write(from)
+			to.SetString(block.String()[block.Len()-len(from):])
 			return nil
 		},
 		encode: func(to []byte, from reflect.Value) ([]byte, error) { return append(to, from.String()...), nil },

@@ -49,6 +49,7 @@ func appendFields(fields []field, t reflect.Type, path []int) []field {
 // column is a column of the database, and the field that holds it.
 type column struct {
 	name  string
+	oid   uint32 // of its type in the heading, which may be a domain
 	typ   *dataType
 	field field
 	codec codec
@@ -98,7 +99,7 @@ func (h heading) bind(ctx context.Context, s session, fields []field, d directio
 		if !ok {
 			return nil, refuse("column %q has the type %s, which does not match %v: use %s", name, types[id].name, f.typ, types[id].advice())
 		}
-		columns[i] = column{name, types[id], f, c}
+		columns[i] = column{name, id.oid, types[id], f, c}
 	}
 	return columns, nil
 }

@@ -4,8 +4,8 @@ import (
 	"context"
 	"encoding/binary"
 	"errors"
-	"fmt"
 	"io"
+	"reflect"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -14,6 +14,8 @@ import (
 const (
 	copyHeader  = "PGCOPY\n\xff\r\n\x00" + "\x00\x00\x00\x00" + "\x00\x00\x00\x00" // signature, flags, length of extensions
 	copyTrailer = "\xff\xff"
+
+	packBytes = 256 << 10 // of the records in a row of a packed table
 )
 
 // copy stages records with a tag, and returns their number. The arguments record and records are those of sink.write.
@@ -23,7 +25,7 @@ func (s staging) copy(ctx context.Context, tx session, tag int64, columns []colu
 	var sending errgroup.Group
 	sending.Go(func() error {
 		defer r.Close()
-		_, err := tx.PgConn().CopyFrom(ctx, r, fmt.Sprintf("COPY %s (%s, %s) FROM STDIN (FORMAT binary)", s.name, tagColumn, commas(namesOf(columns), quote)))
+		_, err := tx.PgConn().CopyFrom(ctx, r, "COPY "+s.name+" FROM STDIN (FORMAT binary)")
 		return err
 	})
 	defer func() { // also after a panic in a method of a record
@@ -32,27 +34,68 @@ func (s staging) copy(ctx context.Context, tx session, tag int64, columns []colu
 			err = sent
 		}
 	}()
-	return encodeRows(w, tag, columns, record, records)
+	e := encoder{w: w, packed: s.packed, tag: tag, columns: columns, pending: make([][]byte, len(columns)), out: []byte(copyHeader)}
+	values := valuesOf(record, columns)
+	for range records {
+		if err := e.add(values); err != nil {
+			return 0, err
+		}
+		rows++
+	}
+	return rows, e.close()
 }
 
-func encodeRows(w io.Writer, tag int64, columns []column, record any, records func(func() bool)) (rows int64, err error) {
-	start := binary.BigEndian.AppendUint16(nil, uint16(1+len(columns)))
-	start = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint32(start, 8), uint64(tag))
-	values, buffer := valuesOf(record, columns), append(make([]byte, 0, bufferBytes), copyHeader...)
-	for range records {
-		rows, buffer = rows+1, append(buffer, start...)
-		for i := range columns {
-			if buffer, err = columns[i].codec.write(buffer, values[i]); err != nil {
-				return 0, columns[i].fail(err)
-			}
+// encoder writes the rows of a staging table.
+type encoder struct {
+	w       io.Writer
+	packed  bool
+	tag     int64
+	columns []column // in the table's order
+	pending [][]byte // for each column, its values in the next row, each after its length
+	records int      // in the next row
+	out     []byte   // complete rows
+}
+
+func (e *encoder) add(values []reflect.Value) (err error) {
+	size := 0
+	for i := range e.columns {
+		if e.pending[i], err = e.columns[i].codec.write(e.pending[i], values[i]); err != nil {
+			return e.columns[i].fail(err)
 		}
-		if len(buffer) >= bufferBytes*7/8 { // so that it usually fits one message of pgx
-			if _, err := w.Write(buffer); err != nil {
-				return 0, err
-			}
-			buffer = buffer[:0]
-		}
+		size += len(e.pending[i])
 	}
-	_, err = w.Write(append(buffer, copyTrailer...))
-	return rows, err
+	if e.records++; !e.packed || size >= packBytes {
+		e.endRow()
+	}
+	if len(e.out) >= bufferBytes {
+		_, err = e.w.Write(e.out)
+		e.out = e.out[:0]
+	}
+	return err
+}
+
+func (e *encoder) endRow() {
+	be, width := binary.BigEndian, 1+len(e.columns)
+	if e.packed {
+		width++
+	}
+	out := be.AppendUint64(be.AppendUint32(be.AppendUint16(e.out, uint16(width)), 8), uint64(e.tag))
+	if e.packed {
+		out = be.AppendUint32(be.AppendUint32(out, 4), uint32(e.records))
+	}
+	for i, values := range e.pending {
+		if e.packed {
+			out = appendArrayHeader(be.AppendUint32(out, uint32(arrayHeaderBytes+len(values))), e.columns[i].oid, e.records)
+		}
+		out, e.pending[i] = append(out, values...), values[:0]
+	}
+	e.out, e.records = out, 0
+}
+
+func (e *encoder) close() error {
+	if e.records > 0 {
+		e.endRow()
+	}
+	_, err := e.w.Write(append(e.out, copyTrailer...))
+	return err
 }

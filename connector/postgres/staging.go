@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5"
@@ -12,14 +13,22 @@ import (
 
 // staging is the table that holds a sink's rows until the job ends. It has the rows of all attempts, each with its
 // attempt's tag. It is logged, because a crash of the server empties an unlogged table. Its comment says whether the rows are committed.
+//
+// The server's work is mostly for each row, so a row of a packed table holds many records, with an array for each column. That makes staging
+// twice as cheap. There are no arrays of arrays, so records that have any take a row each.
 type staging struct {
-	oid  uint32
-	name string // with its schema, quoted
+	oid    uint32
+	name   string // with its schema, quoted
+	packed bool
 }
 
 const (
-	tagColumn = "fletch_attempt"
-	committed = "Fletch has committed these rows"
+	tagColumn   = "fletch_attempt"
+	countColumn = "fletch_records" // only in a packed table
+	committed   = "Fletch has committed these rows"
+
+	// maxPackedColumns keeps a row within a page. It has a pointer of 18 bytes to each array.
+	maxPackedColumns = 400
 )
 
 var errNoStaging = refuse("the job's staging table has been dropped")
@@ -33,8 +42,9 @@ func stagingName(id string) string {
 // findStaging looks in all schemas, so that the table is found even if the target has been dropped or a privilege has changed.
 func findStaging(ctx context.Context, tx session, id string) (s staging, err error) {
 	err = tx.QueryRow(ctx, `
-		SELECT c.oid, format('%I.%I', nspname, relname) FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
-		WHERE relname = $1 AND pg_get_userbyid(relowner) = current_user`, stagingName(id)).Scan(&s.oid, &s.name)
+		SELECT c.oid, format('%I.%I', nspname, relname), EXISTS (SELECT FROM pg_attribute WHERE attrelid = c.oid AND attname = $2)
+		FROM pg_class c JOIN pg_namespace n ON n.oid = relnamespace
+		WHERE relname = $1 AND pg_get_userbyid(relowner) = current_user`, stagingName(id), countColumn).Scan(&s.oid, &s.name, &s.packed)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return s, errNoStaging
 	}
@@ -47,7 +57,7 @@ func lockName(ctx context.Context, tx session, id string) error {
 	return err
 }
 
-// createStaging creates the table unless it exists. Its columns have the target's types, so that a value that does not fit fails its task.
+// createStaging creates the table unless it exists.
 func createStaging(ctx context.Context, tx session, id string, to *target) (staging, error) {
 	if err := lockName(ctx, tx, id); err != nil {
 		return staging{}, err
@@ -64,19 +74,52 @@ func createStaging(ctx context.Context, tx session, id string, to *target) (stag
 	if len(schemas) == 0 {
 		return staging{}, refuse("permission denied: to stage rows, the user needs CREATE on the schema %q, or on one in the URL's search_path", to.schema)
 	}
-	definitions, err := list[string](ctx, tx, `
+	statements, err := defineStaging(ctx, tx, quote(schemas[0])+"."+stagingName(id), to)
+	if err != nil {
+		return staging{}, err
+	}
+	if _, err := tx.Exec(ctx, statements); err != nil {
+		return staging{}, err
+	}
+	return findStaging(ctx, tx, id)
+}
+
+// defineStaging returns the statements that create the table. Its columns have the target's types, so that a value that does not fit fails its task.
+func defineStaging(ctx context.Context, tx session, name string, to *target) (string, error) {
+	columns, err := list[string](ctx, tx, `
 		SELECT format('%I %s', attname, coalesce(nullif(text_type, ''), format_type(atttypid, atttypmod)))
 		FROM unnest($2::text[], $3::text[]) WITH ORDINALITY AS c (name, text_type, i) JOIN pg_attribute ON attrelid = $1 AND attname = name ORDER BY i`,
 		to.oid, namesOf(to.columns), each(to.columns, func(c column) string { return c.typ.textType() }))
 	if err != nil {
-		return staging{}, err
+		return "", err
 	}
-	_, err = tx.Exec(ctx, fmt.Sprintf("CREATE TABLE %s.%s (%s bigint, %s) WITH (autovacuum_enabled = false, toast.autovacuum_enabled = false)",
-		quote(schemas[0]), stagingName(id), tagColumn, strings.Join(definitions, ", ")))
+	create := "CREATE TABLE " + name + " (" + tagColumn + " bigint, "
+	const options = ") WITH (autovacuum_enabled = false, toast.autovacuum_enabled = false)"
+	if len(columns) > maxPackedColumns || slices.ContainsFunc(to.columns, func(c column) bool { return c.typ.element != nil }) {
+		return create + strings.Join(columns, ", ") + options, nil
+	}
+	uncompressed := commas(to.columns, func(c column) string { return "ALTER " + quote(c.name) + " SET STORAGE EXTERNAL" })
+	return create + countColumn + " integer, " + strings.Join(columns, "[], ") + "[]" + options + "; ALTER TABLE " + name + " " + uncompressed, nil
+}
+
+// bind returns the columns of the fields, with the types of single values.
+func (s staging) bind(ctx context.Context, tx session, fields []field) ([]column, error) {
+	h, err := describe(ctx, tx, s.name)
 	if err != nil {
-		return staging{}, err
+		return nil, err
 	}
-	return findStaging(ctx, tx, id)
+	if s.packed {
+		elements, err := list[uint32](ctx, tx, `
+			SELECT typelem FROM unnest($1::oid[]) WITH ORDINALITY AS c (oid, i) JOIN pg_type USING (oid) ORDER BY i`,
+			each(h.types, func(t typeID) uint32 { return t.oid }))
+		if err != nil {
+			return nil, err
+		}
+		for i, oid := range elements {
+			h.types[i].oid = oid
+		}
+	}
+	return h.bind(ctx, tx, fields, writing)
 }
 
 // claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
@@ -95,6 +138,22 @@ func (s staging) claim(ctx context.Context, tx session) (first bool, err error) 
 	}
 	_, err = tx.Exec(ctx, "COMMENT ON TABLE "+s.name+" IS '"+committed+"'")
 	return true, err
+}
+
+// verify checks that all records of the receipts are staged, and returns their tags.
+func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (tags []int64, err error) {
+	var got, want int64
+	for _, r := range receipts {
+		tags, want = append(tags, r.Tag), want+r.Rows
+	}
+	count := "count(*)"
+	if s.packed {
+		count = "coalesce(sum(" + countColumn + "), 0)"
+	}
+	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
+		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", s.name, got, want)
+	}
+	return tags, err
 }
 
 // winners returns the clauses that select the rows whose tags are in the parameter $1.

@@ -80,29 +80,33 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 	return err
 }
 
-// move inserts the staged rows that have the given tags, and returns how many rows the statement has affected.
-func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) (int64, error) {
+// move inserts the staged rows that have the given tags.
+func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
 	if t.replace {
 		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
 		// this job's holder, and show older snapshots an empty table.
 		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
-			return 0, err
+			return err
 		}
 	}
-	result, err := tx.Exec(ctx, t.insert(from), tags)
+	_, err := tx.Exec(ctx, t.insert(from), tags)
 	if code(err) == codeCardinality && t.keys != nil {
-		return 0, fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.Reduce: %w", t.keys, err)
+		return fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.Reduce: %w", t.keys, err)
 	}
-	return result.RowsAffected(), err
+	return err
 }
 
 // insert returns a statement that takes the tags as $1. Like COPY, it writes the records' values into identity columns.
 func (t *target) insert(from staging) string {
 	values := commas(t.columns, func(c column) string {
-		if c.typ.textType() != "" {
-			return quote(c.name) + "::" + c.typ.name // without the modifier, to which a cast would truncate
+		value := quote(c.name)
+		if from.packed {
+			value = "unnest(" + value + ")"
 		}
-		return quote(c.name)
+		if c.typ.textType() != "" {
+			value += "::" + c.typ.name // without the modifier, to which a cast would truncate
+		}
+		return value
 	})
 	sql := fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, from.winners())
 	if t.keys == nil {

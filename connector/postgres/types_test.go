@@ -52,6 +52,8 @@ func TestTypes(t *testing.T) {
 	same(d, "int2[]", "'{-32768,32767,-1}'", []int16{math.MinInt16, math.MaxInt16, -1})
 	same(d, "int4[]", "'{-2147483648,2147483647}'", []int{math.MinInt32, math.MaxInt32})
 	same(d, "int8[]", "'{-9223372036854775808,9223372036854775807}'", []int64{math.MinInt64, math.MaxInt64})
+	same(d, "code", "'abc'", "abc")
+	same(d, "bytea", `'\x00'`, []byte{0})
 	same(d, "int8", "255", uint8(255))
 	same(d, "real[]", "'{-0.1,Infinity}'", []float32{-0.1, float32(math.Inf(1))})
 	same(d, "float8[]", "'{-0.1,5e-324,-Infinity}'", []float64{-0.1, 5e-324, math.Inf(-1)})

@@ -106,11 +106,7 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 			return err
 		}
 		r.Table = staged.oid
-		h, err := describe(ctx, tx, staged.name)
-		if err != nil {
-			return err
-		}
-		columns, err := h.bind(ctx, tx, s.fields, writing)
+		columns, err := staged.bind(ctx, tx, s.fields)
 		if err == nil {
 			r.Rows, err = staged.copy(ctx, tx, r.Tag, columns, record, records)
 		}
@@ -135,18 +131,11 @@ func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error 
 		if err != nil {
 			return err
 		}
-		tags, want := make([]int64, len(receipts)), int64(0)
-		for i, r := range receipts {
-			tags[i], want = r.Tag, want+r.Rows
+		tags, err := staged.verify(ctx, tx, receipts)
+		if err != nil {
+			return err
 		}
-		got, err := to.move(ctx, tx, staged, tags)
-		if err == nil && got != want { // triggers and conflicts may skip rows
-			err = tx.QueryRow(ctx, "SELECT count(*)"+staged.winners(), tags).Scan(&got)
-		}
-		if err == nil && got != want {
-			return refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", staged.name, got, want)
-		}
-		return err
+		return to.move(ctx, tx, staged, tags)
 	})
 }
 

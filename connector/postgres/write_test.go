@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -98,6 +99,36 @@ func TestModes(t *testing.T) {
 	d.expect(all, "")
 }
 
+// Many records fill several rows of a packed staging table. An array among the columns, or their number, rules packing out.
+func TestStagingLayouts(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t, keyedItems, "CREATE TABLE tagged (id bigint, name text, tags int[])")
+	must(t, stage(t, d.url, items(1, 30_000)).commit())
+	d.expect("SELECT count(*), sum(id) FROM items WHERE name = 'item ' || id", "30000|450015000")
+
+	type tagged struct {
+		item
+		Tags []int64
+	}
+	must(t, store(t, each(items(1, 30_000), func(it item) tagged { return tagged{it, []int64{0, it.ID}} }), d.url, "tagged"))
+	d.expect("SELECT count(*), sum(id) FROM tagged WHERE name = 'item ' || id AND tags[2] = id", "30000|450015000")
+
+	for _, width := range []int{maxPackedColumns, 1000} {
+		fields := make([]reflect.StructField, width)
+		for i := range fields {
+			fields[i] = reflect.StructField{Name: fmt.Sprint("C", i), Type: reflect.TypeFor[int32]()}
+		}
+		record, table := reflect.StructOf(fields), fmt.Sprint("wide", width)
+		d.exec("CREATE TABLE " + table + " (" + commas(fields, func(f reflect.StructField) string { return f.Name + " int" }) + ")")
+		s := &sink{url: d.url, table: table, fields: appendFields(nil, record, nil)}
+		must(t, s.begin(t.Context(), table))
+		r, err := s.write(t.Context(), table, reflect.New(record).Interface(), func(next func() bool) { _ = next() && next() && next() })
+		must(t, err)
+		must(t, s.commit(t.Context(), table, []receipt{r}))
+		d.expect("SELECT count(*) FROM "+table, "3")
+	}
+}
+
 func TestReplaceOwnSource(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE TABLE items "+spacious, insertItems("items", 1, 600))
@@ -139,9 +170,12 @@ func TestCommitVerifiesStagedRows(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, keyedItems, insertItems("items", 9, 9))
 	s := stage(t, d.url, items(1, 3), Replace())
-	d.exec("DELETE FROM " + stagingName(s.id) + " WHERE id = 2")
-	refused(t, s.commit(), "has 2 of the job's 3 rows")
-	refused(t, s.commit(), "has 2 of the job's 3 rows")
+	lost, err := s.Write(t.Context(), s.id, "lost", slices.Values(items(4, 5)))
+	must(t, err)
+	s.receipts = append(s.receipts, lost)
+	d.exec(fmt.Sprintf("DELETE FROM %s WHERE %s = %d", stagingName(s.id), tagColumn, lost.Tag))
+	refused(t, s.commit(), "has 3 of the job's 5 rows")
+	refused(t, s.commit(), "has 3 of the job's 5 rows")
 	must(t, s.cleanup())
 	refused(t, s.commit(), "has been dropped")
 	d.expect("SELECT id FROM items", "9")
