@@ -68,6 +68,7 @@ func TestSmallContests(t *testing.T) {
 		"sort":            {gnuSort, duckdb, polars, datafusion, fletch},
 		"types":           {byHand, fletch},
 		"calls":           {byHand, fletch, byHand, fletch, byHand, fletch, "fletch, all reused", onCluster},
+		"postgres":        slices.Repeat([]string{psql, fletch}, 3*len(tableShapes)),
 		"terasort":        {gnuSort, fletch},
 		"linear":          slices.Repeat([]string{fletch}, 5),
 	} {
