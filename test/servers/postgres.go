@@ -47,8 +47,16 @@ func Postgres(t testing.TB) *PostgresServer {
 	return s
 }
 
-// StartPostgres starts a server with default settings in a temporary directory. The caller must close it.
+// StartPostgres starts a server with default settings in a temporary directory. The caller must close it. It removes the variables of
+// PostgreSQL's clients from this process, because they could lead a test or a benchmark to a developer's own server.
 func StartPostgres(ctx context.Context) (*PostgresServer, error) {
+	for _, v := range os.Environ() {
+		if name, _, _ := strings.Cut(v, "="); strings.HasPrefix(name, "PG") {
+			if err := os.Unsetenv(name); err != nil {
+				return nil, err
+			}
+		}
+	}
 	s := &PostgresServer{Address: loopback.Address(), Password: rand.Text()}
 	var err error
 	if s.bin, err = postgresPrograms(); err != nil {
