@@ -26,9 +26,9 @@ type tableShape struct {
 }
 
 var tableShapes = []tableShape{
-	{header: []string{"id", "name"}, values: "i::bigint, 'customer ' || i", rows: 5e6},
+	{header: []string{"id", "name"}, values: "i::bigint, 'customer ' || i", rows: 3e6},
 	{
-		header: []string{"id", "name", "quantity", "price", "day", "note"}, rows: 2e6, flags: []string{"--wide"},
+		header: []string{"id", "name", "quantity", "price", "day", "note"}, rows: 1e6, flags: []string{"--wide"},
 		values: "i::bigint, 'customer ' || i, i % 50, (i % 100000 / 100.0)::numeric(12, 2), date '2020-01-01' + i % 2000, md5(i::text)",
 	},
 }
