@@ -1297,7 +1297,6 @@ type LogCommand_Listed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Listing       *Listing               `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
-	Lookups       bool                   `protobuf:"varint,3,opt,name=lookups,proto3" json:"lookups,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1344,13 +1343,6 @@ func (x *LogCommand_Listed) GetListing() *Listing {
 		return x.Listing
 	}
 	return nil
-}
-
-func (x *LogCommand_Listed) GetLookups() bool {
-	if x != nil {
-		return x.Lookups
-	}
-	return false
 }
 
 type LogCommand_Replan struct {
@@ -3492,7 +3484,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf1\x1c\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd7\x1c\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3532,11 +3524,10 @@ const file_replica_proto_rawDesc = "" +
 	"\alookups\x18\n" +
 	" \x01(\bR\alookups\x12B\n" +
 	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
-	"\bunlisted\x18\f \x01(\bR\bunlisted\x1ab\n" +
+	"\bunlisted\x18\f \x01(\bR\bunlisted\x1aH\n" +
 	"\x06Listed\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12,\n" +
-	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x18\n" +
-	"\alookups\x18\x03 \x01(\bR\alookups\x1ay\n" +
+	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x1ay\n" +
 	"\x06Replan\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12-\n" +
 	"\x06splits\x18\x02 \x01(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12\x16\n" +

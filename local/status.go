@@ -13,13 +13,14 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
+// each output of files, and a line "connector" with the quoted name of each other one. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
 // "printing" at that time. Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
 	Outputs    []string // the outputs that the job writes: absolute paths or URLs
+	Connectors []string // the names of its other sinks
 	Publishing string   // the job's ID, once outputs may be published
 	Printing   bool     // records may have gone to standard output
 	Ended      bool     // Main ended the process itself, with Code
@@ -39,6 +40,10 @@ func ParseStatus(text string) Status {
 		case "output":
 			if path, err := strconv.Unquote(rest); err == nil {
 				s.Outputs = append(s.Outputs, path)
+			}
+		case "connector":
+			if name, err := strconv.Unquote(rest); err == nil {
+				s.Connectors = append(s.Connectors, name)
 			}
 		case "publishing":
 			s.Publishing = rest
@@ -85,6 +90,8 @@ func (s status) outputs(job *engine.Job) {
 	for _, n := range graph.Nodes {
 		if n.WritesFiles() && !n.WritesStdout() {
 			fmt.Fprintf(s.file, "output %q\n", n.Sink.Path)
+		} else if n.Sink != nil && n.Connector != nil {
+			fmt.Fprintf(s.file, "connector %q\n", n.Connector.Name)
 		}
 	}
 }

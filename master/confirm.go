@@ -4,7 +4,6 @@ import (
 	"context"
 	"time"
 
-	"fletch/api"
 	"fletch/master/replica"
 )
 
@@ -61,13 +60,8 @@ func (m *Master) termOf(ctx context.Context, s replica.Server) uint64 {
 	if s.ID == m.config.ID {
 		return m.replica.Term()
 	}
-	peer, err := m.peers.cluster(s.Address)
-	if err != nil {
-		return 0
+	if reply := m.ping(ctx, s.Address); reply.GetId() == s.ID && reply.GetCluster() == m.config.Cluster {
+		return reply.GetTerm()
 	}
-	reply, err := peer.Ping(ctx, &api.PingRequest{})
-	if err != nil || reply.GetId() != s.ID || reply.GetCluster() != m.config.Cluster {
-		return 0
-	}
-	return reply.GetTerm()
+	return 0
 }

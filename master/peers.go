@@ -91,11 +91,7 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 			continue
 		}
 		wait.Go(func() {
-			peer, err := m.peers.cluster(master.GetAddress())
-			if err != nil {
-				return
-			}
-			if reply, err := peer.Ping(ctx, &api.PingRequest{}); err == nil {
+			if reply := m.ping(ctx, master.GetAddress()); reply != nil {
 				master.Pid, master.Reachable = reply.GetPid(), true
 			}
 		})
@@ -103,7 +99,17 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 	wait.Wait()
 }
 
-// Ping returns this master's identity, term and features.
+// ping returns another master's reply, or nil.
+func (m *Master) ping(ctx context.Context, address string) *api.PingReply {
+	peer, err := m.peers.cluster(address)
+	if err != nil {
+		return nil
+	}
+	reply, _ := peer.Ping(ctx, &api.PingRequest{}) //nolint:errcheck // there is no reply then
+	return reply
+}
+
+// Ping returns this master's identity, term and version.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{
 		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Version: latestVersion,

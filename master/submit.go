@@ -38,12 +38,13 @@ func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.
 }
 
 // submit adds a job. It fails if one with its ID is there.
-func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) (warnings []string, err error) {
+func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) ([]string, error) {
 	c, err := l.submission(ctx, r, graph, l.version(ctx))
 	if err != nil {
 		return nil, err
 	}
 	result := make(chan error, 1)
+	var warnings []string // set before the result is sent
 	var withdraw func(time.Time)
 	err = l.do(ctx, func() {
 		if why := l.lead.WhyNoneCompatible(time.Now(), c.Code, &c.Environment); why != "" {

@@ -66,25 +66,15 @@ func (l *leader) version(ctx context.Context) clusterVersion {
 	l.Read(func(s *state.Machine) { stored = s.Version() })
 	others := map[string]*api.PingReply{}
 	for _, address := range l.others() {
-		others[address] = l.ping(ctx, address)
+		asking, cancel := context.WithTimeout(ctx, l.pingTimeout)
+		others[address] = l.ping(asking, address)
+		cancel()
 	}
 	v := lowestVersion(stored, others)
 	if v.number <= max(stored, minVersion) || l.apply(ctx, state.Raise{Version: v.number}) == nil {
 		l.upToDate.Store(v.number == latestVersion)
 	}
 	return v
-}
-
-// ping returns another master's reply, or nil.
-func (m *Master) ping(ctx context.Context, address string) *api.PingReply {
-	peer, err := m.peers.cluster(address)
-	if err != nil {
-		return nil
-	}
-	ctx, cancel := context.WithTimeout(ctx, m.pingTimeout)
-	defer cancel()
-	reply, _ := peer.Ping(ctx, &api.PingRequest{}) //nolint:errcheck // there is no reply then
-	return reply
 }
 
 // raiseVersion raises the version as soon as it can, so that a master may fail afterwards.

@@ -30,6 +30,7 @@ func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
 		}
 	}
 	if j.state.Graph.HasConnector(plan.Sink) {
+		wait = wait || !l.graceOver(now)
 		for id, a := range l.running {
 			wait = wait || id.Job == j.state.ID && a.worker.connection != nil
 		}
@@ -63,9 +64,7 @@ func (l *Coordinator) cleanUp(now time.Time, j *job) {
 		if o.err != nil && !errors.Is(o.err, errUnseen) {
 			l.config.Log.Warn("could not remove all that a job has staged", "job", id, "error", o.err)
 		}
-		for _, w := range sorted(l.workers) {
-			l.workers[w].endJob(id)
-		}
+		l.dismiss(j)
 		j.staging = nil
 		cleaned()
 	}

@@ -146,6 +146,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	l.excluded = nil
 	c.heard = now
 	l.welcome(c)
+	l.stopOrphans(c)
 	l.sendPauses(now, c)
 	l.config.Log.Info("worker connected", "worker", w.id, "address", w.address, "epoch", w.epoch, "running", len(w.running))
 }

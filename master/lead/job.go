@@ -29,10 +29,11 @@ type job struct {
 	untidy           bool          // its commit has taken several tries, which may have left something
 	filesOnly        bool          // its steps leave out connectors
 	ended            time.Time     // when it was first seen to have ended
+	endedBefore      bool          // it has ended in an earlier term
 }
 
 func newJob(s *state.Job) *job {
-	return &job{state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided}
+	return &job{state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended()}
 }
 
 // activeJobs reads the snapshots of the jobs that have not ended, in the order of submission, and forgets the others.
@@ -103,8 +104,10 @@ func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 			l.forget(r)
 		}
 	}
-	l.config.JobEnded(j.state.Status)
-	l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
+	if !j.endedBefore {
+		l.config.JobEnded(j.state.Status)
+		l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
+	}
 	if j.state.Leftovers || j.untidy {
 		l.cleanUp(now, j)
 	}

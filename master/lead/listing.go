@@ -89,13 +89,11 @@ func (l *Coordinator) dropDraft(j *job, added bool) {
 	}
 }
 
-// dismiss ends a job on the workers that have performed its steps. It has no attempts yet.
+// dismiss ends a job on all workers. It has no attempts.
 func (l *Coordinator) dismiss(j *job) {
 	j.home = nil
 	for _, id := range sorted(l.workers) {
-		if w := l.workers[id]; w.connection != nil && w.connection.jobs[j.state.ID] != nil {
-			w.endJob(j.state.ID)
-		}
+		l.workers[id].endJob(j.state.ID)
 	}
 }
 
@@ -111,7 +109,7 @@ func (l *Coordinator) list(now time.Time, j *job, then func(time.Time, state.Com
 		for _, warning := range o.result.GetWarnings() {
 			l.note(snapshot.ID, now, warning)
 		}
-		then(now, state.Listed{Job: snapshot.ID, Listing: listing, Lookups: snapshot.Graph.MayLookUp()})
+		then(now, state.Listed{Job: snapshot.ID, Listing: listing})
 	}})
 }
 

@@ -11,6 +11,7 @@ import (
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/master/state"
 )
 
 // A step is work with a job's sources or sinks that one worker does: see docs/format/steps.md. It is tried in rounds. A round ends with the
@@ -84,7 +85,7 @@ var (
 // temporary reports whether a failure may be gone at a later try.
 func (o outcome) temporary() bool { return o.result == nil || o.result.GetTemporary() }
 
-// rank orders failures by how much they tell. A worker that misses files may only lack their file system.
+// rank orders failures by how much they tell. A worker may only lack a file system, or credentials.
 func (o outcome) rank() int {
 	switch {
 	case o.worker == nil:
@@ -93,7 +94,7 @@ func (o outcome) rank() int {
 		return 4 + int(o.result.GetPublished())
 	case o.result.GetConclusive():
 		return 4
-	case o.result.GetMissing():
+	case o.result.GetMissing() || fault.IsOfMachine(o.err):
 		return 1
 	case o.result == nil:
 		return 2
@@ -109,6 +110,9 @@ func (l *Coordinator) perform(now time.Time, s *step) {
 
 // advanceSteps orders the tries that are due, and returns when the next round begins, or zero.
 func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
+	slices.SortStableFunc(l.steps, func(a, b *step) int { // nobody waits for a clean-up
+		return count(a.order.GetKind() == api.Step_CLEAN_UP) - count(b.order.GetKind() == api.Step_CLEAN_UP)
+	})
 	for i := 0; i < len(l.steps); i++ { // a step that ends may add another one
 		s := l.steps[i]
 		for _, t := range slices.Clone(s.tries) {
@@ -127,7 +131,11 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 
 // advance orders a try, or ends the round.
 func (l *Coordinator) advance(now time.Time, s *step) {
-	files := !s.needsCode()
+	// The first worker that reports to a new leader may lack a mount, so it must not decide alone.
+	files, settled := !s.needsCode(), l.graceOver(now)
+	if !settled && s.order.GetKind() == api.Step_BEGIN {
+		return
+	}
 	if s.round.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {
 		l.endRound(now, s)
 		return
@@ -141,14 +149,14 @@ func (l *Coordinator) advance(now time.Time, s *step) {
 	switch {
 	case w != nil && (more || len(s.tries) > 0):
 		l.order(now, s, w)
-	case busy && more:
+	case busy && more, !settled:
 	case r.best.worker != nil && len(s.tries) == 0:
 		l.endRound(now, s)
 	case r.best.worker != nil: // a try hangs, and those beside it have failed
 		if now.Sub(r.begins) > hedgeAfter<<len(s.tries) {
 			r.begins, r.asked = now, map[*worker]bool{}
 		}
-	case len(s.tries) == 0 && l.graceOver(now) && now.Sub(s.created) >= s.idle:
+	case len(s.tries) == 0 && now.Sub(s.created) >= s.idle:
 		l.finish(now, s, outcome{err: errNoWorker})
 	}
 }
@@ -291,6 +299,7 @@ func (l *Coordinator) watchTry(now time.Time, t *try) {
 
 // stepEnded handles the report about something that is not an attempt. It may be a try that this connection knows nothing of.
 func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnded) {
+	l.endOldExecutor(c, e.GetAttempt())
 	c.done(e.GetAttempt(), true)
 	i := slices.IndexFunc(c.worker.tries, func(t *try) bool { return t.name == e.GetAttempt() })
 	if i < 0 {
@@ -310,6 +319,29 @@ func (l *Coordinator) stepEnded(now time.Time, c *Connection, e *api.AttemptEnde
 		delete(c.jobs, c.worker.tries[i].step.job.state.ID) // perhaps the worker could not start the job
 	}
 	l.endTry(now, c.worker.tries[i], o)
+}
+
+// endOldExecutor ends the job of a step on a worker of version 1.7, which would give the job's tasks to the step's executor.
+func (l *Coordinator) endOldExecutor(c *Connection, name string) {
+	id, _, _ := strings.Cut(name, "_")
+	if sent := c.jobs[id]; c.hello.GetProtocol() <= api.BaseProtocol && (sent == nil || sent.filesOnly) && !slices.ContainsFunc(c.worker.tries, func(t *try) bool {
+		return t.step.job.state.ID == id && t.name != name
+	}) {
+		c.worker.endJob(id)
+		if j := cmp.Or(l.jobs[id], l.cleaning[id]); j != nil {
+			c.sendStaging(j)
+		}
+	}
+}
+
+// stopOrphans stops the steps that a worker has from an earlier connection. A commit goes on, because its repetition can wait for it.
+func (l *Coordinator) stopOrphans(c *Connection) {
+	for _, name := range c.hello.GetRunning() {
+		if _, err := state.ParseAttemptID(name); err != nil && !strings.Contains(name, "_commit_") {
+			c.send(&api.MasterMessage{Message: &api.MasterMessage_Stop{Stop: &api.StopOrder{Attempt: name, Reason: "it was ordered on another connection"}}})
+			l.endOldExecutor(c, name)
+		}
+	}
 }
 
 // endTry handles the end of a try.

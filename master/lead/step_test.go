@@ -275,6 +275,31 @@ func TestCleanUpComesLast(t *testing.T) {
 	w.wantSteps("CLEAN_UP w1")
 }
 
+// TestNewLeaderWaitsForWorkers lets a worker without the mount connect first, while another one still writes for a cancelled job.
+func TestNewLeaderWaitsForWorkers(t *testing.T) {
+	w := newWorld(t)
+	peers := w.workers(performed, performed)
+	w.offer(connectors(), true)
+	running := []string{peers[0].started[0].GetAttempt(), "a_begin_1.9", "a_commit_1.9"}
+	if _, err := w.machine.Apply(state.Cancel{Job: "a", At: w.now}); err != nil {
+		t.Fatal(err)
+	}
+	w.lead()
+	w.steps = nil
+	w.connect(&api.Hello{Id: "w2", Slots: 2, Epoch: peers[1].epoch, Mounts: "w2"})
+	w.submit("b", 1, state.Settings{})
+	w.wantSteps("")
+	one := w.connect(&api.Hello{Id: "w1", Slots: 2, Epoch: peers[0].epoch, Mounts: "w1", Running: running, Jobs: []string{"a"}})
+	if w.wantSteps("BEGIN w2, VERIFY w1"); !slices.Equal(one.stopped, []string{running[1], running[0]}) {
+		t.Errorf("%v were stopped", one.stopped)
+	}
+	one.say(&api.Heartbeat{Ended: []*api.AttemptEnded{{Attempt: running[0], Epoch: one.epoch, Error: &api.Error{Class: uint32(fault.Cancelled)}}}})
+	w.settle()
+	if len(w.steps) == 0 || w.job("a").Leftovers {
+		t.Errorf("the job has leftovers after %v", w.steps)
+	}
+}
+
 // TestProgramsOfSteps checks which program performs the steps of which job.
 func TestProgramsOfSteps(t *testing.T) {
 	plugin, program := strings.Repeat("a", 64), strings.Repeat("b", 64)

@@ -85,7 +85,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Raise:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Version: c.Version}}}, nil
 	case state.Listed:
-		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Splits, c.Found), Lookups: c.Lookups}
+		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Splits, c.Found)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
 	case state.Replan:
 		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
@@ -173,7 +173,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return noted(c.Note, at), nil
 	case *api.LogCommand_Listed_:
 		splits, found, err := c.Listed.GetListing().Plan()
-		return state.Listed{Job: c.Listed.GetJob(), Listing: state.Listing{Splits: splits, Found: found}, Lookups: c.Listed.GetLookups()}, err
+		return state.Listed{Job: c.Listed.GetJob(), Listing: state.Listing{Splits: splits, Found: found}}, err
 	case *api.LogCommand_Replan_:
 		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})

@@ -42,7 +42,7 @@ func commands() []state.Command {
 		looking,
 		calling,
 		unlisted,
-		state.Listed{Job: "b", Listing: state.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Lookups: true},
+		state.Listed{Job: "b", Listing: state.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}},
 		state.Replan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
 		state.Raise{Version: 2},

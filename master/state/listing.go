@@ -33,7 +33,6 @@ func (l Listing) Graph(g *plan.Graph) *plan.Graph {
 type Listed struct {
 	Job string
 	Listing
-	Lookups bool // as in Submit
 }
 
 func (c Listed) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -44,7 +43,7 @@ func (c Listed) change(j *Job) (*Job, error) {
 	}
 	after := *j
 	after.Graph = c.Graph(j.Graph)
-	if err := after.settle(c.Splits, c.Lookups); err != nil {
+	if err := after.settle(c.Splits, j.Graph.MayLookUp()); err != nil {
 		return j, err
 	}
 	return &after, nil

@@ -16,7 +16,7 @@ import (
 	"fletch/test/servers"
 )
 
-// parts is how many parts an output in the store has. Each is so large that it is uploaded by an executor, and completed by a master.
+// parts is how many parts an output in the store has. Each is so large that it is uploaded by an executor, and completed by the commit step.
 const parts = 14
 
 // TestStore runs sorts from and to an object store.
@@ -43,7 +43,7 @@ func (j *job) store() {
 	executor := uploading()
 	defer goOn(executor)
 	completing := j.stop(failpoint.OutputCompleting, passage)
-	linked := j.stop(failpoint.OutputLinked, 1) // now: the successor of a stopped leader does not wait for the test
+	linked := j.stop(failpoint.OutputLinked, 1) // now: the successor of a stopped publisher does not wait for the test
 	switch j.random.IntN(3) {
 	case 0:
 		fletch.Kill(j.t, executor)
@@ -63,17 +63,17 @@ func (j *job) store() {
 	gone := j.random.IntN(2) == 0
 	if gone {
 		fletch.Kill(j.t, first)
-		j.figures.faults["leaders killed at a completion"]++
+		j.figures.faults["publishers killed at a completion"]++
 	}
 	second := linked()
 	defer goOn(second)
 	if !gone {
-		goOn(first) // two masters publish the output at the same time
-		j.figures.faults["leaders stopped at a completion"]++
+		goOn(first) // two processes publish the output at the same time
+		j.figures.faults["publishers stopped at a completion"]++
 	}
 	if gone || j.random.IntN(2) == 0 {
 		fletch.Kill(j.t, second)
-		j.figures.faults["leaders killed before the manifest"]++
+		j.figures.faults["publishers killed before the manifest"]++
 	}
 }
 

@@ -15,7 +15,7 @@ import (
 	"fletch/test/harness"
 )
 
-// TestReplace kills the leader at each point while it replaces an output. Until the job has succeeded, the old output or the new one is
+// TestReplace kills the leader or the publishing executor at each point while it replaces an output. Until the job has succeeded, the old output or the new one is
 // there, whole.
 func TestReplace(t *testing.T) {
 	t.Parallel()
