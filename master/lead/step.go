@@ -113,7 +113,7 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 	slices.SortStableFunc(l.steps, func(a, b *step) int { // nobody waits for a clean-up
 		return count(a.order.GetKind() == api.Step_CLEAN_UP) - count(b.order.GetKind() == api.Step_CLEAN_UP)
 	})
-	for i := 0; i < len(l.steps); i++ { // a step that ends may add another one
+	for i := 0; i < len(l.steps); i++ { //nolint:intrange // a step that ends may add another one
 		s := l.steps[i]
 		for _, t := range slices.Clone(s.tries) {
 			l.watchTry(now, t)

@@ -3,7 +3,7 @@ package state
 // Raise raises the cluster's version, which all masters have been seen to support. It never lowers it.
 type Raise struct{ Version uint32 }
 
-func (c Raise) apply(m *Machine) (Outcome, error) {
+func (c Raise) apply(m *Machine) (Outcome, error) { //nolint:unparam // the interface asks for it
 	m.version = max(m.version, c.Version)
 	return Outcome{}, nil
 }

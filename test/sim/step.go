@@ -36,7 +36,7 @@ func (a *agent) perform(m *api.StartOrder) {
 	takes := w.skewed(time.Millisecond, w.luck.duty)
 	a.process.after(w.between(0, takes), func() {
 		if s.running() && s.order.GetKind() == api.Step_COMMIT {
-			s.commit(1) // the process may end between two outputs
+			s.commit(1) //nolint:errcheck // the process may end between two outputs; otherwise the whole commit follows
 		}
 	})
 	a.process.after(takes, func() {

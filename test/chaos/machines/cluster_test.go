@@ -115,7 +115,9 @@ func (c *cluster) start(d *daemon) error {
 	args := slices.Concat(d.args, d.trust, []string{"--id", d.name, "--listen", d.process.Address, "--dir", filepath.Join(d.disk.dir, "data")})
 	process := c.Command(context.Background(), args...)
 	if d.args[0] == "master" { // they need no credentials of stores
-		process.Env = slices.DeleteFunc(process.Env, func(v string) bool { return strings.HasPrefix(v, "AWS_") && !strings.HasPrefix(v, "AWS_EC2_METADATA_DISABLED=") })
+		process.Env = slices.DeleteFunc(process.Env, func(v string) bool {
+			return strings.HasPrefix(v, "AWS_") && !strings.HasPrefix(v, "AWS_EC2_METADATA_DISABLED=")
+		})
 	}
 	process.Stdout, process.Stderr = log, log
 	if err := d.start(process); err != nil {
