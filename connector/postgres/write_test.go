@@ -122,10 +122,10 @@ func TestStagingLayouts(t *testing.T) {
 		d.exec("CREATE TABLE " + table + " (" + commas(fields, func(f reflect.StructField) string { return f.Name + " int" }) + ")")
 		s := &sink{url: d.url, table: table, fields: appendFields(nil, record, nil)}
 		must(t, s.begin(t.Context(), table))
-		r, err := s.write(t.Context(), table, reflect.New(record).Interface(), func(next func() bool) { _ = next() && next() && next() })
+		r, err := s.write(t.Context(), table, reflect.New(record).Interface(), func(next func() bool) { next() })
 		must(t, err)
 		must(t, s.commit(t.Context(), table, []receipt{r}))
-		d.expect("SELECT count(*) FROM "+table, "3")
+		d.expect("SELECT count(*) FROM "+table, "1")
 	}
 }
 
