@@ -1567,6 +1567,7 @@ type StepResult struct {
 	Conclusive    bool                 `protobuf:"varint,6,opt,name=conclusive,proto3" json:"conclusive,omitempty"` // another worker would fail as well
 	Holder        string               `protobuf:"bytes,7,opt,name=holder,proto3" json:"holder,omitempty"`          // the ID under which another job has reserved an output
 	Published     StepResult_Published `protobuf:"varint,8,opt,name=published,proto3,enum=fletch.v1.StepResult_Published" json:"published,omitempty"`
+	Cause         string               `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"` // the error without what it says about published outputs
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1655,6 +1656,13 @@ func (x *StepResult) GetPublished() StepResult_Published {
 		return x.Published
 	}
 	return StepResult_NO
+}
+
+func (x *StepResult) GetCause() string {
+	if x != nil {
+		return x.Cause
+	}
+	return ""
 }
 
 type Listing struct {
@@ -2519,7 +2527,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x06VERIFY\x10\x03\x12\n" +
 	"\n" +
 	"\x06COMMIT\x10\x04\x12\f\n" +
-	"\bCLEAN_UP\x10\x05\"\xd8\x02\n" +
+	"\bCLEAN_UP\x10\x05\"\xee\x02\n" +
 	"\n" +
 	"StepResult\x12,\n" +
 	"\alisting\x18\x01 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x1a\n" +
@@ -2531,7 +2539,8 @@ const file_graph_proto_rawDesc = "" +
 	"conclusive\x18\x06 \x01(\bR\n" +
 	"conclusive\x12\x16\n" +
 	"\x06holder\x18\a \x01(\tR\x06holder\x12=\n" +
-	"\tpublished\x18\b \x01(\x0e2\x1f.fletch.v1.StepResult.PublishedR\tpublished\"9\n" +
+	"\tpublished\x18\b \x01(\x0e2\x1f.fletch.v1.StepResult.PublishedR\tpublished\x12\x14\n" +
+	"\x05cause\x18\t \x01(\tR\x05cause\"9\n" +
 	"\tPublished\x12\x06\n" +
 	"\x02NO\x10\x00\x12\t\n" +
 	"\x05MAYBE\x10\x01\x12\n" +

@@ -161,6 +161,11 @@ func TestLostPlan(t *testing.T) {
 			lasting = append(lasting, ctx)
 			return spans(20_000, []int{6, 2, 11}[len(lasting)-1], len(lasting)), nil
 		}
+		var released []int
+		source.Release = func(_ context.Context, splits []span) error {
+			released = append(released, splits[0].Plan)
+			return nil
+		}
 		read := source.Read
 		source.Read = func(ctx context.Context, s span, emit func(row) error) error {
 			if s.Plan < 3 && s.To == 20_000 {
@@ -174,8 +179,8 @@ func TestLostPlan(t *testing.T) {
 		if err := run(t.Context(), source, d.sink(), sorted); err != nil {
 			t.Fatal(err)
 		}
-		if d.want(t, 20_000, 3); lasting[2].Err() == nil {
-			t.Error("the plan outlasts the job")
+		if d.want(t, 20_000, 3); lasting[2].Err() == nil || !slices.Equal(released, []int{1, 2, 3}) {
+			t.Errorf("the plans %v were released, and the last one's context has ended with %v", released, lasting[2].Err())
 		}
 	}
 }
@@ -206,7 +211,7 @@ func TestRetries(t *testing.T) {
 	var writes, commits atomic.Int32
 	sink.Write = func(ctx context.Context, id, attempt string, records iter.Seq[row]) (string, error) {
 		receipt, err := write(ctx, id, attempt, records)
-		if writes.Add(1) == 1 {
+		if writes.Add(1) <= 4 { // more than other tasks may fail
 			err = errBroken
 		}
 		return receipt, err
@@ -217,7 +222,7 @@ func TestRetries(t *testing.T) {
 		}
 		return errBroken
 	}
-	if err := run(t.Context(), numbers(30_000, 3), sink, false); err != nil {
+	if err := run(t.Context(), numbers(30_000, 1), sink, false); err != nil {
 		t.Fatal(err)
 	}
 	d.want(t, 30_000, 0)

@@ -28,6 +28,10 @@ type Source[T, S any] struct {
 	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost.
 	Read func(ctx context.Context, split S, emit func(T) error) error
 
+	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, after the plan's
+	// context has ended, unless that process is killed. It has about a second on a cluster, and its error is only logged. Release may be nil.
+	Release func(ctx context.Context, splits []S) error
+
 	// Concurrency is the most calls of Read that run at once in the whole job. Zero means one for each free slot.
 	Concurrency int
 
@@ -59,7 +63,7 @@ func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
 		return newReader(t, op, codec, func(ctx context.Context, emit func(T) error) error { return source.read(ctx, split, emit) }), nil
 	}})
 	op = attach(job, source.Name, source.Concurrency)
-	op.Order, op.Steps = plan.LosesOrder, &exec.Connector{Plan: source.plan}
+	op.Order, op.Steps = plan.LosesOrder, &exec.Connector{Plan: source.plan, Release: source.release}
 	return out
 }
 
@@ -84,6 +88,19 @@ func (s *Source[T, S]) plan(ctx context.Context) ([]plan.Split, error) {
 
 // splitOverhead is about what a split takes besides its value, in bytes.
 const splitOverhead = 32
+
+func (s *Source[T, S]) release(ctx context.Context, splits []plan.Split) (err error) {
+	if s.Release == nil {
+		return nil
+	}
+	values := make([]S, len(splits))
+	for i := range splits {
+		if values[i], err = decode[S]("split", splits[i].Opaque[0]); err != nil {
+			return err
+		}
+	}
+	return s.Release(ctx, values)
+}
 
 func (s *Source[T, S]) read(ctx context.Context, task plan.Split, emit func(T) error) error {
 	for _, text := range task.Opaque {

@@ -102,7 +102,9 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (_ *prepared, 
 	p.steps = &steps.Job{ID: p.id, Graph: graph, Program: job.Program()}
 	closeResources := job.Program().Begin()
 	p.close = func() {
-		p.steps.Close()
+		if err := p.steps.Close(30 * time.Second); err != nil {
+			config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
+		}
 		if err := closeResources(30 * time.Second); err != nil {
 			config.Log.Warn("not all resources were closed", "error", err)
 		}
@@ -154,7 +156,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		if left := p.cleanup(ctx); out.State != report.Succeeded {
 			err = errors.Join(err, left)
 		} else if left != nil {
-			p.config.Log.Warn("the outputs are published, but their temporary files could not be removed", "error", left)
+			p.config.Log.Warn("the outputs are published, but their temporary files or tables could not be removed", "error", mask.Own().Text(left.Error()))
 		}
 	}()
 	if err := p.steps.Begin(ctx); err != nil {

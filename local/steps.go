@@ -72,7 +72,7 @@ func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration
 			return err
 		}
 		if !warned {
-			p.config.Log.Warn("could not "+name+", trying again", "for", timeout, "error", mask.Own().Text(err.Error()))
+			p.config.Log.Warn("could not "+name+", trying again", "for", timeout, "error", mask.Own().Text(steps.Cause(err).Error()))
 		}
 	}
 }

@@ -75,6 +75,9 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	for _, f := range result.GetFrequent() {
 		f.Key = e.mask.Text(f.GetKey())
 	}
+	if step := result.GetStep(); step != nil {
+		step.Cause = e.mask.Text(step.GetCause())
+	}
 	if q := result.GetQuarantine(); q != nil {
 		q.First = e.mask.Text(q.GetFirst())
 	}

@@ -44,7 +44,7 @@ type sourceJob[T, S any] struct {
 	subject         Source[T, S]
 	planner, reader connector.Source[T, S] // of two processes
 	splits          []S
-	endPlan         context.CancelFunc
+	endPlan         func() // a plan that no rule ends is one whose process is killed
 }
 
 // process returns the source of a new process, which ends with the subtest.
@@ -62,14 +62,20 @@ func (j *sourceJob[T, S]) process() connector.Source[T, S] {
 
 func (j *sourceJob[T, S]) plan() {
 	ctx, end := context.WithCancel(j.t.Context())
-	j.splits, j.endPlan = nil, end
+	var values []S
 	j.must("Plan", j.together("Plan", func() error {
 		splits, err := j.planner.Plan(ctx)
 		for _, split := range splits {
-			j.splits = append(j.splits, split.Value)
+			values = append(values, split.Value)
 		}
 		return err
 	})[0])
+	j.splits, j.endPlan = values, func() {
+		end()
+		if j.planner.Release != nil {
+			j.must("Release", j.together("Release", func() error { return j.planner.Release(j.t.Context(), values) })[0])
+		}
+	}
 }
 
 // read returns a call that passes the records of a split to emit.

@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	// taskPatience is how long a task waits for a server that is restarting or full, because a task has only a few quick attempts. Steps
+	// taskPatience is how long a task waits for a server that is restarting or full, because a task's attempts are used up sooner. Steps
 	// don't wait: the engine repeats them, and a wrong address must be reported at once.
 	taskPatience   = 2 * time.Minute
 	connectTimeout = 10 * time.Second

@@ -12,6 +12,7 @@ import (
 // The argument output is the ID of the sink within its job.
 type Connector struct {
 	Plan    func(ctx context.Context) ([]plan.Split, error)
+	Release func(ctx context.Context, splits []plan.Split) error
 	Begin   func(ctx context.Context, output string) error
 	Open    func(t *Task, output, attempt string) Transfer
 	Commit  func(ctx context.Context, output string, receipts []string) error

@@ -35,13 +35,33 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 		default:
 			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
 			inDoubt := errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || fault.ClassOf(err) != fault.Permanent)
-			return j.commitError(all[:i], all[i:], inDoubt, errors.Join(append([]error{err}, failures...)...))
+			rest, cause := all[i:], errors.Join(append([]error{err}, failures...)...)
+			if inDoubt && n.Connector != nil && !repeated { // no other process commits
+				rest = rest[:1]
+			}
+			return verdict{j.commitError(all[:i], rest, inDoubt, cause), cause}
 		}
 	}
 	if len(failures) > 0 {
 		return j.commitError(all, nil, false, errors.Join(failures...))
 	}
 	return errors.Join(leftovers...)
+}
+
+// verdict is an error that says what is published, and what to do about it.
+type verdict struct {
+	error
+	cause error
+}
+
+func (v verdict) Unwrap() error { return v.error }
+
+// Cause returns a step's error without its verdict, which does not hold while the step is tried again.
+func Cause(err error) error {
+	if v, ok := errors.AsType[verdict](err); ok {
+		return v.cause
+	}
+	return err
 }
 
 // commitError puts the states before the cause, because the end of a long message is cut off.

@@ -2,44 +2,74 @@ package steps
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 )
 
-// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, or until Close.
-func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
-	lasting, end := context.WithCancel(context.WithoutCancel(ctx))
-	defer context.AfterFunc(ctx, end)()
-	j.mu.Lock()
-	if j.plans == nil {
-		j.plans = map[int]context.CancelFunc{}
-	}
-	if before := j.plans[source]; before != nil {
-		before()
-	}
-	j.plans[source] = end
-	j.mu.Unlock()
-
-	var splits []plan.Split
-	op := j.Program[source]
-	if err := call(ctx, op, func() (err error) { splits, err = op.Steps.Plan(lasting); return err }); err != nil {
-		end()
-		return nil, named(&op.Node, err)
-	}
-	if len(splits) == 0 {
-		return make([]plan.Split, 1), nil
-	}
-	return splits, nil
+// planned is the current plan of a source in this process.
+type planned struct {
+	op     *exec.Operator
+	end    context.CancelFunc // of its context
+	splits []plan.Split
 }
 
-// Close ends the plans of the job's sources.
-func (j *Job) Close() {
+// releaseTimeout is how long a lost plan may take to be released.
+const releaseTimeout = 5 * time.Second
+
+// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, or until Close.
+func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
+	j.swap(source, nil).release(ctx, releaseTimeout) //nolint:errcheck // it is lost, so there may be nothing to release
+	lasting, end := context.WithCancel(context.WithoutCancel(ctx))
+	defer context.AfterFunc(ctx, end)()
+	p := &planned{op: j.Program[source], end: end}
+	if err := call(ctx, p.op, func() (err error) { p.splits, err = p.op.Steps.Plan(lasting); return err }); err != nil {
+		end()
+		return nil, named(&p.op.Node, err)
+	}
+	j.swap(source, p).release(ctx, releaseTimeout) //nolint:errcheck // likewise: an earlier try has overlapped with this one
+	if len(p.splits) == 0 {
+		return make([]plan.Split, 1), nil
+	}
+	return p.splits, nil
+}
+
+// swap replaces the plan of a source, and returns the earlier one. Both may be nil.
+func (j *Job) swap(source int, p *planned) *planned {
 	j.mu.Lock()
 	defer j.mu.Unlock()
-	for _, end := range j.plans {
-		end()
+	if j.plans == nil {
+		j.plans = map[int]*planned{}
 	}
+	p, j.plans[source] = j.plans[source], p
+	return p
+}
+
+func (p *planned) release(ctx context.Context, limit time.Duration) error {
+	if p == nil {
+		return nil
+	}
+	p.end()
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	return named(&p.op.Node, call(ctx, p.op, func() error { return p.op.Steps.Release(ctx, p.splits) }))
+}
+
+// Close ends the plans of the job's sources, each within a limit.
+func (j *Job) Close(limit time.Duration) error {
+	errs := make([]error, len(j.Program))
+	var releasing sync.WaitGroup
+	for source := range j.Program {
+		if p := j.swap(source, nil); p != nil {
+			releasing.Go(func() { errs[source] = p.release(context.Background(), limit) })
+		}
+	}
+	releasing.Wait()
+	return errors.Join(errs...)
 }
 
 // call calls code of a job. If ctx ends first, the call is left behind.
@@ -62,7 +92,12 @@ type connectorSink struct {
 
 func (s connectorSink) Begin(ctx context.Context) error { return s.optional(ctx, s.op.Steps.Begin) }
 
-func (s connectorSink) Cleanup(ctx context.Context) error { return s.optional(ctx, s.op.Steps.Cleanup) }
+func (s connectorSink) Cleanup(ctx context.Context) error {
+	if err := s.optional(ctx, s.op.Steps.Cleanup); err != nil {
+		return fmt.Errorf("clean up the id %s: %w", s.id, err)
+	}
+	return nil
+}
 
 func (s connectorSink) optional(ctx context.Context, f func(context.Context, string) error) error {
 	if f == nil {

@@ -25,7 +25,7 @@ type Job struct {
 	Files func(id string, n *plan.Node) Sink
 
 	mu    sync.Mutex
-	plans map[int]context.CancelFunc // by source: ends the context of its current plan
+	plans map[int]*planned // by source
 }
 
 // Sink is one output of a job.

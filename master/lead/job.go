@@ -113,15 +113,21 @@ func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 	}
 }
 
-// runStep starts the next step of a job. Its result is a command.
-func (l *Coordinator) runStep(now time.Time, j *job) {
+// beginStep marks a job's next step as under way, and returns the function that proposes its result.
+func (l *Coordinator) beginStep(j *job) (propose func(time.Time, state.Command)) {
 	j.stepRunning = true
 	snapshot := j.state
-	done := func(now time.Time, o state.Outcome, err error) { l.finishStep(now, j, snapshot, o, err) }
-	propose := func(_ time.Time, outcome state.Command) { l.host.Propose(outcome, done) }
+	return func(_ time.Time, c state.Command) {
+		l.host.Propose(c, func(now time.Time, o state.Outcome, err error) { l.finishStep(now, j, snapshot, o, err) })
+	}
+}
+
+// runStep starts the next step of a job. Its result is a command.
+func (l *Coordinator) runStep(now time.Time, j *job) {
+	snapshot, propose := j.state, l.beginStep(j)
 	switch {
 	case snapshot.NextStep == state.StepList:
-		l.list(now, j, propose)
+		l.list(now, j)
 	case snapshot.NextStep == state.StepCommit:
 		propose(now, state.Publish{Job: snapshot.ID, At: now})
 	case snapshot.NextStep == state.StepPublish:
@@ -143,7 +149,7 @@ func (l *Coordinator) runStep(now time.Time, j *job) {
 // finishStep handles the result of a step on snapshot. Some commands would be refused again and again, because they are too
 // large or a broken engine made them. They end the job.
 func (l *Coordinator) finishStep(now time.Time, j *job, snapshot *state.Job, o state.Outcome, err error) {
-	if err == nil || fault.ClassOf(err) == fault.Fenced || o.Job != nil && o.Job != snapshot {
+	if err == nil || fault.ClassOf(err) == fault.Fenced || o.Job != nil && o.Job != snapshot && !o.Job.Unlisted {
 		j.stepRunning = false
 		return
 	}

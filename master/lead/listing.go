@@ -26,7 +26,7 @@ var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this 
 
 // Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits. So a job that can't begin leaves
 // nothing in the state. If no worker is there, it adds the job without splits, provided that c.Unlisted allows that. then gets warnings for
-// people. Until the worker has answered, withdraw cancels the submission, and then is not called.
+// people. It does the same if a connector plans slowly, so that the user can see and cancel the job. Until the worker has answered, withdraw cancels the submission, and then is not called.
 func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings []string, err error)) (withdraw func(now time.Time)) {
 	draft, err := c.Draft()
 	l.host.Read(func(s *state.Machine) {
@@ -48,6 +48,26 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 	if listed && !c.Unlisted {
 		s.idle = unlistedWait
 	}
+	withdrawable := true
+	add := func(now time.Time, warnings []string, err error) {
+		end := func(now time.Time, _ state.Outcome, err error) {
+			if l.dropDraft(j, err == nil); err != nil {
+				s.cancel(now)
+			}
+			then(warnings, err)
+		}
+		if c.At, withdrawable = now, false; err != nil {
+			end(now, state.Outcome{}, err)
+			return
+		}
+		l.host.Propose(c, end)
+	}
+	if c.Unlisted && c.Graph.HasConnector(plan.Source) {
+		s.slow = func(now time.Time) {
+			add(now, nil, nil)
+			s.then, s.idle = l.listed(j), forever
+		}
+	}
 	s.then = func(now time.Time, o outcome) {
 		listing, err := listingOf(c.Graph, o)
 		switch {
@@ -58,19 +78,11 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 		case errors.Is(err, errNoWorker):
 			c.Unlisted, err = listed, nil
 		}
-		end := func(_ time.Time, _ state.Outcome, err error) {
-			l.dropDraft(j, err == nil)
-			then(o.result.GetWarnings(), err)
-		}
-		if c.At = now; err != nil {
-			end(now, state.Outcome{}, err)
-			return
-		}
-		l.host.Propose(c, end)
+		add(now, o.result.GetWarnings(), err)
 	}
 	l.perform(now, s)
 	return func(now time.Time) {
-		if !s.done {
+		if withdrawable {
 			s.cancel(now)
 			l.dropDraft(j, false)
 		}
@@ -98,19 +110,24 @@ func (l *Coordinator) dismiss(j *job) {
 }
 
 // list lists the sources of a job that was added without its splits.
-func (l *Coordinator) list(now time.Time, j *job, then func(time.Time, state.Command)) {
-	snapshot := j.state
-	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience, idle: forever, then: func(now time.Time, o outcome) {
+func (l *Coordinator) list(now time.Time, j *job) {
+	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience, idle: forever, then: l.listed(j)})
+}
+
+// listed begins the next step of an unlisted job, and returns the function that ends it.
+func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
+	snapshot, propose := j.state, l.beginStep(j)
+	return func(now time.Time, o outcome) {
 		listing, err := listingOf(snapshot.Graph, o)
 		if err != nil {
-			then(now, abort(now, snapshot, err))
+			propose(now, abort(now, snapshot, err))
 			return
 		}
 		for _, warning := range o.result.GetWarnings() {
 			l.note(snapshot.ID, now, warning)
 		}
-		then(now, state.Listed{Job: snapshot.ID, Listing: listing})
-	}})
+		propose(now, state.Listed{Job: snapshot.ID, Listing: listing})
+	}
 }
 
 func abort(now time.Time, j *state.Job, err error) state.Abort {

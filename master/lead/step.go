@@ -26,6 +26,7 @@ const (
 	maxStarting = 2
 	// maxCrashes is how often the job's code may end the process of a step.
 	maxCrashes = 3
+	slowAfter  = 5 * time.Second
 	// The limits of one try.
 	quickTry = 2 * time.Minute
 	longTry  = time.Hour
@@ -44,6 +45,8 @@ type step struct {
 	// review sees the most telling outcome of each failed round, and returns the one that counts. It may be nil.
 	review func(now time.Time, o outcome) outcome
 	then   func(now time.Time, o outcome)
+	// slow is called once if the step takes longer than slowAfter. It may be nil.
+	slow func(now time.Time)
 
 	created, began time.Time // began is zero before the first try
 	tries          []*try
@@ -118,6 +121,10 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 		for _, t := range slices.Clone(s.tries) {
 			l.watchTry(now, t)
 		}
+		if slow := s.slow; !s.done && slow != nil && now.Sub(s.created) >= slowAfter {
+			s.slow = nil
+			slow(now)
+		}
 		if !s.done && !now.Before(s.round.begins) {
 			l.advance(now, s)
 		}
@@ -175,15 +182,14 @@ func (l *Coordinator) endRound(now time.Time, s *step) {
 		l.finish(now, s, o)
 		return
 	}
-	if s.rounds++; s.rounds == 1 && l.jobs[s.job.state.ID] == s.job && !s.job.state.Status.Ended() {
-		l.note(s.job.state.ID, now, fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(o.err.Error())))
+	if s.rounds++; s.rounds == 1 && l.jobs[s.job.state.ID] == s.job {
+		l.note(s.job.state.ID, now, fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(cmp.Or(o.result.GetCause(), o.err.Error()))))
 	}
 	s.round = round{begins: now.Add(min(max(spent/8, 100*time.Millisecond), time.Minute)), asked: map[*worker]bool{}}
 }
 
 var doing = map[api.Step_Kind]string{
-	api.Step_LIST: "listing", api.Step_PLAN: "planning a source", api.Step_BEGIN: "staging", api.Step_VERIFY: "staging", api.Step_COMMIT: "publishing",
-	api.Step_CLEAN_UP: "cleaning up",
+	api.Step_LIST: "listing", api.Step_PLAN: "planning a source", api.Step_BEGIN: "beginning the outputs", api.Step_COMMIT: "publishing",
 }
 
 func (l *Coordinator) finish(now time.Time, s *step, o outcome) {

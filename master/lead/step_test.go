@@ -120,6 +120,20 @@ func TestSubmitWithoutWorkers(t *testing.T) {
 	}
 }
 
+// TestSlowPlan checks that a job is added while its connector still plans, and gets that very plan.
+func TestSlowPlan(t *testing.T) {
+	w := newWorld(t)
+	one := w.workers(at(api.Step_LIST, hangs))[0]
+	result := w.offer(connectors(), true)
+	if w.pass(slowAfter); *result != "<nil>" || !w.job("a").Unlisted || w.leader.Waits("a") != "" {
+		t.Fatalf("the answer is %q", *result)
+	}
+	one.end(performed)
+	w.wantSteps("LIST w1, BEGIN w1")
+	w.finishAll(one)
+	w.wantSucceeded("a")
+}
+
 func TestWithdrawnSubmission(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(hangs)[0]

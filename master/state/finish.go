@@ -94,7 +94,9 @@ func (c Cancel) change(j *Job) (*Job, error) {
 	if j.Status == Cancelled {
 		return j, nil
 	}
-	if err := j.open(); err != nil {
+	if err := j.open(); err != nil && !j.Status.Ended() {
+		return j, fmt.Errorf("%w: it is too late to cancel it, and the job ends when its outputs are published", err)
+	} else if err != nil {
 		return j, err
 	}
 	return j.end(Cancelled, &Failure{Class: fault.Cancelled, Message: cut(c.Reason, maxMessage), At: c.At}, c.At), nil

@@ -67,7 +67,7 @@ func (j *Job) settle(splits map[int][]plan.Split, lookups bool) error {
 	return nil
 }
 
-// inputBytes returns the size of what a stage reads from a source: of its file ranges, or a connector's estimate.
+// inputBytes returns the size of the file ranges that a stage reads from a source.
 func inputBytes(s *plan.Stage, splits []plan.Split) (n int64) {
 	if s.Sampled {
 		splits = plan.Sampled(splits)
@@ -75,9 +75,6 @@ func inputBytes(s *plan.Stage, splits []plan.Split) (n int64) {
 	for i := range splits {
 		for _, f := range splits[i].Files {
 			n += f.Length
-		}
-		if len(splits[i].Opaque) > 0 {
-			n += splits[i].Bytes
 		}
 	}
 	return n
@@ -135,14 +132,14 @@ func (c Replan) change(j *Job, ws workers) (*Job, error) {
 // resplit gives the tasks of a source's stage, none of which is committed, the job's current splits.
 func (j *Job) resplit(id int) *Job {
 	was := j.Stages[id]
-	stage, splits := *was, j.splits[was.Root]
-	stage.InputBytes = inputBytes(&was.Stage, splits)
-	if was.Len() > 0 {
-		stage.tasks = newTree(was.Len(), func(i int) *Task {
-			t := *was.Task(i)
-			t.Split = &splits[i]
-			return &t
-		})
+	if was.Len() == 0 {
+		return j
 	}
+	stage := *was
+	stage.tasks = newTree(was.Len(), func(i int) *Task {
+		t := *was.Task(i)
+		t.Split = &j.splits[was.Root][i]
+		return &t
+	})
 	return j.with(&stage)
 }

@@ -149,8 +149,11 @@ func (d *description) open(open Opener) (*code, error) {
 
 // close ends the plans of connectors, and closes the job's resources in time before the process is killed.
 func (c *code) close(killed time.Time) {
-	if c.steps.Close(); c.job == nil {
+	if c.job == nil {
 		return
+	}
+	if err := c.steps.Close(time.Until(killed) - grace/2); err != nil {
+		fmt.Fprintln(os.Stderr, "could not release the plan of a source:", err)
 	}
 	if err := c.closeResources(time.Until(killed) - grace/4); err != nil {
 		fmt.Fprintln(os.Stderr, "not all resources were closed:", err) // the agent adds it to the job's log

@@ -114,6 +114,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 	case errors.Is(err, storage.ErrMaybePublished):
 		result.Published = api.StepResult_MAYBE
 	}
+	result.Cause = api.ErrorOf(steps.Cause(err)).GetMessage()
 	class := fault.ClassOf(err)
 	result.Temporary = class != fault.User && class != fault.Permanent || fault.IsOfMachine(err)
 	if steps.OfConnector(err) {
