@@ -78,6 +78,12 @@ func (c *counter) source(*engine.Job) connector.Source[int, span] {
 			}
 			return nil
 		},
+		Release: func(context.Context, []span) error {
+			if c.bug == "releases with the plan's context" {
+				return c.plan.Err()
+			}
+			return nil
+		},
 	}
 }
 
@@ -103,6 +109,7 @@ func TestBrokenSources(t *testing.T) {
 		{"waits for no context", "ended context", "has not returned within 1m0s"},
 		{"does not wrap ErrPlanLost", "ended plan", "Read after the context of Plan has ended has failed"},
 		{"plans once", "ended plan", "Read has failed"},
+		{"releases with the plan's context", "ended plan", "Release has failed"},
 		{"has no snapshot", "changed data", "split 0 has other records after the change"},
 		{"has bytes in a string", "real job", "is not UTF-8"},
 	} {
