@@ -338,6 +338,16 @@ func TestProgramsOfSteps(t *testing.T) {
 	}
 }
 
+func TestOneWorkerFetchesAJobWithAWrongInput(t *testing.T) {
+	w, missing, program := newWorld(t), fails("in does not exist", &api.StepResult{Missing: true}), strings.Repeat("b", 64)
+	peers := w.workers(missing, missing, missing)
+	w.leader.Submit(w.now, state.Submit{ID: "a", Graph: graphOf("a"), Code: state.Code{Program: program, Protocol: 1}}, func([]string, error) {})
+	w.settle()
+	if got := slices.Concat(peers[0].programs, peers[1].programs, peers[2].programs); !slices.Equal(got, []string{program, "", ""}) {
+		t.Errorf("the programs are %q", got)
+	}
+}
+
 func TestReplan(t *testing.T) {
 	lost := api.ErrorOf(plan.ErrLost)
 	w := newWorld(t)
