@@ -15,24 +15,7 @@ import (
 func commandOf(c state.Command) (*api.LogCommand, error) {
 	switch c := c.(type) {
 	case state.Submit:
-		submit := &api.LogCommand_Submit{
-			Id: api.Text(c.ID), Graph: api.GraphOf(c.Graph), Splits: api.SplitsOf(c.Splits), Settings: settingsOf(c.Settings),
-			Plugin: api.Text(c.Code.Plugin), Args: bytesOf(c.Args), User: api.Text(c.User),
-			Program: api.Text(c.Code.Program), Protocol: c.Code.Protocol,
-		}
-		m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
-		switch {
-		case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
-			submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
-			m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
-		case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
-			m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
-		case c.Lookups:
-			m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}
-		case c.Code.Program != "":
-			m.Command = &api.LogCommand_SubmitWithProgram{SubmitWithProgram: submit}
-		}
-		return m, nil
+		return submitMessage(&c), nil
 	case state.Plan:
 		plan := &api.LogCommand_Plan{Job: api.Text(c.Job)}
 		for i := range c.Tasks {
@@ -106,6 +89,28 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return &api.LogCommand{Command: &api.LogCommand_Audit_{Audit: audit}, AtUnixNanos: nanos(c.At)}, nil
 	}
 	return nil, fmt.Errorf("a command of type %T can't be replicated", c)
+}
+
+// submitMessage returns the message for a submission, of the oldest kind that has all of it.
+func submitMessage(c *state.Submit) *api.LogCommand {
+	submit := &api.LogCommand_Submit{
+		Id: api.Text(c.ID), Graph: api.GraphOf(c.Graph), Splits: api.SplitsOf(c.Splits), Settings: settingsOf(c.Settings),
+		Plugin: api.Text(c.Code.Plugin), Args: bytesOf(c.Args), User: api.Text(c.User),
+		Program: api.Text(c.Code.Program), Protocol: c.Code.Protocol,
+	}
+	m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
+	switch {
+	case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
+		submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
+		m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
+	case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
+		m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
+	case c.Lookups:
+		m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}
+	case c.Code.Program != "":
+		m.Command = &api.LogCommand_SubmitWithProgram{SubmitWithProgram: submit}
+	}
+	return m
 }
 
 // stateCommand returns the command in a message.
