@@ -50,6 +50,7 @@ func (x *executor) load(m *api.Load) error {
 	if err != nil {
 		return fmt.Errorf("load: %w", err)
 	}
+	x.loading = true
 	limits, l := x.limits, loaded{code: x.code}
 	go func() {
 		if l.code == nil {
@@ -82,6 +83,22 @@ func (x *executor) begin(l loaded) {
 		l.job.serve()
 	}
 	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Loaded{Loaded: &api.Loaded{Error: api.ErrorOf(l.err)}}})
+}
+
+// finishLoading waits for a Load that the end of the executor has interrupted, so that what it opens is closed too. One
+// that does not return in time is left behind.
+func (x *executor) finishLoading() {
+	if !x.loading {
+		return
+	}
+	select {
+	case l := <-x.loaded:
+		x.code = cmp.Or(l.code, x.code)
+		if x.job = l.job; x.job != nil {
+			x.job.serve() // close expects it
+		}
+	case <-time.After(x.grace()):
+	}
 }
 
 // descriptionOf checks the agent's description of the job.

@@ -175,7 +175,6 @@ func (x *executor) handle(m *api.AgentMessage) error {
 		if x.loading || x.job != nil {
 			return errors.New("a second job to load")
 		}
-		x.loading = true
 		return x.load(m.Load)
 	case *api.AgentMessage_Limits:
 		x.limits.set(m.Limits.GetMemoryBytes())
@@ -220,10 +219,12 @@ func (x *executor) handle(m *api.AgentMessage) error {
 
 // unwind cancels the running attempts and waits for them. Those that do not return in time are left behind.
 func (x *executor) unwind() error {
+	killed := time.Now().Add(2 * x.grace()) // by the agent
+	x.finishLoading()
 	if x.code == nil {
 		return nil
 	}
-	defer x.code.close(time.Now().Add(2 * x.grace())) // then the agent kills the process
+	defer x.code.close(killed)
 	if x.job == nil {
 		return nil
 	}

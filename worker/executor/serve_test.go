@@ -445,13 +445,43 @@ func TestHang(t *testing.T) {
 		return nil, nil
 	}
 	w := plans(t, counts, text(t), filepath.Join(t.TempDir(), "out"))
-	a := newAgent(t, opens(hang))
+	a := newAgentWithGrace(t, opens(hang), grace)
 	a.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: w.message()}})
 	<-g.entered
 	if err := a.leave(); err != nil {
 		t.Error(err)
 	}
 	close(g.leave)
+}
+
+// TestEndWhileLoading ends an executor that is still in the function Job. Loading must be over when Serve returns, or it
+// would create the shuffle directory after the agent has removed it.
+func TestEndWhileLoading(t *testing.T) {
+	g := newGate()
+	slow := func(args []string) (*engine.Job, error) {
+		g.entered <- struct{}{}
+		<-g.leave
+		return counts(args)
+	}
+	w := plans(t, counts, text(t), filepath.Join(t.TempDir(), "out"))
+	w.stage(t)
+	load := w.message()
+	load.Dir = filepath.Join(load.Dir, "new")
+	a := newAgent(t, opens(slow))
+	a.send(&api.AgentMessage{Message: &api.AgentMessage_Load{Load: load}})
+	<-g.entered
+	a.server.Stop()
+	// The executor closes this socket just before it unwinds.
+	if _, err := a.files.Read(make([]byte, 1)); err == nil {
+		t.Error("the executor has sent a byte")
+	}
+	close(g.leave)
+	if err := a.leave(); err != nil {
+		t.Error(err)
+	}
+	if _, err := os.Stat(load.Dir); err != nil {
+		t.Errorf("the executor has ended before loading: %v", err)
+	}
 }
 
 // TestManyAttempts runs more attempts than cores, most of which wait.
