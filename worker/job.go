@@ -108,7 +108,7 @@ func (a *agent) fetched(f file, err error) {
 	a.checked[f] = err == nil
 	for _, j := range a.jobs {
 		switch {
-		case !slices.Contains(j.files(), f):
+		case !slices.Contains(j.files(), f) || !j.needs(f):
 		case err != nil:
 			a.failWaiting(j, err)
 		default:
@@ -139,7 +139,11 @@ func (a *agent) advance(j *job) {
 		c.killReason = &killReason{}
 		c.end()
 	case !c.stages && j.hasWaitingTasks():
-		a.load(c)
+		if a.hasFiles(j) {
+			a.load(c)
+		} else {
+			a.prepare(j)
+		}
 	default:
 		for _, t := range j.waiting {
 			t.sent, t.progressAt = true, time.Now()

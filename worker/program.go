@@ -3,6 +3,7 @@ package worker
 import (
 	"slices"
 
+	"fletch/api"
 	"fletch/plugins"
 )
 
@@ -55,9 +56,16 @@ func (a *agent) has(f file) bool {
 	return here || a.isThisProgram(f.sha256)
 }
 
-// hasFiles reports whether all files of a job are here and checked.
+// needs reports whether a job's waiting attempts need one of its files. Steps don't open the plugin unless the job has connectors, so a wrong
+// input is reported while the plugin is still on its way.
+func (j *job) needs(f file) bool {
+	return f.sha256 != j.order.GetPlugin() || j.hasWaitingTasks() ||
+		slices.ContainsFunc(j.order.GetGraph().GetNodes(), func(n *api.Node) bool { return n.GetConnector() != nil })
+}
+
+// hasFiles reports whether the files that a job's waiting attempts need are here and checked.
 func (a *agent) hasFiles(j *job) bool {
-	return !slices.ContainsFunc(j.files(), func(f file) bool { return !a.has(f) })
+	return !slices.ContainsFunc(j.files(), func(f file) bool { return j.needs(f) && !a.has(f) })
 }
 
 // programOf returns the SHA-256 of the program that runs a job, or an empty string if that is this program.

@@ -266,8 +266,8 @@ func (l *Coordinator) canPerform(s *step, hello *api.Hello) bool {
 // order sends a try to a worker.
 func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	j, c := s.job, w.connection
-	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And a wrong input
-	// must not wait until each worker that is asked has fetched the job.
+	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
+	// worker that is asked should fetch a job whose input is wrong.
 	own := s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
 		s.crashes+s.rounds == 0 && s.round.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == ""
 	if _, err := l.describe(c, j, !own); err != nil {
