@@ -659,7 +659,7 @@ type Welcome struct {
 	Term            uint64                 `protobuf:"varint,2,opt,name=term,proto3" json:"term,omitempty"`
 	Epoch           uint64                 `protobuf:"varint,3,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	HeartbeatMillis int64                  `protobuf:"varint,4,opt,name=heartbeat_millis,json=heartbeatMillis,proto3" json:"heartbeat_millis,omitempty"` // how often to send a Heartbeat
-	SilenceMillis   int64                  `protobuf:"varint,5,opt,name=silence_millis,json=silenceMillis,proto3" json:"silence_millis,omitempty"`       // after how long without a message either side ends the connection
+	SilenceMillis   int64                  `protobuf:"varint,5,opt,name=silence_millis,json=silenceMillis,proto3" json:"silence_millis,omitempty"`       // after how long without a message the worker ends the connection
 	Rates           bool                   `protobuf:"varint,6,opt,name=rates,proto3" json:"rates,omitempty"`                                            // the leader keeps rate limits; false before version 1.8
 	unknownFields   protoimpl.UnknownFields
 	sizeCache       protoimpl.SizeCache

@@ -9,8 +9,6 @@ import (
 	"testing"
 	"time"
 
-	"google.golang.org/protobuf/proto"
-
 	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -18,31 +16,6 @@ import (
 	"fletch/storage"
 	"fletch/test/fakeworker"
 )
-
-// TestOversizedEnds ends attempts with results that are too large for an entry of the log.
-func TestOversizedEnds(t *testing.T) {
-	huge := strings.Repeat("x", 50<<20)
-	for name, test := range map[string]struct {
-		end  *api.AttemptEnded
-		want string
-	}{
-		"a result": {&api.AttemptEnded{Result: &api.Result{Counters: map[string]int64{huge: 1}}}, "too large"},
-		"an error": {&api.AttemptEnded{Error: &api.Error{Class: uint32(fault.Permanent), Message: huge, Lost: make([]string, 1<<16)}}, "xxx ..."},
-	} {
-		t.Run(name, func(t *testing.T) {
-			c := newCluster(t, 1)
-			c.worker(&fakeworker.Worker{ID: "w1", Slots: 1, Attempt: func(_ context.Context, _ *api.JobOrder, start *api.StartOrder) *api.AttemptEnded {
-				end := proto.CloneOf(test.end)
-				end.Attempt = start.GetAttempt()
-				return end
-			}})
-			c.submit(&api.SubmitRequest{Id: "job-1", Graph: twoStages(filepath.Join(t.TempDir(), "out"), 10)})
-			if j := c.wait("job-1"); j.GetState() != "failed" || !strings.Contains(j.GetError(), test.want) {
-				t.Errorf("the job is %s: %.200s", j.GetState(), j.GetError())
-			}
-		})
-	}
-}
 
 // TestOversizedPlan submits a job that fits into an entry of the log, but its plan does not.
 func TestOversizedPlan(t *testing.T) {

@@ -15,7 +15,7 @@ import (
 const (
 	// Heartbeat is how often each side of a connection sends a message. If it has nothing to say, the message is empty.
 	Heartbeat = 500 * time.Millisecond
-	// silenceTimeout is how long a connection may carry no message before the leader gives it up.
+	// silenceTimeout is how long a connection may carry no message before it is given up, unless the worker has proved slow.
 	silenceTimeout = 4 * time.Second
 )
 
@@ -32,6 +32,7 @@ type Connection struct {
 	stream  Stream
 	worker  *worker // nil until the worker is registered
 	heard   time.Time
+	timeout time.Duration  // how long it may carry no message
 	last    *api.Heartbeat // nil before the first one
 	ended   error          // why the stream ended, if it ended before the registration
 	jobs    map[string]*sentJob
@@ -144,7 +145,9 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 	l.scheduler.Put(w.view())
 	delete(l.awaited, w.id)
 	l.excluded = nil
-	c.heard = now
+	// A large result on a slow network looks like silence until all of it has arrived, and the worker begins its next connection with it.
+	// So that heartbeat gets twice the time, up to about a minute.
+	c.heard, c.timeout = now, silenceTimeout<<min(w.silences, 4)
 	l.welcome(c)
 	l.stopOrphans(c)
 	l.sendPauses(now, c)
@@ -202,6 +205,9 @@ func (l *Coordinator) Disconnect(now time.Time, c *Connection, why error) {
 func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) {
 	if c.worker == nil || c.worker.connection != c {
 		return // released or replaced: the worker reports the same again on its other connection
+	}
+	if c.last == nil { // if it was slow, so are its repetitions, and the result of a step that is ordered again
+		c.timeout, c.worker.silences = max(silenceTimeout, 2*now.Sub(c.heard)), 0
 	}
 	c.heard, c.last = now, s
 	if w := c.worker; w.leaving != s.GetLeaving() || w.ending != s.GetEnding() {

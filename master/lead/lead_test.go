@@ -2,6 +2,7 @@ package lead
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -87,6 +88,56 @@ func TestSilentWorker(t *testing.T) {
 	w.pass(TickInterval)
 	if one.closed == nil {
 		t.Error("the stream of a silent worker is still open")
+	}
+}
+
+// TestSlowMessage lets a heartbeat take longer than the timeout on each connection. It gets through in the end, and so does the next one.
+// A worker whose first heartbeat is prompt has the usual timeout again.
+func TestSlowMessage(t *testing.T) {
+	w := newWorld(t)
+	var one *peer
+	for try := 0; one == nil || one.closed != nil; try++ {
+		if try == 3 {
+			t.Fatal("the worker gets no more time")
+		}
+		one = w.connect(&api.Hello{Id: "w1", Slots: 4})
+		one.silent = true
+		w.pass(3 * silenceTimeout)
+	}
+	one.say(&api.Heartbeat{})
+	if w.pass(3 * silenceTimeout); one.closed != nil {
+		t.Errorf("the second slow heartbeat was cut off: %v", one.closed)
+	}
+	one.leave()
+	for _, prompt := range []bool{false, true} { // the second connection follows a silent one
+		one = w.connect(&api.Hello{Id: "w1", Slots: 4})
+		if one.silent = true; prompt {
+			one.say(&api.Heartbeat{})
+		}
+		if w.pass(silenceTimeout + TickInterval); one.closed == nil {
+			t.Errorf("the stream of a silent worker is still open; it has sent a heartbeat: %t", prompt)
+		}
+	}
+}
+
+// TestOversizedEnds ends attempts with more than an entry of the log can hold.
+func TestOversizedEnds(t *testing.T) {
+	huge := strings.Repeat("x", entryBytes)
+	lost := slices.Repeat([]string{"a_0.0_0_1.0"}, 10*maxFailLost)
+	for want, end := range map[string]*api.AttemptEnded{
+		"its result can't be recorded: too large": {Result: &api.Result{Counters: map[string]int64{huge: 1}}},
+		"xxx ...": {Error: &api.Error{Class: uint32(fault.Permanent), Message: huge, Lost: lost}},
+	} {
+		w := newWorld(t)
+		one := w.connect(&api.Hello{Id: "w1", Slots: 1})
+		w.submit("a", 1, state.Settings{})
+		w.limited = true
+		end.Attempt, end.Epoch = one.take(1)[0].GetAttempt(), one.epoch
+		one.say(&api.Heartbeat{Ended: []*api.AttemptEnded{end}})
+		w.settle()
+		if j := w.job("a"); j.Status != state.Failed || !strings.Contains(fmt.Sprint(j.Err()), want) {
+			t.Errorf("the job is %s: %.200v, want %q", j.Status, j.Err(), want)
+		}
 	}
 }
 

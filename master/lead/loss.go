@@ -28,7 +28,8 @@ type probe struct {
 func (l *Coordinator) watch(now time.Time, w *worker) {
 	switch {
 	case w.losing:
-	case w.connection != nil && now.Sub(w.connection.heard) > silenceTimeout:
+	case w.connection != nil && now.Sub(w.connection.heard) > w.connection.timeout:
+		w.silences++
 		l.config.Log.Warn("a worker is silent", "worker", w.id, "for", now.Sub(w.connection.heard).Round(time.Millisecond))
 		l.Disconnect(now, w.connection, errSilent)
 	case w.connection != nil:

@@ -20,6 +20,7 @@ type worker struct {
 	running    map[state.AttemptID]*attempt
 	connection *Connection // nil while it is disconnected
 	gone       time.Time   // since when it is disconnected
+	silences   int         // connections that were given up as silent since its last heartbeat
 	losing     bool        // its loss is proposed
 	suspended  bool        // it has had too many faults
 	fault      string      // the latest failure of its attempts; empty if there was none

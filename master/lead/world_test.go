@@ -2,6 +2,8 @@ package lead
 
 import (
 	"cmp"
+	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"testing"
@@ -30,11 +32,15 @@ type world struct {
 	steps   []string        // that were ordered, each as its kind and its worker
 	ended   map[string]int  // attempts by outcome
 	peers   []*peer
+	limited bool // the log refuses commands of more than entryBytes
 
 	environment state.Environment // of the jobs that submit adds
 }
 
-const lostAfter = 10 * time.Second
+const (
+	lostAfter  = 10 * time.Second
+	entryBytes = 1 << 20
+)
 
 func newWorld(t *testing.T) *world {
 	t.Helper()
@@ -58,6 +64,10 @@ func (w *world) Read(f func(*state.Machine)) { f(w.machine) }
 
 func (w *world) Propose(c state.Command, then Then) {
 	w.work = append(w.work, func() {
+		if w.limited && len(fmt.Sprint(c)) > entryBytes {
+			then(w.now, state.Outcome{}, errors.New("too large"))
+			return
+		}
 		o, err := w.machine.Apply(c)
 		then(w.now, o, err)
 	})
