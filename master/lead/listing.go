@@ -1,6 +1,7 @@
 package lead
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,8 +26,9 @@ const unlistedWait = 30 * time.Second
 var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this ID exists"))
 
 // Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits. So a job that can't begin leaves
-// nothing in the state. If no worker is there, it adds the job without splits, provided that c.Unlisted allows that. then gets warnings for
-// people. It does the same if a connector plans slowly, so that the user can see and cancel the job. Until the worker has answered, withdraw cancels the submission, and then is not called.
+// nothing in the state. If c.Unlisted allows it, the job is added without splits when no worker is there, or when a connector plans slowly, so
+// that the user can see and cancel it. then gets warnings for people. Until the worker has answered, withdraw cancels the submission, and then
+// is not called.
 func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings []string, err error)) (withdraw func(now time.Time)) {
 	draft, err := c.Draft()
 	l.host.Read(func(s *state.Machine) {
@@ -96,6 +98,8 @@ func (l *Coordinator) dropDraft(j *job, added bool) {
 	case l.jobs[id] == j || !j.ended.IsZero():
 	case added && l.jobs[id] == nil:
 		l.jobs[id], l.excluded = j, nil
+		// Tick may come before Step, and the draft lacks the time from which the deadline counts.
+		l.host.Read(func(s *state.Machine) { j.state = cmp.Or(s.Job(id), j.state) })
 	case l.jobs[id] == nil:
 		l.dismiss(j)
 	}

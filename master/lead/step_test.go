@@ -146,6 +146,17 @@ func TestWithdrawnSubmission(t *testing.T) {
 	}
 }
 
+// TestTickAfterSubmission checks deadlines between the answer to a submission and the next Step.
+func TestTickAfterSubmission(t *testing.T) {
+	w := newWorld(t)
+	one := w.workers(performed)[0]
+	submit := state.Submit{ID: "a", Graph: graphOf("a"), Settings: state.Settings{Deadline: time.Minute}}
+	w.leader.Submit(w.now, submit, func([]string, error) { w.leader.Tick(w.now) })
+	w.settle()
+	w.finishAll(one)
+	w.wantSucceeded("a")
+}
+
 // TestStagedOnAnotherDisk has workers that see no staging directory of others.
 func TestStagedOnAnotherDisk(t *testing.T) {
 	for _, test := range []struct {
