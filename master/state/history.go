@@ -62,7 +62,7 @@ func (j *Job) compact() *Job {
 	if splitsBytes(j.splits) > maxKept {
 		after.splits = nil
 	}
-	after.Stages = make([]*Stage, len(j.Stages))
+	after.Stages = slices.Clone(j.Stages)
 	for i, s := range j.Stages {
 		stage := *s
 		stage.tasks = tree{len: s.tasks.len}

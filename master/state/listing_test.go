@@ -1,6 +1,7 @@
 package state
 
 import (
+	"reflect"
 	"testing"
 
 	"fletch/engine/plan"
@@ -46,4 +47,21 @@ func TestReplanFences(t *testing.T) {
 	apply(commit(1, 1), false)
 	apply(Publish{Job: "a"}, false)
 	apply(Replan{Job: "a", Number: 2, Splits: splits("four")}, true)
+}
+
+// TestEndsUnlisted cancels a job that has no stages yet. A snapshot gives back the same job.
+func TestEndsUnlisted(t *testing.T) {
+	m := New()
+	g := &plan.Graph{Job: "j", Nodes: []plan.Node{
+		{ID: 0, Op: "Read", Source: &plan.Input{Patterns: []string{"/in"}}},
+		{ID: 1, Op: "Write", Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "/out"}},
+	}}
+	for _, c := range []Command{Submit{ID: "a", Graph: g, Unlisted: true}, Cancel{Job: "a"}} {
+		if _, err := m.Apply(c); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if loaded, err := Load(m.Job("a").Save()); err != nil || !reflect.DeepEqual(loaded, m.Job("a")) {
+		t.Errorf("loaded %+v, %v, want %+v", loaded, err, m.Job("a"))
+	}
 }
