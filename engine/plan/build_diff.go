@@ -88,7 +88,7 @@ func otherRecords(want, have *Graph) error {
 			return fmt.Errorf("%s: it makes other records here than where the job was submitted: %s; make them from the arguments only, "+
 				"or read them from a file; for the time there is Job.Submitted, and a list or a sum of floats that is made from a Go map "+
 				"needs the map's keys in order", h, why)
-		case len(ItemSplits(*w.Source)) > 1:
+		case countItemSplits(w.Source) > 1:
 			return fmt.Errorf("%s: its records are in another order than where the job was submitted: %s; sort them, "+
 				"as those of a Go map come in another order each time, or read them from a file", h, why)
 		}

@@ -30,8 +30,8 @@ func estimates(g *Graph, facts *Facts) (sizes []estimate, tasks []int) {
 		n, e := &g.Nodes[i], &sizes[i]
 		switch {
 		case n.Kind == Source:
-			splits, _ := facts.splits(n) //nolint:errcheck // upstreamBytes has reported it, unless no stage reads the source
-			e.whole, e.kept, tasks[i] = bytesOf(splits), bytesOf(splits), max(len(splits), 1)
+			count, bytes, _ := facts.measure(n) //nolint:errcheck // upstreamBytes has reported it, unless no stage reads the source
+			e.whole, e.kept, tasks[i] = bytes, bytes, max(count, 1)
 		case len(n.Filtered) == 1: // an anti or outer join
 			*e = sizes[n.Inputs[1-n.Filtered[0]]]
 		case len(n.Filtered) == 2:

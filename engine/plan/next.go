@@ -51,6 +51,15 @@ func (f *Facts) splits(n *Node) ([]Split, error) {
 	return splits, nil
 }
 
+// measure returns the number of a source's splits, and their size. It does not make the splits of items: a small graph can have millions.
+func (f *Facts) measure(n *Node) (count int, bytes int64, err error) {
+	if !n.Listed() {
+		return int(countItemSplits(n.Source)), mulCapped(n.Source.Items, n.Source.ItemBytes), nil
+	}
+	splits, err := f.splits(n)
+	return len(splits), bytesOf(splits), err
+}
+
 // These limits say how much may be written to an exchange that every task then reads whole. The number of blocks is limited too, because
 // each task has to open every block. Each task that writes the exchange makes one block for each partition.
 const (
@@ -68,26 +77,25 @@ const (
 //
 // The stages are those that Settle returned. The result depends only on the arguments, so every master decides the same.
 func Next(g *Graph, stages []Stage, facts Facts) (tasks []Task, skip []int, err error) {
-	total := 0
+	due, skip := dueStages(stages, facts)
+	// The tasks of sources are counted before any is made. Making a million only to refuse them would stall the leader.
+	total, err := facts.countSourceTasks(g, due)
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, n := range facts.Tasks {
 		total += n
 	}
-	facts.Complete = append(slices.Clone(facts.Complete), make([]bool, max(0, len(stages)-len(facts.Complete)))...)
-	for i := range stages {
-		s := &stages[i]
-		if !facts.plannable(s) {
-			continue
-		}
-		if !facts.hold(stages, s) {
-			skip, facts.Complete[i] = append(skip, i), true
-			continue
+	for _, s := range due {
+		if total > maxTasks {
+			break
 		}
 		more, err := facts.tasks(g, s)
 		if err != nil {
 			return nil, nil, err
 		}
-		if total += len(more); total > maxTasks {
-			return nil, nil, fmt.Errorf("job %s needs more than %d tasks, the limit: read larger files or set fewer partitions", g.Job, maxTasks)
+		if g.Nodes[s.Root].Kind != Source {
+			total += len(more)
 		}
 		if s.Filter != nil && sum(facts.Bytes[s.Filter.Exchange]) <= s.Filter.MaxBytes {
 			for k := range more {
@@ -96,7 +104,44 @@ func Next(g *Graph, stages []Stage, facts Facts) (tasks []Task, skip []int, err 
 		}
 		tasks = append(tasks, more...)
 	}
+	if total > maxTasks {
+		return nil, nil, fmt.Errorf("job %s needs more than %d tasks, the limit: read larger files or set fewer partitions", g.Job, maxTasks)
+	}
 	return tasks, skip, nil
+}
+
+// dueStages returns the stages that get their tasks now, and those to skip.
+func dueStages(stages []Stage, f Facts) (due []*Stage, skip []int) {
+	f.Complete = append(slices.Clone(f.Complete), make([]bool, max(0, len(stages)-len(f.Complete)))...)
+	for i := range stages {
+		switch s := &stages[i]; {
+		case !f.plannable(s):
+		case f.hold(stages, s):
+			due = append(due, s)
+		default:
+			skip, f.Complete[i] = append(skip, i), true
+		}
+	}
+	return due, skip
+}
+
+// countSourceTasks returns the number of tasks of those stages that read a source.
+func (f *Facts) countSourceTasks(g *Graph, stages []*Stage) (total int, err error) {
+	for _, s := range stages {
+		n := &g.Nodes[s.Root]
+		if n.Kind != Source {
+			continue
+		}
+		count, _, err := f.measure(n)
+		if err != nil {
+			return 0, err
+		}
+		if count > maxTasks {
+			return 0, fmt.Errorf("%s: %d splits make more than %d tasks, the limit: read larger files", n, count, maxTasks)
+		}
+		total += max(count, 1)
+	}
+	return total, nil
 }
 
 // plannable reports whether a stage is not planned yet and can be planned now.
@@ -207,9 +252,6 @@ func (f *Facts) sourceTasks(s *Stage, n *Node) ([]Task, error) {
 	}
 	if len(splits) == 0 {
 		splits = []Split{{}}
-	}
-	if len(splits) > maxTasks {
-		return nil, fmt.Errorf("%s: %d splits make more than %d tasks, the limit: read larger files", n, len(splits), maxTasks)
 	}
 	if s.Sampled {
 		return sampleTasks(s, splits), nil

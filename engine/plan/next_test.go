@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"reflect"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
@@ -204,6 +205,36 @@ func TestManyBlocksAreNotLookedUp(t *testing.T) {
 		if err != nil || slices.Contains(skip, shuffled) != c.small {
 			t.Errorf("%d tasks wrote %d partitions: stages %v are skipped, %v", c.writers, c.partitions, skip, err)
 		}
+	}
+}
+
+// TestRefusalMakesNoSplits refuses a job whose sources of items have too many splits together. All masters settle the job, and the leader
+// answers nobody while it plans.
+func TestRefusalMakesNoSplits(t *testing.T) {
+	const sources = maxTasks/maxItemSplits + 1
+	var text strings.Builder
+	for i := range sources {
+		fmt.Fprintf(&text, "items %d 0 | shuffle hash | write out%d\n", maxItemSplits, i)
+	}
+	g, err := parseGraph(strings.TrimSpace(text.String()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	stages, err := Stages(g)
+	if err != nil {
+		t.Fatal(err)
+	}
+	var before, after runtime.MemStats
+	runtime.ReadMemStats(&before)
+	if stages, err = Settle(g, stages, Facts{}); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, err := Next(g, stages, Facts{}); err == nil || !strings.Contains(err.Error(), "more than 1000000 tasks") {
+		t.Fatalf("%d sources: %v", sources, err)
+	}
+	runtime.ReadMemStats(&after)
+	if bytes := after.TotalAlloc - before.TotalAlloc; bytes > 8*maxTasks {
+		t.Errorf("the refusal allocated %d bytes, which is more than a word for each task", bytes)
 	}
 }
 

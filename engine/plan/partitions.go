@@ -67,11 +67,11 @@ func upstreamBytes(g *Graph, stages []Stage, facts *Facts) ([]int64, error) {
 		if n.Kind != Source {
 			continue
 		}
-		splits, err := facts.splits(n)
+		_, size, err := facts.measure(n)
 		if err != nil {
 			return nil, err
 		}
-		bytes[n.ID] = bytesOf(splits)
+		bytes[n.ID] = size
 	}
 	upstream := make([][]int, len(g.Nodes)) // by node: the sources
 	totals := make([]int64, len(g.Nodes))

@@ -95,7 +95,7 @@ func repeatedWork(g *Graph, stages []Stage, upstream []int64, facts *Facts) []bo
 		if _, known := large[s.Root]; !known {
 			large[s.Root] = s.Partitions <= keptShare*samples || !evenlySpread(g, s)
 			if root := &g.Nodes[s.Root]; root.Kind == Source {
-				splits, _ := facts.splits(root) //nolint:errcheck // upstreamBytes has reported it
+				splits := facts.Splits[root.ID] // none for items, whose sample is the whole
 				large[s.Root] = mulCapped(bytesOf(Sampled(splits)), keptShare) >= bytesOf(splits)
 			}
 		}
@@ -117,8 +117,7 @@ func settleKept(g *Graph, stages []Stage, facts *Facts) {
 			}
 			reads := s.Partitions
 			if root := &g.Nodes[s.Root]; root.Kind == Source {
-				splits, _ := facts.splits(root) //nolint:errcheck // upstreamBytes has reported it
-				reads = len(splits)
+				reads, _, _ = facts.measure(root) //nolint:errcheck // upstreamBytes has reported it
 			}
 			writers[out], most[out] = writers[out]+1, max(most[out], reads)
 		}

@@ -39,12 +39,7 @@ const (
 // is zero) are units of work, and each is a split. There is at least one split, even without items, and at most 10,000. The splits' numbers
 // of items differ by one at most.
 func ItemSplits(in Input) []Split {
-	n := in.Items
-	if in.ItemBytes > 0 {
-		total := mulCapped(in.Items, in.ItemBytes)
-		n = min(n, ceilDiv(total, min(max(total/splitsOfTotal, minSplitBytes), maxSplitBytes)))
-	}
-	n = min(max(n, 1), maxItemSplits)
+	n := countItemSplits(&in)
 	splits := make([]Split, n)
 	each, more := in.Items/n, in.Items%n
 	first := int64(0)
@@ -57,4 +52,13 @@ func ItemSplits(in Input) []Split {
 		first += count
 	}
 	return splits
+}
+
+func countItemSplits(in *Input) int64 {
+	n := in.Items
+	if in.ItemBytes > 0 {
+		total := mulCapped(in.Items, in.ItemBytes)
+		n = min(n, ceilDiv(total, min(max(total/splitsOfTotal, minSplitBytes), maxSplitBytes)))
+	}
+	return min(max(n, 1), maxItemSplits)
 }
