@@ -54,8 +54,8 @@ func (s *clientSettings) connect() (*client.Client, error) {
 	return client.New(client.Config{Masters: masters, Secret: s.secret, Timeout: s.timeout})
 }
 
-// clientCommand returns a command that talks to a cluster. Ctrl-C stops it. If from has a setting of the client, it
-// replaces the client's.
+// clientCommand returns a command that talks to a cluster. Ctrl-C stops it. A flag in from replaces the
+// client's flag of the same name.
 func clientCommand(c *cli.Command, do func(ctx context.Context, c *cli.Context, cluster *client.Client) error, from ...config.Section) *cli.Command {
 	var s clientSettings
 	if c.ArgsUsage == "ID" {
@@ -70,7 +70,7 @@ func clientCommand(c *cli.Command, do func(ctx context.Context, c *cli.Context, 
 		ctx, stop := interruptible(c)
 		defer stop()
 		return do(ctx, c, cluster)
-	}, append(from, s.section().Without(from))...)
+	}, append(from, s.section().WithoutFlagsOf(from))...)
 }
 
 // userName returns the name of the user for the cluster's audit log.

@@ -31,6 +31,8 @@ type Setting struct {
 	Usage    string // with the name of the value in backquotes, and the default
 	Value    Value
 	FlagOnly bool // it has no variable and no key, because it is useful only for a single call
+
+	noFlag bool // another setting of the command has its flag
 }
 
 // Section is a group of settings. A section without a name does not appear in the file.
@@ -49,6 +51,9 @@ func (s Section) Flags() []cli.Flag {
 	var flags []cli.Flag
 	for i := range s.Settings {
 		set := &s.Settings[i]
+		if set.noFlag {
+			continue
+		}
 		usage := set.Usage
 		var aliases []string
 		if set.Short != "" {
@@ -125,7 +130,7 @@ func fileOf(c *cli.Context) (file, error) {
 func (s *Setting) read(c *cli.Context, keys map[string]entry) error {
 	var text, source string
 	switch e, inFile := keys[s.Name]; {
-	case c.IsSet(s.Name):
+	case !s.noFlag && c.IsSet(s.Name):
 		text, source = c.String(s.Name), "--"+s.Name+" "
 		if _, ok := s.Value.(switchValue); ok {
 			text = strconv.FormatBool(c.Bool(s.Name))
@@ -191,12 +196,13 @@ func settings(s Section) string {
 	return strings.Join(list, ", ")
 }
 
-// Without returns the section without the settings that are also in others.
-func (s Section) Without(others []Section) Section {
-	s.Settings = slices.DeleteFunc(s.Settings, func(set Setting) bool {
-		return slices.ContainsFunc(others, func(other Section) bool {
+// WithoutFlagsOf returns the section without the flags that are also in others. Such a setting keeps its variable and its key.
+func (s Section) WithoutFlagsOf(others []Section) Section {
+	for i := range s.Settings {
+		set := &s.Settings[i]
+		set.noFlag = slices.ContainsFunc(others, func(other Section) bool {
 			return slices.ContainsFunc(other.Settings, func(o Setting) bool { return o.Name == set.Name })
 		})
-	})
+	}
 	return s
 }
