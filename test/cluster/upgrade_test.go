@@ -31,10 +31,9 @@ func TestUpgrade(t *testing.T) {
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	current := plugin(t, "unruly")
-	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds, and to elect a leader.
-	timeout := harness.Timeout.String()
+	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds.
 	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4,
-		Environment: []string{"FLETCH_LOST_AFTER=" + timeout, "FLETCH_TIMEOUT=" + timeout}})
+		Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
 	after := before.By(fletch)
 	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; !strings.Contains(old, "1.7.0") || strings.Contains(now, "1.7.0") {
 		t.Fatalf("this is no upgrade from 1.7.0:\n%s%s", old, now)

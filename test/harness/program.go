@@ -61,8 +61,11 @@ type Program struct {
 	}
 }
 
-// New returns a program with variables for its environment. Main builds it.
-func New(environment ...string) *Program { return &Program{environment: environment} }
+// New returns a program with variables for its environment. Main builds it. Its commands look for a leader much longer than by default,
+// because an election may be slow on a busy machine. A test that expects no leader passes --timeout.
+func New(environment ...string) *Program {
+	return &Program{environment: append([]string{"FLETCH_TIMEOUT=" + (Timeout * 2 / 3).String()}, environment...)}
+}
 
 // Main is the body of a package's TestMain. It builds the program and runs the tests, of which at most parallel run at once. Then it ends
 // the shared cluster and checks that nothing is left.
