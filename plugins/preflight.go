@@ -36,7 +36,7 @@ func Preflight(path, wantSHA256 string) (*Manifest, error) {
 }
 
 // Fits is like Preflight, but does not read the whole file. Use it if the SHA-256 is already known, for example after a
-// Store has written the file.
+// Store has written the file, or is checked later.
 func Fits(path string) error {
 	this, err := ThisBuild()
 	if err != nil {

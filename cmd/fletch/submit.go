@@ -129,8 +129,11 @@ func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *c
 		Args: c.Args().Tail(), User: userName(), Partitions: s.partitions, MaxLineBytes: s.maxLine, Deadline: s.deadline, SingleAttempts: s.single,
 		MaxFailedRecords: s.maxFailed, Profile: s.profile, Env: byName(env.variables), Secrets: byName(env.secrets), Files: env.files,
 	}
-	if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil { // Describe checks the sum, so the described plugin is the one that is sent
-		return out, release, err
+	var want string // Describe checks it, so that the described plugin is the one that is sent
+	if !job.Final {
+		if want, _, err = plugins.Sum(job.Plugin); err != nil {
+			return out, release, err
+		}
 	}
 	// The files are uploaded while the job is described. If describing fails, the cluster removes them after a while.
 	ctx, cancel := context.WithCancel(ctx)
@@ -142,14 +145,18 @@ func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *c
 		}
 		return cluster.PutPlugin(ctx, job.Program, out.Program)
 	})
-	sending.Go(func() error {
-		if job.Final {
-			return cluster.GivePlugin(ctx, job.Plugin, out.Plugin)
+	sending.Go(func() (err error) {
+		if !job.Final {
+			out.Plugin = want
+			return cluster.PutPlugin(ctx, job.Plugin, want)
 		}
-		return cluster.PutPlugin(ctx, job.Plugin, out.Plugin)
+		if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil {
+			return err
+		}
+		return cluster.GivePlugin(ctx, job.Plugin, out.Plugin)
 	})
 	described, err := executor.Describe(ctx, executor.DescribeConfig{
-		Executable: job.Program, Path: job.Plugin, SHA256: out.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter,
+		Executable: job.Program, Path: job.Plugin, SHA256: want, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter,
 	})
 	if err != nil {
 		cancel()
@@ -171,6 +178,9 @@ func describeError(c *cli.Context, err error) error {
 	}
 	if usage, ok := errors.AsType[*executor.UsageError](err); ok {
 		return &launch.UsageError{Err: misplaced(c, usage.Err)}
+	}
+	if _, why := plugins.Preflight(c.Args().First(), ""); errors.Is(why, plugins.ErrDamaged) {
+		return why // it names the user's file, not the unpacked copy
 	}
 	if f, ok := errors.AsType[interface {
 		error

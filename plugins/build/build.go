@@ -123,7 +123,7 @@ func (b *builder) forThisProgram(ctx context.Context, this *plugins.Build) (*Job
 	if err != nil {
 		return nil, err
 	}
-	if _, err := plugins.Preflight(path, ""); err != nil {
+	if err := plugins.Fits(path); err != nil {
 		return nil, err
 	}
 	return &Job{Plugin: path, Program: plugins.ThisFile, Final: true}, nil

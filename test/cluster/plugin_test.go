@@ -36,6 +36,9 @@ func TestPluginRefused(t *testing.T) {
 	other := strings.Replace(string(good), `"fletch/fault":"`+manifest.Sources["fletch/fault"][:8], `"fletch/fault":"00000000`, 1)
 	damaged := append([]byte(nil), good...)
 	damaged[len(shared)/3] ^= 1
+	packed, err := os.ReadFile(plugin(t, "wordcount"))
+	harness.Must(t, err)
+	packed[len(shared)/3] ^= 1
 	for name, test := range map[string]struct {
 		file []byte
 		want string
@@ -44,13 +47,14 @@ func TestPluginRefused(t *testing.T) {
 		"text":      {[]byte("no plugin"), `it is not a shared object`},
 		"truncated": {cut, `it is truncated after \d+ of at least \d+ bytes`},
 		"damaged":   {damaged, `the plugin is damaged`},
+		"packed":    {packed, regexp.QuoteMeta(dir) + `/packed.so: the plugin is damaged`},
 		"other":     {[]byte(other), `the sources of fletch/fault differ`}, // and there is no program behind it that could open it
 		"nojob":     {stamp(t, manifest, plain), `has no function Job: declare func Job`},
 	} {
 		path := filepath.Join(dir, name+".so")
 		harness.Must(t, os.WriteFile(path, test.file, 0o600))
 		c.Complains(t, 1, test.want, "submit", "--quiet", path, "--input", texts(t), "--output", dir+"/none")
-		if name == "damaged" {
+		if name == "damaged" || name == "packed" {
 			continue // its content is what was submitted: only the client looks for the reason
 		}
 		if said := submitUnseen(t, c, path, dir+"/"+name); !regexp.MustCompile(test.want).MatchString(said) {

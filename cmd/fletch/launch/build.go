@@ -79,10 +79,10 @@ func Unpack(file string) (job *build.Job, release func() error, err error) { ret
 // unpack is Unpack if apart is true. Otherwise the plugin stays in the file: what follows a plugin does no harm when it is opened.
 func unpack(file string, apart bool) (job *build.Job, release func() error, err error) {
 	release = func() error { return nil }
-	_, preflightErr := plugins.Preflight(file, "")
-	mismatch, _ := errors.AsType[*plugins.Mismatch](preflightErr)
-	if preflightErr != nil && mismatch == nil && !errors.Is(preflightErr, plugins.ErrNoCgo) || mismatch != nil && mismatch.OtherMachine {
-		return nil, release, preflightErr
+	unfit := plugins.Fits(file) // the process that opens the plugin verifies its checksum
+	mismatch, _ := errors.AsType[*plugins.Mismatch](unfit)
+	if unfit != nil && mismatch == nil && !errors.Is(unfit, plugins.ErrNoCgo) || mismatch != nil && mismatch.OtherMachine {
+		return nil, release, unfit
 	}
 	packed, err := plugins.OpenPacked(file)
 	if err != nil {
@@ -91,9 +91,10 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 	defer packed.Close()
 	job = &build.Job{Plugin: file, Program: plugins.ThisFile}
 	if !packed.HasProgram() {
-		return job, release, preflightErr
+		_, err := plugins.Preflight(file, "") // it tells a damaged plugin from one that does not fit
+		return job, release, err
 	}
-	if preflightErr == nil && !apart {
+	if unfit == nil && !apart {
 		return job, release, nil
 	}
 	dir, err := tempDir()
@@ -106,7 +107,7 @@ func unpack(file string, apart bool) (job *build.Job, release func() error, err 
 		job.Final = true
 		err = packed.Plugin(job.Plugin)
 	}
-	if err == nil && preflightErr != nil {
+	if err == nil && unfit != nil {
 		job.Program, err = programOf(packed, dir)
 	}
 	if err != nil {
