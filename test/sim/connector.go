@@ -20,7 +20,8 @@ const lastLostPlan = 8
 func (d *graphGenerator) connector() bool {
 	n := &d.graph.Nodes[len(d.graph.Nodes)-1]
 	if d.world.chance(1, 3) {
-		n.Connector = &plan.Connector{Name: "connector", Concurrency: d.world.rand.IntN(3)}
+		// The limit grows with the world: thousands of tasks, two at a time, would take hours among thousands of idle workers.
+		n.Connector = &plan.Connector{Name: "connector", Concurrency: d.world.rand.IntN(3) * d.world.scale.least / small.least}
 	}
 	return n.Connector != nil
 }

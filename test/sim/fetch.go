@@ -73,7 +73,9 @@ func (t *attempt) got(missing []string) {
 		return
 	}
 	t.at, t.trouble = t.at+1, 0
-	t.agent.process.after(t.agent.world.skewed(0, t.job.pace/4), t.fetch)
+	// Each of thousands of holders has little. Otherwise a healthy attempt would read for longer than finishWithin.
+	shares := time.Duration(max(1, len(t.holders)/small.workers))
+	t.agent.process.after(t.agent.world.skewed(0, t.job.pace/4)/shares, t.fetch)
 }
 
 // failed tries the holder again after a pause, or gives up.
