@@ -51,6 +51,7 @@ type child struct {
 	resident   int64       // bytes, at the last check
 	inner      int         // the PID of the program in its sandbox; zero before it is known
 	killReason *killReason // why the loop has killed it; nil otherwise
+	dumping    time.Time   // since when it prints its stacks, before it is killed; zero otherwise
 	rates      childRates
 }
 
@@ -239,8 +240,9 @@ func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}
 	}
 }
 
-// dumpAndKill makes the executor print its stacks, then kills it.
+// dumpAndKill makes the executor print its stacks and exit. It is killed if that takes longer than wait.
 func (c *child) dumpAndKill(wait time.Duration) {
+	c.dumping = time.Now()
 	c.printed.forget()
 	c.process.quit()
 	time.AfterFunc(wait, c.process.kill)

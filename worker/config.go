@@ -75,7 +75,8 @@ type waits struct {
 	load    time.Duration // for an executor to start and load its job
 	stop    time.Duration // for a stopped attempt to end
 	end     time.Duration // for an executor to end
-	dump    time.Duration // for an executor to print its stacks
+	dump    time.Duration // for an executor to print its stacks, which are the only clue to a function that hangs
+	evict   time.Duration // the same, if it exceeds its share while the worker's memory is short
 	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
 	files   time.Duration // for a job's files to arrive, which all workers may be fetching from one master
@@ -95,7 +96,8 @@ var defaultWaits = waits{
 	load:    time.Minute,
 	stop:    10 * time.Second,
 	end:     2 * time.Second,
-	dump:    2 * time.Second,
+	dump:    30 * time.Second,
+	evict:   2 * time.Second,
 	drain:   time.Second,
 	fetch:   2 * time.Minute,
 	files:   30 * time.Minute,

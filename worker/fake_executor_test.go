@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"os/signal"
 	"path/filepath"
 	"runtime/debug"
 	"strconv"
@@ -191,6 +192,9 @@ func (x *fakeExecutor) perform(attempt, script string, stop <-chan struct{}) err
 		}
 		<-stop
 		return fault.WithClass(fault.Cancelled, fmt.Errorf("was told to stop"))
+	case "mute": // never prints its stacks, and goes on with the rest of the script
+		signal.Ignore(unix.SIGQUIT)
+		return x.perform(attempt, rest, stop)
 	case "deaf":
 		x.deaf.Store(true)
 	case "leave": // continues without the agent

@@ -72,10 +72,12 @@ func (a *agent) checkMemory(now time.Time) {
 	var worst *child
 	excess := int64(0)
 	for c := range a.children {
-		if c.job == nil || c.killReason != nil || !urgent && now.Sub(c.lowered) < a.config.waits.shrink {
-			continue
-		}
-		if e := c.resident - c.limit - slack(c.limit); e > excess {
+		e := c.resident - c.limit - slack(c.limit)
+		switch {
+		case e > 0 && !c.dumping.IsZero() && now.Sub(c.dumping) > a.config.waits.evict:
+			c.process.kill()
+		case c.job == nil || c.killReason != nil || !urgent && now.Sub(c.lowered) < a.config.waits.shrink:
+		case e > excess:
 			worst, excess = c, e
 		}
 	}

@@ -26,6 +26,26 @@ func TestMemory(t *testing.T) {
 	want(t, s.end("small_0"), fault.Cancelled, "was told to stop")
 }
 
+// TestMemoryCutsDump has two executors that are slow to print their stacks while memory is short. Only the one that holds the memory is cut off.
+func TestMemoryCutsDump(t *testing.T) {
+	b := newBench(t, func(c *Config) {
+		c.MemoryBytes, c.waits.shrink, c.waits.dump, c.waits.evict = 1<<30, time.Millisecond, never, time.Millisecond
+	})
+	s := b.master.session()
+	s.job("hung", b.plugin, "mute ok", "hang")
+	s.start("hung", "hung_0", 0)
+	s.running("hung_0")
+	b.inLoop(func(a *agent) { a.killExecutor(a.jobs["hung"].child, &killReason{what: "it hangs"}) })
+	s.job("large", b.plugin, "mute ok", "hoard 1100")
+	s.start("large", "large_0", 0)
+	want(t, s.end("large_0"), fault.User, "MiB on this worker, but its share is 768 MiB")
+	b.inLoop(func(a *agent) {
+		if a.attempts["hung_0"] == nil {
+			t.Error("the executor that holds little memory was cut off too")
+		}
+	})
+}
+
 // TestMemoryShrinks gives an executor time to adapt to a smaller share. If it can't, its job is not to blame.
 func TestMemoryShrinks(t *testing.T) {
 	const shrink = 300 * time.Millisecond

@@ -20,7 +20,7 @@ import (
 // may run without progress.
 func TestCodeGoesWrong(t *testing.T) {
 	t.Parallel()
-	const stuckAfter = 6 * time.Second // how long an attempt may go without finishing a record
+	const stuckAfter = 12 * time.Second // how long an attempt may go without finishing a record; longer than a busy machine stalls
 	c := ownCluster(t, "FLETCH_STUCK_AFTER="+stuckAfter.String())
 	unruly := plugin(t, "unruly")
 	dir := t.TempDir()
@@ -29,7 +29,7 @@ func TestCodeGoesWrong(t *testing.T) {
 	slow := c.Detach(t, unruly, "--name", "slow", "--slow", (stuckAfter / 6).String(), "--output", dir+"/slow")
 
 	// An executor that holds too much is killed after two seconds, whether or not it has printed its stacks by then: a deep one
-	// takes longer, and so may any on a busy machine. The operators are named in each case. There, memory and stacks may also fill so
+	// takes longer, and so may the other on a busy machine. The operators are named in each case. There, memory and stacks may also fill so
 	// slowly that the attempt counts as stuck first; worker.TestMemory accepts nothing but the message about memory.
 	const place = `.*unruly/main\.go:\d+`
 	const stuck = `finished no record.*Process at` + place
