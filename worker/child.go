@@ -94,7 +94,7 @@ func (c *child) pid() int {
 	return c.inner
 }
 
-// end tells the executor to end. It has Config.waits.end to do so.
+// end tells the executor to end. It has timeToEnd to do so.
 func (c *child) end() {
 	c.endOnce.Do(func() {
 		close(c.ending)
@@ -224,10 +224,10 @@ func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}
 			c.process.kill()
 		case <-hungUp:
 			hungUp = nil
-			late.Reset(waits.end)
+			late.Reset(c.timeToEnd(waits))
 		case <-ending:
 			ending = nil
-			late.Reset(waits.end)
+			late.Reset(c.timeToEnd(waits))
 		case <-done:
 			done = nil
 			c.end()
@@ -238,6 +238,14 @@ func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}
 			c.process.kill()
 		}
 	}
+}
+
+// timeToEnd returns how long the process may take to end. It encodes and sends its profile only then.
+func (c *child) timeToEnd(w *waits) time.Duration {
+	if c.profile.Load() != nil {
+		return w.end + w.profile
+	}
+	return w.end
 }
 
 // dumpAndKill makes the executor print its stacks and exit. It is killed if that takes longer than wait.

@@ -75,8 +75,9 @@ type waits struct {
 	load    time.Duration // for an executor to start and load its job
 	stop    time.Duration // for a stopped attempt to end
 	end     time.Duration // for an executor to end
+	profile time.Duration // in addition, if it has a profile to send
 	dump    time.Duration // for an executor to print its stacks, which are the only clue to a function that hangs
-	evict   time.Duration // the same, if it exceeds its share while the worker's memory is short
+	evict   time.Duration // like dump, for one that exceeds its share while the worker's memory is short
 	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
 	files   time.Duration // for a job's files to arrive, which all workers may be fetching from one master
@@ -96,6 +97,7 @@ var defaultWaits = waits{
 	load:    time.Minute,
 	stop:    10 * time.Second,
 	end:     2 * time.Second,
+	profile: 15 * time.Second,
 	dump:    30 * time.Second,
 	evict:   2 * time.Second,
 	drain:   time.Second,

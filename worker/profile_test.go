@@ -6,9 +6,35 @@ import (
 	"encoding/base64"
 	"encoding/json"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"fletch/api"
 )
+
+// An executor that is slow to end is killed later if it still has a profile to send.
+func TestProfileDelaysKill(t *testing.T) {
+	for log, limit := range map[*jobLog]time.Duration{nil: defaultWaits.end, {}: defaultWaits.end + defaultWaits.profile} {
+		synctest.Test(t, func(t *testing.T) {
+			c, exited := newChild("", "", ""), make(chan struct{})
+			defer close(exited)
+			c.profile.Store(log)
+			close(c.connected)
+			close(c.hungUp)
+			c.end()
+			go c.supervise(t.Context(), &Worker{config: Config{waits: defaultWaits}}, exited)
+			for i, step := range []time.Duration{limit - time.Millisecond, time.Millisecond} {
+				time.Sleep(step)
+				synctest.Wait()
+				c.process.mu.Lock()
+				if killed := c.process.mu.killed; killed != (i == 1) {
+					t.Errorf("with a limit of %v, killed is %t at check %d", limit, killed, i)
+				}
+				c.process.mu.Unlock()
+			}
+		})
+	}
+}
 
 // An executor may hand over one profile of limited size, which is cut into pieces that fit the lines of a log.
 func TestPutProfile(t *testing.T) {

@@ -9,7 +9,7 @@ import (
 )
 
 // putProfileTime is how long the agent may take to accept a profile. By then it has killed an executor that it has told to end.
-const putProfileTime = 2 * time.Second
+const putProfileTime = 20 * time.Second
 
 // startProfile starts the CPU profile. The plugin must be open, because the profile lists the files that are mapped at its start.
 func (x *executor) startProfile() {
