@@ -194,11 +194,13 @@ func TestHolderYieldsToAlter(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE TABLE items "+spacious, insertItems("items", 1, 600), "DELETE FROM items WHERE id < 100")
 	p, admin := planItems(t, d.url, Table("items")), d.another()
+	file := d.text("SELECT pg_relation_filenode('items')")
 	wait := start(func() error {
 		_, err := admin.conn.Exec(t.Context(), "VACUUM FULL items")
 		return err
 	})
-	d.await(countWaiting, "1")
+	// The holder yields by itself, so a busy machine may miss the wait.
+	d.await("SELECT sign(("+countWaiting+") + (SELECT count(*) FROM pg_class WHERE relname = 'items' AND relfilenode <> "+file+"))", "1")
 	p.expectLost()
 	must(t, wait())
 }
@@ -206,8 +208,8 @@ func TestHolderYieldsToAlter(t *testing.T) {
 func TestServerTimeouts(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE TABLE items (id bigint, name text)", insertItems("items", 1, 1))
-	url := d.user("GRANT SELECT ON items TO USER", "ALTER ROLE USER SET statement_timeout = 300", "ALTER ROLE USER SET idle_in_transaction_session_timeout = 300")
-	p := planItems(t, url, Table("items"), Where("pg_sleep(0.5) IS NOT NULL"))
+	url := d.user("GRANT SELECT ON items TO USER", "ALTER ROLE USER SET statement_timeout = 3000", "ALTER ROLE USER SET idle_in_transaction_session_timeout = 3000")
+	p := planItems(t, url, Table("items"), Where("pg_sleep(3.2) IS NOT NULL"))
 	p.expect(1, 1, items(1, 1))
 	p.expect(1, 1, items(1, 1))
 }

@@ -77,7 +77,7 @@ func TestStorms(t *testing.T) {
 func (f *field) expose(t *testing.T, s storm) *figures {
 	g := &figures{storm: s.name, faults: map[string]int{}}
 	t.Run(s.name, func(t *testing.T) {
-		if s.name == "restarts" { // no worker may be lost, however long a busy machine takes to start it
+		if s.name == "restarts" || s.name == "failover" { // no worker may be lost, however long a busy machine takes to start or reconnect it
 			quiet := f.quiet
 			f = newField(t, "512MiB", "FLETCH_LOST_AFTER="+harness.Timeout.String())
 			f.quiet = quiet

@@ -63,6 +63,7 @@ func TestScripts(t *testing.T) {
 			"latest":    latestJob,
 			"leader":    clusterLeader,
 			"interrupt": interruptFletch,
+			"unstaged":  awaitUnstaged,
 		},
 	})
 }

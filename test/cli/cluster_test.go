@@ -76,7 +76,7 @@ func ask(ts *testscript.TestScript, answer any, args ...string) {
 	ctx, cancel := context.WithTimeout(context.Background(), timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, filepath.Join(bin, "fletch"), args...)
-	cmd.Env = []string{"XDG_STATE_HOME=" + ts.Getenv("XDG_STATE_HOME"), "HOME=" + ts.MkAbs(".")}
+	cmd.Env = []string{"XDG_STATE_HOME=" + ts.Getenv("XDG_STATE_HOME"), "HOME=" + ts.MkAbs("."), "FLETCH_TIMEOUT=1m"}
 	out, err := cmd.Output()
 	ts.Check(err)
 	ts.Check(json.Unmarshal(out, answer))
@@ -145,6 +145,24 @@ func fletchUntil(ts *testscript.TestScript, _ bool, args []string) {
 		}
 		if time.Now().After(late) {
 			ts.Fatalf("after %v, fletch %s still does not print %q: %v", timeout, args[0], args[1:], err)
+		}
+	}
+}
+
+// awaitUnstaged is the command
+//
+//	unstaged
+//
+// which waits until results has no staging directory. A cluster removes one after its job has ended, and a command waits only briefly for that.
+func awaitUnstaged(ts *testscript.TestScript, _ bool, _ []string) {
+	for late := time.Now().Add(timeout); ; <-time.After(50 * time.Millisecond) {
+		staged, err := filepath.Glob(ts.MkAbs("results/.*.fletch-*"))
+		ts.Check(err)
+		if len(staged) == 0 {
+			return
+		}
+		if time.Now().After(late) {
+			ts.Fatalf("after %v, %v is still there", timeout, staged)
 		}
 	}
 }

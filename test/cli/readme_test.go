@@ -30,7 +30,7 @@ func TestReadme(t *testing.T) {
 	run := func(script string) (string, error) {
 		cmd := exec.CommandContext(t.Context(), "bash", "-euo", "pipefail", "-c", script)
 		cmd.Dir = "../.."
-		cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(dir, "state"), "XDG_CACHE_HOME="+cache, "GOCACHE="+goCache)
+		cmd.Env = append(os.Environ(), "XDG_STATE_HOME="+filepath.Join(dir, "state"), "XDG_CACHE_HOME="+cache, "GOCACHE="+goCache, "FLETCH_TIMEOUT=1m")
 		out, err := cmd.CombinedOutput()
 		return string(out), err
 	}

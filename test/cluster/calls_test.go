@@ -39,7 +39,7 @@ func awaitInFlight(t *testing.T, service *mockapi.Service, n int) {
 func TestCallsFillNoSlot(t *testing.T) {
 	t.Parallel()
 	enrich, wordcount, dir := plugin(t, "enrich"), plugin(t, "wordcount"), t.TempDir()
-	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 2, Memory: "1GiB", Slots: 1, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 2, Memory: "1GiB", Slots: 1})
 	service := mockapi.Start(t)
 	input, want := mockapi.Input(t, 1000)
 	service.Hold(0)

@@ -189,7 +189,7 @@ func TestSecretOutlastsRotation(t *testing.T) {
 	t.Parallel()
 	state := t.TempDir()
 	u := newCarelessUser(t, fletch.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 2,
-		Environment: []string{"XDG_STATE_HOME=" + state, "FLETCH_LOST_AFTER=" + harness.Timeout.String()}}))
+		Environment: []string{"XDG_STATE_HOME=" + state}}))
 	id := u.start(t, 0, "submit --detach", "out", "--wait", u.dir+"/free", "--failed", "none")
 	harness.Eventually(t, "the job runs", func() bool { return strings.Contains(u.Run(t, 0, "job", "logs", id).Stdout, "printed") })
 

@@ -5,19 +5,15 @@ package cluster
 
 import (
 	"testing"
-	"time"
 
 	"fletch/test/harness"
 )
 
-const (
-	// lostAfter is how long a worker may be gone, in the clusters of tests that kill one.
-	lostAfter = 4 * time.Second
-	// submitter is a variable in the environment of the tests' commands but not of executors. A job uses it to find out where it is.
-	submitter = "UNRULY_SUBMITTER"
-)
+// submitter is a variable in the environment of the tests' commands but not of executors. A job uses it to find out where it is.
+const submitter = "UNRULY_SUBMITTER"
 
-var fletch = harness.New(submitter+"=1", "FLETCH_LOST_AFTER="+lostAfter.String())
+// A busy machine must not cost a cluster a worker. One that a test kills is lost quickly anyway, because its port refuses connections.
+var fletch = harness.New(submitter+"=1", "FLETCH_LOST_AFTER="+harness.Timeout.String())
 
 // TestMain runs more tests at once than there are cores, because they mostly wait for processes.
 func TestMain(m *testing.M) { fletch.Main(m, 8) }
@@ -29,15 +25,13 @@ var size = harness.Size{Masters: 3, Workers: 2, Memory: "1GiB", Slots: 8}
 // that runs many jobs beside such a one takes ownCluster: otherwise the other tests could time out waiting for a slot.
 func sharedCluster(t *testing.T) *harness.Cluster {
 	t.Helper()
-	shared := size
-	shared.Environment = []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()} // a busy machine must not cost it a worker
-	return fletch.Shared(t, shared)
+	return fletch.Shared(t, size)
 }
 
-// ownCluster starts a cluster whose slots and memory one test has alone, and which loses no worker.
+// ownCluster starts a cluster whose slots and memory one test has alone.
 func ownCluster(t *testing.T, environment ...string) *harness.Cluster {
 	t.Helper()
 	own := size
-	own.Masters, own.Environment = 1, append(environment, "FLETCH_LOST_AFTER="+harness.Timeout.String())
+	own.Masters, own.Environment = 1, environment
 	return fletch.Cluster(t, own)
 }

@@ -95,7 +95,7 @@ func stamp(t *testing.T, m plugins.Manifest, object []byte) []byte {
 	return file
 }
 
-// submitUnseen submits a plugin without checking it, and returns why the master refuses it or why its job fails.
+// submitUnseen submits a plugin without checking it, and returns why the master refuses it or why its job can't run.
 func submitUnseen(t *testing.T, c *harness.Cluster, path, output string) string {
 	t.Helper()
 	id, err := submitAlone(t, c, path, &plan.Graph{Job: "unseen", Nodes: []plan.Node{
@@ -105,8 +105,16 @@ func submitUnseen(t *testing.T, c *harness.Cluster, path, output string) string 
 	if err != nil {
 		return err.Error()
 	}
-	c.Run(t, 1, "job", "wait", "--quiet", id)
-	return c.Job(t, id).Error
+	// Just after an election the leader has not heard all workers, so it accepts a job that none can run.
+	var j report.Job
+	harness.Eventually(t, "the job has failed, or no worker can run it", func() bool {
+		j = c.Job(t, id)
+		return j.State == report.Failed || strings.Contains(j.Waits, "no connected worker can run it")
+	})
+	if j.State != report.Failed {
+		c.Run(t, 0, "job", "cancel", id)
+	}
+	return j.Error + j.Waits
 }
 
 // submitAlone submits a plugin without the program that opens it, as programs of earlier versions do: the workers' own program has to.
@@ -114,7 +122,7 @@ func submitAlone(t *testing.T, c *harness.Cluster, path string, graph *plan.Grap
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), harness.Timeout)
 	defer cancel()
-	cl, err := client.Dial(ctx, strings.Split(c.Addresses(), ","))
+	cl, err := client.New(client.Config{Masters: strings.Split(c.Addresses(), ","), Timeout: harness.Timeout})
 	harness.Must(t, err)
 	defer cl.Close()
 	sum, _, err := plugins.Sum(path)

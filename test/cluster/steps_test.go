@@ -36,7 +36,7 @@ func staged(t *testing.T, dir string) []string {
 func TestConnectors(t *testing.T) {
 	t.Parallel()
 	c, dir := fletch.Cluster(t, size), t.TempDir()
-	c.Complains(t, 1, "numbers: open "+dir+"/none/plan-", "submit", "--detach", plugin(t, "connected"), dir+"/none")
+	c.Complains(t, 1, "numbers: open "+dir+"/none/plan-", "submit", "--quiet", plugin(t, "connected"), dir+"/none")
 	reading, read := gate(t, dir, "read")
 	committing, commit := gate(t, dir, "commit")
 	id := c.Detach(t, plugin(t, "connected"), dir)
@@ -49,9 +49,7 @@ func TestConnectors(t *testing.T) {
 	commit()
 	harness.Must(t, c.Up())
 	c.Run(t, 0, "job", "wait", "--quiet", id)
-	if left := staged(t, dir); len(left) > 0 {
-		t.Errorf("the job has succeeded, and left %v", left)
-	}
+	harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	text, err := os.ReadFile(dir + "/result")
 	harness.Must(t, err)
 	plans, numbers, lines := map[string]bool{}, map[string]bool{}, 0
@@ -107,7 +105,7 @@ func TestListingIsConfined(t *testing.T) {
 	if files, err := filepath.Glob(pattern); err != nil || len(files) == 0 {
 		t.Fatalf("the master has no such files: %v", err)
 	}
-	r := c.Run(t, 1, "submit", "--detach", plugin(t, "wordcount"), "--input", pattern, "--output", t.TempDir()+"/out")
+	r := c.Run(t, 1, "submit", "--quiet", plugin(t, "wordcount"), "--input", pattern, "--output", t.TempDir()+"/out")
 	if strings.Contains(r.Stderr, "replica.json") {
 		t.Error(r.Stderr)
 	}

@@ -31,9 +31,7 @@ func TestUpgrade(t *testing.T) {
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	current := plugin(t, "unruly")
-	// A busy machine may take long to start a worker, while an attempt waits for what the worker holds.
-	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4,
-		Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4})
 	after := before.By(fletch)
 	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; !strings.Contains(old, "1.7.0") || strings.Contains(now, "1.7.0") {
 		t.Fatalf("this is no upgrade from 1.7.0:\n%s%s", old, now)
@@ -83,7 +81,7 @@ func TestRollback(t *testing.T) {
 	released, sources := fletch.Released(t, lastRelease)
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
-	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8})
 	after := before.By(fletch)
 	turns := []*harness.Cluster{before, after, before}
 	for i, next := range turns[1:] {
@@ -97,7 +95,7 @@ func TestRollback(t *testing.T) {
 		wantDigits(t, output)
 		after.Run(t, 0, "submit", "--quiet", plugin(t, "unruly"), "--output", output+".new")
 		wantDigits(t, output+".new")
-		before.Complains(t, 1, "already exists", "submit", "--detach", dir+"/released.so", "--output", output)
+		before.Complains(t, 1, "already exists", "submit", "--quiet", dir+"/released.so", "--output", output)
 		before.Run(t, 1, "submit", "--quiet", dir+"/released.so", "--do", "error", "--output", output+".failed")
 		harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	}
