@@ -7,7 +7,7 @@ import (
 	"fletch/test/harness"
 )
 
-var fletch = harness.New("FLETCH_LOST_AFTER=4s")
+var fletch = harness.New(harness.Patient...)
 
 func TestMain(m *testing.M) { fletch.Main(m, 2) }
 

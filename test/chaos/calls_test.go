@@ -22,7 +22,7 @@ func TestCalls(t *testing.T) { t.Run("calls", callStorms) }
 func callStorms(t *testing.T) {
 	plugin := fletch.Plugin(t, "../../examples/enrich")
 	// A killed worker is lost at once, because its port refuses connections. One that is only slow must not be: its tasks would run twice.
-	c := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 2, Environment: []string{"FLETCH_LOST_AFTER=" + harness.Timeout.String()}})
+	c := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 2, Environment: harness.Patient})
 	s := storm{name: "calls", short: 1, long: 30}
 	for i := range uint64(s.jobs()) {
 		t.Run(fmt.Sprintf("seed=%d", *seed+i), func(t *testing.T) { callStorm(t, c, plugin, rand.New(rand.NewPCG(*seed+i, 0))) })

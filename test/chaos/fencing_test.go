@@ -16,15 +16,17 @@ import (
 // declared lost. Their reports are then refused, and the job has its results from other workers.
 func (j *job) fencing() {
 	j.t.Helper()
-	j.begin(moment{0, j.random.IntN(50)})
-	m := j.next() // it holds the job until the workers are back
-	before := j.refused()
-	var stopped []int
-	for range 2 { // the second one has work at the latest when the first one is lost
-		pid := j.Arm(j.t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Stop, Passage: 1})()
-		defer goOn(pid)
-		stopped = append(stopped, pid)
+	arm := func() func() int {
+		return j.Arm(j.t, failpoint.WorkerCommitted, failpoint.Order{Action: failpoint.Stop, Passage: 1})
 	}
+	before, fired := j.refused(), arm() // before the job begins, which might otherwise run out of tasks first
+	j.begin(moment{0, j.random.IntN(50)})
+	first := fired()
+	defer goOn(first)
+	second := arm()() // it has work at the latest when the first one is lost
+	defer goOn(second)
+	stopped := []int{first, second}
+	m := j.next() // it holds the job until the workers are back
 	for _, pid := range stopped {
 		j.awaitLoss(pid)
 		j.figures.faults["workers stopped"]++

@@ -15,7 +15,7 @@ import (
 
 // TestFlips runs on workers with little memory, so that some of the data between stages is in files.
 func TestFlips(t *testing.T) {
-	f := newField(t, "256MiB", "FLETCH_LOST_AFTER="+harness.Timeout.String()) // it counts attempts
+	f := newField(t, "256MiB", harness.Patient...) // it counts attempts
 	peace := f.peace(t)
 	flips := f.expose(t, storm{"flips", 1, 3, (*job).flips})
 	t.Logf("%s", table([]*figures{peace, flips}))

@@ -30,6 +30,12 @@ var storms = []storm{
 	{"restarts", 1, 20, (*job).restarts},
 }
 
+// ownField has the variables of the storms in which no task may run twice, however long a busy machine takes to start or reconnect a worker.
+var ownField = map[string][]string{
+	"failover": {"FLETCH_LOST_AFTER=" + harness.Timeout.String()}, // it times elections with the default timeout
+	"restarts": harness.Patient,                                   // only the leader knows that a worker restarts
+}
+
 func (s *storm) jobs() int {
 	switch {
 	case *jobs > 0:
@@ -77,9 +83,9 @@ func TestStorms(t *testing.T) {
 func (f *field) expose(t *testing.T, s storm) *figures {
 	g := &figures{storm: s.name, faults: map[string]int{}}
 	t.Run(s.name, func(t *testing.T) {
-		if s.name == "restarts" || s.name == "failover" { // no worker may be lost, however long a busy machine takes to start or reconnect it
+		if environment := ownField[s.name]; environment != nil {
 			quiet := f.quiet
-			f = newField(t, "512MiB", "FLETCH_LOST_AFTER="+harness.Timeout.String())
+			f = newField(t, "512MiB", environment...)
 			f.quiet = quiet
 		}
 		for i := range s.jobs() {

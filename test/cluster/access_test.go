@@ -42,7 +42,12 @@ func TestUnauthenticated(t *testing.T) {
 	t.Parallel()
 	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1})
 	job := plugin(t, "unruly")
-	before := c.Logs()
+	log := func() string {
+		text, err := os.ReadFile(filepath.Join(c.Dir, "logs", c.Masters[0].ID+".log"))
+		harness.Must(t, err)
+		return string(text)
+	}
+	before := log()
 	owner := t.TempDir()
 	if code, said := as(t, c, owner, "", "secret", "create", owner+"/.local/state/fletch/secret"); code != 0 {
 		t.Fatal(said)
@@ -64,8 +69,11 @@ func TestUnauthenticated(t *testing.T) {
 			}
 		}
 	}
-	if after := c.Logs(); after != before {
-		t.Errorf("the log has grown:\n%s", strings.TrimPrefix(after, before))
+	stalled := regexp.MustCompile(`msg="(a worker is silent|worker (dis)?connected)"`) // by a busy machine
+	for line := range strings.Lines(strings.TrimPrefix(log(), before)) {
+		if !stalled.MatchString(line) {
+			t.Errorf("the master has logged %s", line)
+		}
 	}
 }
 

@@ -48,6 +48,7 @@ func TestCodeGoesWrong(t *testing.T) {
 	for what := range wrong {
 		jobs[what] = c.Detach(t, unruly, "--name", what, "--do", what, "--output", dir+"/"+what)
 	}
+	c.Run(t, 0, "job", "wait", "--quiet", slow) // first, so that no command has to wait for all attempts of a job that hangs
 	for what, id := range jobs {
 		r := c.Run(t, 1, "job", "wait", "--quiet", id)
 		if !regexp.MustCompile(`(?s)^error: .*` + wrong[what]).MatchString(r.Stderr) {
@@ -64,7 +65,6 @@ func TestCodeGoesWrong(t *testing.T) {
 	harness.Must(t, os.WriteFile(dir+"/free", nil, 0o600))
 	c.Run(t, 0, "job", "wait", "--quiet", neighbour)
 	wantDigits(t, dir+"/neighbour")
-	c.Run(t, 0, "job", "wait", "--quiet", slow)
 	wantDigits(t, dir+"/slow")
 	for _, id := range []string{neighbour, slow} {
 		for _, s := range c.Job(t, id).Stages {

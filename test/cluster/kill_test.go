@@ -16,7 +16,9 @@ import (
 func TestKills(t *testing.T) {
 	t.Parallel()
 	unruly := plugin(t, "unruly")
-	c := fletch.Cluster(t, size)
+	usual := size
+	usual.Environment = []string{"FLETCH_ELECTION_TIMEOUT=500ms"} // takeMastersAway gives a leader a second to step down
+	c := fletch.Cluster(t, usual)
 	dir := t.TempDir()
 	c.Run(t, 0, "submit", "--quiet", "--partitions", "3", unruly, "--output", dir+"/quiet")
 	wantDigits(t, dir+"/quiet")

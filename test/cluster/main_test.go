@@ -12,8 +12,7 @@ import (
 // submitter is a variable in the environment of the tests' commands but not of executors. A job uses it to find out where it is.
 const submitter = "UNRULY_SUBMITTER"
 
-// A busy machine must not cost a cluster a worker. One that a test kills is lost quickly anyway, because its port refuses connections.
-var fletch = harness.New(submitter+"=1", "FLETCH_LOST_AFTER="+harness.Timeout.String())
+var fletch = harness.New(append([]string{submitter + "=1"}, harness.Patient...)...)
 
 // TestMain runs more tests at once than there are cores, because they mostly wait for processes.
 func TestMain(m *testing.M) { fletch.Main(m, 8) }

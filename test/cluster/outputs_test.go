@@ -45,9 +45,13 @@ func TestReplace(t *testing.T) {
 		}
 		harness.Must(t, c.Up())
 	}
-	if left, err := os.ReadDir(filepath.Dir(old)); err != nil || len(left) != 1 {
-		t.Errorf("next to the output is %v, %v", left, err)
-	}
+	harness.Await(t, func() error { // what a repeated commit has left is removed after the job has ended
+		left, err := os.ReadDir(filepath.Dir(old))
+		if len(left) != 1 {
+			return fmt.Errorf("next to the output is %v", left)
+		}
+		return err
+	})
 }
 
 // whole returns the text of an output's parts.

@@ -67,6 +67,10 @@ func New(environment ...string) *Program {
 	return &Program{environment: append([]string{"FLETCH_TIMEOUT=" + (Timeout * 2 / 3).String()}, environment...)}
 }
 
+// Patient are the variables of a cluster that replaces neither a leader nor a worker because a busy machine has stalled it. A worker that
+// a test kills is lost quickly anyway, because its port refuses connections.
+var Patient = []string{"FLETCH_ELECTION_TIMEOUT=2s", "FLETCH_LOST_AFTER=" + Timeout.String()}
+
 // Main is the body of a package's TestMain. It builds the program and runs the tests, of which at most parallel run at once. Then it ends
 // the shared cluster and checks that nothing is left.
 func (p *Program) Main(m *testing.M, parallel int) {
