@@ -48,7 +48,14 @@ func TestCodeGoesWrong(t *testing.T) {
 	for what := range wrong {
 		jobs[what] = c.Detach(t, unruly, "--name", what, "--do", what, "--output", dir+"/"+what)
 	}
-	c.Run(t, 0, "job", "wait", "--quiet", slow) // first, so that no command has to wait for all attempts of a job that hangs
+	for _, what := range []string{"block", "spin"} { // all three attempts could take longer than a command may
+		for retries := 1; retries <= 2; retries++ {
+			harness.Eventually(t, what+" is tried again", func() bool {
+				j := c.Job(t, jobs[what])
+				return j.State == report.Failed || len(j.Stages) > 0 && j.Stages[0].Attempts >= 8+retries
+			})
+		}
+	}
 	for what, id := range jobs {
 		r := c.Run(t, 1, "job", "wait", "--quiet", id)
 		if !regexp.MustCompile(`(?s)^error: .*` + wrong[what]).MatchString(r.Stderr) {
@@ -65,6 +72,7 @@ func TestCodeGoesWrong(t *testing.T) {
 	harness.Must(t, os.WriteFile(dir+"/free", nil, 0o600))
 	c.Run(t, 0, "job", "wait", "--quiet", neighbour)
 	wantDigits(t, dir+"/neighbour")
+	c.Run(t, 0, "job", "wait", "--quiet", slow)
 	wantDigits(t, dir+"/slow")
 	for _, id := range []string{neighbour, slow} {
 		for _, s := range c.Job(t, id).Stages {

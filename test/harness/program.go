@@ -1,7 +1,7 @@
 // Package harness runs clusters of real processes for tests. It builds fletch and the jobs' plugins, starts clusters as a user would,
 // breaks their processes, compares outputs, and checks that nothing is left.
 //
-//	var fletch = harness.New("FLETCH_LOST_AFTER=4s")
+//	var fletch = harness.New(harness.Patient...)
 //
 //	func TestMain(m *testing.M) { fletch.Main(m, 1) }
 //
