@@ -224,13 +224,14 @@ func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}
 			c.process.kill()
 		case <-hungUp:
 			hungUp = nil
-			late.Reset(c.timeToEnd(waits))
+			late.Reset(c.timeToEnd(ctx, waits))
 		case <-ending:
 			ending = nil
-			late.Reset(c.timeToEnd(waits))
+			late.Reset(c.timeToEnd(ctx, waits))
 		case <-done:
 			done = nil
 			c.end()
+			late.Reset(waits.end)
 		case <-late.C:
 			if ending != nil {
 				reason = errHungUp
@@ -240,9 +241,9 @@ func (c *child) supervise(ctx context.Context, w *Worker, exited <-chan struct{}
 	}
 }
 
-// timeToEnd returns how long the process may take to end. It encodes and sends its profile only then.
-func (c *child) timeToEnd(w *waits) time.Duration {
-	if c.profile.Load() != nil {
+// timeToEnd returns how long the process may take to end. It encodes and sends its profile only then, but a worker that exits can't wait for that.
+func (c *child) timeToEnd(ctx context.Context, w *waits) time.Duration {
+	if c.profile.Load() != nil && ctx.Err() == nil {
 		return w.end + w.profile
 	}
 	return w.end

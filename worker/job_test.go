@@ -65,6 +65,8 @@ func TestJobDoesNotLoad(t *testing.T) {
 		{name: "panic", load: "panic in init", class: fault.User, words: []string{"while it loaded the job", "panic: in init"}},
 		{name: "hang", load: "hang", class: fault.User, words: []string{"did not load within 100ms"},
 			change: func(c *Config) { c.waits.load = 100 * time.Millisecond }},
+		{name: "mute", load: "mute hang", class: fault.User, words: []string{"did not load within 100ms"},
+			change: func(c *Config) { c.waits.load, c.waits.dump = 100*time.Millisecond, time.Millisecond }},
 		{name: "killed", load: "kill 9", class: fault.Interrupted, words: []string{"killed from outside, by signal 9"}},
 		{name: "mismatch", load: "ok", class: fault.User, words: []string{"can't open the job's plugin", "restart the worker", ": built otherwise"},
 			change: func(c *Config) {

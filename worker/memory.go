@@ -23,18 +23,21 @@ func (c *Config) blockBytes() int64 { return c.MemoryBytes / blockShare }
 func (a *agent) shareBytes() int64 {
 	busy := int64(0)
 	for c := range a.children {
-		if c.stages && c.killReason == nil {
+		if c.stages && c.hasShare() {
 			busy++
 		}
 	}
 	return (a.config.MemoryBytes - a.config.blockBytes()) / max(busy, 1)
 }
 
+// hasShare reports whether an executor will keep its memory for a while. Printing its stacks may take long.
+func (c *child) hasShare() bool { return c.killReason == nil || !c.dumping.IsZero() }
+
 // share tells executors their new shares if these have changed.
 func (a *agent) share() {
 	limit := a.shareBytes()
 	for c := range a.children {
-		if c.job == nil || c.killReason != nil || c.limit == limit {
+		if c.job == nil || !c.hasShare() || c.limit == limit {
 			continue
 		}
 		if limit < c.limit {

@@ -29,7 +29,7 @@ func TestMemory(t *testing.T) {
 // TestMemoryCutsDump has two executors that are slow to print their stacks while memory is short. Only the one that holds the memory is cut off.
 func TestMemoryCutsDump(t *testing.T) {
 	b := newBench(t, func(c *Config) {
-		c.MemoryBytes, c.waits.shrink, c.waits.dump, c.waits.evict = 1<<30, time.Millisecond, never, time.Millisecond
+		c.MemoryBytes, c.waits.shrink, c.waits.evict = 1<<30, time.Millisecond, time.Millisecond
 	})
 	s := b.master.session()
 	s.job("hung", b.plugin, "mute ok", "hang")
@@ -38,7 +38,7 @@ func TestMemoryCutsDump(t *testing.T) {
 	b.inLoop(func(a *agent) { a.killExecutor(a.jobs["hung"].child, &killReason{what: "it hangs"}) })
 	s.job("large", b.plugin, "mute ok", "hoard 1100")
 	s.start("large", "large_0", 0)
-	want(t, s.end("large_0"), fault.User, "MiB on this worker, but its share is 768 MiB")
+	want(t, s.end("large_0"), fault.User, "MiB on this worker, but its share is 384 MiB") // the other one still has its half
 	b.inLoop(func(a *agent) {
 		if a.attempts["hung_0"] == nil {
 			t.Error("the executor that holds little memory was cut off too")

@@ -2,6 +2,7 @@ package worker
 
 import (
 	"bytes"
+	"context"
 	"crypto/rand"
 	"encoding/base64"
 	"encoding/json"
@@ -12,25 +13,39 @@ import (
 	"fletch/api"
 )
 
-// An executor that is slow to end is killed later if it still has a profile to send.
+// An executor that is slow to end is killed later if it still has a profile to send, unless the worker exits.
 func TestProfileDelaysKill(t *testing.T) {
-	for log, limit := range map[*jobLog]time.Duration{nil: defaultWaits.end, {}: defaultWaits.end + defaultWaits.profile} {
+	for name, test := range map[string]struct {
+		profile *jobLog
+		exits   bool
+		limit   time.Duration
+	}{
+		"no profile":   {nil, false, defaultWaits.end},
+		"profile":      {&jobLog{}, false, defaultWaits.end + defaultWaits.profile},
+		"worker exits": {&jobLog{}, true, defaultWaits.end},
+	} {
 		synctest.Test(t, func(t *testing.T) {
+			ctx, exit := context.WithCancel(t.Context())
+			defer exit()
 			c, exited := newChild("", "", ""), make(chan struct{})
 			defer close(exited)
-			c.profile.Store(log)
+			c.profile.Store(test.profile)
 			close(c.connected)
 			close(c.hungUp)
 			c.end()
-			go c.supervise(t.Context(), &Worker{config: Config{waits: defaultWaits}}, exited)
-			for i, step := range []time.Duration{limit - time.Millisecond, time.Millisecond} {
-				time.Sleep(step)
+			go c.supervise(ctx, &Worker{config: Config{waits: defaultWaits}}, exited)
+			if synctest.Wait(); test.exits {
+				exit()
+			}
+			killedAfter := func(d time.Duration) bool {
+				time.Sleep(d) // on the clock of synctest
 				synctest.Wait()
 				c.process.mu.Lock()
-				if killed := c.process.mu.killed; killed != (i == 1) {
-					t.Errorf("with a limit of %v, killed is %t at check %d", limit, killed, i)
-				}
-				c.process.mu.Unlock()
+				defer c.process.mu.Unlock()
+				return c.process.mu.killed
+			}
+			if killedAfter(test.limit-time.Millisecond) || !killedAfter(time.Millisecond) {
+				t.Errorf("%s: it was not killed after exactly %v", name, test.limit)
 			}
 		})
 	}

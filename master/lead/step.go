@@ -30,7 +30,7 @@ const (
 	// The limits of one try.
 	quickTry = 2 * time.Minute
 	longTry  = time.Hour
-	// stopTimeout is how long stopped work is waited for. A worker interrupts an executor that ignores a stop sooner.
+	// stopTimeout is how long stopped work is waited for. Before that, a worker sends SIGQUIT to an executor that ignores a stop.
 	stopTimeout = 15 * time.Second
 	forever     = time.Duration(1<<63 - 1)
 )

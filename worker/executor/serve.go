@@ -36,7 +36,7 @@ const (
 	// reportEvery is how often progress is reported.
 	reportEvery = 200 * time.Millisecond
 	// grace is how long attempts may take to unwind after the agent has gone. A second later the agent's end kills the
-	// executor.
+	// executor, or later if it has a profile.
 	grace = time.Second
 )
 
