@@ -2,6 +2,7 @@ package decimal
 
 import (
 	"fmt"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 )
@@ -28,7 +29,8 @@ func ParseAs[P Places](text string) (Decimal[P], error) {
 	places := placesOf[P]()
 	units, err := Parse(text, places)
 	if err != nil {
-		return Decimal[P]{}, fmt.Errorf("%.60q is not a valid %s: %w", text, Name(places), err)
+		// With a copy, the text does not escape, and UnmarshalText does not allocate.
+		return Decimal[P]{}, fmt.Errorf("%.60q is not a valid %s: %w", strings.Clone(text), Name(places), err)
 	}
 	return Decimal[P]{units: units}, nil
 }

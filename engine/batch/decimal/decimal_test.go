@@ -170,6 +170,18 @@ func TestNoAllocation(t *testing.T) {
 	}
 }
 
+func TestUnmarshalDoesNotAllocate(t *testing.T) {
+	var d money
+	text := []byte("-1234.50")
+	if n := testing.AllocsPerRun(10, func() {
+		if err := d.UnmarshalText(text); err != nil {
+			t.Fatal(err)
+		}
+	}); n > 0 || d.String() != string(text) {
+		t.Errorf("%v allocations for %v", n, d)
+	}
+}
+
 func TestOverflowMessage(t *testing.T) {
 	defer func() {
 		if got, _ := recover().(string); got != strings.Repeat("9", 36)+".99 + 1.00 has more than the 38 digits of a decimal" {
