@@ -81,6 +81,9 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 }
 
 // move inserts the staged rows that have the given tags.
+//
+// Fetching them and sending them back with COPY would save about 40% on a fast network. But the server waits without a time limit for the
+// data of a COPY, so a process that stops would keep its locks, and block every later try of the commit.
 func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
 	if t.replace {
 		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
