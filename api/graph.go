@@ -9,7 +9,7 @@ import (
 
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
-	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps}
+	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, Adopt: g.Adopt}
 	for i := range g.Nodes {
 		m.Nodes[i] = nodeOf(&g.Nodes[i])
 	}
@@ -22,7 +22,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	if !c.present(m != nil) || !c.count("operators", len(m.GetNodes()), maxNodes) {
 		return nil, c.err
 	}
-	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps()}
+	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), Adopt: m.GetAdopt()}
 	for _, n := range m.GetNodes() {
 		g.Nodes = append(g.Nodes, c.node(n))
 	}
@@ -39,7 +39,7 @@ func nodeOf(n *plan.Node) *Node {
 		Type: n.Type, Given: n.Given, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces),
 	}
 	if s := n.Source; s != nil {
-		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles}
+		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
 		for _, pattern := range s.Patterns {
 			m.Source.Patterns = append(m.Source.Patterns, []byte(pattern))
 		}
@@ -95,7 +95,7 @@ func (c *checker) node(m *Node) plan.Node {
 		if s.GetCut() > uint32(plan.CutNever) {
 			c.fail("the files of operator %d are to be cut in the unknown way %d", m.GetId(), s.GetCut())
 		}
-		n.Source.Cut, n.Source.Multiline, n.Source.TablesAsFiles = plan.Cut(s.GetCut()), s.GetMultiline(), s.GetTablesAsFiles()
+		n.Source.Cut, n.Source.Multiline, n.Source.TablesAsFiles, n.Source.OnlyNew = plan.Cut(s.GetCut()), s.GetMultiline(), s.GetTablesAsFiles(), s.GetOnlyNew()
 		for _, text := range s.GetWhere() {
 			condition, err := where.Decode(text)
 			c.keep(err)
@@ -139,10 +139,10 @@ func (c *checker) node(m *Node) plan.Node {
 
 // LocationOf returns the message for a location.
 func LocationOf(l plan.Location) *Location {
-	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes}
+	return &Location{Path: []byte(l.Path), Suffix: l.Suffix, Mode: uint32(l.Mode), By: l.By, FileBytes: l.FileBytes, Consumes: []byte(l.Consumes)}
 }
 
 // Plan returns the location in a message.
 func (m *Location) Plan() plan.Location {
-	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes()}
+	return plan.Location{Path: string(m.GetPath()), Suffix: m.GetSuffix(), Mode: plan.Mode(m.GetMode()), By: m.GetBy(), FileBytes: m.GetFileBytes(), Consumes: string(m.GetConsumes())}
 }

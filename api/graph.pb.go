@@ -142,6 +142,7 @@ type Graph struct {
 	RowBytes           bool                   `protobuf:"varint,5,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`                                 // see plan.Graph; false for programs before version 1.2
 	OmitEmpty          bool                   `protobuf:"varint,6,opt,name=omit_empty,json=omitEmpty,proto3" json:"omit_empty,omitempty"`                              // see plan.Graph; false for programs before version 1.3
 	Steps              bool                   `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                                                       // see plan.Graph; false for programs before version 1.8
+	Adopt              bool                   `protobuf:"varint,8,opt,name=adopt,proto3" json:"adopt,omitempty"`                                                       // since protocol 2
 	unknownFields      protoimpl.UnknownFields
 	sizeCache          protoimpl.SizeCache
 }
@@ -221,6 +222,13 @@ func (x *Graph) GetOmitEmpty() bool {
 func (x *Graph) GetSteps() bool {
 	if x != nil {
 		return x.Steps
+	}
+	return false
+}
+
+func (x *Graph) GetAdopt() bool {
+	if x != nil {
+		return x.Adopt
 	}
 	return false
 }
@@ -511,6 +519,7 @@ type Input struct {
 	Where         [][]byte               `protobuf:"bytes,6,rep,name=where,proto3" json:"where,omitempty"` // each a where.Condition as JSON
 	Multiline     bool                   `protobuf:"varint,7,opt,name=multiline,proto3" json:"multiline,omitempty"`
 	TablesAsFiles bool                   `protobuf:"varint,8,opt,name=tables_as_files,json=tablesAsFiles,proto3" json:"tables_as_files,omitempty"`
+	OnlyNew       bool                   `protobuf:"varint,9,opt,name=only_new,json=onlyNew,proto3" json:"only_new,omitempty"` // since protocol 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -601,12 +610,22 @@ func (x *Input) GetTablesAsFiles() bool {
 	return false
 }
 
+func (x *Input) GetOnlyNew() bool {
+	if x != nil {
+		return x.OnlyNew
+	}
+	return false
+}
+
 type Found struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Files         int64                  `protobuf:"varint,1,opt,name=files,proto3" json:"files,omitempty"`
 	Bytes         int64                  `protobuf:"varint,2,opt,name=bytes,proto3" json:"bytes,omitempty"`
 	LeftOut       int64                  `protobuf:"varint,3,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"`
 	Example       []byte                 `protobuf:"bytes,4,opt,name=example,proto3" json:"example,omitempty"`
+	Consumed      int64                  `protobuf:"varint,5,opt,name=consumed,proto3" json:"consumed,omitempty"`
+	Adopted       int64                  `protobuf:"varint,6,opt,name=adopted,proto3" json:"adopted,omitempty"`
+	Consumes      []byte                 `protobuf:"bytes,7,opt,name=consumes,proto3" json:"consumes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -665,6 +684,27 @@ func (x *Found) GetLeftOut() int64 {
 func (x *Found) GetExample() []byte {
 	if x != nil {
 		return x.Example
+	}
+	return nil
+}
+
+func (x *Found) GetConsumed() int64 {
+	if x != nil {
+		return x.Consumed
+	}
+	return 0
+}
+
+func (x *Found) GetAdopted() int64 {
+	if x != nil {
+		return x.Adopted
+	}
+	return 0
+}
+
+func (x *Found) GetConsumes() []byte {
+	if x != nil {
+		return x.Consumes
 	}
 	return nil
 }
@@ -760,6 +800,7 @@ type Location struct {
 	Mode          uint32                 `protobuf:"varint,3,opt,name=mode,proto3" json:"mode,omitempty"`                            // plan.Mode; masters before version 1.3 drop it, and refuse an output that exists
 	By            []string               `protobuf:"bytes,4,rep,name=by,proto3" json:"by,omitempty"`                                 // masters before version 1.3 drop it, and refuse the names of the parts
 	FileBytes     int64                  `protobuf:"varint,5,opt,name=file_bytes,json=fileBytes,proto3" json:"file_bytes,omitempty"` // the same
+	Consumes      []byte                 `protobuf:"bytes,6,opt,name=consumes,proto3" json:"consumes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -827,6 +868,13 @@ func (x *Location) GetFileBytes() int64 {
 		return x.FileBytes
 	}
 	return 0
+}
+
+func (x *Location) GetConsumes() []byte {
+	if x != nil {
+		return x.Consumes
+	}
+	return nil
 }
 
 type FileRange struct {
@@ -2385,7 +2433,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xd8\x01\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\xee\x01\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -2394,7 +2442,8 @@ const file_graph_proto_rawDesc = "" +
 	"\trow_bytes\x18\x05 \x01(\bR\browBytes\x12\x1d\n" +
 	"\n" +
 	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\x12\x14\n" +
-	"\x05steps\x18\a \x01(\bR\x05steps\"\xe9\x03\n" +
+	"\x05steps\x18\a \x01(\bR\x05steps\x12\x14\n" +
+	"\x05adopt\x18\b \x01(\bR\x05adopt\"\xe9\x03\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -2419,7 +2468,7 @@ const file_graph_proto_rawDesc = "" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +
 	"\x05Calls\x12 \n" +
 	"\vconcurrency\x18\x01 \x01(\x05R\vconcurrency\x12\x14\n" +
-	"\x05saved\x18\x02 \x01(\fR\x05saved\"\xee\x01\n" +
+	"\x05saved\x18\x02 \x01(\fR\x05saved\"\x89\x02\n" +
 	"\x05Input\x12\x1a\n" +
 	"\bpatterns\x18\x01 \x03(\fR\bpatterns\x12\x14\n" +
 	"\x05items\x18\x02 \x01(\x03R\x05items\x12\x1d\n" +
@@ -2429,12 +2478,16 @@ const file_graph_proto_rawDesc = "" +
 	"\x03cut\x18\x05 \x01(\rR\x03cut\x12\x14\n" +
 	"\x05where\x18\x06 \x03(\fR\x05where\x12\x1c\n" +
 	"\tmultiline\x18\a \x01(\bR\tmultiline\x12&\n" +
-	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\"h\n" +
+	"\x0ftables_as_files\x18\b \x01(\bR\rtablesAsFiles\x12\x19\n" +
+	"\bonly_new\x18\t \x01(\bR\aonlyNew\"\xba\x01\n" +
 	"\x05Found\x12\x14\n" +
 	"\x05files\x18\x01 \x01(\x03R\x05files\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x19\n" +
 	"\bleft_out\x18\x03 \x01(\x03R\aleftOut\x12\x18\n" +
-	"\aexample\x18\x04 \x01(\fR\aexample\"\xb1\x01\n" +
+	"\aexample\x18\x04 \x01(\fR\aexample\x12\x1a\n" +
+	"\bconsumed\x18\x05 \x01(\x03R\bconsumed\x12\x18\n" +
+	"\aadopted\x18\x06 \x01(\x03R\aadopted\x12\x1a\n" +
+	"\bconsumes\x18\a \x01(\fR\bconsumes\"\xb1\x01\n" +
 	"\aShuffle\x12\"\n" +
 	"\fpartitioning\x18\x01 \x01(\rR\fpartitioning\x12\x1e\n" +
 	"\n" +
@@ -2443,14 +2496,15 @@ const file_graph_proto_rawDesc = "" +
 	"\acombine\x18\x03 \x01(\bR\acombine\x12\x18\n" +
 	"\aordered\x18\x04 \x01(\bR\aordered\x12\x12\n" +
 	"\x04thin\x18\x05 \x01(\bR\x04thin\x12\x1a\n" +
-	"\boptional\x18\x06 \x01(\bR\boptional\"y\n" +
+	"\boptional\x18\x06 \x01(\bR\boptional\"\x95\x01\n" +
 	"\bLocation\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06suffix\x18\x02 \x01(\tR\x06suffix\x12\x12\n" +
 	"\x04mode\x18\x03 \x01(\rR\x04mode\x12\x0e\n" +
 	"\x02by\x18\x04 \x03(\tR\x02by\x12\x1d\n" +
 	"\n" +
-	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\"\xbd\x01\n" +
+	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\x12\x1a\n" +
+	"\bconsumes\x18\x06 \x01(\fR\bconsumes\"\xbd\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +

@@ -33,13 +33,17 @@ func (m *Listing) Plan() (splits map[int][]plan.Split, found map[int]plan.Found,
 func (m *Listing) TooLarge() bool { return proto.Size(m) > MaxMessageBytes-2<<20 }
 
 func foundOf(f plan.Found) *Found {
-	return &Found{Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example)}
+	return &Found{
+		Files: int64(f.Files), Bytes: f.Bytes, LeftOut: int64(f.LeftOut), Example: []byte(f.Example),
+		Consumed: int64(f.Consumed), Adopted: int64(f.Adopted), Consumes: []byte(f.Consumes),
+	}
 }
 
 func (c *checker) found(m *Found) plan.Found {
 	return plan.Found{
 		Files: int(c.size("a number of files", m.GetFiles())), Bytes: c.size("the files' size", m.GetBytes()),
 		LeftOut: int(c.size("a number of names", m.GetLeftOut())), Example: string(m.GetExample()),
+		Consumed: int(c.size("a number of files", m.GetConsumed())), Adopted: int(c.size("a number of files", m.GetAdopted())), Consumes: string(m.GetConsumes()),
 	}
 }
 

@@ -38,6 +38,9 @@ type Config struct {
 	MaxFailedRecords int
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
+	// Adopt is for jobs that read only new files. If the output has no list of consumed files, the present files are recorded as consumed,
+	// and none is read. Otherwise consumed files that have changed are recorded as they are now. Default: the job fails in both cases.
+	Adopt bool
 	// Check finds bugs that may stay hidden on small inputs: functions that modify shared slices, such as those of a record that two
 	// operators read; functions of Map, KeyBy, Filter and FlatMap that return a different result when they are called again for the same
 	// record; and folds of Reduce and Aggregate whose results depend on which task folds which values. The job then fails, and the error
@@ -80,6 +83,8 @@ var Settings = []Setting{
 		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
+	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles: record files that the job would refuse as consumed, without reading them",
+		on(func(c *Config) *bool { return &c.Adopt })},
 	{"FLETCH_CHECK", "check", true, "fail if a function changes what others read, or returns something else when it is called again; slow",
 		on(func(c *Config) *bool { return &c.Check })},
 	{"FLETCH_JOURNAL", "journal", false, "write what happens to the job to `FILE`, which fletch job report reads",

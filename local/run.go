@@ -88,6 +88,11 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (_ *prepared, 
 	if config.Overwrite {
 		graph.ReplaceOutputs()
 	}
+	if graph.Adopt = config.Adopt; graph.Adopt {
+		if err := graph.Validate(); err != nil {
+			return nil, fault.WithClass(fault.Permanent, err)
+		}
+	}
 	p := &prepared{config: config, job: job, id: report.NewID(job.Name()), graph: graph}
 	if p.stages, err = plan.Stages(graph); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)

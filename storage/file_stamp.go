@@ -7,6 +7,8 @@ import (
 	"io"
 	"io/fs"
 	"syscall"
+
+	"fletch/engine/plan"
 )
 
 // stamp identifies the content of a local file, to detect that the file was replaced. Its times are in seconds of Unix
@@ -19,10 +21,12 @@ type stamp struct {
 	at int64
 	// end identifies the last bytes of the file when it was listed; see endOf. It is zero if unknown.
 	end uint64
+	// nanos is the fraction of written. Only Version uses it, because machines may differ about it.
+	nanos int64
 }
 
 func stampOf(info fs.FileInfo) stamp {
-	s := stamp{written: info.ModTime().Unix()}
+	s := stamp{written: info.ModTime().Unix(), nanos: int64(info.ModTime().Nanosecond())}
 	if stat, ok := info.Sys().(*syscall.Stat_t); ok {
 		s.inode, s.at = stat.Ino, stat.Ctim.Sec
 	}
@@ -34,13 +38,25 @@ func (s stamp) String() string {
 	if s == (stamp{}) {
 		return ""
 	}
-	return fmt.Sprintf("%x@%x@%x@%x", s.inode, s.written, s.at, s.end)
+	return fmt.Sprintf("%x@%x@%x@%x@%x", s.inode, s.written, s.at, s.end, s.nanos)
 }
 
 // parseStamp parses the result of String. ok is false if text is not a stamp.
 func parseStamp(text string) (s stamp, ok bool) {
-	n, _ := fmt.Sscanf(text, "%x@%x@%x@%x", &s.inode, &s.written, &s.at, &s.end) //nolint:errcheck // stamps of earlier builds have no end
+	n, _ := fmt.Sscanf(text, "%x@%x@%x@%x@%x", &s.inode, &s.written, &s.at, &s.end, &s.nanos) //nolint:errcheck // stamps of earlier builds are shorter
 	return s, n >= 3
+}
+
+// Version returns a text that changes when the content of a listed file does, and is the same in every listing until then. It is empty for
+// standard input, and if the file's provider knows no versions.
+func Version(r plan.FileRange) string {
+	if r.Stamp == "" || stdinOf(r.Path) != nil {
+		return ""
+	}
+	if s, ok := parseStamp(r.Stamp); ok && schemeOf(r.Path) == "" {
+		return fmt.Sprintf("%x@%x.%x@%x", r.Size, s.written, s.nanos, s.end)
+	}
+	return fmt.Sprintf("%x@%s", r.Size, r.Stamp)
 }
 
 // endOf returns a checksum of the last bytes before an offset. A file that has grown still has the same bytes there. A

@@ -38,6 +38,8 @@ type Graph struct {
 	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly. It also lets a sort of few records leave
 	// partitions empty, so a client clears it if the user has set their number.
 	OmitEmpty bool `json:"omit_empty,omitempty"`
+	// Adopt makes sources with Input.OnlyNew record files as consumed that they would otherwise refuse. The submitter sets it.
+	Adopt bool `json:"adopt,omitempty"`
 
 	// Steps is set if the job's program can list and publish files. Programs before version 1.8 can't.
 	Steps bool `json:"-"`

@@ -11,6 +11,8 @@ type Location struct {
 	By []string `json:"by,omitempty"`
 	// FileBytes is the size at which a task ends a file and begins another one. Zero is for one file, however large.
 	FileBytes int64 `json:"file_bytes,omitempty"`
+	// Consumes is Found.Consumes. It is set only in the location that the steps of a job pass to package storage.
+	Consumes string `json:"-"`
 }
 
 // Lists reports whether the attempts write lists of files in place of single files: see Part.

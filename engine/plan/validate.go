@@ -58,6 +58,7 @@ func (g *Graph) Validate() error {
 	p.check(sinks > 0, "job %s writes nothing: add a sink such as csvio.Write", g.Job)
 	p.joins(g)
 	p.overlaps(g)
+	p.newFiles(g)
 	return errors.Join(p.found...)
 }
 

@@ -42,7 +42,9 @@ func (j *Job) sink(n *plan.Node) Sink {
 	if n.Connector != nil {
 		return connectorSink{j.SinkID(n.ID), j.Program[n.ID]}
 	}
-	return j.Files(storage.OutputID(j.ID, n.ID), n)
+	consuming, to := *n, *n.Sink
+	to.Consumes, consuming.Sink = j.Graph.Consumes(), &to
+	return j.Files(storage.OutputID(j.ID, n.ID), &consuming)
 }
 
 // SinkID returns the ID that a connector's sink gets. A client may use a job's ID again, on another cluster or once the job is forgotten, so
