@@ -189,16 +189,22 @@ linters:
           deny:
             - { pkg: fletch, desc: "saved results are batches in a folder: every job's plugin carries this package" }
             - { pkg: "net", desc: "the packages of the stores have the network" }
+        checkpoint:
+          list-mode: lax
+          files: ["${config-path}/internal/checkpoint/**", "!$test"]
+          allow: [fletch/fault, fletch/engine/batch, fletch/engine/plan, fletch/storage$]
+          deny:
+            - { pkg: fletch, desc: "checkpoints are frames in a folder: every job's plugin carries this package" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
+          allow: [fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
@@ -272,9 +278,9 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped]
+          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/internal/upload, fletch/plugins$, fletch/storage$]
           deny:
-            - { pkg: fletch, desc: "a client knows the masters' api alone" }
+            - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 
     errcheck:
       check-blank: true

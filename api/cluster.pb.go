@@ -1239,8 +1239,12 @@ type Job struct {
 	InputFiles         int64                  `protobuf:"varint,20,opt,name=input_files,json=inputFiles,proto3" json:"input_files,omitempty"`
 	LeftOut            int64                  `protobuf:"varint,21,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // names that were not part of the input
 	LeftOutExample     string                 `protobuf:"bytes,22,opt,name=left_out_example,json=leftOutExample,proto3" json:"left_out_example,omitempty"`
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Since 1.8, as in report.Job:
+	Loops         []*JobLoop `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
+	Notes         []string   `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
+	Checkpoints   string     `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Job) Reset() {
@@ -1427,6 +1431,111 @@ func (x *Job) GetLeftOutExample() string {
 	return ""
 }
 
+func (x *Job) GetLoops() []*JobLoop {
+	if x != nil {
+		return x.Loops
+	}
+	return nil
+}
+
+func (x *Job) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+func (x *Job) GetCheckpoints() string {
+	if x != nil {
+		return x.Checkpoints
+	}
+	return ""
+}
+
+type JobLoop struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Stages        []int32                `protobuf:"varint,2,rep,packed,name=stages,proto3" json:"stages,omitempty"`
+	Rounds        int32                  `protobuf:"varint,3,opt,name=rounds,proto3" json:"rounds,omitempty"`
+	MaxRounds     int32                  `protobuf:"varint,4,opt,name=max_rounds,json=maxRounds,proto3" json:"max_rounds,omitempty"`
+	Ended         bool                   `protobuf:"varint,5,opt,name=ended,proto3" json:"ended,omitempty"`
+	Converged     bool                   `protobuf:"varint,6,opt,name=converged,proto3" json:"converged,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobLoop) Reset() {
+	*x = JobLoop{}
+	mi := &file_cluster_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobLoop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobLoop) ProtoMessage() {}
+
+func (x *JobLoop) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
+func (*JobLoop) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *JobLoop) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
+func (x *JobLoop) GetStages() []int32 {
+	if x != nil {
+		return x.Stages
+	}
+	return nil
+}
+
+func (x *JobLoop) GetRounds() int32 {
+	if x != nil {
+		return x.Rounds
+	}
+	return 0
+}
+
+func (x *JobLoop) GetMaxRounds() int32 {
+	if x != nil {
+		return x.MaxRounds
+	}
+	return 0
+}
+
+func (x *JobLoop) GetEnded() bool {
+	if x != nil {
+		return x.Ended
+	}
+	return false
+}
+
+func (x *JobLoop) GetConverged() bool {
+	if x != nil {
+		return x.Converged
+	}
+	return false
+}
+
 // JobEvent is something that happened to a job.
 type JobEvent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -1438,7 +1547,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1450,7 +1559,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1463,7 +1572,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -1503,7 +1612,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1515,7 +1624,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1528,7 +1637,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -1648,7 +1757,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1660,7 +1769,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1673,7 +1782,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -1714,7 +1823,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1726,7 +1835,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1739,7 +1848,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -1765,7 +1874,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1777,7 +1886,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1790,7 +1899,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -1811,7 +1920,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1823,7 +1932,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1836,7 +1945,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -1870,7 +1979,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1882,7 +1991,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1895,7 +2004,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -1922,7 +2031,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1934,7 +2043,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1947,7 +2056,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -1970,7 +2079,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1982,7 +2091,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1995,7 +2104,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2044,7 +2153,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2056,7 +2165,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2069,7 +2178,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2101,7 +2210,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2113,7 +2222,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2126,7 +2235,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 type AddMasterRequest struct {
@@ -2140,7 +2249,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2152,7 +2261,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2165,7 +2274,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2199,7 +2308,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2211,7 +2320,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2224,7 +2333,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2250,7 +2359,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2371,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2384,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2294,7 +2403,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2306,7 +2415,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2319,7 +2428,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2341,7 +2450,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2462,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2475,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -2407,7 +2516,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2419,7 +2528,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2432,7 +2541,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -2457,7 +2566,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2469,7 +2578,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2482,7 +2591,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 type RevokeTokenRequest struct {
@@ -2494,7 +2603,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2506,7 +2615,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2519,7 +2628,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -2537,7 +2646,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2549,7 +2658,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2562,7 +2671,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 type ListTokensRequest struct {
@@ -2573,7 +2682,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2585,7 +2694,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2598,7 +2707,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 type ListTokensReply struct {
@@ -2610,7 +2719,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2622,7 +2731,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2635,7 +2744,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -2746,7 +2855,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x04jobs\x18\x01 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
 	"\x05total\x18\x02 \x01(\x05R\x05total\"\x1f\n" +
 	"\rGetJobRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\xaa\x06\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\"\x8c\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -2776,10 +2885,21 @@ const file_cluster_proto_rawDesc = "" +
 	"\vinput_files\x18\x14 \x01(\x03R\n" +
 	"inputFiles\x12\x19\n" +
 	"\bleft_out\x18\x15 \x01(\x03R\aleftOut\x12(\n" +
-	"\x10left_out_example\x18\x16 \x01(\tR\x0eleftOutExample\x1a;\n" +
+	"\x10left_out_example\x18\x16 \x01(\tR\x0eleftOutExample\x12(\n" +
+	"\x05loops\x18\x17 \x03(\v2\x12.fletch.v1.JobLoopR\x05loops\x12\x14\n" +
+	"\x05notes\x18\x18 \x03(\tR\x05notes\x12 \n" +
+	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"F\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xa0\x01\n" +
+	"\aJobLoop\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
+	"\x06stages\x18\x02 \x03(\x05R\x06stages\x12\x16\n" +
+	"\x06rounds\x18\x03 \x01(\x05R\x06rounds\x12\x1d\n" +
+	"\n" +
+	"max_rounds\x18\x04 \x01(\x05R\tmaxRounds\x12\x14\n" +
+	"\x05ended\x18\x05 \x01(\bR\x05ended\x12\x1c\n" +
+	"\tconverged\x18\x06 \x01(\bR\tconverged\"F\n" +
 	"\bJobEvent\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x01 \x01(\x03R\rtimeUnixNanos\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\"\xbb\x03\n" +
@@ -2900,7 +3020,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
 var file_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),           // 1: fletch.v1.PingReply
@@ -2920,99 +3040,101 @@ var file_cluster_proto_goTypes = []any{
 	(*ListJobsReply)(nil),       // 15: fletch.v1.ListJobsReply
 	(*GetJobRequest)(nil),       // 16: fletch.v1.GetJobRequest
 	(*Job)(nil),                 // 17: fletch.v1.Job
-	(*JobEvent)(nil),            // 18: fletch.v1.JobEvent
-	(*JobStage)(nil),            // 19: fletch.v1.JobStage
-	(*JobOutput)(nil),           // 20: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),    // 21: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),        // 22: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),      // 23: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),   // 24: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),        // 25: fletch.v1.JournalPiece
-	(*LogLine)(nil),             // 26: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),  // 27: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),    // 28: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),    // 29: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil), // 30: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),        // 31: fletch.v1.AuditRequest
-	(*AuditReply)(nil),          // 32: fletch.v1.AuditReply
-	(*AuditEntry)(nil),          // 33: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),     // 34: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),       // 35: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),  // 36: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),    // 37: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),   // 38: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),     // 39: fletch.v1.ListTokensReply
-	nil,                         // 40: fletch.v1.Job.CountersEntry
-	(*Graph)(nil),               // 41: fletch.v1.Graph
-	(*Environment)(nil),         // 42: fletch.v1.Environment
-	(*Metrics)(nil),             // 43: fletch.v1.Metrics
-	(*Skew)(nil),                // 44: fletch.v1.Skew
-	(*Token)(nil),               // 45: fletch.v1.Token
+	(*JobLoop)(nil),             // 18: fletch.v1.JobLoop
+	(*JobEvent)(nil),            // 19: fletch.v1.JobEvent
+	(*JobStage)(nil),            // 20: fletch.v1.JobStage
+	(*JobOutput)(nil),           // 21: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),    // 22: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),        // 23: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),      // 24: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),   // 25: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),        // 26: fletch.v1.JournalPiece
+	(*LogLine)(nil),             // 27: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),  // 28: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),    // 29: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),    // 30: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil), // 31: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),        // 32: fletch.v1.AuditRequest
+	(*AuditReply)(nil),          // 33: fletch.v1.AuditReply
+	(*AuditEntry)(nil),          // 34: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),     // 35: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),       // 36: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),  // 37: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),    // 38: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),   // 39: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),     // 40: fletch.v1.ListTokensReply
+	nil,                         // 41: fletch.v1.Job.CountersEntry
+	(*Graph)(nil),               // 42: fletch.v1.Graph
+	(*Environment)(nil),         // 43: fletch.v1.Environment
+	(*Metrics)(nil),             // 44: fletch.v1.Metrics
+	(*Skew)(nil),                // 45: fletch.v1.Skew
+	(*Token)(nil),               // 46: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	5,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	17, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
-	41, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	42, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	12, // 4: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	42, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	43, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	17, // 6: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	19, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	20, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	40, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	18, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	43, // 11: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	44, // 12: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	33, // 13: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	45, // 14: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	45, // 15: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	2,  // 16: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 17: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 18: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 19: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 20: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 21: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 22: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	14, // 23: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	16, // 24: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	16, // 25: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	21, // 26: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	16, // 27: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	23, // 28: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	24, // 29: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	27, // 30: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	29, // 31: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	30, // 32: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	31, // 33: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	34, // 34: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	36, // 35: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	38, // 36: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	3,  // 37: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 38: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 39: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 40: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 41: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 42: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	13, // 43: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	15, // 44: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	17, // 45: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	17, // 46: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	17, // 47: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	22, // 48: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	26, // 49: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	25, // 50: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	28, // 51: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 52: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 53: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	32, // 54: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	35, // 55: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	37, // 56: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	39, // 57: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	37, // [37:58] is the sub-list for method output_type
-	16, // [16:37] is the sub-list for method input_type
-	16, // [16:16] is the sub-list for extension type_name
-	16, // [16:16] is the sub-list for extension extendee
-	0,  // [0:16] is the sub-list for field type_name
+	20, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	21, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	41, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	19, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	18, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	44, // 12: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	45, // 13: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	34, // 14: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	46, // 15: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	46, // 16: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	2,  // 17: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 18: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 19: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 20: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 21: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 22: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 23: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	14, // 24: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	16, // 25: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	16, // 26: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	22, // 27: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	16, // 28: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	24, // 29: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	25, // 30: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	28, // 31: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	30, // 32: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	31, // 33: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	32, // 34: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	35, // 35: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	37, // 36: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	39, // 37: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	3,  // 38: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 39: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 40: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 41: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 42: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 43: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	13, // 44: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	15, // 45: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	17, // 46: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	17, // 47: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	17, // 48: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	23, // 49: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	27, // 50: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	26, // 51: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	29, // 52: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 53: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 54: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	33, // 55: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	36, // 56: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	38, // 57: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	40, // 58: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	38, // [38:59] is the sub-list for method output_type
+	17, // [17:38] is the sub-list for method input_type
+	17, // [17:17] is the sub-list for extension type_name
+	17, // [17:17] is the sub-list for extension extendee
+	0,  // [0:17] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3029,7 +3151,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   42,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -105,7 +105,7 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 		v.Set(reflect.ValueOf(c))
 		return
 	case plan.Partitioning:
-		v.SetUint(rapid.Uint64Range(1, uint64(plan.ByRange)).Draw(t, name))
+		v.SetUint(rapid.Uint64Range(1, uint64(plan.ByInput)).Draw(t, name))
 		return
 	case plan.Mode:
 		v.SetUint(rapid.Uint64Range(1, uint64(plan.Append)).Draw(t, name))
@@ -271,7 +271,7 @@ func TestBadMessages(t *testing.T) {
 		{node(&Node{Inputs: []int32{0, math.MaxInt32}}), "inputs is 2147483647"},
 		{node(&Node{Source: &Input{Items: -1}}), "items is -1"},
 		{node(&Node{Source: &Input{ItemBytes: math.MinInt64}}), "size is -9223372036854775808"},
-		{node(&Node{Exchange: &Shuffle{Partitioning: 4}}), "unknown partitioning 4"},
+		{node(&Node{Exchange: &Shuffle{Partitioning: 5}}), "unknown partitioning 5"},
 		{node(&Node{Exchange: &Shuffle{Partitions: maxPartitions + 1}}), "partitions is 65537"},
 		{stage(&Stage{Root: -1}), "root is -1"},
 		{stage(&Stage{Nodes: make([]int32, maxNodes+1)}), "10001 operators, but"},

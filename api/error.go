@@ -48,6 +48,10 @@ func ErrorOf(err error) *Error {
 		m.Frames = cut(framed.Frames(), maxFrames)
 	}
 	m.OfMachine, m.PlanLost = fault.IsOfMachine(err), errors.Is(err, plan.ErrLost)
+	m.Damaged = errors.Is(err, plan.ErrDamaged)
+	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
+		m.FirstSubmittedUnixNanos = resume.Submitted
+	}
 	return m
 }
 
@@ -79,6 +83,9 @@ func (m *Error) withCode(code codes.Code) error {
 		f.cause = &NotFound{What: m.GetSubject()}
 	default:
 		f.cause = causes[code]
+	}
+	if first := m.GetFirstSubmittedUnixNanos(); first != 0 {
+		f.cause = &plan.ResumeError{Submitted: first}
 	}
 	err := fault.WithClass(m.class(), f)
 	if m.GetOfMachine() {

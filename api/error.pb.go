@@ -40,9 +40,13 @@ type Error struct {
 	// of_machine says that another machine may do what failed on this one. A master that does not know the field counts the failure.
 	OfMachine bool `protobuf:"varint,8,opt,name=of_machine,json=ofMachine,proto3" json:"of_machine,omitempty"`
 	// plan_lost says that the source of the attempt has to be planned again.
-	PlanLost      bool `protobuf:"varint,9,opt,name=plan_lost,json=planLost,proto3" json:"plan_lost,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	PlanLost bool `protobuf:"varint,9,opt,name=plan_lost,json=planLost,proto3" json:"plan_lost,omitempty"`
+	// damaged says that a stored piece that the attempt reads is missing or damaged.
+	Damaged bool `protobuf:"varint,10,opt,name=damaged,proto3" json:"damaged,omitempty"`
+	// first_submitted_unix_nanos is the time with which a job has to be made again, to be resumed.
+	FirstSubmittedUnixNanos int64 `protobuf:"varint,11,opt,name=first_submitted_unix_nanos,json=firstSubmittedUnixNanos,proto3" json:"first_submitted_unix_nanos,omitempty"`
+	unknownFields           protoimpl.UnknownFields
+	sizeCache               protoimpl.SizeCache
 }
 
 func (x *Error) Reset() {
@@ -138,11 +142,25 @@ func (x *Error) GetPlanLost() bool {
 	return false
 }
 
+func (x *Error) GetDamaged() bool {
+	if x != nil {
+		return x.Damaged
+	}
+	return false
+}
+
+func (x *Error) GetFirstSubmittedUnixNanos() int64 {
+	if x != nil {
+		return x.FirstSubmittedUnixNanos
+	}
+	return 0
+}
+
 var File_error_proto protoreflect.FileDescriptor
 
 const file_error_proto_rawDesc = "" +
 	"\n" +
-	"\verror.proto\x12\tfletch.v1\"\xe5\x01\n" +
+	"\verror.proto\x12\tfletch.v1\"\xbc\x02\n" +
 	"\x05Error\x12\x14\n" +
 	"\x05class\x18\x01 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x02 \x01(\tR\amessage\x12\x12\n" +
@@ -153,7 +171,10 @@ const file_error_proto_rawDesc = "" +
 	"\asubject\x18\a \x01(\tR\asubject\x12\x1d\n" +
 	"\n" +
 	"of_machine\x18\b \x01(\bR\tofMachine\x12\x1b\n" +
-	"\tplan_lost\x18\t \x01(\bR\bplanLostB\fZ\n" +
+	"\tplan_lost\x18\t \x01(\bR\bplanLost\x12\x18\n" +
+	"\adamaged\x18\n" +
+	" \x01(\bR\adamaged\x12;\n" +
+	"\x1afirst_submitted_unix_nanos\x18\v \x01(\x03R\x17firstSubmittedUnixNanosB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (

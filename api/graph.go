@@ -10,6 +10,7 @@ import (
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, Adopt: g.Adopt}
+	m.Checkpoints, m.Earlier, m.Args = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args)
 	for i := range g.Nodes {
 		m.Nodes[i] = nodeOf(&g.Nodes[i])
 	}
@@ -23,6 +24,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 		return nil, c.err
 	}
 	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), Adopt: m.GetAdopt()}
+	g.Checkpoints, g.Earlier, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), m.GetArgs()
 	for _, n := range m.GetNodes() {
 		g.Nodes = append(g.Nodes, c.node(n))
 	}
@@ -64,6 +66,12 @@ func nodeOf(n *plan.Node) *Node {
 	}
 	if c := n.Connector; c != nil {
 		m.Connector = &Connector{Name: []byte(c.Name), Concurrency: narrow(c.Concurrency)}
+	}
+	if c := n.Checkpoint; c != nil {
+		m.Checkpoint = &Checkpoint{Name: []byte(c.Name), Version: []byte(c.Version)}
+	}
+	if l := n.Loop; l != nil {
+		m.Loop = &Loop{Rounds: narrow(l.Rounds), Next: narrow(l.Next), Done: narrow(l.Done)}
 	}
 	return m
 }
@@ -109,7 +117,7 @@ func (c *checker) node(m *Node) plan.Node {
 		}
 	}
 	if x := m.GetExchange(); x != nil {
-		if x.GetPartitioning() > uint32(plan.ByRange) {
+		if x.GetPartitioning() > uint32(plan.ByInput) {
 			c.fail("operator %d has the unknown partitioning %d", m.GetId(), x.GetPartitioning())
 		}
 		n.Exchange = &plan.Shuffle{
@@ -133,6 +141,12 @@ func (c *checker) node(m *Node) plan.Node {
 	}
 	if connector := m.GetConnector(); connector != nil {
 		n.Connector = &plan.Connector{Name: string(connector.GetName()), Concurrency: int(connector.GetConcurrency())}
+	}
+	if checkpoint := m.GetCheckpoint(); checkpoint != nil {
+		n.Checkpoint = &plan.Checkpoint{Name: string(checkpoint.GetName()), Version: string(checkpoint.GetVersion())}
+	}
+	if l := m.GetLoop(); l != nil {
+		n.Loop = &plan.Loop{Rounds: int(l.GetRounds()), Next: c.index("a loop's end", l.GetNext(), maxNodes), Done: c.index("a loop's end", l.GetDone(), maxNodes)}
 	}
 	return n
 }

@@ -78,7 +78,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16, 0}
+	return file_graph_proto_rawDescGZIP(), []int{23, 0}
 }
 
 type StepResult_Published int32
@@ -130,7 +130,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17, 0}
+	return file_graph_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type Graph struct {
@@ -142,9 +142,13 @@ type Graph struct {
 	RowBytes           bool                   `protobuf:"varint,5,opt,name=row_bytes,json=rowBytes,proto3" json:"row_bytes,omitempty"`                                 // see plan.Graph; false for programs before version 1.2
 	OmitEmpty          bool                   `protobuf:"varint,6,opt,name=omit_empty,json=omitEmpty,proto3" json:"omit_empty,omitempty"`                              // see plan.Graph; false for programs before version 1.3
 	Steps              bool                   `protobuf:"varint,7,opt,name=steps,proto3" json:"steps,omitempty"`                                                       // see plan.Graph; false for programs before version 1.8
-	Adopt              bool                   `protobuf:"varint,8,opt,name=adopt,proto3" json:"adopt,omitempty"`                                                       // since protocol 2
-	unknownFields      protoimpl.UnknownFields
-	sizeCache          protoimpl.SizeCache
+	// Since protocol 2:
+	Adopt         bool         `protobuf:"varint,8,opt,name=adopt,proto3" json:"adopt,omitempty"`
+	Checkpoints   *Checkpoints `protobuf:"bytes,9,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Earlier       *Earlier     `protobuf:"bytes,10,opt,name=earlier,proto3" json:"earlier,omitempty"`
+	Args          string       `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Graph) Reset() {
@@ -233,6 +237,419 @@ func (x *Graph) GetAdopt() bool {
 	return false
 }
 
+func (x *Graph) GetCheckpoints() *Checkpoints {
+	if x != nil {
+		return x.Checkpoints
+	}
+	return nil
+}
+
+func (x *Graph) GetEarlier() *Earlier {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
+func (x *Graph) GetArgs() string {
+	if x != nil {
+		return x.Args
+	}
+	return ""
+}
+
+type Checkpoints struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Dir           []byte                 `protobuf:"bytes,1,opt,name=dir,proto3" json:"dir,omitempty"`
+	Resume        bool                   `protobuf:"varint,2,opt,name=resume,proto3" json:"resume,omitempty"`
+	Keep          bool                   `protobuf:"varint,3,opt,name=keep,proto3" json:"keep,omitempty"`
+	SaveEvery     int32                  `protobuf:"varint,4,opt,name=save_every,json=saveEvery,proto3" json:"save_every,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checkpoints) Reset() {
+	*x = Checkpoints{}
+	mi := &file_graph_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checkpoints) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checkpoints) ProtoMessage() {}
+
+func (x *Checkpoints) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checkpoints.ProtoReflect.Descriptor instead.
+func (*Checkpoints) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *Checkpoints) GetDir() []byte {
+	if x != nil {
+		return x.Dir
+	}
+	return nil
+}
+
+func (x *Checkpoints) GetResume() bool {
+	if x != nil {
+		return x.Resume
+	}
+	return false
+}
+
+func (x *Checkpoints) GetKeep() bool {
+	if x != nil {
+		return x.Keep
+	}
+	return false
+}
+
+func (x *Checkpoints) GetSaveEvery() int32 {
+	if x != nil {
+		return x.SaveEvery
+	}
+	return 0
+}
+
+type Earlier struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Record        []byte                 `protobuf:"bytes,1,opt,name=record,proto3" json:"record,omitempty"`
+	Stored        []*Stored              `protobuf:"bytes,2,rep,name=stored,proto3" json:"stored,omitempty"`
+	Unversioned   []int32                `protobuf:"varint,3,rep,packed,name=unversioned,proto3" json:"unversioned,omitempty"`
+	Published     []int32                `protobuf:"varint,4,rep,packed,name=published,proto3" json:"published,omitempty"`
+	Notes         []string               `protobuf:"bytes,5,rep,name=notes,proto3" json:"notes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Earlier) Reset() {
+	*x = Earlier{}
+	mi := &file_graph_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Earlier) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Earlier) ProtoMessage() {}
+
+func (x *Earlier) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Earlier.ProtoReflect.Descriptor instead.
+func (*Earlier) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Earlier) GetRecord() []byte {
+	if x != nil {
+		return x.Record
+	}
+	return nil
+}
+
+func (x *Earlier) GetStored() []*Stored {
+	if x != nil {
+		return x.Stored
+	}
+	return nil
+}
+
+func (x *Earlier) GetUnversioned() []int32 {
+	if x != nil {
+		return x.Unversioned
+	}
+	return nil
+}
+
+func (x *Earlier) GetPublished() []int32 {
+	if x != nil {
+		return x.Published
+	}
+	return nil
+}
+
+func (x *Earlier) GetNotes() []string {
+	if x != nil {
+		return x.Notes
+	}
+	return nil
+}
+
+type Stored struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Id            string                 `protobuf:"bytes,2,opt,name=id,proto3" json:"id,omitempty"`
+	Note          string                 `protobuf:"bytes,3,opt,name=note,proto3" json:"note,omitempty"`
+	Seal          *Seal                  `protobuf:"bytes,4,opt,name=seal,proto3" json:"seal,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stored) Reset() {
+	*x = Stored{}
+	mi := &file_graph_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stored) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stored) ProtoMessage() {}
+
+func (x *Stored) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stored.ProtoReflect.Descriptor instead.
+func (*Stored) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Stored) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *Stored) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *Stored) GetNote() string {
+	if x != nil {
+		return x.Note
+	}
+	return ""
+}
+
+func (x *Stored) GetSeal() *Seal {
+	if x != nil {
+		return x.Seal
+	}
+	return nil
+}
+
+type Seal struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Layout        string                 `protobuf:"bytes,1,opt,name=layout,proto3" json:"layout,omitempty"`
+	Origin        string                 `protobuf:"bytes,2,opt,name=origin,proto3" json:"origin,omitempty"`
+	Pieces        []*Part                `protobuf:"bytes,3,rep,name=pieces,proto3" json:"pieces,omitempty"`
+	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Seal) Reset() {
+	*x = Seal{}
+	mi := &file_graph_proto_msgTypes[4]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Seal) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Seal) ProtoMessage() {}
+
+func (x *Seal) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[4]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Seal.ProtoReflect.Descriptor instead.
+func (*Seal) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{4}
+}
+
+func (x *Seal) GetLayout() string {
+	if x != nil {
+		return x.Layout
+	}
+	return ""
+}
+
+func (x *Seal) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *Seal) GetPieces() []*Part {
+	if x != nil {
+		return x.Pieces
+	}
+	return nil
+}
+
+func (x *Seal) GetQuarantine() []*Part {
+	if x != nil {
+		return x.Quarantine
+	}
+	return nil
+}
+
+type Checkpoint struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
+	Version       []byte                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Checkpoint) Reset() {
+	*x = Checkpoint{}
+	mi := &file_graph_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Checkpoint) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Checkpoint) ProtoMessage() {}
+
+func (x *Checkpoint) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Checkpoint.ProtoReflect.Descriptor instead.
+func (*Checkpoint) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *Checkpoint) GetName() []byte {
+	if x != nil {
+		return x.Name
+	}
+	return nil
+}
+
+func (x *Checkpoint) GetVersion() []byte {
+	if x != nil {
+		return x.Version
+	}
+	return nil
+}
+
+type Loop struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Rounds        int32                  `protobuf:"varint,1,opt,name=rounds,proto3" json:"rounds,omitempty"`
+	Next          int32                  `protobuf:"varint,2,opt,name=next,proto3" json:"next,omitempty"`
+	Done          int32                  `protobuf:"varint,3,opt,name=done,proto3" json:"done,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Loop) Reset() {
+	*x = Loop{}
+	mi := &file_graph_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Loop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Loop) ProtoMessage() {}
+
+func (x *Loop) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Loop.ProtoReflect.Descriptor instead.
+func (*Loop) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *Loop) GetRounds() int32 {
+	if x != nil {
+		return x.Rounds
+	}
+	return 0
+}
+
+func (x *Loop) GetNext() int32 {
+	if x != nil {
+		return x.Next
+	}
+	return 0
+}
+
+func (x *Loop) GetDone() int32 {
+	if x != nil {
+		return x.Done
+	}
+	return 0
+}
+
 type Node struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            int32                  `protobuf:"varint,1,opt,name=id,proto3" json:"id,omitempty"`
@@ -250,15 +667,17 @@ type Node struct {
 	Given         []uint64               `protobuf:"fixed64,13,rep,packed,name=given,proto3" json:"given,omitempty"`      // none if masters of an older release have dropped them
 	Filtered      []int32                `protobuf:"varint,14,rep,packed,name=filtered,proto3" json:"filtered,omitempty"` // none for programs before version 1.8, and unless all masters know it
 	Reduces       uint32                 `protobuf:"varint,15,opt,name=reduces,proto3" json:"reduces,omitempty"`
-	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`         // since protocol 2
-	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"` // since protocol 2
+	Calls         *Calls                 `protobuf:"bytes,16,opt,name=calls,proto3" json:"calls,omitempty"`           // since protocol 2
+	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`   // since protocol 2
+	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // since protocol 2
+	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`             // since protocol 2
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Node) Reset() {
 	*x = Node{}
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_graph_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -270,7 +689,7 @@ func (x *Node) String() string {
 func (*Node) ProtoMessage() {}
 
 func (x *Node) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[1]
+	mi := &file_graph_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -283,7 +702,7 @@ func (x *Node) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Node.ProtoReflect.Descriptor instead.
 func (*Node) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{1}
+	return file_graph_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Node) GetId() int32 {
@@ -405,6 +824,20 @@ func (x *Node) GetConnector() *Connector {
 	return nil
 }
 
+func (x *Node) GetCheckpoint() *Checkpoint {
+	if x != nil {
+		return x.Checkpoint
+	}
+	return nil
+}
+
+func (x *Node) GetLoop() *Loop {
+	if x != nil {
+		return x.Loop
+	}
+	return nil
+}
+
 type Connector struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -415,7 +848,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -427,7 +860,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[2]
+	mi := &file_graph_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -440,7 +873,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{2}
+	return file_graph_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *Connector) GetName() []byte {
@@ -467,7 +900,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -479,7 +912,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[3]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -492,7 +925,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{3}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -526,7 +959,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -538,7 +971,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[4]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -551,7 +984,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{4}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -632,7 +1065,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -644,7 +1077,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[5]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -657,7 +1090,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{5}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -723,7 +1156,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -735,7 +1168,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[6]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -748,7 +1181,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{6}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -807,7 +1240,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -819,7 +1252,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[7]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -832,7 +1265,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{7}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Location) GetPath() []byte {
@@ -893,7 +1326,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -905,7 +1338,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -918,7 +1351,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -991,7 +1424,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1003,7 +1436,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1016,7 +1449,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -1072,7 +1505,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1084,7 +1517,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1097,7 +1530,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -1129,13 +1562,15 @@ type Stage struct {
 	Conditions       []*Condition           `protobuf:"bytes,11,rep,name=conditions,proto3" json:"conditions,omitempty"`
 	OrderDependent   bool                   `protobuf:"varint,12,opt,name=order_dependent,json=orderDependent,proto3" json:"order_dependent,omitempty"`
 	Filter           *KeyFilter             `protobuf:"bytes,13,opt,name=filter,proto3" json:"filter,omitempty"`
+	Loop             int32                  `protobuf:"varint,14,opt,name=loop,proto3" json:"loop,omitempty"`
+	Seals            bool                   `protobuf:"varint,15,opt,name=seals,proto3" json:"seals,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1147,7 +1582,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1160,7 +1595,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *Stage) GetId() int32 {
@@ -1254,6 +1689,20 @@ func (x *Stage) GetFilter() *KeyFilter {
 	return nil
 }
 
+func (x *Stage) GetLoop() int32 {
+	if x != nil {
+		return x.Loop
+	}
+	return 0
+}
+
+func (x *Stage) GetSeals() bool {
+	if x != nil {
+		return x.Seals
+	}
+	return false
+}
+
 type KeyFilter struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -1264,7 +1713,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1276,7 +1725,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1289,7 +1738,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -1316,7 +1765,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1328,7 +1777,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1341,7 +1790,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -1369,7 +1818,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1381,7 +1830,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1394,7 +1843,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1428,13 +1877,14 @@ type Task struct {
 	Weight        float64                `protobuf:"fixed64,6,opt,name=weight,proto3" json:"weight,omitempty"`
 	FiltersJoin   bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
 	Step          *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
+	Orders        *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1446,7 +1896,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1459,7 +1909,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Task) GetStage() int32 {
@@ -1518,22 +1968,187 @@ func (x *Task) GetStep() *Step {
 	return nil
 }
 
+func (x *Task) GetOrders() *Orders {
+	if x != nil {
+		return x.Orders
+	}
+	return nil
+}
+
+type Orders struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Omit          []int32                `protobuf:"varint,1,rep,packed,name=omit,proto3" json:"omit,omitempty"`
+	Stored        bool                   `protobuf:"varint,2,opt,name=stored,proto3" json:"stored,omitempty"`
+	Pieces        []*Part                `protobuf:"bytes,3,rep,name=pieces,proto3" json:"pieces,omitempty"`
+	Reusable      bool                   `protobuf:"varint,4,opt,name=reusable,proto3" json:"reusable,omitempty"`
+	Origin        string                 `protobuf:"bytes,5,opt,name=origin,proto3" json:"origin,omitempty"`
+	Quarantine    []*Part                `protobuf:"bytes,6,rep,name=quarantine,proto3" json:"quarantine,omitempty"`
+	Restores      bool                   `protobuf:"varint,7,opt,name=restores,proto3" json:"restores,omitempty"`
+	Resets        int32                  `protobuf:"varint,8,opt,name=resets,proto3" json:"resets,omitempty"`
+	Round         int32                  `protobuf:"varint,9,opt,name=round,proto3" json:"round,omitempty"`
+	Done          bool                   `protobuf:"varint,10,opt,name=done,proto3" json:"done,omitempty"`
+	Turn          int32                  `protobuf:"varint,11,opt,name=turn,proto3" json:"turn,omitempty"`
+	Saves         bool                   `protobuf:"varint,12,opt,name=saves,proto3" json:"saves,omitempty"`
+	Stages        []int32                `protobuf:"varint,13,rep,packed,name=stages,proto3" json:"stages,omitempty"`
+	BlocksFrom    int32                  `protobuf:"varint,14,opt,name=blocks_from,json=blocksFrom,proto3" json:"blocks_from,omitempty"`
+	PiecesFrom    int32                  `protobuf:"varint,15,opt,name=pieces_from,json=piecesFrom,proto3" json:"pieces_from,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Orders) Reset() {
+	*x = Orders{}
+	mi := &file_graph_proto_msgTypes[22]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Orders) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Orders) ProtoMessage() {}
+
+func (x *Orders) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[22]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Orders.ProtoReflect.Descriptor instead.
+func (*Orders) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{22}
+}
+
+func (x *Orders) GetOmit() []int32 {
+	if x != nil {
+		return x.Omit
+	}
+	return nil
+}
+
+func (x *Orders) GetStored() bool {
+	if x != nil {
+		return x.Stored
+	}
+	return false
+}
+
+func (x *Orders) GetPieces() []*Part {
+	if x != nil {
+		return x.Pieces
+	}
+	return nil
+}
+
+func (x *Orders) GetReusable() bool {
+	if x != nil {
+		return x.Reusable
+	}
+	return false
+}
+
+func (x *Orders) GetOrigin() string {
+	if x != nil {
+		return x.Origin
+	}
+	return ""
+}
+
+func (x *Orders) GetQuarantine() []*Part {
+	if x != nil {
+		return x.Quarantine
+	}
+	return nil
+}
+
+func (x *Orders) GetRestores() bool {
+	if x != nil {
+		return x.Restores
+	}
+	return false
+}
+
+func (x *Orders) GetResets() int32 {
+	if x != nil {
+		return x.Resets
+	}
+	return 0
+}
+
+func (x *Orders) GetRound() int32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *Orders) GetDone() bool {
+	if x != nil {
+		return x.Done
+	}
+	return false
+}
+
+func (x *Orders) GetTurn() int32 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *Orders) GetSaves() bool {
+	if x != nil {
+		return x.Saves
+	}
+	return false
+}
+
+func (x *Orders) GetStages() []int32 {
+	if x != nil {
+		return x.Stages
+	}
+	return nil
+}
+
+func (x *Orders) GetBlocksFrom() int32 {
+	if x != nil {
+		return x.BlocksFrom
+	}
+	return 0
+}
+
+func (x *Orders) GetPiecesFrom() int32 {
+	if x != nil {
+		return x.PiecesFrom
+	}
+	return 0
+}
+
 // Step is work with a job's sources or sinks: see docs/format/steps.md.
 type Step struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Step_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=fletch.v1.Step_Kind" json:"kind,omitempty"`
-	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`        // to plan
-	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`           // to commit, in their order
-	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"` // likewise
-	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`    // an earlier try may have committed
-	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`         // paths that no output may replace or extend
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`         // to plan
+	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`            // to commit, in their order
+	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`  // likewise
+	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`     // an earlier try may have committed
+	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`          // paths that no output may replace or extend
+	Partitions    int32                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"` // to list: the job's setting
+	Succeeded     bool                   `protobuf:"varint,8,opt,name=succeeded,proto3" json:"succeeded,omitempty"`   // to clean up: the job has
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1545,7 +2160,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1558,7 +2173,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -1603,6 +2218,20 @@ func (x *Step) GetHidden() [][]byte {
 	return nil
 }
 
+func (x *Step) GetPartitions() int32 {
+	if x != nil {
+		return x.Partitions
+	}
+	return 0
+}
+
+func (x *Step) GetSucceeded() bool {
+	if x != nil {
+		return x.Succeeded
+	}
+	return false
+}
+
 // StepResult says that a step was performed, with or without an error.
 type StepResult struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -1622,7 +2251,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1634,7 +2263,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1647,7 +2276,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -1717,13 +2346,14 @@ type Listing struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Splits        []*NodeSplits          `protobuf:"bytes,1,rep,name=splits,proto3" json:"splits,omitempty"`
 	Found         []*NodeFound           `protobuf:"bytes,2,rep,name=found,proto3" json:"found,omitempty"`
+	Earlier       *Earlier               `protobuf:"bytes,3,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1735,7 +2365,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1748,7 +2378,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -1765,6 +2395,13 @@ func (x *Listing) GetFound() []*NodeFound {
 	return nil
 }
 
+func (x *Listing) GetEarlier() *Earlier {
+	if x != nil {
+		return x.Earlier
+	}
+	return nil
+}
+
 type NodeFound struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -1775,7 +2412,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1787,7 +2424,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1800,7 +2437,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -1840,7 +2477,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1852,7 +2489,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1865,7 +2502,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -1988,7 +2625,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2000,7 +2637,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2013,7 +2650,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -2075,7 +2712,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2724,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2737,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -2133,7 +2770,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2145,7 +2782,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2158,7 +2795,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *Part) GetSink() int32 {
@@ -2232,7 +2869,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2244,7 +2881,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2257,7 +2894,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -2320,7 +2957,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2332,7 +2969,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2345,7 +2982,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -2380,7 +3017,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2392,7 +3029,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2405,7 +3042,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -2433,7 +3070,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xee\x01\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\xea\x02\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -2443,7 +3080,43 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"omit_empty\x18\x06 \x01(\bR\tomitEmpty\x12\x14\n" +
 	"\x05steps\x18\a \x01(\bR\x05steps\x12\x14\n" +
-	"\x05adopt\x18\b \x01(\bR\x05adopt\"\xe9\x03\n" +
+	"\x05adopt\x18\b \x01(\bR\x05adopt\x128\n" +
+	"\vcheckpoints\x18\t \x01(\v2\x16.fletch.v1.CheckpointsR\vcheckpoints\x12,\n" +
+	"\aearlier\x18\n" +
+	" \x01(\v2\x12.fletch.v1.EarlierR\aearlier\x12\x12\n" +
+	"\x04args\x18\v \x01(\tR\x04args\"j\n" +
+	"\vCheckpoints\x12\x10\n" +
+	"\x03dir\x18\x01 \x01(\fR\x03dir\x12\x16\n" +
+	"\x06resume\x18\x02 \x01(\bR\x06resume\x12\x12\n" +
+	"\x04keep\x18\x03 \x01(\bR\x04keep\x12\x1d\n" +
+	"\n" +
+	"save_every\x18\x04 \x01(\x05R\tsaveEvery\"\xa2\x01\n" +
+	"\aEarlier\x12\x16\n" +
+	"\x06record\x18\x01 \x01(\fR\x06record\x12)\n" +
+	"\x06stored\x18\x02 \x03(\v2\x11.fletch.v1.StoredR\x06stored\x12 \n" +
+	"\vunversioned\x18\x03 \x03(\x05R\vunversioned\x12\x1c\n" +
+	"\tpublished\x18\x04 \x03(\x05R\tpublished\x12\x14\n" +
+	"\x05notes\x18\x05 \x03(\tR\x05notes\"e\n" +
+	"\x06Stored\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x0e\n" +
+	"\x02id\x18\x02 \x01(\tR\x02id\x12\x12\n" +
+	"\x04note\x18\x03 \x01(\tR\x04note\x12#\n" +
+	"\x04seal\x18\x04 \x01(\v2\x0f.fletch.v1.SealR\x04seal\"\x90\x01\n" +
+	"\x04Seal\x12\x16\n" +
+	"\x06layout\x18\x01 \x01(\tR\x06layout\x12\x16\n" +
+	"\x06origin\x18\x02 \x01(\tR\x06origin\x12'\n" +
+	"\x06pieces\x18\x03 \x03(\v2\x0f.fletch.v1.PartR\x06pieces\x12/\n" +
+	"\n" +
+	"quarantine\x18\x04 \x03(\v2\x0f.fletch.v1.PartR\n" +
+	"quarantine\":\n" +
+	"\n" +
+	"Checkpoint\x12\x12\n" +
+	"\x04name\x18\x01 \x01(\fR\x04name\x12\x18\n" +
+	"\aversion\x18\x02 \x01(\fR\aversion\"F\n" +
+	"\x04Loop\x12\x16\n" +
+	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
+	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xc5\x04\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -2462,7 +3135,11 @@ const file_graph_proto_rawDesc = "" +
 	"\bfiltered\x18\x0e \x03(\x05R\bfiltered\x12\x18\n" +
 	"\areduces\x18\x0f \x01(\rR\areduces\x12&\n" +
 	"\x05calls\x18\x10 \x01(\v2\x10.fletch.v1.CallsR\x05calls\x122\n" +
-	"\tconnector\x18\x11 \x01(\v2\x14.fletch.v1.ConnectorR\tconnector\"A\n" +
+	"\tconnector\x18\x11 \x01(\v2\x14.fletch.v1.ConnectorR\tconnector\x125\n" +
+	"\n" +
+	"checkpoint\x18\x12 \x01(\v2\x15.fletch.v1.CheckpointR\n" +
+	"checkpoint\x12#\n" +
+	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\"A\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +
@@ -2524,7 +3201,7 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\x8d\x03\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xb7\x03\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -2543,7 +3220,9 @@ const file_graph_proto_rawDesc = "" +
 	"conditions\x18\v \x03(\v2\x14.fletch.v1.ConditionR\n" +
 	"conditions\x12'\n" +
 	"\x0forder_dependent\x18\f \x01(\bR\x0eorderDependent\x12,\n" +
-	"\x06filter\x18\r \x01(\v2\x14.fletch.v1.KeyFilterR\x06filter\"D\n" +
+	"\x06filter\x18\r \x01(\v2\x14.fletch.v1.KeyFilterR\x06filter\x12\x12\n" +
+	"\x04loop\x18\x0e \x01(\x05R\x04loop\x12\x14\n" +
+	"\x05seals\x18\x0f \x01(\bR\x05seals\"D\n" +
 	"\tKeyFilter\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +
@@ -2554,7 +3233,7 @@ const file_graph_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xda\x01\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\x85\x02\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
@@ -2563,7 +3242,29 @@ const file_graph_proto_rawDesc = "" +
 	"\x02hi\x18\x05 \x01(\x05R\x02hi\x12\x16\n" +
 	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
 	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\x12#\n" +
-	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\"\xa1\x02\n" +
+	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\x12)\n" +
+	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\"\xa4\x03\n" +
+	"\x06Orders\x12\x12\n" +
+	"\x04omit\x18\x01 \x03(\x05R\x04omit\x12\x16\n" +
+	"\x06stored\x18\x02 \x01(\bR\x06stored\x12'\n" +
+	"\x06pieces\x18\x03 \x03(\v2\x0f.fletch.v1.PartR\x06pieces\x12\x1a\n" +
+	"\breusable\x18\x04 \x01(\bR\breusable\x12\x16\n" +
+	"\x06origin\x18\x05 \x01(\tR\x06origin\x12/\n" +
+	"\n" +
+	"quarantine\x18\x06 \x03(\v2\x0f.fletch.v1.PartR\n" +
+	"quarantine\x12\x1a\n" +
+	"\brestores\x18\a \x01(\bR\brestores\x12\x16\n" +
+	"\x06resets\x18\b \x01(\x05R\x06resets\x12\x14\n" +
+	"\x05round\x18\t \x01(\x05R\x05round\x12\x12\n" +
+	"\x04done\x18\n" +
+	" \x01(\bR\x04done\x12\x12\n" +
+	"\x04turn\x18\v \x01(\x05R\x04turn\x12\x14\n" +
+	"\x05saves\x18\f \x01(\bR\x05saves\x12\x16\n" +
+	"\x06stages\x18\r \x03(\x05R\x06stages\x12\x1f\n" +
+	"\vblocks_from\x18\x0e \x01(\x05R\n" +
+	"blocksFrom\x12\x1f\n" +
+	"\vpieces_from\x18\x0f \x01(\x05R\n" +
+	"piecesFrom\"\xdf\x02\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +
@@ -2572,7 +3273,11 @@ const file_graph_proto_rawDesc = "" +
 	"quarantine\x18\x04 \x03(\v2\x0f.fletch.v1.PartR\n" +
 	"quarantine\x12\x1a\n" +
 	"\brepeated\x18\x05 \x01(\bR\brepeated\x12\x16\n" +
-	"\x06hidden\x18\x06 \x03(\fR\x06hidden\"K\n" +
+	"\x06hidden\x18\x06 \x03(\fR\x06hidden\x12\x1e\n" +
+	"\n" +
+	"partitions\x18\a \x01(\x05R\n" +
+	"partitions\x12\x1c\n" +
+	"\tsucceeded\x18\b \x01(\bR\tsucceeded\"K\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04LIST\x10\x00\x12\b\n" +
 	"\x04PLAN\x10\x01\x12\t\n" +
@@ -2600,10 +3305,11 @@ const file_graph_proto_rawDesc = "" +
 	"\x05MAYBE\x10\x01\x12\n" +
 	"\n" +
 	"\x06PARTLY\x10\x02\x12\r\n" +
-	"\tLEFTOVERS\x10\x03\"d\n" +
+	"\tLEFTOVERS\x10\x03\"\x92\x01\n" +
 	"\aListing\x12-\n" +
 	"\x06splits\x18\x01 \x03(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12*\n" +
-	"\x05found\x18\x02 \x03(\v2\x14.fletch.v1.NodeFoundR\x05found\"G\n" +
+	"\x05found\x18\x02 \x03(\v2\x14.fletch.v1.NodeFoundR\x05found\x12,\n" +
+	"\aearlier\x18\x03 \x01(\v2\x12.fletch.v1.EarlierR\aearlier\"G\n" +
 	"\tNodeFound\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12&\n" +
 	"\x05found\x18\x02 \x01(\v2\x10.fletch.v1.FoundR\x05found\"\xee\x03\n" +
@@ -2686,75 +3392,94 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 28)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
 	(*Graph)(nil),             // 2: fletch.v1.Graph
-	(*Node)(nil),              // 3: fletch.v1.Node
-	(*Connector)(nil),         // 4: fletch.v1.Connector
-	(*Calls)(nil),             // 5: fletch.v1.Calls
-	(*Input)(nil),             // 6: fletch.v1.Input
-	(*Found)(nil),             // 7: fletch.v1.Found
-	(*Shuffle)(nil),           // 8: fletch.v1.Shuffle
-	(*Location)(nil),          // 9: fletch.v1.Location
-	(*FileRange)(nil),         // 10: fletch.v1.FileRange
-	(*Split)(nil),             // 11: fletch.v1.Split
-	(*NodeSplits)(nil),        // 12: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 13: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 14: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 15: fletch.v1.Condition
-	(*Skew)(nil),              // 16: fletch.v1.Skew
-	(*Task)(nil),              // 17: fletch.v1.Task
-	(*Step)(nil),              // 18: fletch.v1.Step
-	(*StepResult)(nil),        // 19: fletch.v1.StepResult
-	(*Listing)(nil),           // 20: fletch.v1.Listing
-	(*NodeFound)(nil),         // 21: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 22: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 23: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 24: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 25: fletch.v1.Part
-	(*Result)(nil),            // 26: fletch.v1.Result
-	(*Frequent)(nil),          // 27: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 28: fletch.v1.Quarantine
-	nil,                       // 29: fletch.v1.Result.CountersEntry
+	(*Checkpoints)(nil),       // 3: fletch.v1.Checkpoints
+	(*Earlier)(nil),           // 4: fletch.v1.Earlier
+	(*Stored)(nil),            // 5: fletch.v1.Stored
+	(*Seal)(nil),              // 6: fletch.v1.Seal
+	(*Checkpoint)(nil),        // 7: fletch.v1.Checkpoint
+	(*Loop)(nil),              // 8: fletch.v1.Loop
+	(*Node)(nil),              // 9: fletch.v1.Node
+	(*Connector)(nil),         // 10: fletch.v1.Connector
+	(*Calls)(nil),             // 11: fletch.v1.Calls
+	(*Input)(nil),             // 12: fletch.v1.Input
+	(*Found)(nil),             // 13: fletch.v1.Found
+	(*Shuffle)(nil),           // 14: fletch.v1.Shuffle
+	(*Location)(nil),          // 15: fletch.v1.Location
+	(*FileRange)(nil),         // 16: fletch.v1.FileRange
+	(*Split)(nil),             // 17: fletch.v1.Split
+	(*NodeSplits)(nil),        // 18: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 19: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 20: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 21: fletch.v1.Condition
+	(*Skew)(nil),              // 22: fletch.v1.Skew
+	(*Task)(nil),              // 23: fletch.v1.Task
+	(*Orders)(nil),            // 24: fletch.v1.Orders
+	(*Step)(nil),              // 25: fletch.v1.Step
+	(*StepResult)(nil),        // 26: fletch.v1.StepResult
+	(*Listing)(nil),           // 27: fletch.v1.Listing
+	(*NodeFound)(nil),         // 28: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 29: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 30: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 31: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 32: fletch.v1.Part
+	(*Result)(nil),            // 33: fletch.v1.Result
+	(*Frequent)(nil),          // 34: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 35: fletch.v1.Quarantine
+	nil,                       // 36: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
-	3,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
-	6,  // 1: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	8,  // 2: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	9,  // 3: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	5,  // 4: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	4,  // 5: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
-	7,  // 6: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	10, // 7: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	11, // 8: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	15, // 9: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	14, // 10: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	11, // 11: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	18, // 12: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	0,  // 13: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	25, // 14: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	25, // 15: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	20, // 16: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 17: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	12, // 18: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	21, // 19: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	7,  // 20: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	23, // 21: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	24, // 22: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	25, // 23: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	29, // 24: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	22, // 25: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	28, // 26: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	27, // 27: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	19, // 28: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	25, // 29: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	30, // [30:30] is the sub-list for method output_type
-	30, // [30:30] is the sub-list for method input_type
-	30, // [30:30] is the sub-list for extension type_name
-	30, // [30:30] is the sub-list for extension extendee
-	0,  // [0:30] is the sub-list for field type_name
+	9,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
+	3,  // 1: fletch.v1.Graph.checkpoints:type_name -> fletch.v1.Checkpoints
+	4,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
+	5,  // 3: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
+	6,  // 4: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
+	32, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	32, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	12, // 7: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	14, // 8: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	15, // 9: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	11, // 10: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	10, // 11: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	7,  // 12: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
+	8,  // 13: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
+	13, // 14: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	16, // 15: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	17, // 16: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	21, // 17: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	20, // 18: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	17, // 19: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	25, // 20: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	24, // 21: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	32, // 22: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	32, // 23: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	0,  // 24: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	32, // 25: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	32, // 26: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	27, // 27: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 28: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	18, // 29: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	28, // 30: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	4,  // 31: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	13, // 32: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	30, // 33: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	31, // 34: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	32, // 35: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	36, // 36: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	29, // 37: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	35, // 38: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	34, // 39: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	26, // 40: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	32, // 41: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	42, // [42:42] is the sub-list for method output_type
+	42, // [42:42] is the sub-list for method input_type
+	42, // [42:42] is the sub-list for extension type_name
+	42, // [42:42] is the sub-list for extension extendee
+	0,  // [0:42] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -2768,7 +3493,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   28,
+			NumMessages:   35,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

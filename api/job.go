@@ -27,6 +27,13 @@ func JobOf(j *report.Job) *Job {
 		FailedRecords:   j.FailedRecords,
 		Quarantine:      Text(j.Quarantine),
 		Waits:           Text(j.Waits),
+		Checkpoints:     Text(j.Checkpoints),
+	}
+	for _, note := range j.Notes {
+		m.Notes = append(m.Notes, Text(note))
+	}
+	for _, l := range j.Loops {
+		m.Loops = append(m.Loops, &JobLoop{Name: Text(l.Name), Stages: narrowAll(l.Stages), Rounds: narrow(l.Rounds), MaxRounds: narrow(l.MaxRounds), Ended: l.Ended, Converged: l.Converged})
 	}
 	for _, e := range j.Events {
 		m.Events = append(m.Events, &JobEvent{TimeUnixNanos: e.Time.UnixNano(), Text: Text(e.Text)})
@@ -63,6 +70,14 @@ func (m *Job) Report() (*report.Job, error) {
 		FailedRecords:   c.size("its failed records", m.GetFailedRecords()),
 		Quarantine:      m.GetQuarantine(),
 		Waits:           m.GetWaits(),
+		Checkpoints:     m.GetCheckpoints(),
+		Notes:           m.GetNotes(),
+	}
+	for _, l := range m.GetLoops() {
+		j.Loops = append(j.Loops, report.Loop{
+			Name: l.GetName(), Stages: c.nodes("stages of a loop", l.GetStages()), Rounds: c.number(l.GetRounds()), MaxRounds: c.number(l.GetMaxRounds()),
+			Ended: l.GetEnded(), Converged: l.GetConverged(),
+		})
 	}
 	for _, e := range m.GetEvents() {
 		j.Events = append(j.Events, report.Event{Time: time.Unix(0, e.GetTimeUnixNanos()).UTC(), Text: e.GetText()})

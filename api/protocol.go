@@ -12,7 +12,7 @@ const BaseProtocol = 1
 
 // ProtocolFor returns the version that masters and workers must know to run a job. env is nil if the job has none.
 func ProtocolFor(g *plan.Graph, env *Environment) uint32 {
-	if g.HasCalls() || g.HasConnectors() || g.OnlyNew() || env != nil {
+	if g.HasCalls() || g.HasConnectors() || g.OnlyNew() || g.HasLoops() || g.HasCheckpoints() || g.Checkpoints != nil || env != nil {
 		return 2
 	}
 	return BaseProtocol

@@ -1470,6 +1470,7 @@ type LogCommand_Plan struct {
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Tasks         []*Task                `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`
 	Skip          []int32                `protobuf:"varint,3,rep,packed,name=skip,proto3" json:"skip,omitempty"` // stages
+	Turn          int64                  `protobuf:"varint,4,opt,name=turn,proto3" json:"turn,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1523,6 +1524,13 @@ func (x *LogCommand_Plan) GetSkip() []int32 {
 		return x.Skip
 	}
 	return nil
+}
+
+func (x *LogCommand_Plan) GetTurn() int64 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
 }
 
 type LogCommand_Commit struct {
@@ -1611,6 +1619,7 @@ type LogCommand_Fail struct {
 	Epoch            uint64                 `protobuf:"varint,6,opt,name=epoch,proto3" json:"epoch,omitempty"`
 	OrderedUnixNanos int64                  `protobuf:"varint,7,opt,name=ordered_unix_nanos,json=orderedUnixNanos,proto3" json:"ordered_unix_nanos,omitempty"`
 	Running          []*LogCommand_Ordered  `protobuf:"bytes,8,rep,name=running,proto3" json:"running,omitempty"`
+	Damaged          bool                   `protobuf:"varint,9,opt,name=damaged,proto3" json:"damaged,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1699,6 +1708,13 @@ func (x *LogCommand_Fail) GetRunning() []*LogCommand_Ordered {
 		return x.Running
 	}
 	return nil
+}
+
+func (x *LogCommand_Fail) GetDamaged() bool {
+	if x != nil {
+		return x.Damaged
+	}
+	return false
 }
 
 type LogCommand_Publish struct {
@@ -2584,14 +2600,19 @@ type SnapshotRecord_Job struct {
 	Counters map[string]int64         `protobuf:"bytes,13,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
 	Outputs  []*SnapshotRecord_Output `protobuf:"bytes,14,rep,name=outputs,proto3" json:"outputs,omitempty"`
 	// Of any job:
-	Events        []*SnapshotRecord_Event       `protobuf:"bytes,15,rep,name=events,proto3" json:"events,omitempty"`
-	Quarantined   []*SnapshotRecord_Quarantined `protobuf:"bytes,16,rep,name=quarantined,proto3" json:"quarantined,omitempty"`
-	Program       string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
-	Protocol      uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Environment   *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol
-	Unlisted      bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
-	Replans       int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
-	Leftovers     bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
+	Events      []*SnapshotRecord_Event       `protobuf:"bytes,15,rep,name=events,proto3" json:"events,omitempty"`
+	Quarantined []*SnapshotRecord_Quarantined `protobuf:"bytes,16,rep,name=quarantined,proto3" json:"quarantined,omitempty"`
+	Program     string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
+	Protocol    uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
+	Environment *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol
+	Unlisted    bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
+	Replans     int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
+	Leftovers   bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
+	// Of a job with checkpoints or loops:
+	Damaged       []int32                `protobuf:"varint,23,rep,packed,name=damaged,proto3" json:"damaged,omitempty"`
+	Resets        int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
+	Restarts      int32                  `protobuf:"varint,25,opt,name=restarts,proto3" json:"restarts,omitempty"`
+	Loops         []*SnapshotRecord_Loop `protobuf:"bytes,26,rep,name=loops,proto3" json:"loops,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2780,6 +2801,234 @@ func (x *SnapshotRecord_Job) GetLeftovers() bool {
 	return false
 }
 
+func (x *SnapshotRecord_Job) GetDamaged() []int32 {
+	if x != nil {
+		return x.Damaged
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Job) GetResets() int32 {
+	if x != nil {
+		return x.Resets
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Job) GetRestarts() int32 {
+	if x != nil {
+		return x.Restarts
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Job) GetLoops() []*SnapshotRecord_Loop {
+	if x != nil {
+		return x.Loops
+	}
+	return nil
+}
+
+type SnapshotRecord_Loop struct {
+	state            protoimpl.MessageState     `protogen:"open.v1"`
+	Head             int32                      `protobuf:"varint,1,opt,name=head,proto3" json:"head,omitempty"`
+	Current          *SnapshotRecord_LoopState  `protobuf:"bytes,2,opt,name=current,proto3" json:"current,omitempty"`
+	Saved            *SnapshotRecord_LoopState  `protobuf:"bytes,3,opt,name=saved,proto3" json:"saved,omitempty"`
+	Saves            bool                       `protobuf:"varint,4,opt,name=saves,proto3" json:"saves,omitempty"`
+	SavedAtUnixNanos int64                      `protobuf:"varint,5,opt,name=saved_at_unix_nanos,json=savedAtUnixNanos,proto3" json:"saved_at_unix_nanos,omitempty"`
+	Rollbacks        int32                      `protobuf:"varint,6,opt,name=rollbacks,proto3" json:"rollbacks,omitempty"`
+	CutOff           []string                   `protobuf:"bytes,7,rep,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"`
+	Written          []*SnapshotRecord_Exchange `protobuf:"bytes,8,rep,name=written,proto3" json:"written,omitempty"`
+	Converged        bool                       `protobuf:"varint,9,opt,name=converged,proto3" json:"converged,omitempty"`
+	unknownFields    protoimpl.UnknownFields
+	sizeCache        protoimpl.SizeCache
+}
+
+func (x *SnapshotRecord_Loop) Reset() {
+	*x = SnapshotRecord_Loop{}
+	mi := &file_replica_proto_msgTypes[30]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SnapshotRecord_Loop) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SnapshotRecord_Loop) ProtoMessage() {}
+
+func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[30]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SnapshotRecord_Loop.ProtoReflect.Descriptor instead.
+func (*SnapshotRecord_Loop) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{7, 4}
+}
+
+func (x *SnapshotRecord_Loop) GetHead() int32 {
+	if x != nil {
+		return x.Head
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Loop) GetCurrent() *SnapshotRecord_LoopState {
+	if x != nil {
+		return x.Current
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Loop) GetSaved() *SnapshotRecord_LoopState {
+	if x != nil {
+		return x.Saved
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Loop) GetSaves() bool {
+	if x != nil {
+		return x.Saves
+	}
+	return false
+}
+
+func (x *SnapshotRecord_Loop) GetSavedAtUnixNanos() int64 {
+	if x != nil {
+		return x.SavedAtUnixNanos
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Loop) GetRollbacks() int32 {
+	if x != nil {
+		return x.Rollbacks
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Loop) GetCutOff() []string {
+	if x != nil {
+		return x.CutOff
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Loop) GetWritten() []*SnapshotRecord_Exchange {
+	if x != nil {
+		return x.Written
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Loop) GetConverged() bool {
+	if x != nil {
+		return x.Converged
+	}
+	return false
+}
+
+type SnapshotRecord_LoopState struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Round         int32                    `protobuf:"varint,1,opt,name=round,proto3" json:"round,omitempty"`
+	Turn          int32                    `protobuf:"varint,2,opt,name=turn,proto3" json:"turn,omitempty"`
+	Attempts      []*ReplicatedAttempt     `protobuf:"bytes,3,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	Holders       []*SnapshotRecord_Holder `protobuf:"bytes,4,rep,name=holders,proto3" json:"holders,omitempty"` // by attempt
+	Bytes         []int64                  `protobuf:"varint,5,rep,packed,name=bytes,proto3" json:"bytes,omitempty"`
+	Pieces        []*Part                  `protobuf:"bytes,6,rep,name=pieces,proto3" json:"pieces,omitempty"`
+	Counters      map[string]int64         `protobuf:"bytes,7,rep,name=counters,proto3" json:"counters,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"varint,2,opt,name=value"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *SnapshotRecord_LoopState) Reset() {
+	*x = SnapshotRecord_LoopState{}
+	mi := &file_replica_proto_msgTypes[31]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *SnapshotRecord_LoopState) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*SnapshotRecord_LoopState) ProtoMessage() {}
+
+func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[31]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use SnapshotRecord_LoopState.ProtoReflect.Descriptor instead.
+func (*SnapshotRecord_LoopState) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{7, 5}
+}
+
+func (x *SnapshotRecord_LoopState) GetRound() int32 {
+	if x != nil {
+		return x.Round
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_LoopState) GetTurn() int32 {
+	if x != nil {
+		return x.Turn
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_LoopState) GetAttempts() []*ReplicatedAttempt {
+	if x != nil {
+		return x.Attempts
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_LoopState) GetHolders() []*SnapshotRecord_Holder {
+	if x != nil {
+		return x.Holders
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_LoopState) GetBytes() []int64 {
+	if x != nil {
+		return x.Bytes
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_LoopState) GetPieces() []*Part {
+	if x != nil {
+		return x.Pieces
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_LoopState) GetCounters() map[string]int64 {
+	if x != nil {
+		return x.Counters
+	}
+	return nil
+}
+
 type SnapshotRecord_Quarantined struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
@@ -2791,7 +3040,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2803,7 +3052,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2816,7 +3065,7 @@ func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Quarantined.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Quarantined) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 4}
+	return file_replica_proto_rawDescGZIP(), []int{7, 6}
 }
 
 func (x *SnapshotRecord_Quarantined) GetStage() int32 {
@@ -2850,7 +3099,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2862,7 +3111,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2875,7 +3124,7 @@ func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Event.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Event) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 5}
+	return file_replica_proto_rawDescGZIP(), []int{7, 7}
 }
 
 func (x *SnapshotRecord_Event) GetAtUnixNanos() int64 {
@@ -2904,7 +3153,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2916,7 +3165,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2929,7 +3178,7 @@ func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Output.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Output) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 6}
+	return file_replica_proto_rawDescGZIP(), []int{7, 8}
 }
 
 func (x *SnapshotRecord_Output) GetSink() int32 {
@@ -2973,7 +3222,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2985,7 +3234,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2998,7 +3247,7 @@ func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Failure.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Failure) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 7}
+	return file_replica_proto_rawDescGZIP(), []int{7, 9}
 }
 
 func (x *SnapshotRecord_Failure) GetAttempt() *ReplicatedAttempt {
@@ -3048,13 +3297,16 @@ type SnapshotRecord_Stage struct {
 	Tasks             int32                  `protobuf:"varint,8,opt,name=tasks,proto3" json:"tasks,omitempty"` // number of tasks; an ended job has no records of them
 	Skipped           bool                   `protobuf:"varint,10,opt,name=skipped,proto3" json:"skipped,omitempty"`
 	Skew              *Skew                  `protobuf:"bytes,11,opt,name=skew,proto3" json:"skew,omitempty"`
+	FirstAttempt      int32                  `protobuf:"varint,12,opt,name=first_attempt,json=firstAttempt,proto3" json:"first_attempt,omitempty"`
+	EarlierTasks      int64                  `protobuf:"varint,13,opt,name=earlier_tasks,json=earlierTasks,proto3" json:"earlier_tasks,omitempty"`
+	EarlierNanos      int64                  `protobuf:"varint,14,opt,name=earlier_nanos,json=earlierNanos,proto3" json:"earlier_nanos,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3066,7 +3318,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3079,7 +3331,7 @@ func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Stage.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Stage) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 8}
+	return file_replica_proto_rawDescGZIP(), []int{7, 10}
 }
 
 func (x *SnapshotRecord_Stage) GetStage() *Stage {
@@ -3152,6 +3404,27 @@ func (x *SnapshotRecord_Stage) GetSkew() *Skew {
 	return nil
 }
 
+func (x *SnapshotRecord_Stage) GetFirstAttempt() int32 {
+	if x != nil {
+		return x.FirstAttempt
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Stage) GetEarlierTasks() int64 {
+	if x != nil {
+		return x.EarlierTasks
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Stage) GetEarlierNanos() int64 {
+	if x != nil {
+		return x.EarlierNanos
+	}
+	return 0
+}
+
 // Exchange is what was written to an exchange so far.
 type SnapshotRecord_Exchange struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -3163,7 +3436,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3175,7 +3448,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3188,7 +3461,7 @@ func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Exchange.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Exchange) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 9}
+	return file_replica_proto_rawDescGZIP(), []int{7, 11}
 }
 
 func (x *SnapshotRecord_Exchange) GetNode() int32 {
@@ -3214,7 +3487,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3226,7 +3499,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3239,7 +3512,7 @@ func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Tasks.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Tasks) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 10}
+	return file_replica_proto_rawDescGZIP(), []int{7, 12}
 }
 
 func (x *SnapshotRecord_Tasks) GetTasks() []*SnapshotRecord_Task {
@@ -3263,13 +3536,14 @@ type SnapshotRecord_Task struct {
 	RetryAtUnixNanos int64                     `protobuf:"varint,10,opt,name=retry_at_unix_nanos,json=retryAtUnixNanos,proto3" json:"retry_at_unix_nanos,omitempty"`
 	Measured         bool                      `protobuf:"varint,11,opt,name=measured,proto3" json:"measured,omitempty"`
 	CutOff           []string                  `protobuf:"bytes,12,rep,name=cut_off,json=cutOff,proto3" json:"cut_off,omitempty"` // workers
+	Continues        bool                      `protobuf:"varint,13,opt,name=continues,proto3" json:"continues,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3281,7 +3555,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3294,7 +3568,7 @@ func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Task.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Task) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 11}
+	return file_replica_proto_rawDescGZIP(), []int{7, 13}
 }
 
 func (x *SnapshotRecord_Task) GetTask() *Task {
@@ -3381,6 +3655,13 @@ func (x *SnapshotRecord_Task) GetCutOff() []string {
 	return nil
 }
 
+func (x *SnapshotRecord_Task) GetContinues() bool {
+	if x != nil {
+		return x.Continues
+	}
+	return false
+}
+
 type SnapshotRecord_Holder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Worker        string                 `protobuf:"bytes,1,opt,name=worker,proto3" json:"worker,omitempty"`
@@ -3391,7 +3672,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3403,7 +3684,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3416,7 +3697,7 @@ func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_Holder.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_Holder) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 12}
+	return file_replica_proto_rawDescGZIP(), []int{7, 14}
 }
 
 func (x *SnapshotRecord_Holder) GetWorker() string {
@@ -3443,7 +3724,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3455,7 +3736,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3468,7 +3749,7 @@ func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SnapshotRecord_End.ProtoReflect.Descriptor instead.
 func (*SnapshotRecord_End) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{7, 13}
+	return file_replica_proto_rawDescGZIP(), []int{7, 15}
 }
 
 func (x *SnapshotRecord_End) GetRecords() uint64 {
@@ -3484,7 +3765,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xd7\x1c\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x85\x1d\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3535,17 +3816,18 @@ const file_replica_proto_rawDesc = "" +
 	"\x06reason\x18\x04 \x01(\tR\x06reason\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
-	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1aS\n" +
+	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1ag\n" +
 	"\x04Plan\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05tasks\x18\x02 \x03(\v2\x0f.fletch.v1.TaskR\x05tasks\x12\x12\n" +
-	"\x04skip\x18\x03 \x03(\x05R\x04skip\x1a\xc7\x01\n" +
+	"\x04skip\x18\x03 \x03(\x05R\x04skip\x12\x12\n" +
+	"\x04turn\x18\x04 \x01(\x03R\x04turn\x1a\xc7\x01\n" +
 	"\x06Commit\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xb5\x02\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xcf\x02\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -3554,7 +3836,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x05 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x12,\n" +
 	"\x12ordered_unix_nanos\x18\a \x01(\x03R\x10orderedUnixNanos\x127\n" +
-	"\arunning\x18\b \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1a\x1b\n" +
+	"\arunning\x18\b \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12\x18\n" +
+	"\adamaged\x18\t \x01(\bR\adamaged\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1a\x1d\n" +
 	"\tPublished\x12\x10\n" +
@@ -3635,7 +3918,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xcd\x1c\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xc6$\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -3665,7 +3948,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xc9\a\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xcd\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -3689,7 +3972,32 @@ const file_replica_proto_rawDesc = "" +
 	"\venvironment\x18\x13 \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
 	"\bunlisted\x18\x14 \x01(\bR\bunlisted\x12\x18\n" +
 	"\areplans\x18\x15 \x01(\x05R\areplans\x12\x1c\n" +
-	"\tleftovers\x18\x16 \x01(\bR\tleftovers\x1a;\n" +
+	"\tleftovers\x18\x16 \x01(\bR\tleftovers\x12\x18\n" +
+	"\adamaged\x18\x17 \x03(\x05R\adamaged\x12\x16\n" +
+	"\x06resets\x18\x18 \x01(\x05R\x06resets\x12\x1a\n" +
+	"\brestarts\x18\x19 \x01(\x05R\brestarts\x124\n" +
+	"\x05loops\x18\x1a \x03(\v2\x1e.fletch.v1.SnapshotRecord.LoopR\x05loops\x1a;\n" +
+	"\rCountersEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a\xec\x02\n" +
+	"\x04Loop\x12\x12\n" +
+	"\x04head\x18\x01 \x01(\x05R\x04head\x12=\n" +
+	"\acurrent\x18\x02 \x01(\v2#.fletch.v1.SnapshotRecord.LoopStateR\acurrent\x129\n" +
+	"\x05saved\x18\x03 \x01(\v2#.fletch.v1.SnapshotRecord.LoopStateR\x05saved\x12\x14\n" +
+	"\x05saves\x18\x04 \x01(\bR\x05saves\x12-\n" +
+	"\x13saved_at_unix_nanos\x18\x05 \x01(\x03R\x10savedAtUnixNanos\x12\x1c\n" +
+	"\trollbacks\x18\x06 \x01(\x05R\trollbacks\x12\x17\n" +
+	"\acut_off\x18\a \x03(\tR\x06cutOff\x12<\n" +
+	"\awritten\x18\b \x03(\v2\".fletch.v1.SnapshotRecord.ExchangeR\awritten\x12\x1c\n" +
+	"\tconverged\x18\t \x01(\bR\tconverged\x1a\xf6\x02\n" +
+	"\tLoopState\x12\x14\n" +
+	"\x05round\x18\x01 \x01(\x05R\x05round\x12\x12\n" +
+	"\x04turn\x18\x02 \x01(\x05R\x04turn\x128\n" +
+	"\battempts\x18\x03 \x03(\v2\x1c.fletch.v1.ReplicatedAttemptR\battempts\x12:\n" +
+	"\aholders\x18\x04 \x03(\v2 .fletch.v1.SnapshotRecord.HolderR\aholders\x12\x14\n" +
+	"\x05bytes\x18\x05 \x03(\x03R\x05bytes\x12'\n" +
+	"\x06pieces\x18\x06 \x03(\v2\x0f.fletch.v1.PartR\x06pieces\x12M\n" +
+	"\bcounters\x18\a \x03(\v21.fletch.v1.SnapshotRecord.LoopState.CountersEntryR\bcounters\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1an\n" +
@@ -3712,7 +4020,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05class\x18\x03 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\"\n" +
-	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x1a\xed\x02\n" +
+	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x1a\xdc\x03\n" +
 	"\x05Stage\x12&\n" +
 	"\x05stage\x18\x01 \x01(\v2\x10.fletch.v1.StageR\x05stage\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x05R\tcommitted\x12\x16\n" +
@@ -3725,13 +4033,16 @@ const file_replica_proto_rawDesc = "" +
 	"\x05tasks\x18\b \x01(\x05R\x05tasks\x12\x18\n" +
 	"\askipped\x18\n" +
 	" \x01(\bR\askipped\x12#\n" +
-	"\x04skew\x18\v \x01(\v2\x0f.fletch.v1.SkewR\x04skewJ\x04\b\t\x10\n" +
+	"\x04skew\x18\v \x01(\v2\x0f.fletch.v1.SkewR\x04skew\x12#\n" +
+	"\rfirst_attempt\x18\f \x01(\x05R\ffirstAttempt\x12#\n" +
+	"\rearlier_tasks\x18\r \x01(\x03R\fearlierTasks\x12#\n" +
+	"\rearlier_nanos\x18\x0e \x01(\x03R\fearlierNanosJ\x04\b\t\x10\n" +
 	"\x1a4\n" +
 	"\bExchange\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x14\n" +
 	"\x05bytes\x18\x02 \x03(\x03R\x05bytes\x1a=\n" +
 	"\x05Tasks\x124\n" +
-	"\x05tasks\x18\x01 \x03(\v2\x1e.fletch.v1.SnapshotRecord.TaskR\x05tasks\x1a\x8b\x04\n" +
+	"\x05tasks\x18\x01 \x03(\v2\x1e.fletch.v1.SnapshotRecord.TaskR\x05tasks\x1a\xa9\x04\n" +
 	"\x04Task\x12#\n" +
 	"\x04task\x18\x01 \x01(\v2\x0f.fletch.v1.TaskR\x04task\x12'\n" +
 	"\x0fsubmitted_split\x18\x02 \x01(\bR\x0esubmittedSplit\x12#\n" +
@@ -3745,7 +4056,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x13retry_at_unix_nanos\x18\n" +
 	" \x01(\x03R\x10retryAtUnixNanos\x12\x1a\n" +
 	"\bmeasured\x18\v \x01(\bR\bmeasured\x12\x17\n" +
-	"\acut_off\x18\f \x03(\tR\x06cutOff\x1a6\n" +
+	"\acut_off\x18\f \x03(\tR\x06cutOff\x12\x1c\n" +
+	"\tcontinues\x18\r \x01(\bR\tcontinues\x1a6\n" +
 	"\x06Holder\x12\x16\n" +
 	"\x06worker\x18\x01 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x02 \x01(\x04R\x05epoch\x1a\x1f\n" +
@@ -3766,7 +4078,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 41)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -3798,27 +4110,31 @@ var file_replica_proto_goTypes = []any{
 	(*SnapshotRecord_Worker)(nil),      // 27: fletch.v1.SnapshotRecord.Worker
 	(*SnapshotRecord_Audit)(nil),       // 28: fletch.v1.SnapshotRecord.Audit
 	(*SnapshotRecord_Job)(nil),         // 29: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Quarantined)(nil), // 30: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 31: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 32: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 33: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 34: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 35: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 36: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 37: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 38: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 39: fletch.v1.SnapshotRecord.End
-	nil,                                // 40: fletch.v1.SnapshotRecord.Job.CountersEntry
-	(*NodeSplits)(nil),                 // 41: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 42: fletch.v1.Graph
-	(*Listing)(nil),                    // 43: fletch.v1.Listing
-	(*Task)(nil),                       // 44: fletch.v1.Task
-	(*Result)(nil),                     // 45: fletch.v1.Result
-	(*CallCounts)(nil),                 // 46: fletch.v1.CallCounts
-	(*Quarantine)(nil),                 // 47: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 48: fletch.v1.Stage
-	(*Metrics)(nil),                    // 49: fletch.v1.Metrics
-	(*Skew)(nil),                       // 50: fletch.v1.Skew
+	(*SnapshotRecord_Loop)(nil),        // 30: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 31: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 32: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 33: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 34: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 35: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 36: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 37: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 38: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 39: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 40: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 41: fletch.v1.SnapshotRecord.End
+	nil,                                // 42: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 43: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 44: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 45: fletch.v1.Graph
+	(*Listing)(nil),                    // 46: fletch.v1.Listing
+	(*Task)(nil),                       // 47: fletch.v1.Task
+	(*Result)(nil),                     // 48: fletch.v1.Result
+	(*CallCounts)(nil),                 // 49: fletch.v1.CallCounts
+	(*Part)(nil),                       // 50: fletch.v1.Part
+	(*Quarantine)(nil),                 // 51: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 52: fletch.v1.Stage
+	(*Metrics)(nil),                    // 53: fletch.v1.Metrics
+	(*Skew)(nil),                       // 54: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -3848,57 +4164,65 @@ var file_replica_proto_depIdxs = []int32{
 	27, // 24: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
 	28, // 25: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
 	29, // 26: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	41, // 27: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	34, // 28: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	36, // 29: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	35, // 30: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	44, // 27: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	36, // 28: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	38, // 29: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	37, // 30: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
 	29, // 31: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
 	2,  // 32: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
 	29, // 33: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
 	29, // 34: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	39, // 35: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	42, // 36: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	41, // 37: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	41, // 35: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	45, // 36: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	44, // 37: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
 	4,  // 38: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
 	5,  // 39: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	43, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	41, // 41: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	44, // 42: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	46, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	44, // 41: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	47, // 42: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
 	3,  // 43: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	45, // 44: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	48, // 44: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
 	3,  // 45: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
 	3,  // 46: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
 	21, // 47: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
 	21, // 48: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
 	21, // 49: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
 	3,  // 50: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	46, // 51: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	49, // 51: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
 	21, // 52: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	42, // 53: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	45, // 53: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
 	4,  // 54: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	33, // 55: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	40, // 56: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	32, // 57: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	31, // 58: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	30, // 59: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	35, // 55: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	42, // 56: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	34, // 57: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	33, // 58: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	32, // 59: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
 	5,  // 60: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	47, // 61: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 62: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	48, // 63: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	49, // 64: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	50, // 65: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	37, // 66: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	44, // 67: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	38, // 68: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 69: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	38, // 70: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	45, // 71: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	33, // 72: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	73, // [73:73] is the sub-list for method output_type
-	73, // [73:73] is the sub-list for method input_type
-	73, // [73:73] is the sub-list for extension type_name
-	73, // [73:73] is the sub-list for extension extendee
-	0,  // [0:73] is the sub-list for field type_name
+	30, // 61: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	31, // 62: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	31, // 63: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	37, // 64: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 65: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	40, // 66: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	50, // 67: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	43, // 68: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	51, // 69: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 70: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	52, // 71: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	53, // 72: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	54, // 73: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	39, // 74: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	47, // 75: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	40, // 76: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 77: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	40, // 78: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	48, // 79: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	35, // 80: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	81, // [81:81] is the sub-list for method output_type
+	81, // [81:81] is the sub-list for method input_type
+	81, // [81:81] is the sub-list for extension type_name
+	81, // [81:81] is the sub-list for extension extendee
+	0,  // [0:81] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -3952,7 +4276,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   41,
+			NumMessages:   44,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

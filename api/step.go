@@ -9,24 +9,25 @@ import (
 	"fletch/engine/plan"
 )
 
-// ListingOf returns the message for splits, and for the files that were found, both by source.
-func ListingOf(splits map[int][]plan.Split, found map[int]plan.Found) *Listing {
-	m := &Listing{Splits: SplitsOf(splits)}
-	for _, node := range slices.Sorted(maps.Keys(found)) {
-		m.Found = append(m.Found, &NodeFound{Node: narrow(node), Found: foundOf(found[node])})
+// ListingOf returns the message for what a list step has found.
+func ListingOf(l plan.Listing) *Listing {
+	m := &Listing{Splits: SplitsOf(l.Splits), Earlier: earlierOf(l.Earlier)}
+	for _, node := range slices.Sorted(maps.Keys(l.Found)) {
+		m.Found = append(m.Found, &NodeFound{Node: narrow(node), Found: foundOf(l.Found[node])})
 	}
 	return m
 }
 
 // Plan returns the contents of a message.
-func (m *Listing) Plan() (splits map[int][]plan.Split, found map[int]plan.Found, err error) {
-	c, found := &checker{message: "Listing"}, map[int]plan.Found{}
+func (m *Listing) Plan() (l plan.Listing, err error) {
+	c := &checker{message: "Listing"}
+	l.Found, l.Earlier = map[int]plan.Found{}, c.earlier(m.GetEarlier())
 	for _, f := range m.GetFound() {
-		found[c.index("a source", f.GetNode(), maxNodes)] = c.found(f.GetFound())
+		l.Found[c.index("a source", f.GetNode(), maxNodes)] = c.found(f.GetFound())
 	}
-	splits, err = PlanSplits(m.GetSplits())
+	l.Splits, err = PlanSplits(m.GetSplits())
 	c.keep(err)
-	return splits, found, c.err
+	return l, c.err
 }
 
 // TooLarge reports whether the message would not fit into another one.

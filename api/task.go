@@ -37,7 +37,7 @@ func StageOf(s *plan.Stage) *Stage {
 	m := &Stage{
 		Id: narrow(s.ID), Root: narrow(s.Root), Nodes: narrowAll(s.Nodes), Outputs: narrowAll(s.Outputs),
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
-		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent,
+		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals,
 	}
 	if f := s.Filter; f != nil {
 		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
@@ -66,6 +66,8 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 		Sides:      c.nodes("sides", m.GetSides()),
 
 		OrderDependent: m.GetOrderDependent(),
+		Loop:           c.index("its loop", m.GetLoop(), maxNodes),
+		Seals:          m.GetSeals(),
 	}
 	if have, want := len(m.GetOutputPartitions()), len(s.Outputs); have != want {
 		c.fail("there are %d outputs, but %d numbers of partitions", want, have)
@@ -110,7 +112,7 @@ func (m *Skew) Plan() (*plan.Skew, error) {
 
 // TaskOf returns the message for a task.
 func TaskOf(t *plan.Task) *Task {
-	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight, FiltersJoin: t.FiltersJoin}
+	m := &Task{Stage: narrow(t.Stage), Index: narrow(t.Index), Lo: narrow(t.Lo), Hi: narrow(t.Hi), Weight: t.Weight, FiltersJoin: t.FiltersJoin, Orders: ordersOf(t.Orders)}
 	if t.Split != nil {
 		m.Split = SplitOf(t.Split)
 	}
@@ -131,6 +133,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 		Weight: m.GetWeight(),
 
 		FiltersJoin: m.GetFiltersJoin(),
+		Orders:      c.orders(m.GetOrders()),
 	}
 	if !(t.Weight >= 0) || math.IsInf(t.Weight, 1) {
 		c.fail("its weight is %v", t.Weight)

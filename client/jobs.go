@@ -41,6 +41,9 @@ type Submission struct {
 	// Files are files and directories below the working directory, by relative names, of up to 1 GiB together. Submit uploads them. The job's
 	// executors find them under the same names.
 	Files []string
+	// These are as in local.Config. The workers must see the directory Checkpoints.
+	Overwrite, Adopt, Resume, KeepCheckpoints bool
+	Checkpoints                               string
 }
 
 // Job is a job's report with the user and the time of its submission.
@@ -51,12 +54,10 @@ type Job struct {
 }
 
 // Submit adds a job. It may return warnings for people. It refuses a job that reads standard input or writes to standard output.
+// With Resume, the error is a *plan.ResumeError if the job has to be described again with the time of its first run, as Run does.
 func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, err error) {
-	for i := range s.Graph.Nodes {
-		if n := &s.Graph.Nodes[i]; n.ReadsStdin() || n.WritesStdout() {
-			return nil, fault.WithClass(fault.Permanent, fmt.Errorf("%v: - is standard input or output, which a job on a cluster does not have: "+
-				"name files that all machines see, or use fletch run (if a file is named -, write ./-)", n))
-		}
+	if s.Graph, warnings, err = s.graph(); err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
 	}
 	request := &api.SubmitRequest{
 		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
@@ -86,7 +87,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		reply, err := master.Submit(ctx, request, options...)
-		warnings = reply.GetWarnings()
+		warnings = append(warnings, reply.GetWarnings()...)
 		return err
 	})
 	return warnings, err

@@ -68,7 +68,7 @@ func (in dataset) with(
 	link func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream,
 ) dataset {
 	side := dataset{job: in.job, node: small.node}.gather(name+".small", smallType, plan.KeepsOrder)
-	out := in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+	out := in.beside(small).narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		var records exec.Records
 		all := func() exec.Records {
 			if records.First == nil {

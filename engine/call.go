@@ -3,6 +3,8 @@ package engine
 import (
 	"cmp"
 	"context"
+	"crypto/sha256"
+	"encoding/binary"
 	"fmt"
 	"reflect"
 	"slices"
@@ -119,6 +121,10 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 	c.Timeout, c.Attempts, c.MaxFailed = opts.Timeout, opts.Attempts, opts.MaxFailed
 	op := requests.op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
+	if opts.Version != "" { // it outdates the checkpoints after the calls
+		sum := sha256.Sum256([]byte(opts.Version))
+		op.Given = []uint64{binary.LittleEndian.Uint64(sum[:])}
+	}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
 
 	tally := requests.gather(name+".tally", reflect.TypeFor[exec.CallTally](), plan.KeepsOrder)

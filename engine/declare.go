@@ -50,5 +50,22 @@ func Declare(declare func(args []string) (*Job, error), args []string) (job *Job
 	if err == nil && job == nil {
 		err = fault.WithClass(fault.User, errors.New("the function Job returned neither a job nor an error"))
 	}
+	if job != nil {
+		job.declare, job.args = declare, args
+	}
 	return job, err
+}
+
+// At returns the job as it was when it was first submitted, for a run that resumes it. If the job's function has asked for the time, At calls
+// it again, which takes a job that Declare has made. Otherwise it changes the job and returns it.
+func (j *Job) At(submitted time.Time) (*Job, error) {
+	switch {
+	case !j.readTime.Load():
+		j.submitted = submitted.Round(0).UTC()
+		return j, nil
+	case j.declare == nil:
+		return nil, fault.WithClass(fault.Permanent, errors.New("the job has called Submitted, so it has to be made again with the time of its first run: "+
+			"pass its function to engine.Declare, and run the job that this returns"))
+	}
+	return DeclareAt(j.declare, j.args, submitted)
 }

@@ -28,6 +28,11 @@ type Job struct {
 	running   atomic.Int64 // see exec.Operator
 	resources exec.Resources
 
+	declare  func(args []string) (*Job, error) // has made the job; nil unless Declare has called it
+	args     []string
+	readTime atomic.Bool // Submitted was called
+	loop     *loop       // nil unless the step of an Iterate is running
+
 	callSites map[[2]string]string // of the operators that make calls, by name and version
 	untyped   map[int]bool         // the nodes whose type is wrong
 	sums      []func()             // each stores the hashes of the records that a source generates
@@ -47,8 +52,13 @@ func (j *Job) Name() string { return j.name }
 
 // Submitted returns when the job was submitted, in UTC. Use it for what depends on the time, such as yesterday's records: on a cluster it
 // is the same in every process and every attempt, while time.Now differs. For a job that runs in the process that made it, it is the time
-// of NewJob, unless DeclareAt sets another one.
+// of NewJob, unless DeclareAt sets another one. A resumed job has the time of its first run.
 func (j *Job) Submitted() time.Time {
+	j.readTime.Store(true)
+	return j.submittedAt()
+}
+
+func (j *Job) submittedAt() time.Time {
 	if j.submitted.IsZero() {
 		panic("the time of the job's submission is unknown: the masters are older than this program and have to be upgraded first")
 	}
@@ -81,7 +91,7 @@ func (j *Job) Submission() (*plan.Graph, error) {
 		sum()
 	}
 	g := j.graph()
-	g.Submitted = j.Submitted().UnixNano()
+	g.Submitted = j.submittedAt().UnixNano()
 	return g, nil
 }
 
@@ -108,6 +118,7 @@ func (j *Job) Match(submitted *plan.Graph) error {
 
 func (j *Job) graph() *plan.Graph {
 	g := &plan.Graph{Job: j.name, Nodes: make([]plan.Node, len(j.ops)), RowBytes: true, OmitEmpty: true, Steps: true}
+	g.Args = fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q", j.args)))
 	for i, op := range j.ops {
 		g.Nodes[i] = op.Node
 	}

@@ -18,6 +18,7 @@ func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 }
 
 func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
+	in = in.beside(in)
 	// The planner recognises a sort by these four exchanges, in this order.
 	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
 	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}

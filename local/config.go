@@ -38,6 +38,13 @@ type Config struct {
 	MaxFailedRecords int
 	// Overwrite replaces outputs that exist. Sinks that append are not affected. Default: the job fails if an output exists.
 	Overwrite bool
+	// Resume uses what earlier runs of the job have left in its checkpoint directory. Default: that is discarded.
+	Resume bool
+	// Checkpoints is the job's checkpoint directory: a path or the URL of an object store, which no other job uses. Default: a hidden
+	// directory beside the first output of files, if the job has a Checkpoint.
+	Checkpoints string
+	// KeepCheckpoints keeps them when the job has succeeded.
+	KeepCheckpoints bool
 	// Adopt is for jobs that read only new files. If the output has no list of consumed files, the present files are recorded as consumed,
 	// and none is read. Otherwise consumed files that have changed are recorded as they are now. Default: the job fails in both cases.
 	Adopt bool
@@ -83,6 +90,12 @@ var Settings = []Setting{
 		number(0, plan.MaxFailedRecords, func(c *Config) *int { return &c.MaxFailedRecords })},
 	{"FLETCH_OVERWRITE", "overwrite", true, "replace outputs that exist, when the job has succeeded",
 		on(func(c *Config) *bool { return &c.Overwrite })},
+	{"FLETCH_RESUME", "resume", true, "skip the work that the checkpoints of a failed run make unnecessary",
+		on(func(c *Config) *bool { return &c.Resume })},
+	{"FLETCH_CHECKPOINTS", "checkpoints", false, "keep the job's checkpoints in `DIR` (default: beside its first output)",
+		func(c *Config, value string) error { c.Checkpoints = value; return nil }},
+	{"FLETCH_KEEP_CHECKPOINTS", "keep-checkpoints", true, "keep the checkpoints when the job has succeeded",
+		on(func(c *Config) *bool { return &c.KeepCheckpoints })},
 	{"FLETCH_ADOPT", "adopt", true, "with OnlyNewFiles: record files that the job would refuse as consumed, without reading them",
 		on(func(c *Config) *bool { return &c.Adopt })},
 	{"FLETCH_CHECK", "check", true, "fail if a function changes what others read, or returns something else when it is called again; slow",

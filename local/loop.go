@@ -195,7 +195,7 @@ func (l *loop) end(ctx context.Context, e ended) error {
 		return l.apply(l.replan(ctx, source, e.err))
 	}
 	if e.err != nil {
-		e.err = l.temporary(e.err)
+		e.err = l.ofTempDir(e.err)
 		l.causes[e.id] = e.err
 		if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
 			l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
@@ -222,8 +222,8 @@ func (l *loop) free(spec *attempt.Spec) {
 	}
 }
 
-// temporary makes errors of the directory for intermediate data permanent, because every attempt needs that directory.
-func (l *loop) temporary(err error) error {
+// ofTempDir makes errors of the directory for intermediate data permanent, because every attempt needs that directory.
+func (l *loop) ofTempDir(err error) error {
 	class, dir := fault.ClassOf(err), l.attempts.TempDir
 	if fault.IsDiskFull(err) {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("%w: free space in %s, or choose another directory for intermediate data (--tmp)", err, l.config.TempDir))
@@ -247,7 +247,7 @@ func ignoreStale(err error) error {
 
 // failure describes a failed attempt, with the producers whose blocks it could not read.
 func (l *loop) failure(e ended) state.Fail {
-	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: mask.Own().Text(e.err.Error()), At: time.Now()}
+	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: mask.Own().Text(e.err.Error()), Damaged: errors.Is(e.err, plan.ErrDamaged), At: time.Now()}
 	if lost, ok := errors.AsType[*shuffle.LostError](e.err); ok {
 		for _, attempt := range lost.Attempts {
 			if id, err := state.ParseAttemptID(attempt); err == nil {

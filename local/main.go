@@ -90,11 +90,15 @@ func mainCode(declare func(args []string) (*engine.Job, error), args []string, s
 	config.status = status
 	ctx := interruptible(status)
 	if config.Explain {
-		err = explain(ctx, result, job, config)
-	} else {
-		err = show(ctx, result, job, config)
+		return exitCode(ctx, explain(ctx, result, job, config))
 	}
-	return exitCode(ctx, err)
+	out, err := show(ctx, result, job, config)
+	code := exitCode(ctx, err)
+	if code != ExitDone && out.State != report.Succeeded && out.Checkpoints != "" && status.file == nil { // otherwise fletch run names its own command
+		command := slices.Concat([]string{"env", "FLETCH_RESUME=1", "FLETCH_CHECKPOINTS=" + out.Checkpoints, os.Args[0]}, args)
+		fmt.Fprint(os.Stderr, mask.Own().Text(report.ResumeHint(command)))
+	}
+	return code
 }
 
 // declareJob declares the job. Its outputs are not known yet, so if an argument is -, what it prints meanwhile goes to standard error.
@@ -210,7 +214,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 }
 
 // show runs the job with progress on standard error. If the result is to be JSON, it writes that to result.
-func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) error {
+func show(ctx context.Context, result io.Writer, job *engine.Job, config Config) (report.Job, error) {
 	display := report.DisplayOf(os.Stderr)
 	progress := report.NewProgress(os.Stderr, display)
 	config.Log, config.progress = slog.New(slog.NewTextHandler(mask.Own().Writer(progress), nil)), progress
@@ -231,11 +235,11 @@ func show(ctx context.Context, result io.Writer, job *engine.Job, config Config)
 	if config.JSON {
 		failed := report.JSON(result, out)
 		if failed != nil && err == nil {
-			return fmt.Errorf("the job's outputs are published, but: write the result: %w", failed)
+			return out, fmt.Errorf("the job's outputs are published, but: write the result: %w", failed)
 		}
-		return errors.Join(err, failed)
+		return out, errors.Join(err, failed)
 	}
-	return err
+	return out, err
 }
 
 // printError prints an error for the user: the message and, for a panic, the lines of the job's code.

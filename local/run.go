@@ -14,12 +14,10 @@ import (
 	"fletch/engine"
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/ratelimit"
-	"fletch/internal/steps"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -64,72 +62,6 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	return p.run(ctx, onProgress)
 }
 
-// prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.
-type prepared struct {
-	config Config
-	job    *engine.Job
-	id     string
-	graph  *plan.Graph
-	splits map[int][]plan.Split // by source
-	stages []plan.Stage
-	steps  *steps.Job
-	close  func() // releases standard input, the plans of connectors, and the job's resources
-}
-
-// prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
-func prepare(ctx context.Context, job *engine.Job, config Config) (_ *prepared, err error) {
-	graph, err := job.Graph()
-	if err != nil {
-		return nil, err
-	}
-	if err := storage.AbsoluteOutputs(graph); err != nil {
-		return nil, err
-	}
-	if config.Overwrite {
-		graph.ReplaceOutputs()
-	}
-	if graph.Adopt = config.Adopt; graph.Adopt {
-		if err := graph.Validate(); err != nil {
-			return nil, fault.WithClass(fault.Permanent, err)
-		}
-	}
-	p := &prepared{config: config, job: job, id: report.NewID(job.Name()), graph: graph}
-	if p.stages, err = plan.Stages(graph); err != nil {
-		return nil, fault.WithClass(fault.Permanent, err)
-	}
-	if err := graph.CheckQuarantine(config.MaxFailedRecords); err != nil {
-		return nil, fault.WithClass(fault.Permanent, err)
-	}
-	closeStdin, err := p.openStdin(ctx)
-	if err != nil {
-		return nil, err
-	}
-	p.steps = &steps.Job{ID: p.id, Graph: graph, Program: job.Program()}
-	closeResources := job.Program().Begin()
-	p.close = func() {
-		if err := p.steps.Close(30 * time.Second); err != nil {
-			config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
-		}
-		if err := closeResources(30 * time.Second); err != nil {
-			config.Log.Warn("not all resources were closed", "error", err)
-		}
-		closeStdin()
-	}
-	defer func() {
-		if err != nil {
-			p.close()
-		}
-	}()
-	if p.splits, err = p.steps.List(ctx, graph, p.stages); err != nil {
-		return nil, err
-	}
-	for _, warning := range storage.Warnings(graph) {
-		config.Log.Warn(warning)
-	}
-	p.stages, err = plan.Settle(graph, p.stages, plan.Facts{Splits: p.splits, Partitions: config.Partitions})
-	return p, fault.WithClass(fault.Permanent, err)
-}
-
 // run opens what the job needs, runs the job, and closes everything.
 func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out report.Job, err error) {
 	defer func() {
@@ -158,7 +90,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	defer func() { p.logLeftovers(temp, store.Close()) }()
 	outputs := p.ownFiles(ctx, p.steps, temp)
 	defer func() {
-		if left := p.cleanup(ctx); out.State != report.Succeeded {
+		if left := p.cleanup(ctx, out.State == report.Succeeded); out.State != report.Succeeded {
 			err = errors.Join(err, left)
 		} else if left != nil {
 			p.config.Log.Warn("the outputs are published, but their temporary files or tables could not be removed", "error", mask.Own().Text(left.Error()))
@@ -166,6 +98,9 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	}()
 	if err := p.steps.Begin(ctx); err != nil {
 		return report.Job{}, err
+	}
+	if p.graph.Resumable() && !p.temporary {
+		p.config.status.checkpoints(p.graph.Checkpoints.Dir)
 	}
 
 	// The loop waits for the attempts to unwind before it stops the scheduler.
@@ -190,7 +125,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		prepared: p, machine: state.New(), taskScheduler: taskScheduler, scheduler: scheduler, onProgress: onProgress, started: started,
 		startedCPU: machine.CPUTime(),
 		attempts: &attempt.Job{
-			Program: p.job.Program(), Stages: p.stages, Outputs: outputs, SinkID: p.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
+			Program: p.job.Program(), Graph: p.graph, Stages: p.stages, Outputs: outputs, SinkID: p.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(pool, seats, seats), TempDir: temp, MaxLineBytes: p.config.MaxLineBytes,
 			MaxFailed: p.config.MaxFailedRecords, Check: p.config.Check, FewParts: p.config.Partitions == 0, Limits: ratelimit.Local(),
 		},

@@ -13,18 +13,20 @@ import (
 
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
-// each output of files, and a line "connector" with the quoted name of each other one. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
+// each output of files, and a line "connector" with the quoted name of each other one. Once it can be resumed, it writes a line
+// "checkpoints" with the quoted directory. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
 // "printing" at that time. Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.
 type Status struct {
-	Outputs    []string // the outputs that the job writes: absolute paths or URLs
-	Connectors []string // the names of its other sinks
-	Publishing string   // the job's ID, once outputs may be published
-	Printing   bool     // records may have gone to standard output
-	Ended      bool     // Main ended the process itself, with Code
-	Code       int      // one of the Exit constants
+	Outputs     []string // the outputs that the job writes: absolute paths or URLs
+	Connectors  []string // the names of its other sinks
+	Checkpoints string   // the directory from which the job can be resumed
+	Publishing  string   // the job's ID, once outputs may be published
+	Printing    bool     // records may have gone to standard output
+	Ended       bool     // Main ended the process itself, with Code
+	Code        int      // one of the Exit constants
 }
 
 // ParseStatus parses what Main wrote. It ignores a line that the end of the process has cut off.
@@ -45,6 +47,8 @@ func ParseStatus(text string) Status {
 			if name, err := strconv.Unquote(rest); err == nil {
 				s.Connectors = append(s.Connectors, name)
 			}
+		case "checkpoints":
+			s.Checkpoints, _ = strconv.Unquote(rest) //nolint:errcheck // it stays empty
 		case "publishing":
 			s.Publishing = rest
 		case "printing":
@@ -93,6 +97,12 @@ func (s status) outputs(job *engine.Job) {
 		} else if n.Sink != nil && n.Connector != nil {
 			fmt.Fprintf(s.file, "connector %q\n", n.Connector.Name)
 		}
+	}
+}
+
+func (s status) checkpoints(dir string) {
+	if s.file != nil {
+		fmt.Fprintf(s.file, "checkpoints %q\n", dir)
 	}
 }
 

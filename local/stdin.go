@@ -61,7 +61,7 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
 func (p *prepared) checkFiles(ctx context.Context) error {
-	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes)}
+	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt}
 	for i := range others.Nodes {
 		if n := &others.Nodes[i]; n.ReadsStdin() {
 			source := *n.Source
@@ -72,10 +72,13 @@ func (p *prepared) checkFiles(ctx context.Context) error {
 	if _, err := storage.Inputs(ctx, &others, p.stages); err != nil || p.config.Explain {
 		return err
 	}
+	if p.graph.Checkpoints != nil && p.graph.Checkpoints.Resume { // its outputs may be published
+		return nil
+	}
 	others.Nodes = slices.DeleteFunc(others.Nodes, func(n plan.Node) bool { return !n.WritesFiles() })
 	files := &steps.Job{ID: p.id, Graph: &others}
 	p.ownFiles(ctx, files, "")
-	return errors.Join(files.Begin(ctx), files.Cleanup(ctx))
+	return errors.Join(files.Begin(ctx), files.Cleanup(ctx, false))
 }
 
 // isWholeFile reports whether f is a regular file of which nothing has been read, as after < FILE. The files of /proc claim to be empty.

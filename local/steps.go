@@ -119,8 +119,8 @@ func (l *loop) abort(err error) state.Command {
 }
 
 // cleanup removes what the job has staged. It runs even if ctx has ended, but then only once.
-func (p *prepared) cleanup(ctx context.Context) error {
+func (p *prepared) cleanup(ctx context.Context, succeeded bool) error {
 	trying, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanupTimeout)
 	defer cancel()
-	return p.retry(ctx, "clean up", cleanupTimeout, func() error { return p.steps.Cleanup(trying) })
+	return p.retry(ctx, "clean up", cleanupTimeout, func() error { return p.steps.Cleanup(trying, succeeded) })
 }

@@ -22,6 +22,9 @@ func (l *loop) view() report.Job {
 		})
 	}
 	out := view.Job(job, running, time.Now())
+	if l.temporary {
+		out.Checkpoints = ""
+	}
 	out.Parallelism, out.Seconds = l.config.Parallelism, time.Since(l.started).Seconds()
 	out.CPUSeconds, out.PeakMemoryBytes = (machine.CPUTime() - l.startedCPU).Seconds(), machine.PeakMemory()
 	return out

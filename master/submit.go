@@ -106,11 +106,11 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 	case said > api.Protocol:
 		return 0, errors.New("this fletch is newer than the cluster's masters, which don't support all of the job: upgrade them first")
 	case said > needed: // the job's program has asked for it, and the submitter has dropped what it did not know of the graph
-		return 0, errors.New("the job makes calls or has connectors, which this fletch does not support: submit it with version 1.8 or later")
+		return 0, errors.New("the job has calls, connectors, checkpoints or loops, which this fletch does not support: submit it with version 1.8 or later")
 	case needed == api.BaseProtocol:
 		return said, version.require(minVersion, "jobs")
 	}
-	return needed, version.require(2, "jobs with connectors, calls, variables, secrets or files")
+	return needed, version.require(2, "jobs with connectors, calls, checkpoints, loops, variables, secrets or files")
 }
 
 // dropFilters removes what masters before version 1.8 would drop from a graph, so that all masters plan the same stages.
@@ -152,6 +152,7 @@ func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, g
 func graphOf(m *api.Graph) (*plan.Graph, error) {
 	graph, err := m.Plan()
 	if err == nil {
+		graph.Earlier = nil // only a list step says that
 		err = graph.Validate()
 	}
 	if err == nil {

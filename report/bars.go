@@ -119,7 +119,11 @@ func (b *bars) frame() []*line {
 	spare := rows - len(shown) - min(left, 1)
 	for _, s := range shown {
 		l := b.style.line(columns)
-		layout.stage(l, s, b.meters[s.ID].speed(s))
+		if loop := b.job.loopOf(s); loop != nil && !s.makesCalls() {
+			l.add(plainText, b.style.text(loop.describe(&b.job)))
+		} else {
+			layout.stage(l, s, b.meters[s.ID].speed(s))
+		}
 		frame = append(frame, l)
 		if s.makesCalls() && !s.ended() && spare > 0 {
 			spare--
@@ -148,9 +152,11 @@ func (b *bars) calls(s *Stage, columns int) *line {
 // visible returns the stages that have started, in order. If they don't fit into the rows, it leaves some out, those
 // that have ended first, and returns how many.
 func (b *bars) visible(rows int) (shown []*Stage, left int) {
+	loops := map[*Loop]bool{} // that one of their stages stands for
 	for i := range b.job.Stages {
-		if s := &b.job.Stages[i]; s.started() {
-			shown = append(shown, s)
+		s := &b.job.Stages[i]
+		if loop := b.job.loopOf(s); s.started() && (loop == nil || !loops[loop] || s.makesCalls()) {
+			shown, loops[loop] = append(shown, s), true
 		}
 	}
 	if len(shown) <= rows {

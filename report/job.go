@@ -50,6 +50,9 @@ type Job struct {
 	Parallelism     int              `json:"parallelism"`     // cores that the job may use
 	Waits           string           `json:"waits,omitempty"` // what the job waits for, if it can't continue by itself
 	Events          []Event          `json:"events"`          // the oldest first
+	Loops           []Loop           `json:"loops,omitempty"`
+	Notes           []string         `json:"notes,omitempty"`       // what it has taken from earlier jobs, and what not
+	Checkpoints     string           `json:"checkpoints,omitempty"` // the directory from which it can be resumed
 }
 
 // Event is something that happened to a job, such as the loss of a worker.

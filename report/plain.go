@@ -16,7 +16,8 @@ const quiet = 5 * time.Second
 type plain struct {
 	style   style
 	stages  map[int]*stageState
-	waiting time.Time // when the last line about a job without a running stage was due
+	loops   map[string]*stageState // by name
+	waiting time.Time              // when the last line about a job without a running stage was due
 }
 
 // stageState is what plain has printed about a stage.
@@ -27,17 +28,21 @@ type stageState struct {
 }
 
 func newPlain(d Display) *plain {
-	return &plain{style: newStyle(d), stages: make(map[int]*stageState)}
+	return &plain{style: newStyle(d), stages: make(map[int]*stageState), loops: make(map[string]*stageState)}
 }
 
 func (p *plain) update(now time.Time, j *Job) []byte {
 	var b bytes.Buffer
 	for i := range j.Stages {
-		if s := &j.Stages[i]; s.started() {
+		switch s := &j.Stages[i]; {
+		case !s.started():
+		case j.loopOf(s) != nil:
+			p.loop(&b, now, j, j.loopOf(s))
+		default:
 			p.stage(&b, now, s)
 		}
 	}
-	if len(p.stages) == 0 {
+	if len(p.stages)+len(p.loops) == 0 {
 		p.wait(&b, now, j)
 	}
 	return b.Bytes()
@@ -66,6 +71,15 @@ func (p *plain) stage(b *bytes.Buffer, now time.Time, s *Stage) {
 		return
 	}
 	known.said, known.ended = now, s.ended()
+}
+
+// loop prints a loop in place of its stages.
+func (p *plain) loop(b *bytes.Buffer, now time.Time, j *Job, l *Loop) {
+	key := fmt.Sprint(l.Name, l.Stages[0])
+	if known := p.loops[key]; known == nil || known.ended != l.Ended || !l.Ended && now.Sub(known.said) >= quiet {
+		p.loops[key] = &stageState{said: now, ended: l.Ended}
+		fmt.Fprintln(b, p.style.text(l.describe(j)))
+	}
 }
 
 func (p *plain) facts(s *Stage, known *stageState) string {

@@ -37,6 +37,15 @@ func Summary(w io.Writer, j Job) {
 	for i := range j.Stages {
 		fmt.Fprint(w, callSummary(&j, &j.Stages[i]))
 	}
+	for i := range j.Loops {
+		fmt.Fprintln(w, terminal.Line(j.Loops[i].describe(&j)))
+	}
+	for _, note := range j.Notes {
+		fmt.Fprintln(w, terminal.Line(note))
+	}
+	if j.Checkpoints != "" && j.State != Waiting && j.State != Running {
+		fmt.Fprintf(w, "its checkpoints are in %s\n", terminal.Line(j.Checkpoints))
+	}
 	if j.LeftOut > 0 {
 		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", units.Plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}

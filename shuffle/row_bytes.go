@@ -2,10 +2,10 @@ package shuffle
 
 import "github.com/apache/arrow/go/v15/arrow"
 
-// rowBytes returns the size of a record's rows: one byte for each row, and its values. The size of some rows is the sum of the rows' sizes,
+// RowBytes returns the size of a record's rows: one byte for each row, and its values. The size of some rows is the sum of the rows' sizes,
 // however they are divided into records. Frames don't have that property: their number, and the bytes around the rows, depend on the memory
 // that a writer was granted. Plans depend on sizes, and must be the same in every run.
-func rowBytes(rec arrow.Record) int64 {
+func RowBytes(rec arrow.Record) int64 {
 	n := rec.NumRows()
 	for _, c := range rec.Columns() {
 		n += valueBytes(c.Data())

@@ -173,6 +173,31 @@ func (s *Store) Remove(attempt string) error {
 	return s.drop(out, (*File).Remove)
 }
 
+// Expire forgets the committed outputs of the chosen attempts, and deletes them unless they are Durable.
+func (s *Store) Expire(chosen func(attempt string) bool) (err error) {
+	var outputs []*output
+	s.mu.Lock()
+	for attempt, out := range s.mu.outputs {
+		if chosen(attempt) {
+			outputs = append(outputs, out)
+			delete(s.mu.outputs, attempt)
+		}
+	}
+	s.mu.Unlock()
+	for _, out := range outputs {
+		err = errors.Join(err, s.drop(out, s.end()))
+	}
+	return err
+}
+
+// end returns what the Store does with the file of an output that it does not need any more.
+func (s *Store) end() func(*File) error {
+	if s.config.Durable {
+		return (*File).release
+	}
+	return (*File).Remove
+}
+
 // drop returns the memory that out takes, and calls end for its file.
 func (s *Store) drop(out *output, end func(*File) error) error {
 	s.budget.give(out.held)
@@ -198,12 +223,8 @@ func (s *Store) Close() error {
 		w.releaseBudget()
 		errs = append(errs, w.file.remove())
 	}
-	end := (*File).Remove
-	if s.config.Durable {
-		end = (*File).release
-	}
 	for _, out := range outputs {
-		errs = append(errs, s.drop(out, end))
+		errs = append(errs, s.drop(out, s.end()))
 	}
 	if s.madeDir && !s.config.Durable {
 		// The directory stays if there are other files in it.

@@ -104,7 +104,7 @@ func (w *Writer) list(n int64) {
 // writes, and how long these took.
 func (w *Writer) Metrics() plan.Metrics { return w.metrics }
 
-// Commit makes the whole output readable and returns the sizes of its partitions, which follow from the rows alone: see rowBytes. After an
+// Commit makes the whole output readable and returns the sizes of its partitions, which follow from the rows alone: see RowBytes. After an
 // error, call Discard.
 func (w *Writer) Commit() ([]plan.ShuffleOutput, error) {
 	if w.err != nil {
@@ -199,7 +199,7 @@ func (w *Writer) encode(p *Port, b *block) error {
 	encoded := w.arena[start:]
 	n := int64(len(encoded))
 	b.frameRows += int64(b.builder.Rows())
-	b.rowBytes += rowBytes(rec)
+	b.rowBytes += RowBytes(rec)
 	b.builder.Reset()
 	w.metrics.BytesOut += n
 	w.metrics.ShuffleBytes += n

@@ -20,7 +20,7 @@ import (
 	"fletch/internal/sealed"
 )
 
-// Folder is a directory, or a prefix in a store, whose files are written and read as a whole. Any number of goroutines, processes and
+// Folder is a directory, or a prefix in a store, whose files never change. Any number of goroutines, processes and
 // machines may use it at once. The names of its files have no slash.
 type Folder interface {
 	// String returns the folder's path, or its URL without options.
@@ -33,6 +33,12 @@ type Folder interface {
 	Put(ctx context.Context, name string, content []byte) error
 	// Delete removes files. Missing files are not an error.
 	Delete(ctx context.Context, names ...string) error
+	// Create begins a file that is too large for Put. Its name must be new.
+	Create(name string) (FolderFile, error)
+	// Open opens a file, or returns ErrGone.
+	Open(ctx context.Context, name string) (File, error)
+	// Remove removes the files with a prefix that were never committed, if these are invisible, and then the folder, if it is empty.
+	Remove(ctx context.Context, prefix string) error
 }
 
 // ErrGone means that a Folder does not have a file. Other errors may match fs.ErrNotExist, such as that of missing credentials.
@@ -41,12 +47,20 @@ var ErrGone = errors.New("the file was deleted")
 // FolderProvider is a Provider that has folders.
 type FolderProvider interface {
 	Provider
-	// Folder is OpenFolder for this provider's scheme.
+	// Folder is OpenFolder for this provider's scheme, but makes no directory.
 	Folder(ctx context.Context, root, below string) (Folder, error)
 }
 
 // OpenFolder returns the folder at the relative path below in root, which is a path or a URL. It makes the directories that are missing.
 func OpenFolder(ctx context.Context, root, below string) (Folder, error) {
+	f, err := folder(ctx, root, below)
+	if dir, ok := f.(localFolder); ok {
+		return f, dir.make()
+	}
+	return f, err
+}
+
+func folder(ctx context.Context, root, below string) (Folder, error) {
 	p, err := providerOf("directory", root)
 	if err != nil {
 		return nil, err
@@ -73,15 +87,18 @@ func (local) Folder(_ context.Context, root, below string) (Folder, error) {
 	if err != nil {
 		return nil, err
 	}
-	f := localFolder(filepath.Join(root, below))
-	err = os.MkdirAll(string(f), 0o777)
+	return localFolder(filepath.Join(root, below)), nil
+}
+
+func (f localFolder) make() error {
+	err := os.MkdirAll(string(f), 0o777)
 	// Another process may have made any of the directories, and died before it synced them.
 	for dir := string(f); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 		if err = sealed.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
-			return f, nil
+			return nil
 		}
 	}
-	return f, f.explain(err)
+	return f.explain(err)
 }
 
 func (f localFolder) String() string { return string(f) }

@@ -262,8 +262,13 @@ func epochsMessage(m *api.Epochs) *api.AgentMessage {
 func (a *agent) done(m *api.Done) {
 	failpoint.Pass(failpoint.WorkerAcknowledged)
 	a.outcomes.acknowledge(m.GetAttempts())
+	a.drop(m.GetDropped())
+}
+
+// drop drops the outputs of attempts.
+func (a *agent) drop(attempts []string) {
 	var removes []func() error
-	for _, name := range m.GetDropped() {
+	for _, name := range attempts {
 		if j := a.held[name]; j != nil {
 			delete(a.held, name)
 			removes = append(removes, j.outputs.drop(name))

@@ -53,10 +53,31 @@ func (a *agent) start(m *api.StartOrder) {
 		a.refuse(name, errNoJob)
 		return
 	}
+	a.expire(j, m.GetTask().GetOrders())
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
 	a.attempts[name], j.attempts[name] = t, t
 	j.waiting = append(j.waiting, t)
 	a.advance(j)
+}
+
+// expire drops the outputs of a loop's earlier rounds, once for each round. orders may be nil.
+func (a *agent) expire(j *job, orders *api.Orders) {
+	stages := orders.GetStages()
+	if len(stages) == 0 || j.expired[stages[0]] >= orders.GetBlocksFrom() {
+		return
+	}
+	j.expired[stages[0]] = orders.GetBlocksFrom()
+	o := plan.Orders{BlocksFrom: int(orders.GetBlocksFrom())}
+	for _, stage := range stages {
+		o.Stages = append(o.Stages, int(stage))
+	}
+	var over []string
+	for name, owner := range a.held {
+		if owner == j && o.Expires(name) {
+			over = append(over, name)
+		}
+	}
+	a.drop(over)
 }
 
 // stop handles the order to stop an attempt. If the worker does not know the attempt, it reports it as cancelled.

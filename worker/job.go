@@ -20,6 +20,7 @@ type job struct {
 	outputs   *jobOutputs
 	child     *child                   // its executor; nil if there is none
 	producers map[int32]*api.Producers // the latest list, by stage
+	expired   map[int32]int32          // by the first stage of a loop, the latest Orders.blocks_from
 	attempts  map[string]*attempt
 	waiting   []*attempt // those that were not sent to an executor yet, in the order of their orders
 	ended     bool       // it is no longer in agent.jobs
@@ -49,7 +50,7 @@ func (a *agent) newJob(m *api.JobOrder, dir string) (*job, error) {
 	if !validName(id) {
 		return nil, fmt.Errorf("%q is not a valid job ID", id)
 	}
-	j := &job{order: m, dir: dir, producers: map[int32]*api.Producers{}, attempts: map[string]*attempt{}}
+	j := &job{order: m, dir: dir, producers: map[int32]*api.Producers{}, expired: map[int32]int32{}, attempts: map[string]*attempt{}}
 	if err := os.MkdirAll(j.dir, 0o700); err != nil {
 		return nil, err
 	}

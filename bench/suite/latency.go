@@ -12,9 +12,9 @@ import (
 
 	"fletch/bench/report"
 	"fletch/client"
+	"fletch/internal/describe"
 	"fletch/plugins"
 	rep "fletch/report"
-	"fletch/worker/executor"
 )
 
 // twoStageJob is a job of two stages that does nothing. %d makes each plugin different.
@@ -114,7 +114,7 @@ func (l *localCluster) submit(ctx context.Context, cluster *client.Client, plugi
 	if err != nil {
 		return 0, err
 	}
-	job, err := executor.Describe(ctx, executor.DescribeConfig{Executable: l.program, Path: plugin, SHA256: sha256, Args: args})
+	job, err := describe.Job(ctx, describe.Config{Executable: l.program, Path: plugin, SHA256: sha256, Args: args})
 	if err != nil {
 		return 0, err
 	}

@@ -44,6 +44,7 @@ const (
 // run runs a command line and returns its exit code.
 func run(args []string, stdout, stderr io.Writer) int {
 	a := app(stdout, stderr)
+	a.Metadata = map[string]any{commandLine: args}
 	if len(args) > 1 && args[1] != "executor" && args[len(args)-1] != completing {
 		warnUnknownVariables(a, os.Environ(), stderr)
 	}

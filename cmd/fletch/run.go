@@ -9,6 +9,7 @@ import (
 	"regexp"
 	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/urfave/cli/v2"
@@ -72,22 +73,29 @@ func runJob(c *cli.Context) error {
 		checkWritten = watchProfile(path, c.App.ErrWriter)
 	}
 	remove := func() error { return nil }
-	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && slices.ContainsFunc(config.Args, remoteURL.MatchString) {
+	names := append(slices.Clip(config.Args), config.Local.Checkpoints)
+	if isPlugin, err := launch.IsPlugin(config.Job); err == nil && !isPlugin && slices.ContainsFunc(names, remoteURL.MatchString) {
 		var file string
 		file, remove, err = pluginFor(c, config.Job)
 		switch {
 		case err == nil:
 			config.Job = file
-		case slices.ContainsFunc(config.Args, storeURL.MatchString) || c.Err() != nil:
+		case slices.ContainsFunc(names, storeURL.MatchString) || c.Err() != nil:
 			return errors.Join(err, remove())
 		default: // the job may do something else with a web address, and then runs as a program
 		}
 	}
+	hint := ""
+	config.Resumable = func(dir string) { hint = resumeHint(c, dir) }
 	code, err := runWithReport(c, config)
 	checkWritten()
 	err = errors.Join(err, remove())
 	if err == nil && code != local.ExitDone {
+		fmt.Fprint(c.App.ErrWriter, hint)
 		return exitCode(code)
+	}
+	if err != nil && hint != "" {
+		return fmt.Errorf("%w\n%s", err, strings.TrimSuffix(hint, "\n"))
 	}
 	return err
 }

@@ -8,39 +8,35 @@ import (
 	"time"
 
 	"github.com/urfave/cli/v2"
-	"golang.org/x/sync/errgroup"
 
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/engine/plan"
+	"fletch/internal/describe"
 	"fletch/internal/mask"
 	"fletch/internal/terminal"
+	"fletch/internal/upload"
 	"fletch/local"
 	"fletch/plugins"
 	"fletch/report"
-	"fletch/worker/executor"
 )
 
 // submitSettings say how a job should run.
-type submitSettings struct {
-	partitions int
-	maxLine    int64
-	deadline   time.Duration
-	single     bool
-	maxFailed  int
-	overwrite  bool
-	profile    bool
-}
+type submitSettings struct{ client.Submission }
 
 func (s *submitSettings) section() config.Section {
 	return config.Section{Name: "submit", Settings: []config.Setting{
-		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.partitions, 1, plan.MaxPartitions)},
-		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.maxLine, 1, 1<<30)},
-		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.deadline, time.Millisecond)},
-		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.single)},
-		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.maxFailed, 0, plan.MaxFailedRecords)},
-		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.overwrite)},
+		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.Partitions, 1, plan.MaxPartitions)},
+		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.MaxLineBytes, 1, 1<<30)},
+		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.Deadline, time.Millisecond)},
+		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.SingleAttempts)},
+		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.MaxFailedRecords, 0, plan.MaxFailedRecords)},
+		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.Overwrite)},
+		{Name: "resume", Usage: "skip the work that the checkpoints of a failed run make unnecessary", Value: config.Switch(&s.Resume)},
+		{Name: "checkpoints", Usage: "keep the job's checkpoints in `DIR` (default: beside its first output)", Value: config.Text(&s.Checkpoints)},
+		{Name: "keep-checkpoints", Usage: "keep the checkpoints when the job has succeeded", Value: config.Switch(&s.KeepCheckpoints)},
+		{Name: "adopt", Usage: "with OnlyNewFiles: record files that the job would refuse as consumed, without reading them", Value: config.Switch(&s.Adopt)},
 	}}
 }
 
@@ -65,7 +61,7 @@ Example:
 			if !c.Args().Present() {
 				return usagef("the job is missing: name its directory, as in fletch submit ./examples/wordcount\n\nsee fletch submit --help")
 			}
-			if s.profile = v.profile != ""; s.profile {
+			if s.Profile = v.profile != ""; s.Profile {
 				if detach {
 					return usagef("--profile is written when the job has ended, and --detach does not wait for that: leave out one of them")
 				}
@@ -92,83 +88,41 @@ Example:
 		}})
 }
 
-// submit submits the job that the arguments name and returns its ID.
+// submit builds and submits the job that the arguments name, and returns its ID.
 func (s *submitSettings) submit(ctx context.Context, c *cli.Context, cluster *client.Client) (id string, err error) {
-	submission, release, err := s.prepare(ctx, c, cluster)
-	if ctx.Err() != nil {
-		err = fmt.Errorf("%w: nothing was submitted", context.Cause(ctx))
-	}
-	if err != nil {
-		return "", errors.Join(err, release())
-	}
-	warnings, err := cluster.Submit(ctx, submission)
-	for _, w := range warnings {
-		fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", terminal.Line(w))
-	}
-	if ctx.Err() != nil && err != nil {
-		err = context.Cause(ctx)
-	}
-	if _, noLeader := errors.AsType[*client.NoLeaderError](err); noLeader || ctx.Err() != nil && err != nil {
-		err = fmt.Errorf("%w\n\nfletch job status %s  shows whether the cluster has the job", err, submission.ID)
-	}
-	return submission.ID, errors.Join(err, release())
-}
-
-// prepare builds the job's plugin, asks it for the job's graph, and sends the plugin to the cluster, with the program that opens it.
-// The files do not change until release is called.
-func (s *submitSettings) prepare(ctx context.Context, c *cli.Context, cluster *client.Client) (out client.Submission, release func() error, err error) {
 	env, err := environmentOf(c)
 	if err != nil {
-		return out, func() error { return nil }, err
+		return "", err
 	}
+	out := s.Submission
+	out.Args, out.User, out.Env, out.Secrets, out.Files = c.Args().Tail(), userName(), byName(env.variables), byName(env.secrets), env.files
 	job, release, err := builtJob(ctx, c)
-	if err != nil {
-		return out, release, err
-	}
-	out = client.Submission{
-		Args: c.Args().Tail(), User: userName(), Partitions: s.partitions, MaxLineBytes: s.maxLine, Deadline: s.deadline, SingleAttempts: s.single,
-		MaxFailedRecords: s.maxFailed, Profile: s.profile, Env: byName(env.variables), Secrets: byName(env.secrets), Files: env.files,
-	}
-	var want string // Describe checks it, so that the described plugin is the one that is sent
-	if !job.Final {
-		if want, _, err = plugins.Sum(job.Plugin); err != nil {
-			return out, release, err
-		}
-	}
-	// The files are uploaded while the job is described. If describing fails, the cluster removes them after a while.
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	var sending errgroup.Group
-	sending.Go(func() (err error) {
-		if out.Program, _, err = plugins.Sum(job.Program); err != nil {
+	if err == nil {
+		files := describe.Config{Executable: job.Program, Path: job.Plugin, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter}
+		err = upload.Submit(ctx, cluster, files, job.Final, func(job upload.Job) error {
+			id = report.NewID(job.Graph.Job)
+			out.ID, out.Graph, out.Plugin, out.Program, out.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol
+			warnings, err := cluster.Submit(ctx, out)
+			for _, w := range warnings {
+				fmt.Fprintf(c.App.ErrWriter, "warning: %s\n", terminal.Line(w))
+			}
 			return err
-		}
-		return cluster.PutPlugin(ctx, job.Program, out.Program)
-	})
-	sending.Go(func() (err error) {
-		if !job.Final {
-			out.Plugin = want
-			return cluster.PutPlugin(ctx, job.Plugin, want)
-		}
-		if out.Plugin, _, err = plugins.Sum(job.Plugin); err != nil {
-			return err
-		}
-		return cluster.GivePlugin(ctx, job.Plugin, out.Plugin)
-	})
-	described, err := executor.Describe(ctx, executor.DescribeConfig{
-		Executable: job.Program, Path: job.Plugin, SHA256: want, Args: out.Args, Env: env.process(), Mask: mask.New(env.secrets), Stderr: c.App.ErrWriter,
-	})
-	if err != nil {
-		cancel()
-		_ = sending.Wait() //nolint:errcheck // the job's own error matters
-		return out, release, describeError(c, err)
+		})
 	}
-	out.Graph, out.Protocol, out.ID = described.Graph, described.Protocol, report.NewID(described.Graph.Job)
-	if s.overwrite {
-		out.Graph.ReplaceOutputs()
+	const check = "%w\n\nfletch job status %s  shows whether the cluster has the job"
+	undescribed, _ := errors.AsType[*upload.DescribeError](err)
+	switch {
+	case err == nil:
+	case ctx.Err() != nil && id == "":
+		err = fmt.Errorf("%w: nothing was submitted", context.Cause(ctx))
+	case ctx.Err() != nil:
+		err = fmt.Errorf(check, context.Cause(ctx), id)
+	case undescribed != nil:
+		err = describeError(c, undescribed.Err)
+	case id != "" && errors.As(err, new(*client.NoLeaderError)):
+		err = fmt.Errorf(check, err, id)
 	}
-	err = sending.Wait() // before out is read
-	return out, release, err
+	return id, errors.Join(err, release())
 }
 
 // describeError returns the command's error for a job that could not describe itself.
@@ -176,7 +130,7 @@ func describeError(c *cli.Context, err error) error {
 	if errors.Is(err, flag.ErrHelp) {
 		return exitCode(local.ExitDone)
 	}
-	if usage, ok := errors.AsType[*executor.UsageError](err); ok {
+	if usage, ok := errors.AsType[*describe.UsageError](err); ok {
 		return &launch.UsageError{Err: misplaced(c, usage.Err)}
 	}
 	if _, why := plugins.Preflight(c.Args().First(), ""); errors.Is(why, plugins.ErrDamaged) {

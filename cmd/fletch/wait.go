@@ -82,12 +82,18 @@ func (v *viewer) follow(ctx context.Context, c *cli.Context, cluster *client.Cli
 			return err
 		}
 	}
+	hint := ""
+	if c.Command.Name == "submit" {
+		hint = resumeHint(c, j.Checkpoints)
+	} else if j.Checkpoints != "" {
+		hint = terminal.Lines(fmt.Sprintf("\nto resume the job, submit it again with --resume --checkpoints %s\n", j.Checkpoints))
+	}
 	switch {
 	case j.State == report.Cancelled:
-		fmt.Fprintf(c.App.ErrWriter, "error: job %s was cancelled and published no output\n", id)
+		fmt.Fprintf(c.App.ErrWriter, "error: job %s was cancelled and published no output\n%s", id, hint)
 		return exitCode(exitCancelled)
 	case j.State == report.Failed:
-		fmt.Fprintf(c.App.ErrWriter, "error: %s\n", terminal.Lines(j.Error))
+		fmt.Fprintf(c.App.ErrWriter, "error: %s\n%s", terminal.Lines(j.Error), hint)
 		return exitCode(local.ExitFailed)
 	case !v.json && !v.quiet:
 		report.Summary(c.App.ErrWriter, j.Job)

@@ -45,7 +45,7 @@ function factsOf(journal, stage, total, unfinished) {
   const c = journal.column;
   const sum = figures(journal, stage);
   const { values, median, most } = spread(journal, stage, 'busy');
-  const f = { journal, stage, sum, total, times: { done: values.length, median, most }, slowest: null, open: false, share: (sum.last - sum.first) / total };
+  const f = { journal, stage, sum, total, times: { done: values.length, median, most }, slowest: null, open: false, share: (stage.loop ? sum.time / Math.max(stage.together, 1) : sum.last - sum.first) / total };
   for (const a of stage.attempts) {
     if (journal.counts(a) && busy(journal, a) === most) f.slowest = a;
   }
@@ -131,8 +131,8 @@ function atOnce(journal) {
 
 // fewTasks: cores have nothing to do because the stage has too few tasks.
 function fewTasks({ stage, share, total }, cores) {
-  if (source(stage) || stage.tasks === 0 || stage.tasks > cores / 2 || share < 2 * matters || share * total < 1e6) return null;
-  const text = `Stage ${stage.id} has ${stage.tasks === 1 ? 'one task' : `${stage.tasks} tasks`}, but ${cores} could run at a time. Make more partitions: --partitions ${2 * cores}.`;
+  if (source(stage) || stage.together === 0 || stage.together > cores / 2 || share < 2 * matters || share * total < 1e6) return null;
+  const text = `Stage ${stage.id} has ${stage.together === 1 ? 'one task' : `${stage.together} tasks`}, but ${cores} could run at a time. Make more partitions: --partitions ${2 * cores}.`;
   return { stage: stage.id, kind: 'tasks', text };
 }
 

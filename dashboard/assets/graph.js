@@ -39,11 +39,11 @@ function card({ journal, stage, calls, live, took, total, layer, row, chosen, se
   const sum = figures(journal, stage);
   const done = live?.completed ?? sum.done;
   const began = stage.planned !== null;
-  const state = !began ? 'waiting' : done >= stage.tasks ? 'done' : journal.ended ? 'unfinished' : 'running';
+  const state = !began ? 'waiting' : done >= stage.tasks && (!stage.loop || journal.loops.get(stage.loop)?.ended) ? 'done' : journal.ended ? 'unfinished' : 'running';
   const rowsIn = Math.max(live?.metrics.rows_in ?? 0, sum.rowsIn);
   const bytesIn = Math.max(live?.metrics.bytes_in ?? 0, sum.bytesIn);
-  return h('button', { key: stage.id, type: 'button', class: `stage ${state}`, 'aria-pressed': String(chosen), 'data-stage': stage.id, onclick: () => select(stage.id), style: { '--layer': layer, '--row': row } },
-    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`), h('span', null, began ? `${duration(took)} · ${percent(total > 0 ? took / total : 0)}` : 'not begun')),
+  return h('button', { key: stage.id, type: 'button', class: `stage ${state}${stage.loop ? ' looped' : ''}`, 'aria-pressed': String(chosen), 'data-stage': stage.id, onclick: () => select(stage.id), style: { '--layer': layer, '--row': row } },
+    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`, stage.loop > 0 && ' ↻'), h('span', null, began ? `${duration(took)} · ${percent(total > 0 ? took / total : 0)}` : 'not begun')),
     h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.op), ' ', h('code', null, o.site ?? '')))),
     began && h('span', { class: 'figures' },
       h('span', null, `${count(done)} of ${several(stage.tasks, 'task')}`),
@@ -51,7 +51,7 @@ function card({ journal, stage, calls, live, took, total, layer, row, chosen, se
       calls && h('span', null, `${count(calls.answered)} answered`),
       bytesIn > 0 && h('span', null, `${bytes(bytesIn)} read`),
       sum.spilled > 0 && h('span', { class: 'warn' }, `${bytes(sum.spilled)} spilled`)),
-    state === 'running' && h('progress', { max: '1', value: String(calls ? Math.min(0.99, calls.share) : share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
+    state === 'running' && !stage.loop && h('progress', { max: '1', value: String(calls ? Math.min(0.99, calls.share) : share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
     sum.time > 0 && phases(sum, stage));
 }
 

@@ -6,6 +6,7 @@ import { h, inPlaces } from './dom.js';
 import { graph, parts } from './graph.js';
 import { elapsed, figures, runningAttempts } from './journal.js';
 import { LogsView } from './logs.js';
+import { loops } from './loops.js';
 import { outcome, tasks, where } from './spread.js';
 import { ago, bytes, count, day, duration, moment, percent, several } from './text.js';
 import { Timeline } from './timeline.js';
@@ -66,11 +67,12 @@ export class JobView {
       !begin && this.stagesOf(job),
       job?.waits && h('p', { class: 'notice' }, `Waiting: ${job.waits}`),
       job?.warnings?.length > 0 && h('section', { 'aria-label': 'warnings' }, job.warnings.map((text) => h('p', { class: 'notice' }, `Warning: ${text}`))),
+      job?.notes?.length > 0 && h('section', { 'aria-label': 'earlier jobs' }, job.notes.map((text) => h('p', { class: 'hint' }, text))),
       job?.error && h('section', { class: 'failure', 'aria-label': 'error' }, h('h2', null, state === 'cancelled' ? 'Why it was cancelled' : 'Why it failed'), h('pre', null, job.error)),
       begin && this.renderAdvice(state),
       this.summary(job),
       begin && callsTable(journal, status),
-      begin && h('section', null, h('h2', null, 'Stages'), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
+      begin && h('section', null, h('h2', null, 'Stages'), loops(journal), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
       begin && this.renderTimeline(),
       begin && this.chosen() && this.renderTasks(this.chosen()),
       this.results(job),
@@ -141,7 +143,7 @@ export class JobView {
   unfinished(stage) {
     const { journal } = this;
     const left = stage.tasks - figures(journal, stage).done;
-    if (!journal.ended || journal.ended.job.state === 'succeeded' || left <= 0 || this.partial || journal.job.partial) return null;
+    if (!journal.ended || journal.ended.job.state === 'succeeded' || left <= 0 || stage.loop || this.partial || journal.job.partial) return null;
     const named = [];
     for (let task = 0; task < stage.tasks && named.length < 10; task++) {
       if (!stage.winners[task] || !journal.counts(stage.winners[task])) named.push(task);

@@ -16,6 +16,7 @@ export class Journal {
     this.unfinished = []; // attempts that still ran when the job ended
     this.undone = new Set(); // attempts whose output was lost later
     this.keys = new Map(); // the most frequent key, by exchange
+    this.loops = new Map(); // the latest line about each, by the operator that is its head
     this.notes = [];
     this.logs = [];
     this.ended = null; // the last line
@@ -49,9 +50,11 @@ export class Journal {
       case 'job':
         return this.begin(line);
       case 'stage':
-        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: line.tasks, skipped: line.skipped ?? false, input: line.input_bytes ?? 0, skew: line.skew, whole: line.whole });
+        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: (line.earlier ?? 0) + line.tasks, together: line.tasks, skipped: line.skipped ?? false, input: line.input_bytes ?? 0, skew: line.skew, whole: line.whole });
       case 'again':
         return this.again(this.stage(line.stage), line.tasks);
+      case 'round':
+        return this.loops.set(line.loop, line);
       case 'key':
         return this.keys.set(line.exchange, line);
       case 'note':
@@ -71,11 +74,11 @@ export class Journal {
     });
     for (const o of line.operators) this.operators.set(o.id, o);
     const shown = (ids) => ids.filter((id) => !bookkeeping.test(this.operators.get(id).op));
-    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [] });
+    for (const s of line.stages) Object.assign(this.stage(s.id), { operators: shown(s.operators).map((id) => this.operators.get(id)), writes: shown(s.writes), after: s.after ?? [], loop: s.loop ?? 0 });
   }
 
   stage(id) {
-    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, skipped: false, input: 0, winners: [], attempts: [], facts: new Map() };
+    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, loop: 0, skipped: false, input: 0, winners: [], attempts: [], facts: new Map() };
     return this.stages[id];
   }
 
@@ -161,7 +164,8 @@ export function runningAttempts(journal, status) {
 
 // elapsed returns for how long a stage had attempts, or has had until now.
 export function elapsed(journal, stage, status) {
-  const live = status?.stages.find((s) => s.id === stage.id);
+  const job = status ?? (stage.loop ? journal.ended?.job : null); // between the attempts of a loop's stage, the others run
+  const live = job?.stages.find((s) => s.id === stage.id);
   const { first, last } = figures(journal, stage);
   return live ? live.seconds * 1e6 : Math.max(last - first, 0);
 }

@@ -58,6 +58,9 @@ type Task struct {
 	Writers func(exchange int) string
 	// Tables holds the lookup tables that all attempts at the stage share.
 	Tables *SharedTables
+	// Rounds and Converged say how the loop has ended whose outcome the stage reads.
+	Rounds    int
+	Converged bool
 	// Job is the ID of the job.
 	Job string
 	// Calls is what the attempts at a stage of calls share, and Limits makes the calls wait for their rate limits.

@@ -32,7 +32,7 @@ const (
 //	stage 2: root 4, writes 5   (reads 1 and 3: its parents are 0 and 1)
 //	stage 3: root 5, writes 6   (its parent is 2)
 func Stages(g *Graph) ([]Stage, error) {
-	c := &cutter{graph: g, users: liveUsers(g), reached: make(map[int][]int), stages: make(map[reading]*draft), writers: make(map[int][]*draft)}
+	c := &cutter{graph: g, users: liveUsers(g), ends: g.loopEnds(), reached: make(map[int][]int), stages: make(map[reading]*draft), writers: make(map[int][]*draft)}
 	for root := range g.Nodes {
 		if g.Nodes[root].begins() && len(c.users[root]) > 0 {
 			if err := c.reach(root); err != nil {
@@ -56,10 +56,10 @@ func (n *Node) begins() bool { return n.Kind == Source || n.Kind == Exchange || 
 // liveUsers returns, for each node, the users that take its records one by one and lead to a sink. The list is nil for a node that leads to
 // no sink. It is empty for a sink, and for an exchange that is only read as a side input or by a join.
 func liveUsers(g *Graph) [][]int {
-	users := make([][]int, len(g.Nodes))
+	users, ends := make([][]int, len(g.Nodes)), g.loopEnds()
 	for i := len(g.Nodes) - 1; i >= 0; i-- {
 		n := &g.Nodes[i]
-		if n.Kind == Sink {
+		if other, isEnd := ends[i]; n.Kind == Sink || isEnd && users[i] == nil && users[other] != nil {
 			users[i] = []int{}
 		}
 		if users[i] == nil {
@@ -91,6 +91,7 @@ func liveUsers(g *Graph) [][]int {
 type cutter struct {
 	graph    *Graph
 	users    [][]int
+	ends     map[int]int   // see Graph.loopEnds
 	reached  map[int][]int // by root: the narrow nodes that are reached from it, in increasing order
 	branches []branch
 	stages   map[reading]*draft
@@ -224,6 +225,9 @@ func (c *cutter) place(b branch) error {
 func (c *cutter) follow(s *draft, exchange int) {
 	s.parents = append(s.parents, c.writers[exchange]...)
 	c.examined += len(c.writers[exchange])
+	if other, isEnd := c.ends[exchange]; isEnd {
+		s.parents = append(s.parents, c.writers[other]...)
+	}
 }
 
 // passOf returns the first pass of a root such that the side inputs depend on neither that pass nor a later one. Sampling stages read the

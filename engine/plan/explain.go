@@ -18,9 +18,12 @@ const maxShownType = 40
 // the first line of the one that reads it. The stages are those that Settle returned.
 func Explain(g *Graph, stages []Stage, facts Facts) string {
 	e := &explainer{graph: g, stages: stages, facts: &facts, readers: make(map[int][]int), wholes: make(map[int][]int), live: make([]bool, len(g.Nodes))}
+	e.reuse = NewReuse(g, stages, facts.Damaged)
 	for i := range stages {
 		for _, x := range stages[i].Inputs(g) {
-			e.readers[x] = append(e.readers[x], i)
+			if !stages[i].Seals {
+				e.readers[x] = append(e.readers[x], i)
+			}
 		}
 		for _, x := range stages[i].Sides {
 			e.wholes[x] = append(e.wholes[x], i)
@@ -41,6 +44,9 @@ func Explain(g *Graph, stages []Stage, facts Facts) string {
 	}
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s: %s\n", g.Job, units.Plural(len(stages), "stage"))
+	for _, note := range Notes(g, e.reuse) {
+		b.WriteString(note + "\n")
+	}
 	for i, block := range blocks {
 		fmt.Fprintf(&b, "\n┌ stage %d: %s\n", i, e.header(&stages[i]))
 		for k, l := range block {
@@ -61,6 +67,7 @@ type explainer struct {
 	graph   *Graph
 	stages  []Stage
 	facts   *Facts
+	reuse   *Reuse
 	readers map[int][]int // by exchange: the stages whose tasks divide its partitions among them
 	wholes  map[int][]int // by exchange: the stages that have it as a side input
 	live    []bool        // by node
@@ -93,6 +100,9 @@ func (e *explainer) header(s *Stage) string {
 	if s.Pass > 0 {
 		words = append(words, "read again")
 	}
+	if s.Loop != 0 {
+		words = append(words, fmt.Sprintf("in each round of %d", s.Loop))
+	}
 	if s.OrderDependent {
 		words = append(words, "order-dependent")
 	}
@@ -109,7 +119,9 @@ func (e *explainer) header(s *Stage) string {
 	if s.ID < len(e.facts.Tasks) && e.facts.Tasks[s.ID] > 0 {
 		words = append(words, units.Plural(e.facts.Tasks[s.ID], "task"))
 	}
-	if e.facts.complete(s.ID) {
+	if e.reuse.Skipped[s.ID] {
+		words = append(words, "not needed")
+	} else if e.facts.complete(s.ID) {
 		if len(s.If) > 0 && (s.ID >= len(e.facts.Tasks) || e.facts.Tasks[s.ID] == 0) {
 			words = append(words, "skipped")
 		} else {
@@ -237,6 +249,14 @@ func (e *explainer) describe(s *Stage, n *Node) []string {
 		return []string{fmt.Sprintf("look up all of %d by key", examined)}
 	case n.Kind == Join:
 		return []string{fmt.Sprintf("join %d and %d by key", n.Inputs[0], n.Inputs[1])}
+	case s.Seals:
+		return []string{"record " + n.Checkpoint.Name + " as complete"}
+	case n.Checkpoint != nil && root:
+		return []string{"read " + n.Checkpoint.Name}
+	case n.Checkpoint != nil:
+		return []string{"store " + n.Checkpoint.Name + " for " + stagesOf(e.readers[n.ID])}
+	case n.Loop != nil && root:
+		return []string{fmt.Sprintf("at most %s; after the first, the records of %d", units.Plural(n.Loop.Rounds, "round"), n.Loop.Next)}
 	case n.Kind == Exchange && root && n.Exchange.Ordered:
 		return []string{"merge by key"}
 	case n.Kind == Exchange && root:
@@ -302,7 +322,7 @@ func (e *explainer) moves(n *Node) (notes []string) {
 		notes = append(notes, "combine")
 	}
 	if to := e.readers[n.ID]; len(to) > 0 {
-		how := [...]string{"shuffle by hash", "shuffle by row", "shuffle into one", "shuffle by range"}[n.Exchange.Partitioning]
+		how := [...]string{"shuffle by hash", "shuffle by row", "shuffle into one", "shuffle by range", "pass on"}[n.Exchange.Partitioning]
 		notes = append(notes, how+" to "+stagesOf(to))
 	}
 	if to := e.wholes[n.ID]; len(to) > 0 {

@@ -94,6 +94,10 @@ func differs(w, h Node) string {
 		return fmt.Sprintf("calls %s instead of %s", text(h.Calls), text(w.Calls))
 	case text(w.Connector) != text(h.Connector):
 		return fmt.Sprintf("connector %s instead of %s", text(h.Connector), text(w.Connector))
+	case text(w.Checkpoint) != text(h.Checkpoint):
+		return fmt.Sprintf("checkpoint %s instead of %s", text(h.Checkpoint), text(w.Checkpoint))
+	case text(w.Loop) != text(h.Loop):
+		return fmt.Sprintf("loop %s instead of %s", text(h.Loop), text(w.Loop))
 	case text(w.Sink) != text(h.Sink):
 		return fmt.Sprintf("output %s instead of %s", text(h.Sink), text(w.Sink))
 	}

@@ -40,6 +40,12 @@ type Graph struct {
 	OmitEmpty bool `json:"omit_empty,omitempty"`
 	// Adopt makes sources with Input.OnlyNew record files as consumed that they would otherwise refuse. The submitter sets it.
 	Adopt bool `json:"adopt,omitempty"`
+	// Checkpoints is nil if the job has no checkpoint directory. The submitter sets it.
+	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
+	// Earlier is set by the list step if the job has a checkpoint directory.
+	Earlier *Earlier `json:"earlier,omitempty"`
+	// Args is a hash of the job's arguments.
+	Args string `json:"-"`
 
 	// Steps is set if the job's program can list and publish files. Programs before version 1.8 can't.
 	Steps bool `json:"-"`
@@ -90,6 +96,9 @@ type Node struct {
 	Calls    *Calls    `json:"calls,omitempty"`    // set for an Exchange whose readers wait for a service
 
 	Connector *Connector `json:"connector,omitempty"` // set for a Source or a Sink that is a connector
+
+	Checkpoint *Checkpoint `json:"checkpoint,omitempty"` // set for an Exchange that is stored
+	Loop       *Loop       `json:"loop,omitempty"`       // set for the Exchange with which a loop begins
 }
 
 // Partitioning is how an exchange chooses a record's partition.
@@ -101,6 +110,7 @@ const (
 	ByRow                         // round-robin
 	ByNothing                     // everything into one partition
 	ByRange                       // by the record's place in an order, so that all records of a partition come before those of the next
+	ByInput                       // by the split or partition that the record was read from, so that records stay together and in order
 )
 
 // Shuffle describes an exchange.

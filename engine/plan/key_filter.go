@@ -26,7 +26,7 @@ func (f *forker) filter(join *Node, small int) (added bool) {
 	}
 	side, large := join.Inputs[small], join.Inputs[1-small]
 	before, deciders := f.writers(large), f.writers(side)
-	if f.mostBlocks(deciders, side) > filterBlocks || f.fused+len(before)*len(deciders) > maxFused {
+	if f.repeatsInvariant(join, before) || f.mostBlocks(deciders, side) > filterBlocks || f.fused+len(before)*len(deciders) > maxFused {
 		return false
 	}
 	for _, p := range before {

@@ -23,11 +23,16 @@ func (l *Location) Quarantine() string {
 	if l.Path == Stdio {
 		return "standard error"
 	}
-	directory, options := l.Path, ""
-	if i := strings.LastIndexByte(directory, '?'); i >= 0 && strings.Contains(directory, "://") {
-		directory, options = directory[:i], directory[i:]
-	}
+	directory, options := splitOptions(l.Path)
 	return strings.TrimSuffix(directory, "/") + "/_quarantine.jsonl" + options
+}
+
+// splitOptions separates the options of a store, with their question mark, from the name of a directory.
+func splitOptions(name string) (directory, options string) {
+	if i := strings.LastIndexByte(name, '?'); i >= 0 && strings.Contains(name, "://") {
+		return name[:i], name[i:]
+	}
+	return name, ""
 }
 
 // Mode is what a sink does if its output directory already exists when the job begins.

@@ -31,6 +31,7 @@ func forks(g *Graph, stages []Stage, upstream []int64, facts *Facts) []Stage {
 		f.sizes, f.sourceTasks = estimates(g, facts)
 	}
 	f.forkAll()
+	f.seal()
 	return f.order()
 }
 
@@ -55,11 +56,12 @@ type forker struct {
 	upstream      []int64    // by exchange
 	sizes         []estimate // by node; nil if no join has Node.Filtered
 	sourceTasks   []int      // by node; nil in the same case
+	heads         []int      // by node: see Graph.bodies
 	oneWayToSinks bool       // a join whose result a sink takes gets no second way
 }
 
 func newForker(g *Graph, stages []Stage, upstream []int64) *forker {
-	f := &forker{graph: g, upstream: upstream}
+	f := &forker{graph: g, upstream: upstream, heads: g.bodies()}
 	for i := range stages {
 		f.ways = append(f.ways, &way{stage: stages[i], reads: stages[i].Reads(g)})
 		f.fused += len(stages[i].Nodes)
@@ -117,7 +119,7 @@ func (f *forker) fork(join *Node, input int) bool {
 	small, large := join.Inputs[input], join.Inputs[1-input]
 	after := f.rootedAt(join.ID)
 	before, deciders := f.writers(large), f.writers(small)
-	if !f.forkable(before, after) || !f.partsMayDiffer(join, after, deciders) || f.shortcut(before, after) {
+	if !f.forkable(before, after) || f.repeatsInvariant(join, before) || !f.partsMayDiffer(join, after, deciders) || f.shortcut(before, after) {
 		return false
 	}
 	f.forks++
@@ -147,9 +149,9 @@ func (f *forker) forkable(before, after []*way) bool {
 }
 
 // partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the way is
-// the same in every run.
+// the same in every run. An exchange that forwards its input counts as a sink, because the way shows in its partitions.
 func (f *forker) partsMayDiffer(join *Node, after, deciders []*way) bool {
-	isShuffled := func(out int) bool { return f.graph.Nodes[out].Kind == Exchange }
+	isShuffled := func(out int) bool { return f.graph.Nodes[out].Kind == Exchange && !f.graph.Nodes[out].Forwards() }
 	isAsked := func(in int) bool { return f.graph.Nodes[in].Exchange.Partitions > 0 }
 	return !f.oneWayToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && f.sameBlocks(deciders) ||
 		all(after, func(p *way) bool { return all(p.stage.Outputs, isShuffled) })

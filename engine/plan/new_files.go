@@ -1,6 +1,11 @@
 package plan
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+
+	"fletch/internal/units"
+)
 
 // OnlyNew reports whether the graph has a source that reads only the files that its output has not consumed.
 func (g *Graph) OnlyNew() bool {
@@ -28,6 +33,20 @@ func (g *Graph) Consumes() string {
 		}
 	}
 	return ""
+}
+
+// newFilesNotes says for each such source how many files are new.
+func (g *Graph) newFilesNotes() (notes []string) {
+	for i := range g.Nodes {
+		if in := g.Nodes[i].Source; in != nil && in.OnlyNew && in.Found != nil {
+			note := fmt.Sprintf("%s has %s, and %d that the output has consumed", in.Name(), units.Plural(in.Found.Files, "new file"), in.Found.Consumed)
+			if in.Found.Adopted > 0 {
+				note += "; it adopts " + units.Plural(in.Found.Adopted, "file")
+			}
+			notes = append(notes, note)
+		}
+	}
+	return notes
 }
 
 // newFiles checks that a job that reads only new files has an output that can record them.

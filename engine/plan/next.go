@@ -32,6 +32,8 @@ type Facts struct {
 	Complete []bool
 	// Bytes is what the complete stages wrote, by exchange and partition: see ShuffleOutput.
 	Bytes map[int][]int64
+	// Damaged are the checkpoints of which a piece could not be read.
+	Damaged []int
 }
 
 // splits returns the splits of a source. An input without files has none.
@@ -191,12 +193,18 @@ func (f *Facts) tasks(g *Graph, s *Stage) ([]Task, error) {
 	if s.MakesCalls(g) {
 		return singleTasks(s), nil
 	}
+	if s.Seals {
+		return []Task{{Stage: s.ID, Hi: s.Partitions}}, nil
+	}
 	bytes, err := f.bytes(g, s)
 	if err != nil {
 		return nil, err
 	}
+	if s.Sampled && n.Checkpoint != nil {
+		return pieceSampleTasks(s, bytes), nil
+	}
 	most := s.Partitions
-	if slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind == Sink }) {
+	if slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind == Sink || g.Nodes[out].Forwards() }) {
 		most = maxParts
 	}
 	group := groupFor(g, s)

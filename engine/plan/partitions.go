@@ -1,6 +1,9 @@
 package plan
 
-import "slices"
+import (
+	"cmp"
+	"slices"
+)
 
 const (
 	// partitionBytes is the estimated input per partition. It is small enough that the table or sort of one partition fits an attempt's
@@ -32,6 +35,7 @@ const (
 // The two exchanges of a join have the number that one exchange with the sources of both would have.
 func settlePartitions(g *Graph, stages []Stage, setting int, upstream []int64) []Stage {
 	counts := make([]int, len(g.Nodes)) // by exchange
+	next := map[int]int{}               // by a loop's Next: the partitions of its head
 	for i := range g.Nodes {
 		switch n := &g.Nodes[i]; n.Kind {
 		case Exchange:
@@ -39,6 +43,10 @@ func settlePartitions(g *Graph, stages []Stage, setting int, upstream []int64) [
 			if g.Nodes[n.Inputs[0]].Calls != nil && n.Exchange.Partitioning == ByRange && setting == 0 {
 				counts[i] = max(counts[i], answerPartitions)
 			}
+			if l := n.Loop; l != nil {
+				next[l.Next] = counts[i]
+			}
+			counts[i] = cmp.Or(next[i], counts[i])
 		case Join:
 			for _, in := range n.Inputs {
 				counts[in] = partitions(g.Nodes[in].Exchange, setting, upstream[i])
@@ -82,6 +90,9 @@ func upstreamBytes(g *Graph, stages []Stage, facts *Facts) ([]int64, error) {
 		}
 		for _, in := range n.Inputs {
 			upstream[i] = union(upstream[i], upstream[in])
+		}
+		if n.Loop != nil { // the state may grow from what later rounds read
+			upstream[i] = slices.DeleteFunc(g.Ancestors(n.Loop.Next), func(id int) bool { return g.Nodes[id].Kind != Source })
 		}
 		if n.Kind == Exchange || n.Kind == Join {
 			for _, source := range upstream[i] {

@@ -81,6 +81,29 @@ func sampleTasks(s *Stage, splits []Split) []Task {
 	return tasks
 }
 
+// pieceSampleTasks makes the tasks that sample a checkpoint. A large piece has a task to itself, which reads one row in Task.Weight: see SampleRows.
+func pieceSampleTasks(s *Stage, bytes []int64) []Task {
+	tasks := rangeTasks(s, bytes, s.Partitions, wholeBytes)
+	for i := 0; bytes != nil && i < len(tasks); i++ {
+		if size := sum(bytes[tasks[i].Lo:tasks[i].Hi]); size > wholeBytes {
+			tasks[i].Weight = float64(size) / (samples * sampleBytes)
+		}
+	}
+	return tasks
+}
+
+// SampleRows returns the runs of rows [from, to) that a task reads of a piece with that many rows. They depend on nothing else.
+func (t *Task) SampleRows(rows int64) (runs [][2]int64) {
+	if t.Weight <= 1 || rows < samples {
+		return [][2]int64{{0, rows}}
+	}
+	length := max(int64(float64(rows/samples)/t.Weight), 1)
+	for k := range int64(samples) {
+		runs = append(runs, [2]int64{rows / samples * k, rows/samples*k + length})
+	}
+	return runs
+}
+
 // WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
 // a sample. If a join can run in two ways, both stages belong to the same one.
 func WriterStage(stages []Stage, s *Stage, exchange int) int {

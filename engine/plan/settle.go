@@ -17,7 +17,10 @@ func Settle(g *Graph, stages []Stage, facts Facts) ([]Stage, error) {
 		return nil, err
 	}
 	stages = forks(g, settlePartitions(g, stages, facts.Partitions, upstream), upstream, &facts)
-	settleKept(g, stages, &facts)
+	if err := settleKept(g, stages, &facts); err != nil {
+		return nil, err
+	}
 	markOrder(g, stages)
+	markLoops(g, stages)
 	return stages, nil
 }

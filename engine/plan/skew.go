@@ -17,7 +17,7 @@ const (
 // one that reads all of it reports the skew. The stage's parents must be complete.
 func Skewed(g *Graph, s *Stage, facts Facts) *Skew {
 	bytes, err := facts.bytes(g, s)
-	if err != nil || s.Pass > 0 || s.Sampled || g.Nodes[s.Root].Optional() {
+	if err != nil || s.Pass > 0 || s.Sampled || g.Nodes[s.Root].Optional() || g.Nodes[s.Root].Checkpoint != nil {
 		return nil
 	}
 	largest := Skew{}

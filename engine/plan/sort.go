@@ -1,6 +1,9 @@
 package plan
 
-import "slices"
+import (
+	"fmt"
+	"slices"
+)
 
 // A sort is four consecutive exchanges: an optional one that keeps the input, the sample, the bounds, and the ranges. The first has no users,
 // so Stages leaves it out. In that plan the operators before the sort run twice on whatever is sampled. Settle avoids that where it matters:
@@ -85,7 +88,7 @@ func repeatedWork(g *Graph, stages []Stage, upstream []int64, facts *Facts) []bo
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		isUnion := n.Kind == Narrow && len(n.Inputs) > 1
-		works[i] = n.Kind != Source && (!isUnion || slices.ContainsFunc(n.Inputs, func(in int) bool { return works[in] }))
+		works[i] = n.Kind != Source && n.Checkpoint == nil && (!isUnion || slices.ContainsFunc(n.Inputs, func(in int) bool { return works[in] }))
 	}
 	for i := range stages {
 		s := &stages[i]
@@ -106,13 +109,13 @@ func repeatedWork(g *Graph, stages []Stage, upstream []int64, facts *Facts) []bo
 	return repeats
 }
 
-// settleKept sets the partitions of the optional exchanges that are written: see KeptPartition.
-func settleKept(g *Graph, stages []Stage, facts *Facts) {
+// settleKept sets the partitions of the optional exchanges that are written, and of checkpoints: see KeptPartition.
+func settleKept(g *Graph, stages []Stage, facts *Facts) error {
 	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
 	for i := range stages {
 		s := &stages[i]
 		for _, out := range s.Outputs {
-			if !g.Nodes[out].Optional() {
+			if !g.Nodes[out].Optional() && g.Nodes[out].Checkpoint == nil {
 				continue
 			}
 			reads := s.Partitions
@@ -120,9 +123,17 @@ func settleKept(g *Graph, stages []Stage, facts *Facts) {
 				reads, _, _ = facts.measure(root) //nolint:errcheck // upstreamBytes has reported it
 			}
 			writers[out], most[out] = writers[out]+1, max(most[out], reads)
+			if n := &g.Nodes[out]; n.Checkpoint != nil && writers[out]*most[out] > MaxPartitions {
+				return fmt.Errorf("%s: it would have more than %d pieces: put it after a shuffle, or set fewer partitions", n, MaxPartitions)
+			}
 		}
 	}
-	count := func(x int) int { return writers[x] * max(1, min(most[x], maxAutoPartitions/writers[x])) }
+	count := func(x int) int {
+		if g.Nodes[x].Checkpoint != nil {
+			return writers[x] * max(1, most[x])
+		}
+		return writers[x] * max(1, min(most[x], maxAutoPartitions/writers[x]))
+	}
 	for i := range stages {
 		s := &stages[i]
 		if writers[s.Root] > 0 {
@@ -134,10 +145,11 @@ func settleKept(g *Graph, stages []Stage, facts *Facts) {
 			}
 		}
 	}
+	return nil
 }
 
-// KeptPartition returns the partition of an optional exchange for the records of one split or partition that a stage reads. Each writing
-// stage has an equal range of partitions. So the partitions are in the order in which the blocks of any other exchange are read, and a sort
+// KeptPartition returns the partition of an optional exchange or a checkpoint for the records of one split or partition that a stage reads. Each
+// writing stage has an equal range of partitions. So the partitions are in the order in which the blocks of any other exchange are read, and a sort
 // of them is stable.
 func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
 	before, writers := 0, 0

@@ -28,6 +28,10 @@ type Split struct {
 	Bytes int64 `json:"bytes"` // the estimated size once uncompressed
 }
 
+// Recorded reports whether a split of a connector's source only has the size that it had in an earlier run. A resumed job has such splits for a
+// source that it does not expect to read. If it has to, the source is planned again.
+func (s *Split) Recorded() bool { return s.Count > 0 && len(s.Opaque) == 0 }
+
 const (
 	minSplitBytes = 1 << 20
 	maxSplitBytes = 64 << 20

@@ -30,6 +30,36 @@ type Stage struct {
 	// or of what it joins, has changed. All readers of its earlier output then have to run again, too. A task of any other stage writes the
 	// same records to the same partitions, in any order.
 	OrderDependent bool `json:"order_dependent,omitempty"`
+	// Loop is the head of the loop in each of whose rounds the stage runs. It is zero if the stage runs once.
+	Loop int `json:"loop,omitempty"`
+	// Seals is set if the stage has no outputs, and its one task records that its root, a checkpoint, is complete.
+	Seals bool `json:"seals,omitempty"`
+}
+
+// Without returns the stage without some of its outputs, and without the nodes and side inputs that only these need.
+func (s *Stage) Without(g *Graph, outputs []int) *Stage {
+	if len(outputs) == 0 {
+		return s
+	}
+	out := *s
+	out.Nodes, out.Outputs, out.OutputPartitions = nil, nil, nil
+	needed, spare := map[int]bool{s.Root: true}, map[int]bool{}
+	for i, id := range s.Outputs {
+		if needed[id] = !slices.Contains(outputs, id); needed[id] {
+			out.Outputs, out.OutputPartitions = append(out.Outputs, id), append(out.OutputPartitions, s.OutputPartitions[i])
+		}
+	}
+	for _, id := range slices.Backward(s.Nodes[1:]) {
+		for _, side := range g.Nodes[id].Sides {
+			spare[side] = true
+		}
+		for _, in := range slices.Concat(g.Nodes[id].Inputs, g.Nodes[id].Sides) {
+			needed[in] = needed[in] || needed[id]
+		}
+	}
+	out.Nodes = slices.DeleteFunc(slices.Clone(s.Nodes), func(id int) bool { return !needed[id] })
+	out.Sides = slices.DeleteFunc(slices.Clone(s.Sides), func(id int) bool { return spare[id] && !needed[id] })
+	return &out
 }
 
 // Condition requires that an exchange is, or is not, small enough for a lookup join, in which every task reads all of it.

@@ -1,5 +1,11 @@
 package plan
 
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
 // Task is the work of one stage on one split or on the contiguous partitions [Lo, Hi).
 type Task struct {
 	Stage int    `json:"stage"`
@@ -13,6 +19,46 @@ type Task struct {
 	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. See
 	// Stage.Filter. All tasks of a stage have the same value.
 	FiltersJoin bool `json:"filters_join,omitempty"`
+	// Orders is set when an attempt is started, not when the task is planned. It may be nil.
+	Orders *Orders `json:"-"`
+}
+
+// Orders is what an attempt has to know about the state of its job's loops and checkpoints.
+type Orders struct {
+	// Omit are the stage's outputs that nothing needs: see Reuse.
+	Omit []int
+	// Stored says that the root is read from Pieces, not from blocks. Part.Partition is the root's partition.
+	Stored bool
+	Pieces []Part
+	// Reusable says that pieces of a checkpoint have the same records in every run, so the attempt may take those that exist.
+	Reusable bool
+	// Origin and Quarantine are those of the Seal that the task writes. If Restores is set, it reads Quarantine and writes no seal.
+	Origin     string
+	Quarantine []Part
+	Restores   bool
+	// Resets is how often the job has started over. Pieces that were listed before the last time may be outdated.
+	Resets int
+
+	// Round is the number of finished rounds: of the stage's loop, or of the one whose outcome it reads. Done says that this one has
+	// ended by its condition.
+	Round int
+	Done  bool
+	// Turn is the first stage attempt of this round. It rises with each round, also when a loop goes back to an earlier one.
+	Turn int
+	// Saves says that the stage also writes the loop's next state as pieces.
+	Saves bool
+	// The blocks that the loop's Stages have written before the turn BlocksFrom are not needed any more, nor the pieces before PiecesFrom.
+	Stages                 []int
+	BlocksFrom, PiecesFrom int
+}
+
+// Expires reports whether the blocks of an attempt of the job, given by its name, are those of a round that is over.
+func (o *Orders) Expires(attempt string) bool {
+	var stage, turn int
+	_, numbers, _ := strings.Cut(attempt, "_")
+	numbers, _, _ = strings.Cut(numbers, "_")
+	_, err := fmt.Sscanf(numbers, "%d.%d", &stage, &turn)
+	return err == nil && turn < o.BlocksFrom && slices.Contains(o.Stages, stage)
 }
 
 // Result is what a finished attempt reports. Planning, the commit and the summary use it.

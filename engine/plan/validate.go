@@ -59,6 +59,8 @@ func (g *Graph) Validate() error {
 	p.joins(g)
 	p.overlaps(g)
 	p.newFiles(g)
+	p.checkpoints(g)
+	p.loops(g)
 	return errors.Join(p.found...)
 }
 
@@ -134,7 +136,7 @@ func (p *problems) descriptions(name string, n *Node) {
 		}
 	}
 	if x := n.Exchange; x != nil {
-		p.check(x.Partitioning <= ByRange, "%s: unknown partitioning %d", name, x.Partitioning)
+		p.check(x.Partitioning <= ByInput, "%s: unknown partitioning %d", name, x.Partitioning)
 		p.check(x.Partitions >= 0 && x.Partitions <= MaxPartitions, "%s: %d partitions: it takes 1 to %d, or 0 to follow the input's size",
 			name, x.Partitions, MaxPartitions)
 		p.check(x.Partitioning != ByNothing || x.Partitions <= 1, "%s: %d partitions, but everything goes into one", name, x.Partitions)

@@ -14,7 +14,6 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/examples/internal/exampletest"
 	"fletch/local"
 )
@@ -148,28 +147,30 @@ func TestRound(t *testing.T) {
 	}
 }
 
-// TestPlan checks the number of stages: 7, and for each iteration one for the pages and one for their sums.
-func TestPlan(t *testing.T) {
-	stages := func(iterations int) int {
-		job, err := Job([]string{"--input", "links", "--output", "out", "--iterations", strconv.Itoa(iterations)})
-		if err != nil {
-			t.Fatal(err)
-		}
-		graph, err := job.Graph()
-		if err != nil {
-			t.Fatal(err)
-		}
-		s, err := plan.Stages(graph)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return len(s)
+// TestTolerance checks that the job stops in the first iteration in which no rank changes by the tolerance.
+func TestTolerance(t *testing.T) {
+	links := [][2]string{{"a", "b"}, {"b", "c"}, {"c", "a"}, {"c", "b"}, {"d", "a"}, {"a", "e"}}
+	var text strings.Builder
+	for _, l := range links {
+		fmt.Fprintln(&text, l[0], l[1])
 	}
-	for _, iterations := range []int{0, 1, 10, 200} {
-		if got, want := stages(iterations), 7+2*iterations; got != want {
-			t.Errorf("%d iterations take %d stages, want %d", iterations, got, want)
+	input := filepath.Join(t.TempDir(), "links.txt")
+	if err := os.WriteFile(input, []byte(text.String()), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	iterations := 0
+	for change := 1.0; change >= 1e-4; {
+		before, after := powers(links, iterations), powers(links, iterations+1)
+		iterations, change = iterations+1, 0
+		for name := range after {
+			change = max(change, math.Abs(after[name]-before[name]))
 		}
 	}
+	if iterations <= 10 {
+		t.Fatalf("%d iterations are no more than the default", iterations)
+	}
+	check(t, exampletest.Run(t, Job, local.Config{}, "--input", input, "--tolerance", "1e-4").Text("out"), powers(links, iterations))
+	check(t, exampletest.Run(t, Job, local.Config{}, "--input", input, "--tolerance", "1e-4", "--iterations", "3").Text("out"), powers(links, 3))
 }
 
 func TestMistakes(t *testing.T) {

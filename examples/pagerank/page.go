@@ -11,8 +11,9 @@ import (
 
 // page is the state of a page. It contains the page's links, so that each iteration needs only one shuffle of pages.
 type page struct {
-	Rank  float64
-	Links []string // the pages that it links to, each once
+	Rank   float64
+	Before float64  // its rank in the previous iteration
+	Links  []string // the pages that it links to, each once
 }
 
 // named is a page with its name.
@@ -46,7 +47,7 @@ func newPage(name string, links iter.Seq[string]) iter.Seq[named] {
 	return slices.Values([]named{engine.Pair(name, p)})
 }
 
-// passOn gives each page that p links to a share of p's rank, and gives p its links.
+// passOn gives each page that p links to a share of p's rank, and gives p its links and its present rank.
 func passOn(p named) iter.Seq[named] {
 	links := p.Value.Links
 	return func(yield func(named) bool) {
@@ -55,7 +56,7 @@ func passOn(p named) iter.Seq[named] {
 				return
 			}
 		}
-		yield(engine.Pair(p.Key, page{Links: links}))
+		yield(engine.Pair(p.Key, page{Before: p.Value.Rank, Links: links}))
 	}
 }
 
@@ -64,5 +65,5 @@ func (p page) plus(q page) page {
 	if len(q.Links) > 0 {
 		p.Links = q.Links
 	}
-	return page{Rank: p.Rank + q.Rank, Links: p.Links}
+	return page{Rank: p.Rank + q.Rank, Before: p.Before + q.Before, Links: p.Links}
 }

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/storage"
 )
 
@@ -25,7 +26,7 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 	}
 	var failures, leftovers []error
 	for i, n := range all {
-		err := named(n, j.sink(n).Commit(ctx, parts[n.ID], quarantine[n.ID]))
+		err := j.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated)
 		switch {
 		case err == nil:
 		case errors.Is(err, storage.ErrLeftovers):
@@ -46,6 +47,16 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 		return j.commitError(all, nil, false, errors.Join(failures...))
 	}
 	return errors.Join(leftovers...)
+}
+
+// commit commits one sink.
+func (j *Job) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan.Part, repeated bool) error {
+	commit := func() error { return named(n, j.sink(n).Commit(ctx, parts, quarantine)) }
+	if n.Connector == nil || j.Graph.Earlier == nil {
+		return commit()
+	}
+	refused := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
+	return checkpoint.Commit(ctx, j.Graph, storage.OutputID(j.ID, n.ID), commit, refused)
 }
 
 // verdict is an error that says what is published, and what to do about it.

@@ -18,6 +18,17 @@ type planned struct {
 	splits []plan.Split
 }
 
+// plans are the current plans of a job's sources.
+type plans struct {
+	mu       sync.Mutex
+	bySource map[int]*planned
+}
+
+func (j *Job) shared() *plans {
+	j.plans.CompareAndSwap(nil, &plans{bySource: map[int]*planned{}})
+	return j.plans.Load()
+}
+
 // releaseTimeout is how long a lost plan may take to be released.
 const releaseTimeout = 5 * time.Second
 
@@ -40,12 +51,10 @@ func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
 
 // swap replaces the plan of a source, and returns the earlier one. Both may be nil.
 func (j *Job) swap(source int, p *planned) *planned {
-	j.mu.Lock()
-	defer j.mu.Unlock()
-	if j.plans == nil {
-		j.plans = map[int]*planned{}
-	}
-	p, j.plans[source] = j.plans[source], p
+	all := j.shared()
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	p, all.bySource[source] = all.bySource[source], p
 	return p
 }
 

@@ -8,10 +8,11 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"sync"
+	"sync/atomic"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
+	"fletch/internal/checkpoint"
 	"fletch/storage"
 )
 
@@ -24,8 +25,14 @@ type Job struct {
 	// Files returns the sink of a node that writes files, with its ID: Shared, or one of this process.
 	Files func(id string, n *plan.Node) Sink
 
-	mu    sync.Mutex
-	plans map[int]*planned // by source
+	plans atomic.Pointer[plans]
+}
+
+// Listed returns the job with the graph that its list step has completed. The two share the plans of connectors.
+func (j *Job) Listed(g *plan.Graph) *Job {
+	listed := &Job{ID: j.ID, Graph: g, Program: j.Program, Files: j.Files}
+	listed.plans.Store(j.shared())
+	return listed
 }
 
 // Sink is one output of a job.
@@ -53,46 +60,41 @@ func (j *Job) SinkID(sink int) string {
 	return storage.OutputID(j.ID, sink) + "-" + strconv.FormatUint(uint64(j.Graph.Submitted), 36)
 }
 
-// sinks returns the nodes that are sinks.
+// sinks returns the sinks that the job commits.
 func (j *Job) sinks() (nodes []*plan.Node) {
 	for i := range j.Graph.Nodes {
-		if n := &j.Graph.Nodes[i]; n.Kind == plan.Sink {
+		if n := &j.Graph.Nodes[i]; n.Kind == plan.Sink && j.Graph.Commits(i) {
 			nodes = append(nodes, n)
 		}
 	}
 	return nodes
 }
 
-// List returns the splits of the sources that the stages read, by node. It records in g, a copy of the job's graph or the graph itself, which
-// files it has found.
-func (j *Job) List(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
-	splits, err := storage.Inputs(ctx, g, stages)
-	if err != nil {
-		return nil, err
-	}
-	for _, s := range stages {
-		if n := &g.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
-			if splits[n.ID], err = j.Plan(ctx, n.ID); err != nil {
-				return nil, err
-			}
+// Begin begins all sinks, up to the first that fails. The checkpoint directory comes last, so that a job that can't have its outputs
+// leaves it alone.
+func (j *Job) Begin(ctx context.Context) error {
+	if j.Graph.Earlier != nil {
+		if err := checkpoint.Release(ctx, j.Graph); err != nil {
+			return err
 		}
 	}
-	return splits, nil
-}
-
-// Begin begins all sinks, up to the first that fails.
-func (j *Job) Begin(ctx context.Context) error {
 	for _, n := range j.sinks() {
 		if err := j.sink(n).Begin(ctx); err != nil {
 			return named(n, err)
 		}
 	}
+	if j.Graph.Earlier != nil {
+		return checkpoint.Begin(ctx, j.Graph)
+	}
 	return nil
 }
 
-// Cleanup removes what the job has staged in any sink.
-func (j *Job) Cleanup(ctx context.Context) error {
+// Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory.
+func (j *Job) Cleanup(ctx context.Context, succeeded bool) error {
 	var errs []error
+	if j.Graph.Earlier != nil {
+		errs = append(errs, checkpoint.Cleanup(ctx, j.Graph, j.ID, succeeded))
+	}
 	for _, n := range j.sinks() {
 		if n.WritesFiles() || j.Program != nil {
 			errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))

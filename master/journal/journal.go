@@ -92,7 +92,11 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		if s == before {
 			continue
 		}
-		if s.Len() != before.Len() || s.Skipped != before.Skipped {
+		if s.FirstAttempt != before.FirstAttempt { // it has lost its tasks, and will be planned again
+			before = &state.Stage{Failed: s.Failed, Skipped: before.Skipped && s.Loop == 0}
+		}
+		// A stage of a loop may be skipped in one round, and needed in another.
+		if s.Len() != before.Len() || s.Skipped != before.Skipped && s.EarlierTasks == 0 {
 			dst = line(dst, w.stage(c.After, s))
 		}
 		if s.Failed > before.Failed && before.Len() > 0 {
@@ -100,6 +104,12 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		}
 		if s.Complete() && !before.Complete() {
 			dst = w.keys(dst, c.After, s)
+		}
+	}
+	for i, l := range c.After.Loops {
+		is := roundOf(c.After, l)
+		if c.Before != nil && !c.Before.Unlisted && is != roundOf(c.Before, c.Before.Loops[i]) {
+			dst = line(dst, is)
 		}
 	}
 	for _, e := range newEvents(c) {
@@ -113,6 +123,15 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		dst = line(dst, end)
 	}
 	return dst
+}
+
+// roundOf returns the line about how far a loop is.
+func roundOf(j *state.Job, l *state.Loop) round {
+	r := round{Event: "round", Loop: l.Head, Rounds: l.Current.Round, Ended: j.Ended(l)}
+	if r.Ended {
+		r.Rounds, r.Converged = r.Rounds+1, l.Converged
+	}
+	return r
 }
 
 // newEvents returns the events that a change has added. A job forgets its oldest events.
@@ -174,6 +193,7 @@ type (
 		// Of exchanges:
 		Combines    bool `json:"combines,omitempty"`
 		Concurrency int  `json:"concurrency,omitempty"` // if its readers make calls
+		MaxRounds   int  `json:"max_rounds,omitempty"`  // if it is the head of a loop
 	}
 	// Stage is a stage as the job was submitted.
 	Stage struct {
@@ -181,12 +201,14 @@ type (
 		Operators []int `json:"operators"`
 		Writes    []int `json:"writes"` // exchanges and sinks among them
 		After     []int `json:"after,omitempty"`
+		Loop      int   `json:"loop,omitempty"` // the operator that is its head
 	}
 	planned struct {
 		Event      string     `json:"event"` // stage
 		At         int64      `json:"at"`
 		Stage      int        `json:"stage"`
 		Tasks      int        `json:"tasks"`
+		Earlier    int        `json:"earlier,omitempty"`
 		InputBytes int64      `json:"input_bytes,omitempty"`
 		Skipped    bool       `json:"skipped,omitempty"`
 		Skew       *plan.Skew `json:"skew,omitempty"`
@@ -195,6 +217,13 @@ type (
 	whole struct {
 		File  string `json:"file"`
 		Bytes int64  `json:"bytes"`
+	}
+	round struct {
+		Event     string `json:"event"` // round
+		Loop      int    `json:"loop"`
+		Rounds    int    `json:"rounds"`
+		Ended     bool   `json:"ended,omitempty"`
+		Converged bool   `json:"converged,omitempty"`
 	}
 	again struct {
 		Event string `json:"event"` // again
@@ -251,10 +280,13 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 		if n.Calls != nil {
 			o.Concurrency = n.Calls.Concurrency
 		}
+		if n.Loop != nil {
+			o.MaxRounds = n.Loop.Rounds
+		}
 		b.Operators = append(b.Operators, o)
 	}
 	for _, s := range j.Stages {
-		b.Stages = append(b.Stages, Stage{s.ID, s.Nodes, s.Outputs, s.Parents})
+		b.Stages = append(b.Stages, Stage{s.ID, s.Nodes, s.Outputs, s.Parents, s.Loop})
 	}
 	return line(dst, b)
 }
@@ -265,7 +297,7 @@ func (w *Writer) stage(j *state.Job, s *state.Stage) planned {
 	if at.IsZero() {
 		at = j.Submitted
 	}
-	p := planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
+	p := planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), Earlier: s.EarlierTasks, InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
 	for t := range s.Tasks() {
 		if t.Split == nil {
 			break // all tasks of a stage read the same kind of input

@@ -78,9 +78,10 @@ func (r *Record) take(line []byte, attempts int) error {
 
 // undo marks the attempts whose output was lost.
 func (r *Record) undo(lost *again) {
-	for i := range r.Attempts {
+	for i := range slices.Backward(r.Attempts) {
 		if a := &r.Attempts[i]; a.Stage == lost.Stage && a.Outcome == OK && slices.Contains(lost.Tasks, a.Task) {
 			a.Undone = true
+			lost.Tasks = slices.DeleteFunc(lost.Tasks, func(task int) bool { return task == a.Task }) // an earlier one is of another round
 		}
 	}
 }

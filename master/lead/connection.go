@@ -42,7 +42,7 @@ type Connection struct {
 // sentJob is what a worker has been told about a job.
 type sentJob struct {
 	producers map[int]uint64 // version by stage
-	stages    bool           // the order had the job's stages
+	listed    bool           // the order had what the job's list step has found, and its stages unless filesOnly
 	filesOnly bool           // the order had no code of the job
 }
 

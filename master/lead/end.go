@@ -149,7 +149,7 @@ const (
 
 // failOf returns the command for a failure, with what its class needs.
 func failOf(now time.Time, id state.AttemptID, holder state.Holder, e *api.Error) state.Fail {
-	f := state.Fail{Attempt: id, Worker: holder.Worker, Epoch: holder.Epoch, Class: fault.ClassOf(e.Err()), Message: e.GetMessage(), At: now}
+	f := state.Fail{Attempt: id, Worker: holder.Worker, Epoch: holder.Epoch, Class: fault.ClassOf(e.Err()), Message: e.GetMessage(), Damaged: e.GetDamaged(), At: now}
 	for _, name := range e.GetLost()[:min(len(e.GetLost()), maxFailLost)] {
 		if id, err := state.ParseAttemptID(name); err == nil {
 			f.Lost = append(f.Lost, id)

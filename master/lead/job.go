@@ -76,7 +76,7 @@ func (l *Coordinator) sendStaging(j *job) {
 	}
 	j.staging = &api.StagingOrder{Job: j.state.ID, Outputs: map[int32][]byte{}}
 	for i := range j.state.Graph.Nodes {
-		if n := &j.state.Graph.Nodes[i]; n.WritesFiles() {
+		if n := &j.state.Graph.Nodes[i]; n.WritesFiles() && j.state.Graph.Commits(i) {
 			j.staging.Outputs[int32(n.ID)] = []byte(n.Sink.Path)
 		}
 	}

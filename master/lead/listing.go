@@ -34,6 +34,8 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 	l.host.Read(func(s *state.Machine) {
 		if s.Job(c.ID) != nil {
 			err = errSubmitted
+		} else if err == nil {
+			err = s.CheckDirectory(c.Graph)
 		}
 	})
 	if err = fault.WithClass(fault.Permanent, err); l.drafts[c.ID] != nil {
@@ -45,7 +47,9 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 	}
 	j := newJob(draft)
 	j.unstaged, l.drafts[c.ID] = true, j
-	listed := slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
+	listed := c.Graph.Checkpoints != nil || slices.ContainsFunc(c.Graph.Nodes, func(n plan.Node) bool { return n.Listed() })
+	resumes := c.Graph.Checkpoints != nil && c.Graph.Checkpoints.Resume // the submitter may have to make the job again, with another time
+	c.Unlisted = c.Unlisted && !resumes
 	s := &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience}
 	if listed && !c.Unlisted {
 		s.idle = unlistedWait
@@ -75,6 +79,8 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 		switch {
 		case err == nil:
 			c.Graph, c.Splits, c.Unlisted = listing.Graph(c.Graph), listing.Splits, false
+		case errors.Is(err, errNoWorker) && resumes:
+			err = errors.New("no worker is there to look for the job's checkpoints: start one, and submit the job again")
 		case errors.Is(err, errNoWorker) && listed && !c.Unlisted:
 			err = errors.New("no worker is there to list the job's inputs, and the job can't wait for one until all masters run version 1.8")
 		case errors.Is(err, errNoWorker):
@@ -139,11 +145,11 @@ func abort(now time.Time, j *state.Job, err error) state.Abort {
 }
 
 // listingOf returns what a step has found. The job's own process has sent it, so it is checked like a submission.
-func listingOf(g *plan.Graph, o outcome) (listing state.Listing, err error) {
+func listingOf(g *plan.Graph, o outcome) (listing plan.Listing, err error) {
 	if o.err != nil {
 		return listing, o.err
 	}
-	if listing.Splits, listing.Found, err = o.result.GetListing().Plan(); err != nil {
+	if listing, err = o.result.GetListing().Plan(); err != nil {
 		return listing, fault.WithClass(fault.Permanent, err)
 	}
 	for _, node := range sorted(listing.Splits) {

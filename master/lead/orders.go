@@ -20,6 +20,7 @@ import (
 type producers struct {
 	version uint64         // starts from the term, as a worker may have the list of an earlier leader
 	parents []*state.Stage // the snapshots that the list was made from
+	turn    int            // the stage's FirstAttempt at that time
 	order   *api.ProducersOrder
 	bytes   int // of order
 	count   int // producers in all exchanges
@@ -63,8 +64,8 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 // only steps with files. The job is then ended on the worker first, so nothing that it holds there may be needed.
 func (l *Coordinator) describe(c *Connection, j *job, filesOnly bool) (*sentJob, error) {
 	id, before := j.state.ID, c.jobs[j.state.ID]
-	sent := &sentJob{producers: map[int]uint64{}, filesOnly: filesOnly, stages: !filesOnly && !j.state.Unlisted}
-	if before != nil && before.filesOnly == filesOnly && (before.stages || !sent.stages) {
+	sent := &sentJob{producers: map[int]uint64{}, filesOnly: filesOnly, listed: !j.state.Unlisted}
+	if before != nil && before.filesOnly == filesOnly && (before.listed || !sent.listed) {
 		return before, nil
 	}
 	order := jobOrder(j.state)
@@ -72,7 +73,7 @@ func (l *Coordinator) describe(c *Connection, j *job, filesOnly bool) (*sentJob,
 	if order.Environment, err = l.environmentFor(j.state, c.hello); err != nil {
 		return nil, err
 	}
-	if !sent.stages {
+	if filesOnly || !sent.listed {
 		order.Stages, order.Profile = nil, false
 	}
 	if filesOnly {
@@ -131,10 +132,11 @@ func (l *Coordinator) producersOf(j *job, stage int) *producers {
 		parents = append(parents, j.state.Stages[p])
 	}
 	known := j.producers[stage]
-	if known != nil && slices.Equal(known.parents, parents) {
+	turn := j.state.Stages[stage].FirstAttempt
+	if known != nil && known.turn == turn && slices.Equal(known.parents, parents) {
 		return known
 	}
-	p := &producers{parents: parents, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
+	p := &producers{parents: parents, turn: turn, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
 	if p.version = l.config.Term << 32; known != nil {
 		p.version = known.version
 	}

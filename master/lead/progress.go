@@ -41,7 +41,7 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	}
 	m := mark{next: s.NextStep}
 	for _, stage := range s.Stages {
-		m.committed += stage.Committed
+		m.committed += stage.EarlierTasks + stage.Committed
 	}
 	limited := false
 	for id, a := range l.running {

@@ -283,7 +283,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	s.tries, w.tries, s.round.asked[w] = append(s.tries, t), append(w.tries, t), true
 	order := &api.Step{
 		Kind: s.order.GetKind(), Source: s.order.GetSource(), Parts: s.order.GetParts(), Quarantine: s.order.GetQuarantine(), Hidden: l.config.Hidden,
-		Repeated: j.mayHaveCommitted,
+		Repeated: j.mayHaveCommitted, Partitions: int32(j.state.Settings.Partitions), Succeeded: j.state.Status == state.Succeeded,
 	}
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: t.name, Job: j.state.ID, Task: &api.Task{Step: order}}}})
 }

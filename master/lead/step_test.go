@@ -21,7 +21,7 @@ type answer func(*api.Step) *api.AttemptEnded
 func performed(s *api.Step) *api.AttemptEnded {
 	result := &api.StepResult{Staged: s.GetKind() == api.Step_BEGIN}
 	if s.GetKind() <= api.Step_PLAN {
-		result.Listing = api.ListingOf(map[int][]plan.Split{0: {{Opaque: []string{s.GetKind().String()}}, {}}}, map[int]plan.Found{0: {Files: 2}})
+		result.Listing = api.ListingOf(plan.Listing{Splits: map[int][]plan.Split{0: {{Opaque: []string{s.GetKind().String()}}, {}}}, Found: map[int]plan.Found{0: {Files: 2}}})
 	}
 	return &api.AttemptEnded{Result: &api.Result{Step: result}}
 }

@@ -17,7 +17,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Submit:
 		return submitMessage(&c), nil
 	case state.Plan:
-		plan := &api.LogCommand_Plan{Job: api.Text(c.Job)}
+		plan := &api.LogCommand_Plan{Job: api.Text(c.Job), Turn: c.Turn}
 		for i := range c.Tasks {
 			plan.Tasks = append(plan.Tasks, api.TaskOf(&c.Tasks[i]))
 		}
@@ -34,7 +34,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Fail:
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
-			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running),
+			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged,
 		}
 		for _, lost := range c.Lost {
 			fail.Lost = append(fail.Lost, attemptOf(lost))
@@ -68,7 +68,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Raise:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Version: c.Version}}}, nil
 	case state.Listed:
-		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Splits, c.Found)}
+		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
 	case state.Replan:
 		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
@@ -140,7 +140,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		for _, stage := range c.Plan.GetSkip() {
 			skip = append(skip, int(stage))
 		}
-		return state.Plan{Job: c.Plan.GetJob(), Tasks: tasks, Skip: skip, At: at}, nil
+		return state.Plan{Job: c.Plan.GetJob(), Tasks: tasks, Skip: skip, Turn: c.Plan.GetTurn(), At: at}, nil
 	case *api.LogCommand_Commit_:
 		result, err := c.Commit.GetResult().Plan()
 		if err != nil {
@@ -154,7 +154,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		class, err := classOf(c.Fail.GetClass())
 		fail := state.Fail{
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
-			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()),
+			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(),
 		}
 		for _, lost := range c.Fail.GetLost() {
 			fail.Lost = append(fail.Lost, attempt(lost))
@@ -177,8 +177,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Note_:
 		return noted(c.Note, at), nil
 	case *api.LogCommand_Listed_:
-		splits, found, err := c.Listed.GetListing().Plan()
-		return state.Listed{Job: c.Listed.GetJob(), Listing: state.Listing{Splits: splits, Found: found}}, err
+		listing, err := c.Listed.GetListing().Plan()
+		return state.Listed{Job: c.Listed.GetJob(), Listing: listing}, err
 	case *api.LogCommand_Replan_:
 		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})

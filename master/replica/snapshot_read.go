@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"fletch/api"
 	"fletch/engine/plan"
@@ -107,12 +108,22 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 		Job: state.Job{
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
-			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(),
+			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 		},
 		Splits:   make(map[int][]plan.Split),
 		Bytes:    make(map[int][]int64),
 		Counters: m.GetCounters(),
+	}
+	for _, node := range m.GetDamaged() {
+		l.saved.Job.Damaged = append(l.saved.Job.Damaged, int(node))
+	}
+	for _, saved := range m.GetLoops() {
+		loop, err := loopFrom(saved)
+		if err != nil {
+			return err
+		}
+		l.saved.Job.Loops = append(l.saved.Job.Loops, loop)
 	}
 	for _, o := range m.GetOutputs() {
 		l.saved.Outputs = append(l.saved.Outputs, state.Output{Sink: int(o.GetSink()), Parts: int(o.GetParts()), Rows: o.GetRows(), Bytes: o.GetBytes()})
@@ -169,6 +180,7 @@ func (l *loader) stage(m *api.SnapshotRecord_Stage) error {
 		Stage: state.Stage{
 			Stage: *planned, Committed: int(m.GetCommitted()), Failed: int(m.GetFailed()), InputBytes: m.GetInputBytes(), Metrics: metrics, Skew: skew, Skipped: m.GetSkipped(),
 			Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
+			FirstAttempt: int(m.GetFirstAttempt()), EarlierTasks: int(m.GetEarlierTasks()), EarlierTime: time.Duration(m.GetEarlierNanos()),
 		},
 		Len: int(m.GetTasks()),
 	})
@@ -233,7 +245,7 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 		planned.Split = &splits[planned.Index]
 	}
 	t := &state.Task{Task: *planned, StageAttempt: int(m.GetStageAttempt()), Committed: m.GetCommitted(), Measured: m.GetMeasured(),
-		RetryAt: timeOf(m.GetRetryAtUnixNanos()), CutOff: m.GetCutOff()}
+		RetryAt: timeOf(m.GetRetryAtUnixNanos()), CutOff: m.GetCutOff(), Continues: m.GetContinues()}
 	if t.Committed {
 		result, err := m.GetResult().Plan()
 		if err != nil {

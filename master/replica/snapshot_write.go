@@ -92,6 +92,13 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
 		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
+		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts),
+	}
+	for _, node := range j.Damaged {
+		m.Damaged = append(m.Damaged, narrow(node))
+	}
+	for _, l := range j.Loops {
+		m.Loops = append(m.Loops, loopRecord(l))
 	}
 	for _, o := range s.Outputs {
 		m.Outputs = append(m.Outputs, &api.SnapshotRecord_Output{Sink: narrow(o.Sink), Parts: narrow(o.Parts), Rows: o.Rows, Bytes: o.Bytes})
@@ -138,6 +145,7 @@ func stageRecord(s *state.SavedStage) *api.SnapshotRecord {
 		Stage: api.StageOf(&s.Stage.Stage), Committed: narrow(s.Stage.Committed), Failed: narrow(s.Stage.Failed), InputBytes: s.Stage.InputBytes,
 		Metrics: api.MetricsOf(s.Stage.Metrics), StartedUnixNanos: nanos(s.Stage.Started), FinishedUnixNanos: nanos(s.Stage.Finished),
 		Tasks: narrow(s.Len), Skew: api.SkewOf(s.Stage.Skew), Skipped: s.Stage.Skipped,
+		FirstAttempt: narrow(s.Stage.FirstAttempt), EarlierTasks: int64(s.Stage.EarlierTasks), EarlierNanos: int64(s.Stage.EarlierTime),
 	}
 	return &api.SnapshotRecord{Record: &api.SnapshotRecord_Stage_{Stage: m}}
 }
@@ -170,7 +178,7 @@ func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
 	}
 	m := &api.SnapshotRecord_Task{
 		Task: api.TaskOf(&planned), SubmittedSplit: submitted, StageAttempt: narrow(t.StageAttempt),
-		Committed: t.Committed, Measured: t.Measured, RetryAtUnixNanos: nanos(t.RetryAt), CutOff: t.CutOff,
+		Committed: t.Committed, Measured: t.Measured, RetryAtUnixNanos: nanos(t.RetryAt), CutOff: t.CutOff, Continues: t.Continues,
 	}
 	if t.Committed {
 		m.Winner, m.Holder = attemptOf(t.Winner), holderOf(t.Holder)

@@ -46,6 +46,10 @@ func (q *queue) update(j *state.Job, d *Decision) {
 		if was == nil || was == j {
 			break
 		}
+		if s.FirstAttempt != was.Stages[i].FirstAttempt {
+			q.replanned(i, d)
+			continue
+		}
 		// If the stage was not planned before, its stage queue has not looked at any task yet.
 		if s != was.Stages[i] && was.Stages[i].Len() > 0 {
 			for t := range s.Changed(was.Stages[i]) {
@@ -54,6 +58,20 @@ func (q *queue) update(j *state.Job, d *Decision) {
 		}
 	}
 	q.stage, q.open = len(j.Stages), false
+}
+
+// replanned forgets the tasks of a stage that has other ones now, and stops their attempts.
+func (q *queue) replanned(stage int, d *Decision) {
+	q.stages[stage] = stageQueue{}
+	for id, a := range q.attempts {
+		for ; id.stage == stage && a != nil; a = a.next {
+			if err := q.fence(a); a.counts && err != nil {
+				q.stop(a, err, d)
+			} else if a.id.StageAttempt < q.job.Stages[stage].FirstAttempt {
+				q.discount(a) // it has won in the previous round, and must not hold up the task that has its index now
+			}
+		}
+	}
 }
 
 // changed looks at a task that has changed.
@@ -88,9 +106,9 @@ func (q *queue) end(d *Decision) {
 func (q *queue) admit(a *attempt, d *Decision) {
 	if err := q.fence(a); err != nil {
 		q.stop(a, err, d)
-		return
+	} else if a.id.StageAttempt >= q.job.Stages[a.id.Stage].FirstAttempt { // otherwise it has won in the previous round
+		q.count(a)
 	}
-	q.count(a)
 }
 
 // fence returns why an attempt can't win any more, or nil.

@@ -212,7 +212,7 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *De
 		Term: round.Term, Number: round.Next + uint64(len(d.Starts)),
 	}, w)
 	a.started = round.Now
-	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: t.Task})
+	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: q.job.Order(t.Task)})
 	s.exemptCalls(q, a)
 	q.count(a)
 	s.free.update(w)

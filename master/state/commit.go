@@ -2,6 +2,7 @@ package state
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -31,7 +32,7 @@ func (c Commit) apply(m *Machine) (Outcome, error) {
 
 func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	t := j.task(c.Attempt)
-	if t != nil && t.Committed && t.Winner == c.Attempt {
+	if t != nil && t.Committed && t.Winner == c.Attempt || j.carries(c.Attempt) {
 		return j, nil
 	}
 	if err := cmp.Or(j.fence(t, c.Attempt), ws.fence(Holder{c.Worker, c.Epoch})); err != nil {
@@ -43,25 +44,35 @@ func (c Commit) change(j *Job, ws workers) (*Job, error) {
 		return failed, cmp.Or(err, failed.Fence(c.Attempt))
 	}
 	if !t.Measured {
-		j = j.measure(c.Result.Shuffles)
+		j = j.measure(s, &c.Result)
 	}
 	// Use the state's own copies of names. Those of a decoded command would take memory for each task.
 	c.Attempt.Job, c.Worker = j.ID, ws[c.Worker].ID
 	after := j.win(t, &c).quarantine(&c).rerunEarlierPasses(&c, ws)
-	return after, after.Fence(c.Attempt)
+	err := after.Fence(c.Attempt)
+	if s.Loop != 0 && after.Stages[s.ID].Complete() {
+		after = after.nextRounds(ws, c.At)
+	}
+	return after, err
 }
 
-// checkResult compares a result with what the task must write: every partition of each exchange, and for each sink one
-// part for each partition of the task. Whatever is missing here would be missing in the output.
+// checkResult compares a result with what the task must write: every partition of each exchange, and for each sink and
+// checkpoint one part for each partition of the task. Whatever is missing here would be missing in the output.
 func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	if err := j.checkQuarantine(r.Quarantine); err != nil {
 		return err
 	}
 	var sinks, exchanges, partitions []int
 	for i, out := range s.Outputs {
-		if j.Graph.Nodes[out].Kind == plan.Sink {
+		n := &j.Graph.Nodes[out]
+		if slices.Contains(j.reuse.Omitted[s.ID], out) {
+			continue
+		}
+		stored := n.Kind == plan.Sink || n.Checkpoint != nil
+		if stored || s.Loop != 0 && out == j.Graph.Nodes[s.Loop].Loop.Next && j.loop(s.Loop).Saves {
 			sinks = append(sinks, out)
-		} else {
+		}
+		if !stored {
 			exchanges, partitions = append(exchanges, out), append(partitions, s.OutputPartitions[i])
 		}
 	}
@@ -74,10 +85,10 @@ func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	if !ok {
 		return fmt.Errorf("its shuffle output does not cover the exchanges %v and their partitions once each", exchanges)
 	}
-	lo, hi := t.Lo, t.Hi
-	if t.Split != nil {
-		lo, hi = t.Index, t.Index+1
+	if s.Loop != 0 && r.Quarantine != nil {
+		return errors.New("it has quarantined records in a loop")
 	}
+	lo, hi := t.ordinals()
 	ok = len(r.Parts) == len(sinks)*(hi-lo)
 	parts := slices.SortedFunc(slices.Values(r.Parts), bySink)
 	for i := 0; ok && i < len(parts); i++ {
@@ -105,6 +116,9 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Parts = slices.SortedFunc(slices.Values(c.Result.Parts), bySink)
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
 	stage := *j.Stages[t.Stage]
+	won.Continues = stage.Loop != 0 && slices.ContainsFunc(c.Result.Shuffles, func(out plan.ShuffleOutput) bool {
+		return out.Exchange == j.Graph.Nodes[stage.Loop].Loop.Done && sum(out.Bytes) > 0
+	})
 	stage.tasks = stage.tasks.set(t.Index, &won)
 	stage.Committed++
 	stage.Metrics.Add(won.Metrics)

@@ -49,7 +49,9 @@ type Fail struct {
 	Message string
 	// Lost are the committed attempts whose output could not be read, for FetchFailed. Their tasks become pending
 	// again.
-	Lost    []AttemptID
+	Lost []AttemptID
+	// Damaged says that a stored piece could not be read, for FetchFailed.
+	Damaged bool
 	At      time.Time
 	Ordered time.Time // as in Commit
 	Running []Ordered // as in Cancel; only if the failure Ends the job
@@ -77,7 +79,13 @@ func (c Fail) change(j *Job, ws workers) (*Job, error) {
 		return j, err
 	}
 	c.Message = cut(c.Message, maxMessage)
-	if c.Class == fault.FetchFailed && j.blames(c.Lost, c.Attempt.Stage) {
+	switch s := j.Stages[c.Attempt.Stage]; {
+	case c.Class != fault.FetchFailed:
+	case c.Damaged && j.Graph.Earlier != nil:
+		return j.startOver(&c), nil
+	case s.Loop != 0 && s.Root == s.Loop && slices.ContainsFunc(c.Lost, j.carries):
+		return j.lostState(&c, ws), nil
+	case j.blames(c.Lost, c.Attempt.Stage):
 		return j.reopen(&c, ws), nil
 	}
 	return j.blame(t, &c), nil

@@ -56,8 +56,16 @@ func (j *Job) compact() *Job {
 		after.summary.counters, after.summary.outputs = j.Counters(), j.Outputs()
 	}
 	after.Quarantined = j.compactQuarantine()
+	after.Graph = withoutLists(j.Graph)
 	if graphBytes(j.Graph) > maxKept && !j.Graph.HasConnector(plan.Sink) { // an executor compares the whole graph before it cleans up
-		after.Graph = outline(j.Graph)
+		after.Graph = outline(after.Graph)
+	}
+	if after.Graph != j.Graph && !j.Unlisted {
+		after.reuse = plan.NewReuse(after.Graph, j.Plan(), j.Damaged)
+	}
+	after.Loops = nil
+	for _, l := range j.Loops {
+		after.Loops = append(after.Loops, &Loop{Head: l.Head, Current: LoopState{Round: l.Current.Round}, Converged: l.Converged})
 	}
 	if splitsBytes(j.splits) > maxKept {
 		after.splits = nil
@@ -75,6 +83,31 @@ func (j *Job) compact() *Job {
 		}
 	}
 	return &after
+}
+
+// withoutLists returns a graph without the lists of pieces and of consumed files, or the graph itself if it has none.
+func withoutLists(g *plan.Graph) *plan.Graph {
+	if g.Earlier == nil && g.Consumes() == "" {
+		return g
+	}
+	l := plan.Listing{Found: map[int]plan.Found{}}
+	for i := range g.Nodes {
+		if in := g.Nodes[i].Source; in != nil && in.Found != nil && in.Found.Consumes != "" {
+			found := *in.Found
+			found.Consumes = "-" // the clean-up has to know that there was one
+			l.Found[i] = found
+		}
+	}
+	if g.Earlier != nil {
+		l.Earlier = new(*g.Earlier)
+		l.Earlier.Stored = slices.Clone(g.Earlier.Stored)
+		for i, s := range l.Earlier.Stored {
+			if s.Seal != nil {
+				l.Earlier.Stored[i].Seal = &plan.Seal{Layout: s.Seal.Layout, Origin: s.Seal.Origin, Quarantine: s.Seal.Quarantine[:min(len(s.Seal.Quarantine), 1)]}
+			}
+		}
+	}
+	return l.Graph(g)
 }
 
 // MadeOf reports whether the job was submitted with this graph. If an ended job kept only an outline, the outlines are
@@ -102,12 +135,12 @@ func unlisted(g *plan.Graph) *plan.Graph {
 // outline returns a graph without the texts that only its author reads. The paths of sinks stay, because staged files
 // are removed after the job has ended.
 func outline(g *plan.Graph) *plan.Graph {
-	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes)}
+	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier}
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		n.Type, n.Site = "", ""
 		if n.Source != nil {
-			n.Source = &plan.Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, Found: n.Source.Found}
+			n.Source = &plan.Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, OnlyNew: n.Source.OnlyNew, Found: n.Source.Found}
 		}
 	}
 	return out
@@ -143,6 +176,9 @@ func (j *Job) weight() int64 {
 
 func graphBytes(g *plan.Graph) int64 {
 	n := int64(len(g.Job))
+	if g.Earlier != nil {
+		n += int64(len(g.Earlier.Record)) + textBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
+	}
 	for i := range g.Nodes {
 		node := &g.Nodes[i]
 		n += recordBytes + int64(len(node.Op)+len(node.Site)+len(node.Type)+8*len(node.Inputs)+8*len(node.Sides))

@@ -112,6 +112,13 @@ type Job struct {
 	Unlisted bool
 	// Replans is how often a source was planned again.
 	Replans int
+	// Loops are in the order of their first stages.
+	Loops []*Loop
+	// Resets is how often the job has started over for a damaged piece. Damaged are the checkpoints of earlier runs that had one.
+	Resets  int
+	Damaged []int
+	// Restarts is how often the readers of a stage have restarted, if the job has a checkpoint directory: see plan.Seal.Origin.
+	Restarts int
 	// Leftovers says that the job has ended, and that its sinks may still have what it staged: see Cleaned. Masters before version 1.8 drop it.
 	Leftovers bool
 
@@ -136,6 +143,7 @@ type Job struct {
 
 	splits    map[int][]plan.Split // nil if the job has ended and they take much memory
 	exchanges []exchange           // those that a stage writes, in the order of nodes
+	reuse     *plan.Reuse          // nil while the job is unlisted
 	summary   *summary             // set once the job has ended, when its tasks are dropped
 }
 
@@ -158,13 +166,14 @@ func (j *Job) Facts() plan.Facts {
 		Tasks:      make([]int, len(j.Stages)),
 		Complete:   make([]bool, len(j.Stages)),
 		Bytes:      make(map[int][]int64),
+		Damaged:    j.Damaged,
 	}
 	for i, s := range j.Stages {
 		f.Tasks[i], f.Complete[i] = s.Len(), s.Complete()
 	}
 	for _, x := range j.exchanges {
-		if len(x.bytes) > 0 {
-			f.Bytes[x.node] = x.bytes
+		if bytes := j.bytesOf(x.node); len(bytes) > 0 {
+			f.Bytes[x.node] = bytes
 		}
 	}
 	return f
@@ -204,8 +213,12 @@ func (j *Job) Producers(stage int) map[int][]Producer {
 		if s.Filter != nil && s.Filter.Exchange == x && s.Len() > 0 && !s.Task(0).FiltersJoin {
 			continue // it is too large, so no task reads it
 		}
+		if l := j.loop(x); l != nil && x == l.Head && l.Current.Round > 0 {
+			all[x] = l.Current.Blocks
+			continue
+		}
 		for _, parent := range s.Parents {
-			if !slices.Contains(j.Stages[parent].Outputs, x) {
+			if !j.readsBlocks(x) || !slices.Contains(j.Stages[parent].Outputs, x) {
 				continue
 			}
 			for t := range j.Stages[parent].Tasks() {
@@ -224,6 +237,9 @@ func (j *Job) Parts() map[int][]plan.Part {
 		omit := j.omitsEmpty(s)
 		for t := range s.Tasks() {
 			for _, p := range t.Parts {
+				if j.Graph.Nodes[p.Sink].Kind != plan.Sink {
+					continue // a piece
+				}
 				if !omit || p.Rows > 0 || p.Receipt != "" {
 					parts[p.Sink] = append(parts[p.Sink], p)
 				} else if _, more := empty[p.Sink]; !more {
@@ -255,11 +271,10 @@ func (j *Job) Counters() map[string]int64 {
 	}
 	sums := make(map[string]int64)
 	for _, s := range j.Stages {
-		for t := range s.Tasks() {
-			for name, n := range t.Counters {
-				sums[name] += n
-			}
-		}
+		sums = s.addCounters(sums)
+	}
+	for _, l := range j.Loops {
+		sums = addCounters(sums, l.Current.Counters)
 	}
 	return sums
 }
@@ -304,6 +319,9 @@ func (j *Job) nextStep() Step {
 			return StepPlan
 		}
 	}
+	if complete == len(j.Stages) && j.Status == Waiting { // all are skipped, but the outputs have to begin
+		return StepPlan
+	}
 	if complete == len(j.Stages) {
 		return StepCommit
 	}
@@ -314,7 +332,7 @@ func (j *Job) nextStep() Step {
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
 	after.Status, after.Failure, after.Finished, after.NextStep = status, why, at, NoStep
-	if after.Leftovers = status != Succeeded || j.Graph.HasConnector(plan.Sink); !after.Leftovers {
+	if after.Leftovers = status != Succeeded || j.Graph.HasConnector(plan.Sink) || j.Graph.Checkpoints != nil; !after.Leftovers {
 		after.Environment = Environment{}
 	}
 	return &after
@@ -327,7 +345,7 @@ func (j *Job) TaskBytes(t *Task) int64 {
 	}
 	var n int64
 	for _, x := range j.Stages[t.Stage].Inputs(j.Graph) {
-		if bytes := j.exchanges[j.exchange(x)].bytes; len(bytes) >= t.Hi {
+		if bytes := j.bytesOf(x); len(bytes) >= t.Hi {
 			n += sum(bytes[t.Lo:t.Hi])
 		}
 	}
@@ -337,6 +355,11 @@ func (j *Job) TaskBytes(t *Task) int64 {
 // Needed reports whether a job that has not ended still reads, or may read, what a worker holds in an epoch.
 func (m *Machine) Needed(h Holder) bool {
 	for _, j := range m.Active() {
+		for _, l := range j.Loops {
+			if !j.Ended(l) && slices.ContainsFunc(l.Current.Blocks, func(p Producer) bool { return p.Holder == h }) {
+				return true
+			}
+		}
 		for _, s := range j.Stages {
 			if !j.needs(&s.Stage) {
 				continue

@@ -3,36 +3,16 @@ package state
 import (
 	"fmt"
 	"maps"
-	"slices"
 	"time"
 
 	"fletch/engine/plan"
 	"fletch/fault"
 )
 
-// Listing is what a list step has found.
-type Listing struct {
-	Splits map[int][]plan.Split // by node, of every source that is listed and that a stage reads; must not change any more
-	Found  map[int]plan.Found   // by node, of the sources of files
-}
-
-// Graph returns a copy of a graph that says which files were found.
-func (l Listing) Graph(g *plan.Graph) *plan.Graph {
-	out := *g
-	out.Nodes = slices.Clone(g.Nodes)
-	for i := range out.Nodes {
-		if found, ok := l.Found[i]; ok && out.Nodes[i].Source != nil {
-			source := *out.Nodes[i].Source
-			source.Found, out.Nodes[i].Source = &found, &source
-		}
-	}
-	return &out
-}
-
 // Listed performs StepList: it gives an unlisted job its splits, and with them its stages.
 type Listed struct {
 	Job string
-	Listing
+	plan.Listing
 }
 
 func (c Listed) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -62,8 +42,10 @@ func (j *Job) settle(splits map[int][]plan.Split, lookups bool) error {
 	for _, s := range stages {
 		j.Stages = append(j.Stages, &Stage{Stage: s, InputBytes: inputBytes(&s, splits[s.Root])})
 	}
-	j.exchanges = exchangesOf(j.Graph, j.Stages)
-	j.NextStep = j.nextStep()
+	if err := j.Graph.CheckListed(stages); err != nil {
+		return err
+	}
+	j.begin()
 	return nil
 }
 

@@ -27,7 +27,7 @@ func TestReplanFences(t *testing.T) {
 		{ID: 1, Op: "Write", Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "/out"}},
 	}}
 	apply(Submit{ID: "a", Graph: g, Unlisted: true}, false)
-	j := apply(Listed{Job: "a", Listing: Listing{Splits: map[int][]plan.Split{0: splits("one")}}}, false)
+	j := apply(Listed{Job: "a", Listing: plan.Listing{Splits: map[int][]plan.Split{0: splits("one")}}}, false)
 	stale := j.PlanNext(j.Submitted)
 	j = apply(Replan{Job: "a", Splits: splits("two")}, false)
 	apply(stale, true)

@@ -116,7 +116,9 @@ func (l *loss) withEvent() *Job {
 func (l *loss) restoreInvariants(last int) {
 	for i := last; i >= 0 && !l.job.Status.Ended(); i-- {
 		l.reopenGone(i)
-		if l.job.Stages[i].OrderDependent && l.job.Stages[i] != l.before.Stages[i] {
+		if l.rollBackIfGone(i) {
+			i = len(l.job.Stages)
+		} else if l.job.Stages[i].OrderDependent && l.job.Stages[i] != l.before.Stages[i] {
 			// The restarted tasks may need blocks that were given up earlier.
 			i = max(i, l.restartReaders(i)+1)
 		}
@@ -141,7 +143,7 @@ func (l *loss) reopenGone(stage int) {
 // needs reports whether another stage still has to read the blocks that a stage wrote, perhaps for the second time.
 func (j *Job) needs(s *plan.Stage) bool {
 	return slices.ContainsFunc(s.Outputs, func(out int) bool {
-		return j.Graph.Nodes[out].Kind == plan.Exchange && !j.wasRead(&j.exchanges[j.exchange(out)])
+		return j.Graph.Nodes[out].Kind == plan.Exchange && j.readsBlocks(out) && !j.wasRead(&j.exchanges[j.exchange(out)])
 	})
 }
 
@@ -156,7 +158,7 @@ func (l *loss) rerun(t *Task, lost []Holder) {
 	next := t.next()
 	next.Lost = lost
 	l.replace(t, next)
-	times := next.StageAttempt
+	times := next.StageAttempt - l.job.Stages[t.Stage].FirstAttempt
 	if len(lost) >= l.job.Settings.MaxLost {
 		times = len(lost)
 	} else if times < maxStageAttempts {
@@ -180,10 +182,19 @@ func (l *loss) replace(t, next *Task) {
 // returns the last stage that it restarted, or -1.
 func (l *loss) restartReaders(stage int) (last int) {
 	last = -1
+	if l.job.Graph.Earlier != nil {
+		counted := *l.job
+		counted.Restarts++
+		l.job = &counted
+	}
 	for todo := l.job.readers(stage); len(todo) > 0 && !l.job.Status.Ended(); {
 		reader := todo[len(todo)-1]
 		todo = todo[:len(todo)-1]
-		if !l.restarted[reader] {
+		if head := l.job.Stages[reader].Loop; head != 0 && head != l.job.Stages[stage].Loop && l.job.loop(head).Current.Round > 0 {
+			l.rollBack(l.job.loop(head), LoopState{}) // its earlier rounds have read other records
+			last = len(l.job.Stages) - 1
+		}
+		if !l.restarted[reader] && !l.job.Status.Ended() {
 			l.restarted[reader] = true
 			l.restart(reader)
 			last = max(last, reader)
@@ -219,7 +230,7 @@ func (l *loss) restart(id int) {
 			}
 			t = t.next()
 		}
-		most = max(most, t.StageAttempt)
+		most = max(most, t.StageAttempt-was.FirstAttempt)
 		return t
 	})
 	l.job = l.job.with(&stage).forgetQuarantine(id)

@@ -15,7 +15,7 @@ func (j *Job) PlanNext(at time.Time) Command {
 	if err != nil {
 		return Abort{Job: j.ID, Class: fault.Permanent, Message: err.Error(), At: at}
 	}
-	return Plan{Job: j.ID, Tasks: tasks, Skip: skip, At: at}
+	return Plan{Job: j.ID, Tasks: tasks, Skip: skip, Turn: j.turn(), At: at}
 }
 
 // Plan adds the tasks, and skips the stages, that plan.Next returned for the job's facts.
@@ -23,14 +23,21 @@ type Plan struct {
 	Job   string
 	Tasks []plan.Task // whole stages, by stage and index; the job keeps them: they must not change any more
 	Skip  []int
-	At    time.Time
+	// Turn tells the rounds of loops apart. The command is refused if the job's stages have been planned anew since.
+	Turn int64
+	At   time.Time
 }
 
-func (c Plan) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
+func (c Plan) apply(m *Machine) (Outcome, error) {
+	return m.change(c.Job, func(j *Job) (*Job, error) { return c.change(j, m.workers) })
+}
 
-func (c Plan) change(j *Job) (*Job, error) {
+func (c Plan) change(j *Job, ws workers) (*Job, error) {
 	if err := j.open(); err != nil {
 		return j, err
+	}
+	if c.Turn != j.turn() {
+		return j, fault.WithClass(fault.Fenced, fmt.Errorf("job %s is in another round", j.ID))
 	}
 	after := j
 	for _, id := range c.Skip {
@@ -56,6 +63,14 @@ func (c Plan) change(j *Job) (*Job, error) {
 		if s.Len() == 0 {
 			after = after.addTasks(s, tasks, c.At)
 		}
+	}
+	if after.Status == Waiting && !after.Unlisted && !slices.ContainsFunc(after.Stages, func(s *Stage) bool { return !s.Skipped }) {
+		idle := *after
+		idle.Status, idle.Started, idle.NextStep = Running, c.At, StepCommit
+		return &idle, nil
+	}
+	if after != j && len(c.Skip) > 0 { // a skipped stage may complete a round
+		after = after.nextRounds(ws, c.At)
 	}
 	return after, nil
 }
@@ -108,6 +123,8 @@ func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
 		switch {
 		case t.Index != i:
 			return fmt.Errorf("plan of job %s: stage %d has task %d at index %d", j.ID, s.ID, t.Index, i)
+		case t.Orders != nil:
+			return fmt.Errorf("plan of job %s: stage %d, task %d has the orders of an attempt", j.ID, s.ID, i)
 		case source != (t.Split != nil):
 			return fmt.Errorf("plan of job %s: stage %d, task %d: a task has a split if, and only if, it reads a source", j.ID, s.ID, i)
 		case t.FiltersJoin && s.Filter == nil || t.FiltersJoin != tasks[0].FiltersJoin:
@@ -159,7 +176,13 @@ func (j *Job) addTasks(s *Stage, tasks []plan.Task, at time.Time) *Job {
 	planned := *s
 	planned.Started, planned.Skew = at, plan.Skewed(j.Graph, &s.Stage, j.Facts())
 	splits := j.splits[s.Root]
-	planned.tasks = newTree(len(tasks), func(i int) *Task { return &Task{Task: shareSplit(tasks[i], splits)} })
+	var cutOff []string
+	if s.Loop != 0 {
+		cutOff = j.loop(s.Loop).CutOff
+	}
+	planned.tasks = newTree(len(tasks), func(i int) *Task {
+		return &Task{Task: shareSplit(tasks[i], splits), StageAttempt: s.FirstAttempt, CutOff: cutOff}
+	})
 	after := j.with(&planned)
 	if after.Status == Waiting {
 		after.Status, after.Started = Running, at

@@ -36,7 +36,7 @@ func (j *Job) QuarantinedRecords(stage, task int) (records []plan.RecordID) {
 	}
 	for i := range j.Quarantined {
 		q := &j.Quarantined[i]
-		if by := j.Stages[q.Stage]; q.Task == task && by.Root == s.Root && by.Pass <= s.Pass {
+		if by := j.Stages[q.Stage]; q.Task == task && !by.Seals && by.Root == s.Root && by.Pass <= s.Pass {
 			records = append(records, q.Records...)
 		}
 	}
@@ -161,7 +161,7 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 func (j *Job) earlierPasses(s *Stage) (earlier []int) {
 	waiting, kept := j.downstream(s.ID), -1
 	for _, o := range j.Stages {
-		if o.Root != s.Root || o.Pass >= s.Pass || o.Sampled || s.Sampled || o.Len() == 0 {
+		if o.Root != s.Root || o.Pass >= s.Pass || o.Sampled || o.Seals || s.Sampled || o.Len() == 0 {
 			continue
 		}
 		earlier = append(earlier, o.ID)

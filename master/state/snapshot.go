@@ -44,8 +44,13 @@ type SavedStage struct {
 
 // Save takes a job apart. The result must not be changed.
 func (j *Job) Save() Saved {
-	s := Saved{Job: *j, Splits: j.splits, Bytes: j.Facts().Bytes}
-	s.Job.Stages, s.Job.NextStep, s.Job.splits, s.Job.exchanges, s.Job.summary = nil, NoStep, nil, nil, nil
+	s := Saved{Job: *j, Splits: j.splits, Bytes: map[int][]int64{}}
+	s.Job.Stages, s.Job.NextStep, s.Job.splits, s.Job.exchanges, s.Job.summary, s.Job.reuse = nil, NoStep, nil, nil, nil, nil
+	for _, x := range j.exchanges {
+		if len(x.bytes) > 0 {
+			s.Bytes[x.node] = x.bytes
+		}
+	}
 	for _, stage := range j.Stages {
 		bare := *stage
 		bare.tasks = tree{}
@@ -74,7 +79,14 @@ func Load(s Saved) (*Job, error) {
 		}
 		j.Stages = append(j.Stages, stage)
 	}
-	j.exchanges = exchangesOf(j.Graph, j.Stages)
+	for _, l := range j.Loops {
+		if l.Head >= len(j.Graph.Nodes) || j.Graph.Nodes[l.Head].Loop == nil {
+			return nil, fmt.Errorf("job %s: operator %d is not a loop", j.ID, l.Head)
+		}
+	}
+	if j.exchanges = exchangesOf(j.Graph, j.Stages); !j.Unlisted {
+		j.reuse = plan.NewReuse(j.Graph, j.Plan(), j.Damaged)
+	}
 	for i := range j.exchanges {
 		x := &j.exchanges[i]
 		x.bytes = s.Bytes[x.node]

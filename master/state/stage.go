@@ -29,6 +29,12 @@ type Stage struct {
 	Started  time.Time // when it was planned; zero before
 	Finished time.Time // when its last task was committed; zero while it is not complete
 
+	// FirstAttempt is the stage attempt of its tasks when they are planned. It rises with each round of a loop, and when the job starts over.
+	FirstAttempt int
+	// EarlierTasks were committed before that, in EarlierTime. Metrics and Failed include them.
+	EarlierTasks int
+	EarlierTime  time.Duration
+
 	tasks tree // without its nodes once the job has ended
 }
 
@@ -67,6 +73,24 @@ func (s *Stage) Changed(since *Stage) iter.Seq[*Task] {
 // each.
 func (s *Stage) NextPending(from int) *Task { return s.tasks.pending(from) }
 
+// addCounters adds the counters of the winners to sums, which may be nil.
+func (s *Stage) addCounters(sums map[string]int64) map[string]int64 {
+	for t := range s.Tasks() {
+		sums = addCounters(sums, t.Counters)
+	}
+	return sums
+}
+
+func addCounters(sums, more map[string]int64) map[string]int64 {
+	if sums == nil && len(more) > 0 {
+		sums = map[string]int64{}
+	}
+	for name, n := range more {
+		sums[name] += n
+	}
+	return sums
+}
+
 // Task is a snapshot of one task. It is either pending or committed. Only workers know whether it is running.
 type Task struct {
 	plan.Task
@@ -88,6 +112,8 @@ type Task struct {
 	Parts    []plan.Part
 	Counters map[string]int64 // the winner's
 	Metrics  plan.Metrics     // the winner's
+	// Continues says that the winner asks for another round of its loop.
+	Continues bool
 	// Failures are those of attempts since the task was planned or last lost a winner, the oldest first. They leave out
 	// FetchFailed.
 	Failures []Failure
@@ -95,6 +121,14 @@ type Task struct {
 	RetryAt time.Time
 	// CutOff are the workers on which the task's attempts could not read what other workers held.
 	CutOff []string
+}
+
+// ordinals returns the range of the splits or partitions that the task reads.
+func (t *Task) ordinals() (lo, hi int) {
+	if t.Split != nil {
+		return t.Index, t.Index + 1
+	}
+	return t.Lo, t.Hi
 }
 
 // Avoids reports whether the task should rather run on another worker: it failed on this one, or could not read its input

@@ -50,6 +50,9 @@ func (c Submit) apply(m *Machine) (Outcome, error) {
 		return Outcome{Job: j}, c.same(j)
 	}
 	j, err := c.job()
+	if err == nil {
+		err = m.CheckDirectory(c.Graph)
+	}
 	if err != nil {
 		return Outcome{}, err
 	}
@@ -60,6 +63,19 @@ func (c Submit) apply(m *Machine) (Outcome, error) {
 		m.note(AuditEntry{User: c.User, Action: "submit", Subject: c.ID, At: c.At})
 	}
 	return Outcome{Job: j}, nil
+}
+
+// CheckDirectory returns an error if a job that has not ended has the checkpoint directory of a graph. Each would remove the other's pieces.
+func (m *Machine) CheckDirectory(g *plan.Graph) error {
+	if g.Checkpoints == nil {
+		return nil
+	}
+	for _, j := range m.Active() {
+		if j.Graph.Checkpoints != nil && j.Graph.Checkpoints.Dir == g.Checkpoints.Dir {
+			return fmt.Errorf("job %s has not ended, and keeps its checkpoints in %s: wait for it, cancel it, or choose another directory (--checkpoints)", j.ID, g.Checkpoints.Dir)
+		}
+	}
+	return nil
 }
 
 // same returns an error unless this command made the job with its ID. Of an ended job it compares what is still known.

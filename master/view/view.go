@@ -26,13 +26,22 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Status.String()), Seconds: between(j.Submitted, j.Finished, now)}
 	input := make(map[int]int64) // by source, which several stages may read
 	for _, s := range j.Stages {
-		input[s.Root] = max(input[s.Root], s.InputBytes)
-		if !s.Skipped {
+		if !j.Reuse().Skipped[s.ID] {
+			input[s.Root] = max(input[s.Root], s.InputBytes)
+		}
+		if !s.Skipped || s.EarlierTasks > 0 {
 			out.Stages = append(out.Stages, stage(j, s, running, now))
 			out.FailedRecords += j.FailedRecords(s.ID)
 		}
 	}
 	out.NameInputs(j.Graph, j.Plan())
+	out.Loops = loops(j, &out)
+	if !j.Unlisted {
+		out.Notes = plan.Notes(j.Graph, j.Reuse())
+	}
+	if c := j.Graph.Checkpoints; j.Graph.Resumable() && (j.Status != state.Succeeded || c.Keep) {
+		out.Checkpoints = c.Dir
+	}
 	for source, bytes := range input {
 		out.InputBytes += bytes
 		if in := j.Graph.Nodes[source].Source; in != nil && in.Found != nil {
@@ -57,6 +66,26 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	return out
 }
 
+// loops describes the loops that have stages in a report.
+func loops(j *state.Job, r *report.Job) (out []report.Loop) {
+	for _, l := range j.Loops {
+		head := &j.Graph.Nodes[l.Head]
+		loop := report.Loop{Name: head.String(), Rounds: l.Current.Round, MaxRounds: head.Loop.Rounds, Ended: j.Ended(l)}
+		if loop.Ended {
+			loop.Rounds, loop.Converged = loop.Rounds+1, l.Converged
+		}
+		for i := range r.Stages {
+			if id := r.Stages[i].ID; j.Stages[id].Loop == l.Head {
+				loop.Stages = append(loop.Stages, id)
+			}
+		}
+		if len(loop.Stages) > 0 {
+			out = append(out, loop)
+		}
+	}
+	return out
+}
+
 // Done returns the finished share of a job: the mean of its stages, or the answered share of its requests if it makes calls.
 func Done(j *report.Job) float64 {
 	if j.State == report.Succeeded {
@@ -67,15 +96,21 @@ func Done(j *report.Job) float64 {
 	}
 	done := 0.0
 	for i := range j.Stages {
-		done += float64(j.Stages[i].Completed) / float64(max(j.Stages[i].Tasks, 1))
+		share := float64(j.Stages[i].Completed) / float64(max(j.Stages[i].Tasks, 1))
+		for _, l := range j.Loops {
+			if !l.Ended && slices.Contains(l.Stages, j.Stages[i].ID) {
+				share = float64(l.Rounds) / float64(max(l.MaxRounds, 1))
+			}
+		}
+		done += share
 	}
 	return done / float64(max(len(j.Stages), 1))
 }
 
 func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) report.Stage {
 	out := report.Stage{
-		ID: s.ID, Name: name(j.Graph, &s.Stage), Tasks: s.Len(), Completed: s.Committed,
-		Attempts: s.Committed + s.Failed, Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
+		ID: s.ID, Name: name(j.Graph, &s.Stage), Tasks: s.EarlierTasks + s.Len(), Completed: s.EarlierTasks + s.Committed,
+		Attempts: s.EarlierTasks + s.Committed + s.Failed, Seconds: s.EarlierTime.Seconds(), Metrics: s.Metrics, ExpectedBytes: s.InputBytes, Skew: s.Skew,
 		FailedRecords: j.FailedRecords(s.ID),
 	}
 	if s.MakesCalls(j.Graph) {
@@ -96,7 +131,7 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 		if end.IsZero() { // a failed or cancelled job leaves stages unfinished
 			end = j.Finished
 		}
-		out.Seconds = between(s.Started, end, now)
+		out.Seconds += between(s.Started, end, now)
 	}
 	return out
 }
@@ -121,6 +156,9 @@ func name(g *plan.Graph, s *plan.Stage) string {
 		if op := g.Nodes[n].Op; !isBookkeeping(op) {
 			names = append(names, op)
 		}
+	}
+	if s.Seals {
+		return "Checkpoint.seal"
 	}
 	return strings.Join(names, " → ")
 }

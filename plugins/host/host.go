@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"fletch/engine"
+	"fletch/internal/describe"
 	"fletch/internal/failpoint"
 	"fletch/local"
 	"fletch/plugins"
@@ -30,7 +31,7 @@ func Main(ctx context.Context, args []string) error {
 	case "serve":
 		return serve(ctx)
 	case "describe":
-		return describe(args[1:])
+		return answer(args[1:])
 	case "run":
 		return run(args[1:])
 	}
@@ -106,13 +107,13 @@ func serve(ctx context.Context) error {
 	return executor.Serve(context.WithoutCancel(ctx), executor.Config{Open: open.Open, Agent: agent, Files: files})
 }
 
-// describe is the main function of executor.Describe's child process.
-func describe(args []string) error {
+// answer is the main function of describe.Job's child process.
+func answer(args []string) error {
 	j, err := parsePluginJob(args)
 	if err != nil {
 		return err
 	}
-	return executor.Answer(inherited(3, "answer"), plugin, j.file, j.sha256, j.args)
+	return describe.Answer(inherited(3, "answer"), plugin.Load, j.file, j.sha256, j.args)
 }
 
 // run runs a plugin in the same way as fletch run runs a program.

@@ -3,6 +3,7 @@ package object
 import (
 	"context"
 	"errors"
+	"io"
 	"iter"
 	"strings"
 
@@ -22,7 +23,7 @@ func (s *store) Folder(ctx context.Context, root, below string) (storage.Folder,
 		return nil, err
 	}
 	client, err := s.client(ctx, n)
-	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + below + "/"), client}, err
+	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + strings.TrimPrefix(below+"/", "/")), client}, err
 }
 
 func (f folder) String() string { return strings.TrimSuffix(f.name.String(), "/") }
@@ -67,4 +68,52 @@ func (f folder) Delete(ctx context.Context, names ...string) error {
 		keys[i] = f.key + name
 	}
 	return f.client.Delete(ctx, keys...)
+}
+
+func (f folder) Create(name string) (storage.FolderFile, error) {
+	return folderFile{&file{output: &output{client: f.client, name: f.name}, key: f.key + name, listed: true}}, nil
+}
+
+// folderFile is a file that becomes an object when it is committed.
+type folderFile struct{ *file }
+
+func (f folderFile) Commit() error { return errors.Join(f.Sync(), f.Close()) }
+
+func (f folderFile) Discard() error { return errors.Join(f.Close(), f.abandon()) }
+
+func (f folder) Open(ctx context.Context, name string) (storage.File, error) {
+	is, err := f.client.Stat(ctx, f.key+name)
+	if errors.Is(err, ErrNotFound) {
+		return nil, storage.ErrGone
+	} else if err != nil {
+		return nil, err
+	}
+	return &folderObject{ctx, f, is}, nil
+}
+
+// folderObject is an open file of a folder. Each read is one request.
+type folderObject struct {
+	ctx    context.Context //nolint:containedctx // io.ReaderAt has none
+	folder folder
+	is     Object
+}
+
+func (o *folderObject) Size() int64 { return o.is.Size }
+
+func (*folderObject) Close() error { return nil }
+
+func (o *folderObject) ReadAt(p []byte, offset int64) (int, error) {
+	text, err := readBytes(o.ctx, o.folder.client, o.folder.name, o.is, offset, max(min(int64(len(p)), o.is.Size-offset), 0))
+	if errors.Is(err, ErrNotFound) || err == nil && len(text) < len(p) {
+		return copy(p, text), io.EOF
+	}
+	return copy(p, text), Failed(err)
+}
+
+func (f folder) Remove(ctx context.Context, prefix string) error {
+	uploads, err := f.client.Unfinished(ctx, f.key+prefix)
+	for _, u := range uploads {
+		err = errors.Join(err, f.client.Abandon(ctx, u.Key, u.ID))
+	}
+	return err
 }

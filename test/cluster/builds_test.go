@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"fletch/client"
+	"fletch/internal/describe"
 	"fletch/report"
 	"fletch/test/harness"
-	"fletch/worker/executor"
 )
 
 // TestBuilds has three workers of another build of fletch than the job's plugin, and one of the same. The job names no program that opens
@@ -43,7 +43,7 @@ func TestBuilds(t *testing.T) {
 
 	dir := t.TempDir()
 	job, args := pluginAlone(t, "unruly"), []string{"--wait", dir + "/free", "--output", dir + "/out"}
-	described, err := executor.Describe(t.Context(), executor.DescribeConfig{Executable: c.Command(t.Context()).Path, Path: job, Args: args})
+	described, err := describe.Job(t.Context(), describe.Config{Executable: c.Command(t.Context()).Path, Path: job, Args: args})
 	harness.Must(t, err)
 	id, err := submitAlone(t, c, job, described.Graph, args...)
 	harness.Must(t, err)

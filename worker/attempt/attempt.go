@@ -22,6 +22,7 @@ import (
 // Job holds what all attempts of one job share. Its exported fields must not change while attempts run.
 type Job struct {
 	Program exec.Program
+	Graph   *plan.Graph            // as it is listed; needed only for the orders of tasks
 	Stages  []plan.Stage           // with their partitions
 	Outputs map[int]storage.Output // by sink of files
 	SinkID  func(sink int) string  // of a connector
@@ -42,7 +43,8 @@ type Job struct {
 	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
 
-	shared sharedStates
+	shared      sharedStates
+	checkpoints checkpoints
 }
 
 func (j *Job) makesCalls(s *plan.Stage) bool { return j.Program[s.Root].Calls != nil }
@@ -66,6 +68,9 @@ type Spec struct {
 // error nothing of the attempt is left. The context is the one that user code gets. It ends when the attempt is cancelled.
 func (j *Job) Run(ctx context.Context, c *coro.Coroutine, spec Spec, done func(plan.Result, error)) {
 	a := &attempt{job: j, ctx: ctx, coroutine: c, spec: spec, shared: j.join(spec.Task.Stage), since: spec.Ordered}
+	if j.Stages[spec.Task.Stage].Loop == 0 { // a loop would go on without the record, to another result
+		a.maxFailed = j.MaxFailed
+	}
 	defer func() {
 		j.leave(spec.Task.Stage)
 		done(a.result, a.err)
@@ -82,6 +87,7 @@ type attempt struct {
 	coroutine *coro.Coroutine
 	spec      Spec
 	shared    *sharedState
+	maxFailed int
 
 	runs   int                 // so far
 	since  time.Time           // when its last run ended, or when it was asked for
@@ -99,11 +105,11 @@ func (a *attempt) run() {
 			a.err = fault.WithClass(fault.Permanent, a.err) // a search or another attempt would repeat the calls
 			return
 		}
-		if failure == nil || a.job.MaxFailed == 0 && failure.Record != "" {
+		if failure == nil || a.maxFailed == 0 && failure.Record != "" {
 			return
 		}
 		failed := a.err
-		search := &exec.Search{Most: max(a.job.MaxFailed-len(a.failed), 0)}
+		search := &exec.Search{Most: max(a.maxFailed-len(a.failed), 0)}
 		a.runOnce(a.newRun(search))
 		switch {
 		case a.err != nil && fault.ClassOf(a.err) != fault.User: // the search did not finish
@@ -111,13 +117,13 @@ func (a *attempt) run() {
 		case len(search.Found) == 0: // no single record causes the failure, or it was temporary
 			a.err = failed
 			return
-		case a.job.MaxFailed == 0:
+		case a.maxFailed == 0:
 			a.err = fault.WithClass(fault.User, search.Found[0].Failure)
 			return
 		}
 		a.failed = append(a.failed, search.Found...)
-		if len(a.failed) > a.job.MaxFailed {
-			a.err = exec.TooManyFailed(a.failed, a.job.MaxFailed)
+		if len(a.failed) > a.maxFailed {
+			a.err = exec.TooManyFailed(a.failed, a.maxFailed)
 			return
 		}
 	}
@@ -126,16 +132,17 @@ func (a *attempt) run() {
 // newRun returns a run of the attempt. If search is not nil, the run is a search and writes nothing.
 func (a *attempt) newRun(search *exec.Search) *run {
 	j, spec := a.job, &a.spec
-	stage := &j.Stages[spec.Task.Stage]
+	orders := cmp.Or(spec.Task.Orders, &plan.Orders{})
+	stage := j.Stages[spec.Task.Stage].Without(j.Graph, orders.Omit)
 	ctx := a.ctx
 	if split := spec.Task.Split; split != nil {
 		ctx = storage.Expect(ctx, split.Files)
 	}
 	a.runs++
-	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, failed: a.failed, since: a.since, task: &exec.Task{
+	r := &run{job: j, spec: a.spec, number: a.runs, coroutine: a.coroutine, stage: stage, orders: orders, failed: a.failed, since: a.since, task: &exec.Task{
 		Context: ctx, Coroutine: a.coroutine, Log: spec.Log, MaxLineBytes: j.MaxLineBytes, Sampled: stage.Sampled,
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
-		Search: search, Quarantined: a.quarantined(), MaxFailed: j.MaxFailed, Check: j.Check, FewParts: j.FewParts,
+		Search: search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
 	}}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }

@@ -32,6 +32,9 @@ type part struct {
 }
 
 func (r *run) openPart(sink, partition int) (sinkPart, error) {
+	if r.job.Program[sink].Kind == plan.Exchange {
+		return r.openPiece(sink)
+	}
 	if r.job.Program[sink].Connector != nil {
 		return r.openConnector(sink, partition), nil
 	}

@@ -27,6 +27,7 @@ type run struct {
 	spec      Spec
 	coroutine *coro.Coroutine
 	stage     *plan.Stage
+	orders    *plan.Orders // not nil
 	task      *exec.Task
 	number    int                 // among the runs of the attempt, from 1
 	ports     map[int]exec.Port   // for the exchanges that the stage writes
@@ -37,11 +38,19 @@ type run struct {
 	since     time.Time           // when the run began to wait
 	waited    time.Duration       // for memory and a core
 	wrote     time.Duration       // how long the ports have taken
+
+	committing    []*coro.Future[plan.Part] // of the latest pieces
+	reused        map[string]int64          // counts the pieces that it has taken
+	restored      *plan.Quarantine          // by a stage that seals
+	restoredLines []byte
 }
 
 func (r *run) execute() (plan.Result, error) {
 	r.task.Profile = profiling.Load()
 	if err := r.join(); err != nil {
+		return plan.Result{}, err
+	}
+	if err := r.expire(); err != nil {
 		return plan.Result{}, err
 	}
 	if err := r.openBlocks(); err != nil {
@@ -90,7 +99,7 @@ func (r *run) openBlocks() error {
 			r.ports[node] = discardPort{}
 			continue
 		}
-		if r.job.Program[node].Kind != plan.Exchange {
+		if r.job.Program[node].Kind != plan.Exchange || r.job.Program[node].Checkpoint != nil {
 			continue
 		}
 		if r.blocks == nil {
@@ -123,7 +132,13 @@ func (j *Job) partitions(exchange int) int {
 func (r *run) work() error {
 	t := r.spec.Task
 	root := r.job.Program[r.stage.Root]
+	if r.stage.Seals {
+		return r.seal()
+	}
 	if t.Split != nil {
+		if root.Connector != nil && t.Split.Recorded() {
+			return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
+		}
 		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
 			err = r.job.Program.Guard(r.task, root.ID, func() error {
 				src, err := root.Open(r.task, *t.Split)
@@ -140,6 +155,14 @@ func (r *run) work() error {
 	for p := t.Lo; p < t.Hi && !r.task.Search.Full(); p++ {
 		r.task.Ordinal = p
 		if err := r.runStage(p, func() (srcs []exec.Source, err error) {
+			if r.orders.Stored {
+				pieces, err := r.newPieceReader(p)
+				if err != nil {
+					return nil, err
+				}
+				r.task.Share.Must(shuffle.ReadBytes)
+				return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: p}}, nil
+			}
 			for _, exchange := range inputs {
 				srcs = append(srcs, r.read(exchange, p, p+1))
 			}
@@ -153,7 +176,11 @@ func (r *run) work() error {
 
 // read opens the partitions lo to hi-1 of an exchange.
 func (r *run) read(exchange, lo, hi int) exec.Source {
-	reader := r.job.Shuffle.NewReader(r.coroutine, r.spec.Producers[exchange], exchange, r.job.Program[exchange].Moved, lo, hi)
+	op, written := r.job.Program[exchange], exchange
+	if op.Loop != nil && r.orders.Round > 0 {
+		written = op.Loop.Next
+	}
+	reader := r.job.Shuffle.NewReader(r.coroutine, r.spec.Producers[exchange], written, op.Moved, lo, hi)
 	r.task.Share.Must(shuffle.ReadBytes)
 	return &blockSource{Reader: reader, share: r.task.Share, partition: lo}
 }
@@ -168,6 +195,11 @@ func (r *run) side(exchange, lo, hi int) (exec.Source, error) {
 
 // runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.
 func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err error) {
+	reused, err := r.reusePieces()
+	if err != nil || len(reused) == len(r.stage.Outputs) {
+		return err
+	}
+	stage := r.stage.Without(r.job.Graph, reused)
 	srcs, err := open()
 	if err != nil {
 		return err
@@ -177,18 +209,24 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	}
 	ports := maps.Clone(r.ports)
 	var parts []sinkPart
-	for _, node := range r.stage.Outputs {
-		if ports[node] != nil {
-			continue
+	for i, node := range stage.Outputs {
+		blocks := ports[node]
+		if blocks == nil || r.saves(node) {
+			p, err := r.openPart(node, partition)
+			if err != nil {
+				return err
+			}
+			parts, ports[node] = append(parts, p), timedPort{p, &r.wrote}
 		}
-		p, err := r.openPart(node, partition)
-		if err != nil {
-			return err
+		if blocks != nil && r.job.Program[node].Forwards() {
+			forward := &forwardPort{blocks: blocks, partition: uint32(partition % stage.OutputPartitions[i])}
+			if r.saves(node) {
+				forward.piece = ports[node]
+			}
+			ports[node] = forward
 		}
-		parts = append(parts, p)
-		ports[node] = timedPort{p, &r.wrote}
 	}
-	if err := r.job.Program.Run(r.task, r.stage, ports, srcs...); err != nil {
+	if err := r.job.Program.Run(r.task, stage, ports, srcs...); err != nil {
 		return err
 	}
 	if err := failpoint.Check(failpoint.ExecutorWorking); err != nil {
@@ -202,6 +240,11 @@ func (r *run) runStage(partition int, open func() ([]exec.Source, error)) (err e
 	}
 	r.wrote += time.Since(began)
 	return nil
+}
+
+// saves reports whether an output is the next state of a loop, and also goes to pieces.
+func (r *run) saves(node int) bool {
+	return r.orders.Saves && r.task.Search == nil && r.stage.Loop != 0 && node == r.job.Program[r.stage.Loop].Loop.Next
 }
 
 // commit commits everything that the run wrote.
@@ -239,7 +282,7 @@ func (r *run) commit() (plan.Result, error) {
 	if r.blocks != nil {
 		m.WriteNanos = max(0, m.WriteNanos-r.blocks.Metrics().SpillWaitNanos) // the ports waited for the directory
 	}
-	result.Counters = addCounters(result.Counters, storage.Bill())
+	result.Counters = addCounters(addCounters(result.Counters, r.reused), storage.Bill())
 	result.Counters = addCounters(result.Counters, r.task.Warnings.Counters(r.stage.ID))
 	return result, nil
 }

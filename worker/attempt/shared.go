@@ -11,7 +11,22 @@ import (
 // pool, so lookup tables outlast the change from one attempt to the next.
 type sharedStates struct {
 	sync.Mutex
-	stages map[int]*sharedState
+	stages  map[int]*sharedState
+	expired map[int]int // by loop: the latest plan.Orders.BlocksFrom
+}
+
+// expires reports whether an attempt is the first one with a later BlocksFrom for its loop.
+func (s *sharedStates) expires(loop, from int) bool {
+	s.Lock()
+	defer s.Unlock()
+	if s.expired[loop] >= from {
+		return false
+	}
+	if s.expired == nil {
+		s.expired = map[int]int{}
+	}
+	s.expired[loop] = from
+	return true
 }
 
 type sharedState struct {

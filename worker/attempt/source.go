@@ -12,7 +12,10 @@ import (
 
 // blockSource reads partitions as a Source.
 type blockSource struct {
-	*shuffle.Reader
+	Reader interface { // of blocks or of pieces
+		Next() (arrow.Record, error)
+		Close() error
+	}
 	share     *budget.Share // it includes the Reader's memory
 	partition int           // the first one
 	rows      int64         // of the batches before the last one

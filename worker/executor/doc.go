@@ -34,5 +34,5 @@
 // a parent-death signal. Go sets it, and checks that the parent has not died before. So the agent's death ends the
 // executor, whatever user code does.
 //
-// Describe is separate from all this. It asks a plugin for its graph, in a child process of the caller. This package is not an API.
+// This package is not an API.
 package executor

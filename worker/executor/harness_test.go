@@ -24,9 +24,6 @@ import (
 )
 
 func TestMain(m *testing.M) {
-	if len(os.Args) > 1 && os.Args[1] == "executor" {
-		os.Exit(child(os.Args[2:]))
-	}
 	// With the race detector each child would wait for a second at its end.
 	if err := os.Setenv("GORACE", "atexit_sleep_ms=0"); err != nil {
 		panic(err)

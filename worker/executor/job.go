@@ -64,7 +64,7 @@ func (x *executor) open(d *description, c *code, l limits) (*job, error) {
 		producers: map[int]producers{}, running: map[string]*running{},
 		program: code.Program(),
 		attempts: &attempt.Job{
-			Program: code.Program(), Stages: d.stages, Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
+			Program: code.Program(), Graph: d.graph, Stages: d.stages, Outputs: outputs, SinkID: c.steps.SinkID, Shuffle: store, Memory: memory.NewGoAllocator(),
 			Pool: budget.NewPool(l.poolBytes(), d.parallelism, d.slots), TempDir: d.dir, MaxLineBytes: d.maxLineBytes,
 			MaxFailed: d.maxFailed, FewParts: d.graph.OmitEmpty, Limits: x.rates,
 		},
@@ -86,7 +86,7 @@ func (d *description) outputs() (map[int]storage.Output, error) {
 	outputs := map[int]storage.Output{}
 	for i := range d.graph.Nodes {
 		n := &d.graph.Nodes[i]
-		if !n.WritesFiles() {
+		if !n.WritesFiles() || !d.graph.Commits(i) {
 			continue
 		}
 		o, err := storage.JoinOutput(storage.OutputID(d.id, n.ID), *n.Sink)

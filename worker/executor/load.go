@@ -56,6 +56,7 @@ func (x *executor) load(m *api.Load) error {
 		if l.code == nil {
 			l.code = &code{steps: &steps.Job{ID: d.id, Graph: d.graph}}
 		}
+		l.code = &code{steps: l.code.steps.Listed(d.graph), job: l.code.job, closeResources: l.code.closeResources}
 		if l.code.job == nil && d.plugin != "" && (len(d.stages) > 0 || d.graph.HasConnectors()) {
 			l.code, l.err = d.open(x.config.Open)
 		}
@@ -137,6 +138,9 @@ func checkStages(g *plan.Graph, stages []plan.Stage) error {
 			if node >= len(g.Nodes) {
 				return fmt.Errorf("stage %d has operator %d, but the graph has only %d", i, node, len(g.Nodes))
 			}
+		}
+		if s.Loop >= len(g.Nodes) || s.Loop != 0 && g.Nodes[s.Loop].Loop == nil {
+			return fmt.Errorf("stage %d is in operator %d, which is not a loop", i, s.Loop)
 		}
 		if s.ID != i {
 			return fmt.Errorf("stage %d is at position %d", s.ID, i)

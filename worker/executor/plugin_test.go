@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"fletch/api"
+	"fletch/internal/describe"
 	"fletch/test/harness"
 )
 
@@ -35,11 +36,11 @@ func TestPlugin(t *testing.T) {
 	input, output := text(t), filepath.Join(t.TempDir(), "out")
 	args := []string{"--input", input, "--output", output}
 	var printed bytes.Buffer
-	described, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, Args: args, Stderr: &printed, Timeout: testTimeout, linger: testTimeout})
+	described, err := describe.Job(t.Context(), describe.Config{Executable: program, Path: plugin, Args: args, Stderr: &printed, Timeout: testTimeout})
 	if err != nil || printed.Len() > 0 {
 		t.Fatalf("describe: %v, it printed %q", err, printed.String())
 	}
-	if _, err := Describe(t.Context(), DescribeConfig{Executable: program, Path: plugin, SHA256: strings.Repeat("0", 64), Timeout: testTimeout, linger: testTimeout}); err == nil ||
+	if _, err := describe.Job(t.Context(), describe.Config{Executable: program, Path: plugin, SHA256: strings.Repeat("0", 64), Timeout: testTimeout}); err == nil ||
 		!strings.Contains(err.Error(), "SHA-256") {
 		t.Errorf("a plugin of another digest gives %v", err)
 	}

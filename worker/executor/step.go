@@ -43,10 +43,10 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 	}}
 	switch m.GetKind() {
 	case api.Step_LIST:
-		return list(ctx, job, result)
+		return list(ctx, job, int(m.GetPartitions()), result)
 	case api.Step_PLAN:
 		splits, err := job.Plan(ctx, int(m.GetSource()))
-		result.Listing = api.ListingOf(map[int][]plan.Split{int(m.GetSource()): splits}, nil)
+		result.Listing = api.ListingOf(plan.Listing{Splits: map[int][]plan.Split{int(m.GetSource()): splits}})
 		return err
 	case api.Step_BEGIN:
 		err := outputs.Begin(ctx)
@@ -64,7 +64,7 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		return outputs.Commit(ctx, parts, quarantine, m.GetRepeated())
 	case api.Step_CLEAN_UP:
 		_, missing := outputs.Staged()
-		err := outputs.Cleanup(ctx)
+		err := outputs.Cleanup(ctx, m.GetSucceeded())
 		result.Missing = missing && err == nil
 		return err
 	}
@@ -72,36 +72,28 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 }
 
 // list lists the job's sources, and checks its outputs of files.
-func list(ctx context.Context, job *steps.Job, result *api.StepResult) error {
+func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepResult) error {
 	if !job.Graph.HasConnector(plan.Source) {
 		var cancel context.CancelFunc
 		ctx, cancel = context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("the inputs could not be listed within %v", listTimeout))
 		defer cancel()
 	}
-	graph := *job.Graph
-	graph.Nodes = slices.Clone(graph.Nodes)
-	stages, err := plan.Stages(&graph)
+	stages, err := plan.Stages(job.Graph)
 	if err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
-	splits, err := job.List(ctx, &graph, stages)
+	listing, warnings, err := job.List(ctx, stages, partitions)
 	if err != nil {
 		return err
 	}
-	found := map[int]plan.Found{}
-	for i := range graph.Nodes {
-		if source := graph.Nodes[i].Source; source != nil && source.Found != nil {
-			found[i] = *source.Found
-		}
-	}
-	for _, warning := range storage.Warnings(&graph) {
+	for _, warning := range warnings {
 		result.Warnings = append(result.Warnings, api.Text(warning))
 	}
-	if result.Listing = api.ListingOf(splits, found); result.Listing.TooLarge() {
+	if result.Listing = api.ListingOf(listing); result.Listing.TooLarge() {
 		result.Listing, result.Conclusive = nil, true
 		return fault.WithClass(fault.Permanent, errors.New("the list of the job's input files is too large: read fewer, larger files"))
 	}
-	return job.CheckVacant()
+	return job.Listed(listing.Graph(job.Graph)).CheckVacant()
 }
 
 // classify says in a result what the leader has to know about an error.
@@ -125,7 +117,7 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 		result.Holder = api.Text(reserved.Holder)
 	}
 	// What exists here exists, even if a worker without this file system would not see it.
-	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist)
+	result.Conclusive = result.GetConclusive() || errors.Is(err, fs.ErrExist) || errors.As(err, new(*plan.ResumeError))
 	result.Missing = errors.Is(err, storage.ErrNotVisible) || errors.Is(err, fs.ErrNotExist)
 	if kind == api.Step_LIST || kind == api.Step_BEGIN { // the user waits, and no work is lost
 		result.Temporary = class == fault.Cancelled || serverIsDown(err)

@@ -17,15 +17,15 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/describe"
 	"fletch/local"
-	"fletch/worker/executor"
 )
 
 // child is the running program of a job.
 type child struct {
 	cmd    *exec.Cmd
 	status *os.File // receives local.Main's status; a file, so that writing never blocks
-	config local.Config
+	config Config
 	help   bool       // the job was asked for its help, which package flag prints before it ends the process
 	ended  chan error // receives the result of cmd.Wait; capacity 1
 }
@@ -41,7 +41,7 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("make a file for the job's status: %w", err), p.release())
 	}
-	c := &child{cmd: exec.CommandContext(context.WithoutCancel(ctx), p.path, append(p.args, config.Args...)...), status: status, config: config.Local, help: executor.AsksHelp(config.Args), ended: make(chan error, 1)}
+	c := &child{cmd: exec.CommandContext(context.WithoutCancel(ctx), p.path, append(p.args, config.Args...)...), status: status, config: config, help: describe.AsksHelp(config.Args), ended: make(chan error, 1)}
 	c.cmd.Args[0] = p.name
 	c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.cmd.ExtraFiles = []*os.File{status}
@@ -107,7 +107,10 @@ func (c *child) outcome(err error, interrupted bool) (code int, _ error) {
 		return 0, fmt.Errorf("read the job's status: %w", err)
 	}
 	if !status.Ended || status.Code != local.ExitDone {
-		local.Sweep(c.config, status.Outputs) // a second signal stops the child immediately, without cleaning up
+		local.Sweep(c.config.Local, status.Outputs) // a second signal stops the child immediately, without cleaning up
+		if status.Checkpoints != "" && c.config.Resumable != nil {
+			c.config.Resumable(status.Checkpoints)
+		}
 	}
 	if status.Ended && (status.Publishing == "" || status.Code != local.ExitInterrupted) { // a second signal ends the child without a message
 		return status.Code, nil // not the exit code of the process, which a second signal may have killed after that

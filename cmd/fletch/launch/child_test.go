@@ -27,7 +27,7 @@ func TestEndWhilePublishing(t *testing.T) {
 			t.Fatal(err)
 		}
 		status.WriteString("output " + strconv.Quote(output) + "\npublishing words-1f\n" + test.last)
-		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: local.Config{TempDir: t.TempDir()}}
+		c := &child{cmd: exec.Command("sh", "-c", test.script), status: status, config: Config{Local: local.Config{TempDir: t.TempDir()}}}
 		_, err = c.outcome(c.cmd.Run(), false)
 		status.Close()
 		if err == nil || !strings.HasSuffix(err.Error(), "_SUCCESS contains words-1f in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {

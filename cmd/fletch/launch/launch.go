@@ -21,6 +21,8 @@ type Config struct {
 	Env    []string     // the job's variables and the engine's settings, as NAME=value; they override this process's environment
 	Local  local.Config // the same settings, parsed
 	Stderr io.Writer    // receives messages before the job starts
+	// Resumable is called with the job's checkpoint directory if the job has not succeeded, and can be resumed. It may be nil.
+	Resumable func(dir string)
 }
 
 // UsageError means that the command line is wrong. Nothing was run.

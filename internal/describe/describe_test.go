@@ -1,4 +1,4 @@
-package executor
+package describe
 
 import (
 	"bytes"
@@ -17,6 +17,7 @@ import (
 	"testing"
 	"time"
 
+	"go.uber.org/goleak"
 	"golang.org/x/sys/unix"
 
 	"fletch/api"
@@ -27,29 +28,43 @@ import (
 	"fletch/format/textio"
 )
 
-// child is this program as the child of Describe. It knows the plugins named in jobs.
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == "executor" {
+		os.Exit(child(os.Args[2:]))
+	}
+	// With the race detector each child would wait for a second at its end.
+	if err := os.Setenv("GORACE", "atexit_sleep_ms=0"); err != nil {
+		panic(err)
+	}
+	goleak.VerifyTestMain(m)
+}
+
+// testTimeout is how long a test waits for something that must happen.
+const testTimeout = 2 * time.Minute
+
+func counts(args []string) (*engine.Job, error) {
+	job := engine.NewJob("counts")
+	csvio.Write(engine.Count(engine.FlatMap(textio.Read(job, args[0]), strings.FieldsSeq)), args[1])
+	return job, nil
+}
+
+// child is this program as the child of Job. It knows the plugins named in jobs.
 func child(args []string) int {
 	flags := flag.NewFlagSet("child", flag.ExitOnError)
 	sha := flags.String("sha256", "", "")
 	if args[0] != "describe" || flags.Parse(args[1:]) != nil || flags.Arg(1) != "--" {
 		return 100
 	}
-	p := Plugin{
-		Check: func(_, sha256 string) error {
-			if sha256 == "bad" {
-				return errors.New("the plugin has another digest")
-			}
-			return nil
-		},
-		Open: func(path string, _ []string) (func([]string) (*engine.Job, error), error) {
-			switch path {
-			case "missing":
-				return nil, errors.New("it has no function Job")
-			case "init exits":
-				os.Exit(7)
-			}
-			return jobs[path], nil
-		},
+	p := func(path, sha256 string, _ []string) (func([]string) (*engine.Job, error), error) {
+		switch {
+		case sha256 == "bad":
+			return nil, fault.WithClass(fault.Permanent, errors.New("the plugin has another digest"))
+		case path == "missing":
+			return nil, fault.WithClass(fault.Permanent, errors.New("it has no function Job"))
+		case path == "init exits":
+			os.Exit(7)
+		}
+		return jobs[path], nil
 	}
 	unix.CloseOnExec(answerFD)
 	if err := Answer(os.NewFile(answerFD, "answer"), p, flags.Arg(0), *sha, flags.Args()[2:]); err != nil {
@@ -136,7 +151,7 @@ var jobs = map[string]func(args []string) (*engine.Job, error){
 func describes(t *testing.T, plugin string, args ...string) (graph *plan.Graph, printed string, err error) {
 	t.Helper()
 	var out bytes.Buffer
-	described, err := Describe(t.Context(), DescribeConfig{Path: plugin, Args: args, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
+	described, err := Job(t.Context(), Config{Path: plugin, Args: args, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
 	if err != nil {
 		return nil, out.String(), err
 	}
@@ -200,7 +215,7 @@ func TestDescribeFailures(t *testing.T) {
 	} {
 		t.Run(c.plugin+c.sha, func(t *testing.T) {
 			var out bytes.Buffer
-			described, err := Describe(t.Context(), DescribeConfig{Path: c.plugin, SHA256: c.sha, Args: []string{"a", "b"}, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
+			described, err := Job(t.Context(), Config{Path: c.plugin, SHA256: c.sha, Args: []string{"a", "b"}, Stderr: &out, Timeout: testTimeout, linger: testTimeout})
 			if described != nil || err == nil || !strings.Contains(err.Error(), c.want) || fault.ClassOf(err) != c.class {
 				t.Errorf("the error is %v of class %v, want %v: %s", err, fault.ClassOf(err), c.class, c.want)
 			}
@@ -250,14 +265,14 @@ func TestDescribePrints(t *testing.T) {
 func TestDescribeEnds(t *testing.T) {
 	dir := t.TempDir()
 	pid := filepath.Join(dir, "pid")
-	if _, err := Describe(t.Context(), DescribeConfig{Path: "hangs", Timeout: time.Millisecond}); err == nil || !strings.HasSuffix(err.Error(), "did not return within 1ms") {
+	if _, err := Job(t.Context(), Config{Path: "hangs", Timeout: time.Millisecond}); err == nil || !strings.HasSuffix(err.Error(), "did not return within 1ms") {
 		t.Errorf("a hanging function gives %v", err)
 	}
 
 	// The same, but the time starts when the function runs.
 	runtime.LockOSThread() // as in Describe
 	defer runtime.UnlockOSThread()
-	d, err := startDescriber(DescribeConfig{Executable: "/proc/self/exe", Path: "hangs", Args: []string{pid}, Stderr: io.Discard, linger: testTimeout})
+	d, err := startDescriber(Config{Executable: "/proc/self/exe", Path: "hangs", Args: []string{pid}, Stderr: io.Discard, linger: testTimeout})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -272,7 +287,7 @@ func TestDescribeEnds(t *testing.T) {
 		awaitFile(pid + "2")
 		cancel(errors.New("given up"))
 	}()
-	if _, err := Describe(ctx, DescribeConfig{Path: "hangs", Args: []string{pid + "2"}, Timeout: testTimeout}); err == nil || err.Error() != "given up" {
+	if _, err := Job(ctx, Config{Path: "hangs", Args: []string{pid + "2"}, Timeout: testTimeout}); err == nil || err.Error() != "given up" {
 		t.Errorf("a caller that gives up gets %v", err)
 	}
 	vanished(t, pid+"2")
@@ -323,7 +338,7 @@ func eventually(is func() bool) bool {
 
 // TestDescribeNobody has no program to start.
 func TestDescribeNobody(t *testing.T) {
-	if _, err := Describe(t.Context(), DescribeConfig{Executable: "/nonexistent", Path: "x"}); !errors.Is(err, os.ErrNotExist) {
+	if _, err := Job(t.Context(), Config{Executable: "/nonexistent", Path: "x"}); !errors.Is(err, os.ErrNotExist) {
 		t.Errorf("the error is %v", err)
 	}
 }
@@ -333,7 +348,9 @@ func FuzzAnswer(f *testing.F) {
 	var whole bytes.Buffer
 	job := engine.NewJob("fuzz")
 	textio.Write(textio.Read(job, "in"), "out")
-	p := Plugin{Check: func(string, string) error { return nil }, Open: opens(func([]string) (*engine.Job, error) { return job, nil })}
+	p := func(string, string, []string) (func([]string) (*engine.Job, error), error) {
+		return func([]string) (*engine.Job, error) { return job, nil }, nil
+	}
 	graph, err := describe(&whole, p, "", "", nil)
 	if err == nil {
 		err = writePart(&whole, partGraph, api.GraphOf(graph))

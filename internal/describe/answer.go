@@ -1,4 +1,4 @@
-package executor
+package describe
 
 import (
 	"encoding/binary"
@@ -6,6 +6,9 @@ import (
 	"flag"
 	"fmt"
 	"io"
+	"os"
+	"strconv"
+	"time"
 
 	"golang.org/x/sys/unix"
 	"google.golang.org/protobuf/proto"
@@ -106,12 +109,15 @@ func parseGraph(message []byte) (*plan.Graph, error) {
 	return g, nil
 }
 
-// Answer is the child's side of Describe. It calls the plugin's function Job and writes the result to w.
-func Answer(w io.Writer, p Plugin, path, sha256 string, args []string) error {
+// Loader checks and opens a plugin, and returns its function Job.
+type Loader func(path, sha256 string, args []string) (func(args []string) (*engine.Job, error), error)
+
+// Answer is the child's side of Job. It calls the plugin's function Job and writes the result to w.
+func Answer(w io.Writer, load Loader, path, sha256 string, args []string) error {
 	if err := limitData(); err != nil {
 		return err
 	}
-	graph, err := describe(w, p, path, sha256, args)
+	graph, err := describe(w, load, path, sha256, args)
 	if err == nil {
 		if protocol := api.ProtocolFor(graph, nil); protocol > api.BaseProtocol { // an older fletch passes it on, so the job is refused
 			if err := writePart(w, partOpened, &api.Opened{Protocol: protocol}); err != nil {
@@ -131,15 +137,19 @@ func Answer(w io.Writer, p Plugin, path, sha256 string, args []string) error {
 }
 
 // describe returns the job's graph. Errors from the function Job keep their class.
-func describe(w io.Writer, p Plugin, path, sha256 string, args []string) (*plan.Graph, error) {
-	declare, err := p.Load(path, sha256, args)
+func describe(w io.Writer, load Loader, path, sha256 string, args []string) (*plan.Graph, error) {
+	declare, err := load(path, sha256, args)
 	if err != nil {
 		return nil, err
 	}
 	if err := writePart(w, partOpened, &api.Opened{Protocol: api.BaseProtocol}); err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	job, err := engine.Declare(declare, args)
+	submitted := time.Now()
+	if nanos, err := strconv.ParseInt(os.Getenv(submittedEnv), 10, 64); err == nil && nanos != 0 {
+		submitted = time.Unix(0, nanos)
+	}
+	job, err := engine.DeclareAt(declare, args, submitted)
 	if err != nil {
 		return nil, err
 	}

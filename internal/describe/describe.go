@@ -1,4 +1,6 @@
-package executor
+// Package describe asks a plugin for the graph of its job, in a child process of the caller, because a plugin can never be unloaded, and its
+// code may do anything to a process. Job is the parent's side and Answer the child's. The messages: docs/format/executor.md.
+package describe
 
 import (
 	"cmp"
@@ -11,6 +13,7 @@ import (
 	"os/exec"
 	"runtime"
 	"slices"
+	"strconv"
 	"syscall"
 	"time"
 
@@ -21,8 +24,8 @@ import (
 	"fletch/internal/mask"
 )
 
-// DescribeConfig names the plugin whose graph is wanted. A zero field takes its default.
-type DescribeConfig struct {
+// Config names the plugin whose graph is wanted. A zero field takes its default.
+type Config struct {
 	// Executable is the program that has the command "executor describe". Default: this program.
 	Executable string
 	// Path is the plugin's file.
@@ -31,6 +34,8 @@ type DescribeConfig struct {
 	SHA256 string
 	// Args are the job's own arguments.
 	Args []string
+	// Submitted is the time of the job's submission, as in plan.Graph. Default: now.
+	Submitted int64
 	// Env are the job's variables and secrets, as NAME=value. They override this process's environment.
 	Env []string
 	// Mask is applied to what the job's code prints, and to its errors. Default: none.
@@ -65,11 +70,11 @@ type Description struct {
 	Protocol uint32 // the version that the job needs
 }
 
-// Describe asks a plugin for the graph of its job, with absolute paths of inputs and outputs. The plugin's code runs in
-// a separate process, which has ended when Describe returns. If the arguments ask for the job's help, the help is
+// Job asks a plugin for the graph of its job, with absolute paths of inputs and outputs. The plugin's code runs in
+// a separate process, which has ended when Job returns. If the arguments ask for the job's help, the help is
 // printed and the error is flag.ErrHelp. A mistake in the arguments is a UsageError. Any other error of the job's code
 // has class fault.User or fault.Permanent, and may have a method Frames, as exec.OperatorError does.
-func Describe(ctx context.Context, config DescribeConfig) (*Description, error) {
+func Job(ctx context.Context, config Config) (*Description, error) {
 	config.Executable = cmp.Or(config.Executable, "/proc/self/exe")
 	if config.Stderr == nil {
 		config.Stderr = io.Discard
@@ -94,10 +99,13 @@ type describer struct {
 	ended  chan error  // capacity 1: receives once the child has ended and can still be waited for
 }
 
+// submittedEnv names the variable that passes Config.Submitted. Programs before version 1.8 would refuse a flag.
+const submittedEnv = "_FLETCH_SUBMITTED"
+
 // answerFD is the descriptor on which the child answers: the first one of ExtraFiles.
 const answerFD = 3
 
-func startDescriber(config DescribeConfig) (*describer, error) {
+func startDescriber(config Config) (*describer, error) {
 	r, w, err := os.Pipe()
 	if err != nil {
 		return nil, err
@@ -108,6 +116,7 @@ func startDescriber(config DescribeConfig) (*describer, error) {
 		mask: config.Mask, answer: make(chan []byte, 1), ended: make(chan error, 1),
 	}
 	d.cmd.Args[0], d.cmd.Env = "fletch", append(os.Environ(), config.Env...)
+	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10))
 	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed
 	d.cmd.ExtraFiles = []*os.File{w}

@@ -1,0 +1,29 @@
+package engine
+
+import (
+	"reflect"
+
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// Checkpoint returns the records of in, in their order, after it has stored them in the job's checkpoint directory. If the job fails, the
+// next run with --resume reads them from there, and skips the work that made them. See docs/guide/resume.md.
+//
+// The name must be unique in the job. A stored checkpoint is used only if the operators before it, its record type, the job's inputs and
+// arguments, and version are unchanged. The engine can't see what a function does, so change version when you change one before the checkpoint.
+func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
+	out := in.d.forward("Checkpoint", reflect.TypeFor[T]())
+	out.op().Checkpoint = &plan.Checkpoint{Name: name, Version: version}
+	return Dataset[T]{d: out}
+}
+
+// forward adds an exchange that keeps the records together and in order. The attempt's port chooses their partition.
+func (in dataset) forward(name string, typ reflect.Type) dataset {
+	out := in.exchange(name, typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByInput}, nil)
+	op := out.op()
+	op.Moved = out.typ.Schema()
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream { return exec.Sink(t, out.node, port, out.typ) }
+	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, out.typ, to) }
+	return out
+}

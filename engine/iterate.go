@@ -1,0 +1,112 @@
+package engine
+
+import (
+	"reflect"
+	"slices"
+	"unsafe"
+
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+)
+
+// Convergence says how a loop has ended.
+type Convergence struct {
+	Rounds    int  // that have run
+	Converged bool // false if the loop has ended only because it reached its maximum
+}
+
+// Iterate applies step to a dataset again and again, inside one job. Each round gets the dataset next of the round before; the first one
+// gets initial. The loop ends after a round in which done has no false record, or after maxRounds. Iterate returns the last next, and a
+// dataset with one Convergence. See docs/guide/resume.md#iterate-until-done.
+//
+// step is called once, to declare the operators of a round. It may use other datasets of the job, which are computed and shuffled only once.
+// What it computes from state can leave it only through next and done. A record that fails in a round is never quarantined.
+func Iterate[T any](initial Dataset[T], maxRounds int, step func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {
+	result, outcome := initial.d.iterate(reflect.TypeFor[T](), maxRounds, step != nil, func(state dataset) (dataset, dataset) {
+		next, done := step(Dataset[T]{d: state})
+		return next.d, done.d
+	})
+	return Dataset[T]{d: result}, Dataset[Convergence]{d: outcome}
+}
+
+func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, step func(dataset) (next, done dataset)) (result, outcome dataset) {
+	head := in.forward("Iterate", typ)
+	j := head.job
+	if head.require(isGiven, "the function is nil"); rounds == 0 || !isGiven {
+		return in, FromSlice(j, []Convergence{{}}).d
+	}
+	outer := j.loop
+	j.loop = &loop{head: head.node, kept: map[int]dataset{}, varies: map[int]bool{head.node: true}}
+	defer func() { j.loop = outer }()
+	next, done := step(head)
+	if next.job != j || done.job != j {
+		head.require(false, "the step must return two datasets of its job")
+		return in, FromSlice(j, []Convergence{{}}).d
+	}
+	next, done = next.inEachRound(typ), done.inEachRound(reflect.TypeFor[bool]())
+	result = next.forward("Iterate.next", typ)
+	outcome = done.gather("Iterate.done", reflect.TypeFor[Convergence](), plan.MakesOrder)
+	op := outcome.op()
+	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
+		return exec.AnyFalse(exec.RoundRobin(t, outcome.node, port, outcome.typ, 1), unsafe.Pointer(&Convergence{}))
+	}
+	op.Pull = func(t *exec.Task, _ exec.Source, to exec.Stream) error {
+		exec.One(to, unsafe.Pointer(&Convergence{t.Rounds, t.Converged}))
+		return nil
+	}
+	head.op().Loop = &plan.Loop{Rounds: rounds, Next: result.node, Done: outcome.node}
+	return result, outcome
+}
+
+// loop is an Iterate whose step is being declared.
+type loop struct {
+	head   int
+	kept   map[int]dataset // by node: the exchange that keeps its records for all rounds
+	varies map[int]bool    // by node, as far as it is known: its records change from round to round
+}
+
+// varies reports whether a node depends on the state of the current loop.
+func (j *Job) varies(node int) bool {
+	if j.loop == nil || node < j.loop.head {
+		return false
+	}
+	varies, known := j.loop.varies[node]
+	if !known {
+		varies = slices.ContainsFunc(slices.Concat(j.ops[node].Inputs, j.ops[node].Sides), j.varies)
+		j.loop.varies[node] = varies
+	}
+	return varies
+}
+
+// inEachRound returns the dataset for an operator that has to read all of it in each round of the current loop. If some of its records come
+// from a stage that need not run again, they pass an exchange that keeps them. Otherwise each round would repeat that stage.
+func (in dataset) inEachRound(typ reflect.Type) dataset {
+	j := in.job
+	if !j.hasConstantRoot(in.node, map[int]bool{}) {
+		return in
+	}
+	if _, ok := j.loop.kept[in.node]; !ok {
+		j.loop.kept[in.node] = in.forward("Iterate.keep", typ)
+	}
+	return j.loop.kept[in.node]
+}
+
+func (j *Job) hasConstantRoot(node int, seen map[int]bool) bool {
+	op := j.ops[node]
+	if op.Kind != plan.Narrow {
+		return !j.varies(node) && !(op.Forwards() && j.loop.kept[op.Inputs[0]].node == node)
+	}
+	if seen[node] {
+		return false
+	}
+	seen[node] = true
+	return slices.ContainsFunc(op.Inputs, func(in int) bool { return j.hasConstantRoot(in, seen) })
+}
+
+// beside returns the dataset for an operator whose side input is computed from another one.
+func (in dataset) beside(side dataset) dataset {
+	if in.job == nil || side.job != in.job || in.typ == nil || !in.job.varies(side.node) {
+		return in
+	}
+	return in.inEachRound(in.typ.Codec().Type())
+}

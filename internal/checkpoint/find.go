@@ -1,0 +1,192 @@
+package checkpoint
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"time"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// Search is what the list step of a job does with its checkpoint directory: Load, Find, Sizes and Finish, in this order. It writes nothing.
+type Search struct {
+	dir     Dir
+	job     string // its ID
+	graph   *plan.Graph
+	earlier *plan.Earlier
+	was     record // zero unless the job is resumed
+	is      record
+}
+
+// Load reads the record of a job's earlier runs. The error is a plan.ResumeError if the job has another time than the first one.
+func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
+	d, err := Open(ctx, g)
+	if err != nil {
+		return nil, err
+	}
+	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}}
+	var found record
+	switch err := get(ctx, d, recordName, &found); {
+	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
+		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
+	case errors.Is(err, storage.ErrGone):
+	case errors.Is(err, plan.ErrDamaged) && g.Checkpoints.Resume:
+		return nil, permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err) //nolint:errorlint // no attempt has failed
+	case errors.Is(err, plan.ErrDamaged):
+	case err != nil:
+		return nil, err
+	case found.Job != g.Job:
+		return nil, permanentf("%s has the checkpoints of job %s: choose another directory (--checkpoints), or remove it", d.folder, found.Job)
+	case !g.Checkpoints.Resume && len(found.Checkpoints) > 0:
+		s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
+	case !g.Checkpoints.Resume:
+	case found.Submitted != g.Submitted:
+		return nil, &plan.ResumeError{Submitted: found.Submitted}
+	default:
+		s.was = found
+		s.note("resumes the job that was submitted at %s", time.Unix(0, found.Submitted).UTC().Format(time.RFC3339))
+	}
+	return s, nil
+}
+
+func (s *Search) note(format string, args ...any) {
+	s.earlier.Notes = append(s.earlier.Notes, fmt.Sprintf(format, args...))
+}
+
+// Find returns what is there of the job's checkpoints and outputs. splits has those of the sources of files.
+func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitions int) (*plan.Earlier, error) {
+	g := s.graph
+	in := inputsOf(g, splits, partitions)
+	s.earlier.Unversioned = in.unversioned
+	s.is = record{Job: g.Job, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
+	own := run{ID: s.job}
+	for i := range g.Nodes {
+		switch n := &g.Nodes[i]; {
+		case n.Checkpoint != nil:
+			stored, err := s.checkpoint(ctx, in, n)
+			if err != nil {
+				return nil, err
+			}
+			s.earlier.Stored = append(s.earlier.Stored, stored)
+			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, in.of(i)}
+		case n.Sink != nil && !n.WritesStdout():
+			published, err := s.published(ctx, in, n)
+			if err != nil {
+				return nil, err
+			}
+			if published {
+				s.earlier.Published = append(s.earlier.Published, i)
+				s.note("%s is skipped: an earlier run has published it", n.Sink.Path)
+			}
+			own.Outputs = append(own.Outputs, output{storage.OutputID(s.job, i), hash(n.Sink.Path), in.of(i)})
+		}
+	}
+	s.is.Runs = append(s.was.Runs[max(len(s.was.Runs)+1-maxRuns, 0):], own)
+	return s.earlier, nil
+}
+
+// newID returns an ID that no earlier run has used for a checkpoint.
+func (s *Search) newID(n *plan.Node) string {
+	return n.Checkpoint.Name + "-" + hash(fmt.Sprint(s.job, s.graph.Submitted))[:12]
+}
+
+func (s *Search) checkpoint(ctx context.Context, in *inputs, n *plan.Node) (plan.Stored, error) {
+	stored := plan.Stored{Node: n.ID, ID: s.newID(n)}
+	was, known := s.was.Checkpoints[n.Checkpoint.Name]
+	if !known {
+		if s.was.Job != "" {
+			stored.Note = "the previous run did not have it"
+		}
+		return stored, nil
+	}
+	if stored.Note = in.changed(n.ID, was.Fingerprint); stored.Note != "" {
+		return stored, nil
+	}
+	stored.ID = was.ID
+	switch seal, err := s.dir.readSeal(ctx, was.ID); {
+	case errors.Is(err, storage.ErrGone):
+		stored.Note = "it is incomplete"
+	case errors.Is(err, plan.ErrDamaged):
+		stored.Note = "its list of pieces is damaged"
+	case err != nil:
+		return stored, err
+	default:
+		stored.Seal, stored.Note = &seal.Seal, fmt.Sprintf("it was completed %v ago", max(time.Since(seal.Sealed), 0).Round(time.Second))
+	}
+	return stored, nil
+}
+
+// published reports whether an earlier run has published what a sink would write.
+func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node) (published bool, err error) {
+	if s.graph.OnlyNew() { // the output's own list says what it has
+		return false, nil
+	}
+	path := hash(n.Sink.Path)
+	for _, r := range s.was.Runs {
+		for _, o := range r.Outputs {
+			switch {
+			case o.Path != path:
+				continue
+			case n.Connector != nil:
+				published, err = s.dir.committed(ctx, n, o.ID)
+			default:
+				published, err = storage.PublishedBy(ctx, n.Sink.Path, o.ID)
+			}
+			if err != nil {
+				return false, err
+			}
+			why := in.changed(n.ID, o.Fingerprint)
+			switch {
+			case !published:
+			case why == "":
+				return true, nil
+			case n.Connector != nil || n.Sink.Mode != plan.Replace:
+				return false, permanentf("job %s has published %s, but %s since: take that result out, and run the job without --resume", r.ID, n.Sink.Path, why)
+			}
+		}
+	}
+	return false, nil
+}
+
+func sizesKey(n *plan.Node) string { return hash([]string{n.Op, n.Connector.Name, n.Type}) }
+
+// Sizes returns splits with the sizes that a connector's source had in the previous run, or nil. They can't be read: see plan.Split.Recorded.
+func (s *Search) Sizes(n *plan.Node) (splits []plan.Split) {
+	for _, bytes := range s.was.Sizes[sizesKey(n)] {
+		splits = append(splits, plan.Split{Count: 1, Bytes: max(bytes, 0)})
+	}
+	return splits
+}
+
+// Finish completes what Find has returned, once all sources are listed and the job has decided which checkpoints it uses.
+func (s *Search) Finish(splits map[int][]plan.Split, reuse *plan.Reuse) {
+	for i := range s.earlier.Stored {
+		stored := &s.earlier.Stored[i]
+		n := &s.graph.Nodes[stored.Node]
+		switch why := reuse.Volatile(n.ID); {
+		case stored.Seal != nil || stored.ID == s.newID(n):
+		case why == "":
+			stored.Note += ", so only its finished pieces are used"
+		default: // Begin removes its pieces
+			stored.ID, stored.Note = s.newID(n), stored.Note+", and its pieces can't be used, because "+why
+			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, s.is.Checkpoints[n.Checkpoint.Name].Fingerprint}
+		}
+	}
+	for id, all := range splits {
+		if n := &s.graph.Nodes[id]; n.Connector != nil {
+			sizes := make([]int64, len(all))
+			for i := range all {
+				sizes[i] = all[i].Bytes
+			}
+			s.is.Sizes[sizesKey(n)] = sizes
+		}
+	}
+	text, err := json.Marshal(&s.is)
+	if err != nil {
+		panic(err) // a record is plain
+	}
+	s.earlier.Record = string(text)
+}

@@ -1,0 +1,131 @@
+package checkpoint
+
+import (
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"slices"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// fingerprint identifies the records of a node, as far as the engine can see them. Its parts are separate so that a message can name the one
+// that has changed.
+type fingerprint struct {
+	Version string   `json:"version"`
+	Type    string   `json:"type"`
+	Plan    string   `json:"plan"`
+	Args    string   `json:"args"`
+	Inputs  []string `json:"inputs"` // by source, in the order of their nodes
+}
+
+func hash[T any](value T) string {
+	sum := sha256.Sum256(appendValue(nil, &value))
+	return hex.EncodeToString(sum[:16])
+}
+
+// inputs has the versions of a job's sources.
+type inputs struct {
+	graph       *plan.Graph
+	partitions  int
+	versions    map[int]string
+	unversioned []int
+}
+
+// inputsOf returns the versions of the sources. splits has those of files.
+func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *inputs {
+	in := &inputs{graph: g, partitions: partitions, versions: map[int]string{}}
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if n.Source == nil {
+			continue
+		}
+		h, known := sha256.New(), len(n.Source.Patterns) > 0 || len(n.Given) > 0
+		fmt.Fprintln(h, n.Source.Items, n.Given)
+		for _, split := range splits[i] {
+			fmt.Fprintln(h, "split")
+			for _, f := range split.Files {
+				path, err := storage.Absolute(f.Path)
+				version := storage.Version(f)
+				if known = known && err == nil && version != ""; version != "" {
+					fmt.Fprintf(h, "%q %q %d %d\n", path, version, f.Offset, f.Length)
+				}
+			}
+		}
+		if in.versions[i] = hex.EncodeToString(h.Sum(nil)[:16]); !known {
+			in.unversioned = append(in.unversioned, i)
+		}
+	}
+	return in
+}
+
+// of returns the fingerprint of a checkpoint or a sink. It does not depend on the numbers of nodes, which other parts of the job may shift.
+func (in *inputs) of(node int) fingerprint {
+	g := in.graph
+	f := fingerprint{Type: hash(g.Nodes[node].Type), Args: g.Args}
+	if c := g.Nodes[node].Checkpoint; c != nil {
+		f.Version = c.Version
+	}
+	ancestors := g.Ancestors(node)
+	ranks := func(ids []int) (ranks []int) {
+		for _, id := range ids {
+			rank, _ := slices.BinarySearch(ancestors, id)
+			ranks = append(ranks, rank)
+		}
+		return ranks
+	}
+	// The fields are listed here, so that a new one in package plan does not outdate what users have stored.
+	operators := []string{fmt.Sprint(in.partitions)}
+	for _, id := range ancestors {
+		n := &g.Nodes[id]
+		text := fmt.Sprintf("%q %v %v", n.Op, ranks(n.Inputs), ranks(n.Sides))
+		if x := n.Exchange; x != nil {
+			text += fmt.Sprint(" shuffle ", x.Partitioning, x.Partitions, x.Ordered)
+		}
+		if id != node {
+			text += fmt.Sprintf(" %q", n.Type)
+		}
+		switch {
+		case n.Connector != nil:
+			text += fmt.Sprintf(" %q", n.Connector.Name)
+		case n.Checkpoint != nil && id != node:
+			text += fmt.Sprintf(" %q", n.Checkpoint.Version)
+		case n.Loop != nil:
+			text += fmt.Sprint(" rounds ", n.Loop.Rounds)
+		}
+		if n.Source == nil {
+			text += fmt.Sprint(n.Given)
+		} else {
+			f.Inputs = append(f.Inputs, in.versions[id])
+			for _, c := range n.Source.Where {
+				text += " " + string(c.Encode())
+			}
+		}
+		operators = append(operators, text)
+	}
+	f.Plan = hash(operators)
+	return f
+}
+
+// changed says how the fingerprint of a node differs from an earlier one, or returns "".
+func (in *inputs) changed(node int, was fingerprint) string {
+	switch is := in.of(node); {
+	case is.Version != was.Version:
+		return fmt.Sprintf("its version has changed from %q to %q", was.Version, is.Version)
+	case is.Type != was.Type:
+		return "its record type has changed"
+	case is.Args != was.Args:
+		return "the job's arguments have changed"
+	case is.Plan != was.Plan || len(is.Inputs) != len(was.Inputs):
+		return "the operators before it, or the number of partitions, have changed"
+	default:
+		sources := slices.DeleteFunc(in.graph.Ancestors(node), func(id int) bool { return in.graph.Nodes[id].Source == nil })
+		for i, id := range sources {
+			if is.Inputs[i] != was.Inputs[i] {
+				return fmt.Sprintf("the input of %s has changed", &in.graph.Nodes[id])
+			}
+		}
+	}
+	return ""
+}

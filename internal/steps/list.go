@@ -1,0 +1,87 @@
+package steps
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/internal/checkpoint"
+	"fletch/storage"
+)
+
+// List lists the sources that the stages read, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
+// for people.
+func (j *Job) List(ctx context.Context, stages []plan.Stage, partitions int) (l plan.Listing, warnings []string, err error) {
+	g := *j.Graph
+	g.Nodes = slices.Clone(g.Nodes)
+	var search *checkpoint.Search
+	if g.Checkpoints != nil { // first, because the inputs of a resumed job may depend on its time
+		if search, err = checkpoint.Load(ctx, j.ID, &g); err != nil {
+			return l, nil, err
+		}
+	}
+	if l.Splits, err = storage.Inputs(ctx, &g, stages); err != nil {
+		return l, nil, err
+	}
+	l.Found = map[int]plan.Found{}
+	for i := range g.Nodes {
+		if source := g.Nodes[i].Source; source != nil && source.Found != nil {
+			l.Found[i] = *source.Found
+		}
+	}
+	if search == nil {
+		return l, storage.Warnings(&g), j.planRest(ctx, stages, l.Splits)
+	}
+	if l.Earlier, err = search.Find(ctx, l.Splits, partitions); err != nil {
+		return l, nil, err
+	}
+	g.Earlier = l.Earlier
+	return l, storage.Warnings(&g), j.planNeeded(ctx, &g, stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
+}
+
+// planRest plans the connectors' sources that have no splits.
+func (j *Job) planRest(ctx context.Context, stages []plan.Stage, splits map[int][]plan.Split) (err error) {
+	for _, s := range stages {
+		if n := &j.Graph.Nodes[s.Root]; n.Connector != nil && splits[n.ID] == nil {
+			if splits[n.ID], err = j.Plan(ctx, n.ID); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// planNeeded is planRest for a job that may be resumed. It leaves a connector alone if checkpoints make it unnecessary.
+func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage, facts plan.Facts, search *checkpoint.Search) error {
+	for _, s := range stages {
+		if n := &g.Nodes[s.Root]; n.Connector != nil {
+			facts.Splits[n.ID] = search.Sizes(n)
+		}
+	}
+	for {
+		if err := j.planRest(ctx, stages, facts.Splits); err != nil {
+			return err
+		}
+		settled, err := plan.Settle(g, stages, facts)
+		if err != nil {
+			return fault.WithClass(fault.Permanent, err)
+		}
+		reuse, known := plan.NewReuse(g, settled, nil), len(facts.Splits)
+		maps.DeleteFunc(facts.Splits, func(source int, splits []plan.Split) bool {
+			return g.Nodes[source].Connector != nil && splits[0].Recorded() &&
+				slices.ContainsFunc(settled, func(s plan.Stage) bool { return s.Root == source && !reuse.Skipped[s.ID] })
+		})
+		if len(facts.Splits) == known {
+			search.Finish(facts.Splits, reuse)
+			return nil
+		}
+	}
+}
+
+// CheckTime returns the plan.ResumeError that List would return, if any. The job must have a checkpoint directory.
+func (j *Job) CheckTime(ctx context.Context) error {
+	_, err := checkpoint.Load(ctx, j.ID, j.Graph)
+	return err
+}

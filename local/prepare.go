@@ -1,0 +1,152 @@
+package local
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"time"
+
+	"fletch/engine"
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/internal/mask"
+	"fletch/internal/steps"
+	"fletch/report"
+	"fletch/storage"
+)
+
+// prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.
+type prepared struct {
+	config    Config
+	job       *engine.Job
+	id        string
+	graph     *plan.Graph
+	splits    map[int][]plan.Split // by source
+	stages    []plan.Stage
+	steps     *steps.Job
+	temporary bool     // its checkpoint directory ends with it
+	closers   []func() // release standard input, the plans of connectors, the job's resources, and that directory
+}
+
+func (p *prepared) close() {
+	for _, f := range slices.Backward(p.closers) {
+		f()
+	}
+}
+
+// prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
+func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, error) {
+	p := &prepared{config: config, job: job, id: report.NewID(job.Name())}
+	err := p.plan(ctx)
+	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
+		p.close()
+		config.Checkpoints = p.graph.Checkpoints.Dir // the default may depend on the time
+		if job, err = job.At(time.Unix(0, resume.Submitted)); err != nil {
+			return nil, err
+		}
+		config.status.outputs(job)
+		p = &prepared{config: config, job: job, id: p.id}
+		err = p.plan(ctx)
+	}
+	if err != nil {
+		p.close()
+		return nil, err
+	}
+	return p, nil
+}
+
+func (p *prepared) plan(ctx context.Context) (err error) {
+	if err := p.describe(); err != nil {
+		return err
+	}
+	if p.stages, err = plan.Stages(p.graph); err != nil {
+		return fault.WithClass(fault.Permanent, err)
+	}
+	if err := p.graph.CheckQuarantine(p.config.MaxFailedRecords); err != nil {
+		return fault.WithClass(fault.Permanent, err)
+	}
+	if p.config.Resume && p.graph.Checkpoints != nil { // before standard input is read, which can be done only once
+		if err := (&steps.Job{ID: p.id, Graph: p.graph}).CheckTime(ctx); err != nil {
+			return err
+		}
+	}
+	closeStdin, err := p.openStdin(ctx)
+	if err != nil {
+		return err
+	}
+	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program()}
+	closeResources := p.job.Program().Begin()
+	p.closers = append(p.closers, closeStdin, func() {
+		if err := p.steps.Close(30 * time.Second); err != nil {
+			p.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
+		}
+		if err := closeResources(30 * time.Second); err != nil {
+			p.config.Log.Warn("not all resources were closed", "error", err)
+		}
+	})
+	listing, warnings, err := p.steps.List(ctx, p.stages, p.config.Partitions)
+	if err != nil {
+		return err
+	}
+	for _, warning := range warnings {
+		p.config.Log.Warn(warning)
+	}
+	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
+	p.steps = p.steps.Listed(p.graph)
+	p.stages, err = plan.Settle(p.graph, p.stages, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})
+	return fault.WithClass(fault.Permanent, err)
+}
+
+// describe makes the job's graph, with the settings that belong there.
+func (p *prepared) describe() (err error) {
+	if p.graph, err = p.job.Graph(); err != nil {
+		return err
+	}
+	c := &p.config
+	stores := p.graph.HasCheckpoints() || c.Checkpoints != ""
+	if stores { // with the job's time, and the versions of generated records
+		if p.graph, err = p.job.Submission(); err != nil {
+			return err
+		}
+	} else if c.Resume {
+		c.Log.Warn("--resume has no effect, because the job has no Checkpoint")
+	}
+	if err := storage.AbsoluteOutputs(p.graph); err != nil {
+		return err
+	}
+	if c.Overwrite {
+		p.graph.ReplaceOutputs()
+	}
+	if stores {
+		p.graph.Checkpoints = &plan.Checkpoints{Resume: c.Resume, Keep: c.KeepCheckpoints}
+		if p.graph.Checkpoints.Dir, err = p.checkpointDir(); err != nil {
+			return err
+		}
+	}
+	p.graph.Adopt = c.Adopt
+	return fault.WithClass(fault.Permanent, p.graph.Validate())
+}
+
+// checkpointDir returns the job's checkpoint directory. A job without an output of files runs without a lasting one, as in a test.
+func (p *prepared) checkpointDir() (string, error) {
+	if p.config.Checkpoints != "" {
+		return storage.AbsoluteDirectory(p.config.Checkpoints)
+	}
+	if dir := p.graph.DefaultCheckpoints(); dir != "" {
+		return dir, nil
+	}
+	const why = "the job has no output directory beside which it could keep its checkpoints: name a directory for them (--checkpoints)"
+	if p.config.Resume || p.config.KeepCheckpoints {
+		return "", fault.WithClass(fault.Permanent, errors.New(why))
+	}
+	if !slices.ContainsFunc(p.graph.Nodes, func(n plan.Node) bool { return n.WritesFiles() && strings.HasPrefix(n.Sink.Path, "mem:") }) {
+		p.config.Log.Warn("this run can't be resumed: " + why)
+	}
+	temp, release, err := p.tempDir()
+	if err != nil {
+		return "", err
+	}
+	p.temporary, p.closers = true, append(p.closers, func() { p.logLeftovers(temp, release()) })
+	return temp + "/checkpoints", nil
+}

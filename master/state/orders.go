@@ -1,0 +1,49 @@
+package state
+
+import (
+	"fmt"
+
+	"fletch/engine/plan"
+)
+
+// Order returns a task with what an attempt that starts now has to know about the job's checkpoints and loops. Its stage must be runnable.
+func (j *Job) Order(t plan.Task) plan.Task {
+	if j.Graph.Earlier == nil && len(j.Loops) == 0 {
+		return t
+	}
+	s := j.Stages[t.Stage]
+	o := &plan.Orders{Omit: j.reuse.Omitted[s.ID], Resets: j.Resets, Reusable: true}
+	t.Orders = o
+	for _, out := range s.Outputs {
+		// A piece that lacks quarantined records must not outlive the list of them.
+		if j.Graph.Nodes[out].Checkpoint != nil && (j.reuse.Volatile(out) != "" || len(j.quarantinedBefore(out, s.ID)) > 0) {
+			o.Reusable = false
+		}
+	}
+	switch seal := j.reuse.Used[s.Root]; {
+	case s.Seals && seal != nil:
+		o.Restores, o.Quarantine = true, seal.Quarantine
+	case s.Seals:
+		o.Pieces, o.Quarantine = j.piecesOf(s.Root, t.Lo, t.Hi), j.quarantinedBefore(s.Root, s.ID)
+		o.Origin = fmt.Sprintf("%s.%d.%d", j.ID, j.Resets, j.Restarts)
+	case j.Graph.Nodes[s.Root].Checkpoint != nil:
+		o.Stored, o.Pieces = true, j.piecesOf(s.Root, t.Lo, t.Hi)
+	}
+	if s.Loop == 0 {
+		if l := j.loop(s.Root); l != nil {
+			o.Round, o.Done = l.Current.Round+1, l.Converged
+		}
+		return t
+	}
+	l := j.loop(s.Loop)
+	o.Round, o.Turn, o.Saves, o.BlocksFrom, o.PiecesFrom = l.Current.Round, s.FirstAttempt, l.Saves, l.Current.Turn, l.Saved.Turn
+	if s.Root == l.Head && l.Current.Round > 0 && len(l.Current.Blocks) == 0 {
+		o.Stored, o.Pieces = true, within(l.Current.Pieces, t.Lo, t.Hi)
+	}
+	for _, other := range j.Stages {
+		if other.Loop == s.Loop {
+			o.Stages = append(o.Stages, other.ID)
+		}
+	}
+	return t
+}

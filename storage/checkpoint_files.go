@@ -1,0 +1,120 @@
+package storage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"strings"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/internal/regular"
+	"fletch/storage/internal/manifest"
+)
+
+// FolderFile is a file of a Folder that is being written. Its owner calls Commit or Discard.
+type FolderFile interface {
+	io.Writer
+	// Commit makes the file readable for all machines. It does not sync it, and others may see a file before its commit. So the content
+	// has to prove that it is complete.
+	Commit() error
+	Discard() error
+}
+
+// FolderAt is OpenFolder for a directory that it does not make.
+func FolderAt(ctx context.Context, path string) (Folder, error) { return folder(ctx, path, "") }
+
+// AbsoluteDirectory checks the name of a checkpoint directory, and makes it independent of the working directory.
+func AbsoluteDirectory(path string) (string, error) {
+	if err := checkName("checkpoints", path); err != nil {
+		return "", err
+	}
+	return Absolute(path)
+}
+
+type localFolderFile struct {
+	*os.File
+	folder localFolder
+}
+
+func (f localFolder) Create(name string) (FolderFile, error) {
+	file, err := os.OpenFile(f.path(name), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o666)
+	if err != nil {
+		return nil, f.explain(err)
+	}
+	return localFolderFile{file, f}, nil
+}
+
+func (f localFolderFile) Write(p []byte) (int, error) {
+	n, err := f.File.Write(p)
+	return n, f.folder.explain(err)
+}
+
+func (f localFolderFile) Commit() error { return f.folder.explain(f.Close()) }
+
+func (f localFolderFile) Discard() error {
+	f.Close() //nolint:errcheck // its content is not needed, and Commit may have closed it
+	if err := os.Remove(f.Name()); !isGone(err) {
+		return f.folder.explain(err)
+	}
+	return nil
+}
+
+type sizedFile struct {
+	*os.File
+	size int64
+}
+
+func (f sizedFile) Size() int64 { return f.size }
+
+func (f localFolder) Open(_ context.Context, name string) (File, error) {
+	file, err := regular.Open(f.path(name))
+	if isGone(err) {
+		return nil, ErrGone
+	} else if err != nil {
+		return nil, f.explain(err)
+	}
+	info, err := file.Stat()
+	if err != nil {
+		return nil, f.explain(errors.Join(err, file.Close()))
+	}
+	return sizedFile{file, info.Size()}, nil
+}
+
+func (f localFolder) Remove(context.Context, string) error {
+	if err := unix.Rmdir(string(f)); err != nil && !isGone(err) && !errors.Is(err, fs.ErrExist) && !errors.Is(err, unix.EBUSY) && !errors.Is(err, unix.ENOTDIR) {
+		return f.explain(err)
+	}
+	return nil
+}
+
+// PublishedBy reports whether the output at a path has what one sink of a job has published there, given by its OutputID.
+func PublishedBy(ctx context.Context, path, id string) (bool, error) {
+	if strings.HasPrefix(path, memScheme) {
+		return false, nil
+	}
+	dir, err := FolderAt(ctx, path)
+	if err != nil {
+		return false, err
+	}
+	file, err := dir.Open(ctx, manifestName)
+	if errors.Is(err, ErrGone) {
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	defer file.Close()
+	text, err := io.ReadAll(io.NewSectionReader(file, 0, min(file.Size(), manifest.MaxBytes)))
+	if err != nil {
+		return false, fmt.Errorf("output %s: %w", path, err)
+	}
+	// Later jobs may have appended. The names of parts have the ID of the output on a disk, and an attempt of the job in a store.
+	m, job := manifest.Parse(text), id[:max(strings.LastIndexByte(id, '-'), 0)]
+	return m.Job == id || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool {
+		return strings.Contains(p.Name, "-"+id+".") || strings.Contains(p.Name, "-"+job+"_")
+	}), nil
+}

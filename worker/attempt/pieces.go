@@ -1,0 +1,245 @@
+package attempt
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+	"sync"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/coro"
+	"fletch/engine/exec"
+	"fletch/engine/plan"
+	"fletch/internal/checkpoint"
+	"fletch/shuffle"
+)
+
+// checkpoints is what the attempts of a job share about its checkpoint directory.
+type checkpoints struct {
+	mu      sync.Mutex
+	layouts map[int]string // by checkpoint
+	pieces  []string       // that were there when the job began, or last started over
+	listed  int            // one more than plan.Orders.Resets at that time
+}
+
+// dir opens the job's checkpoint directory.
+func (r *run) dir() (checkpoint.Dir, error) {
+	if r.job.Graph.Checkpoints == nil {
+		return checkpoint.Dir{}, fmt.Errorf("stage %d needs a checkpoint directory, and the job has none", r.stage.ID)
+	}
+	return coro.Await(r.coroutine, coro.Go(r.coroutine, func() (checkpoint.Dir, error) { return checkpoint.Open(r.task.Context, r.job.Graph) }))
+}
+
+func (j *Job) layout(node int) string {
+	c := &j.checkpoints
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.layouts == nil {
+		c.layouts = map[int]string{}
+		reuse := plan.NewReuse(j.Graph, j.Stages, nil)
+		for _, s := range j.Stages {
+			if s.Seals {
+				c.layouts[s.Root] = reuse.Layout(s.Root)
+			}
+		}
+	}
+	return c.layouts[node]
+}
+
+// earlierPieces returns the names of the pieces with a prefix that the job may take. It blocks.
+func (j *Job) earlierPieces(ctx context.Context, dir checkpoint.Dir, resets int, prefix string) (_ []string, err error) {
+	c := &j.checkpoints
+	c.mu.Lock()
+	pieces, listed := c.pieces, c.listed
+	c.mu.Unlock()
+	if listed != resets+1 {
+		if pieces, err = dir.Pieces(ctx); err != nil {
+			return nil, err
+		}
+		c.mu.Lock()
+		c.pieces, c.listed = pieces, resets+1
+		c.mu.Unlock()
+	}
+	from, _ := slices.BinarySearch(pieces, prefix)
+	return pieces[from : from+sort.Search(len(pieces)-from, func(i int) bool { return !strings.HasPrefix(pieces[from+i], prefix) })], nil
+}
+
+// pieceName returns how the names of a checkpoint's pieces for the current split or partition begin.
+func (r *run) pieceName(node int) string {
+	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, r.job.layout(node), r.task.KeptPartition(node))
+}
+
+// reusable reports whether the run's pieces have the same records as those of any other run.
+func (r *run) reusable() bool {
+	return r.orders.Reusable && len(r.spec.Quarantined)+len(r.failed)+len(r.task.Unreadable()) == 0
+}
+
+// reusePieces takes the intact pieces that earlier runs have written for the current split or partition, and returns their checkpoints.
+func (r *run) reusePieces() (reused []int, _ error) {
+	if !r.reusable() || r.job.Graph.Checkpoints == nil || !r.job.Graph.Checkpoints.Resume && r.orders.Resets == 0 {
+		return nil, nil
+	}
+	for _, node := range r.stage.Outputs {
+		op := r.job.Program[node]
+		if op.Checkpoint == nil {
+			continue
+		}
+		dir, err := r.dir()
+		if err != nil {
+			return nil, err
+		}
+		ctx, prefix := r.task.Context, r.pieceName(node)
+		found, err := coro.Await(r.coroutine, coro.Go(r.coroutine, func() (*plan.Part, error) {
+			names, err := r.job.earlierPieces(ctx, dir, r.orders.Resets, prefix)
+			for _, name := range names {
+				if part, ok, err := dir.Reusable(ctx, name, op.Moved, r.task.Alive); ok || err != nil {
+					return &part, err
+				}
+			}
+			return nil, err
+		}))
+		if err != nil {
+			return nil, err
+		}
+		if found != nil {
+			found.Sink, found.Partition = node, r.task.Ordinal
+			r.parts, reused = append(r.parts, &piece{part: *found}), append(reused, node)
+			r.reused = addCounters(r.reused, map[string]int64{"reused pieces of checkpoint " + op.Checkpoint.Name: 1})
+		}
+	}
+	return reused, nil
+}
+
+// piece is a part that goes to the checkpoint directory.
+type piece struct {
+	run    *run
+	part   plan.Part
+	writer *checkpoint.Writer // nil if the piece was there
+	done   *coro.Future[plan.Part]
+}
+
+// pieceBuffer is about what a piece that is being written holds: one frame.
+const pieceBuffer = 512 << 10
+
+// openPiece begins a piece of a checkpoint, or of the next state of a loop.
+func (r *run) openPiece(node int) (sinkPart, error) {
+	dir, err := r.dir()
+	if err != nil {
+		return nil, err
+	}
+	var name string
+	if r.job.Program[node].Checkpoint != nil {
+		name = r.pieceName(node)
+	} else {
+		name = checkpoint.LoopName(r.stage.Loop, r.orders.Turn, r.task.Ordinal)
+	}
+	w, err := dir.Create(fmt.Sprintf("%s%s.%d", name, r.spec.Name, r.number), r.job.Program[node].Moved)
+	if err != nil {
+		return nil, err
+	}
+	r.task.Share.Must(pieceBuffer)
+	p := &piece{run: r, part: plan.Part{Sink: node, Partition: r.task.Ordinal}, writer: w}
+	r.parts = append(r.parts, p)
+	return p, nil
+}
+
+func (p *piece) Write(rec arrow.Record, _ []uint32) error {
+	return p.writer.Add(rec, shuffle.RowBytes(rec))
+}
+
+// close also begins the commit, so that a piece is not lost if a later partition of its task fails.
+func (p *piece) close() error {
+	r := p.run
+	r.task.Share.Give(pieceBuffer)
+	written, err := p.writer.Finish(r.reusable())
+	if err != nil {
+		return err
+	}
+	written.Sink, written.Partition = p.part.Sink, p.part.Partition
+	p.done = coro.Go(r.coroutine, func() (plan.Part, error) { return written, p.writer.Commit() })
+	if r.committing = append(r.committing, p.done); len(r.committing) > maxSyncing {
+		_, err = coro.Join(r.coroutine, r.committing[0])
+		r.committing = r.committing[1:]
+	}
+	return err
+}
+
+func (p *piece) commit(*coro.Coroutine) *coro.Future[plan.Part] {
+	if p.done == nil {
+		p.done = new(coro.Future[plan.Part])
+		p.done.Complete(p.part, nil)
+	}
+	return p.done
+}
+
+// discard leaves a complete piece, which another attempt may have taken.
+func (p *piece) discard() error {
+	if p.writer == nil {
+		return nil
+	}
+	if p.done != nil {
+		if _, err := coro.Join(p.run.coroutine, p.done); err == nil {
+			return nil
+		}
+	}
+	return p.writer.Discard()
+}
+
+// forwardPort passes batches on to one partition of an exchange, and to a piece if that is not nil.
+type forwardPort struct {
+	blocks    exec.Port
+	piece     exec.Port
+	partition uint32
+	parts     []uint32
+}
+
+func (p *forwardPort) Write(rec arrow.Record, _ []uint32) error {
+	for len(p.parts) < int(rec.NumRows()) {
+		p.parts = append(p.parts, p.partition)
+	}
+	if p.piece != nil {
+		if err := p.piece.Write(rec, nil); err != nil {
+			return err
+		}
+	}
+	return p.blocks.Write(rec, p.parts[:rec.NumRows()])
+}
+
+// seal does the work of a stage that seals a checkpoint.
+func (r *run) seal() error {
+	dir, err := r.dir()
+	if err != nil {
+		return err
+	}
+	o, ctx := r.orders, r.task.Context
+	if o.Restores {
+		return r.restoreQuarantine(dir)
+	}
+	id, seal := r.job.Graph.StoredOf(r.stage.Root).ID, plan.Seal{Layout: r.job.layout(r.stage.Root), Origin: o.Origin, Pieces: o.Pieces, Quarantine: o.Quarantine}
+	return r.task.Do(func() error { return dir.Seal(ctx, id, seal) })
+}
+
+// expire removes what the earlier rounds of the stage's loop have left: the blocks in this process, and the pieces of older saved states.
+func (r *run) expire() error {
+	o, loop := r.orders, r.stage.Loop
+	if loop == 0 {
+		return nil
+	}
+	if r.job.shared.expires(loop, o.BlocksFrom) {
+		if err := r.task.Do(func() error { return r.job.Shuffle.Expire(o.Expires) }); err != nil {
+			return err
+		}
+	}
+	if !o.Saves || r.spec.Task.Index > 0 || !slices.Contains(r.stage.Outputs, r.job.Program[loop].Loop.Next) {
+		return nil
+	}
+	dir, err := r.dir()
+	if err != nil {
+		return err
+	}
+	ctx := r.task.Context
+	return r.task.Do(func() error { return dir.ExpireLoop(ctx, loop, o.PiecesFrom) })
+}
