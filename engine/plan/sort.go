@@ -112,8 +112,17 @@ func repeatedWork(g *Graph, stages []Stage, upstream []int64, facts *Facts) []bo
 // settleKept sets the partitions of the optional exchanges that are written, and of checkpoints: see KeptPartition.
 func settleKept(g *Graph, stages []Stage, facts *Facts) error {
 	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
+	count := func(x int) int {
+		if g.Nodes[x].Checkpoint != nil {
+			return writers[x] * max(1, most[x])
+		}
+		return writers[x] * max(1, min(most[x], maxAutoPartitions/writers[x]))
+	}
 	for i := range stages {
 		s := &stages[i]
+		if writers[s.Root] > 0 { // they all come before it
+			s.Partitions = count(s.Root)
+		}
 		for _, out := range s.Outputs {
 			if !g.Nodes[out].Optional() && g.Nodes[out].Checkpoint == nil {
 				continue
@@ -128,17 +137,8 @@ func settleKept(g *Graph, stages []Stage, facts *Facts) error {
 			}
 		}
 	}
-	count := func(x int) int {
-		if g.Nodes[x].Checkpoint != nil {
-			return writers[x] * max(1, most[x])
-		}
-		return writers[x] * max(1, min(most[x], maxAutoPartitions/writers[x]))
-	}
 	for i := range stages {
 		s := &stages[i]
-		if writers[s.Root] > 0 {
-			s.Partitions = count(s.Root)
-		}
 		for k, out := range s.Outputs {
 			if writers[out] > 0 {
 				s.OutputPartitions[k] = count(out) // stages that share this slice have the same outputs

@@ -9,19 +9,21 @@ import (
 
 // answer is the right result of a job.
 type answer struct {
-	nodes       []content // by exchange and sink: the records that come to it
-	sampled     []bool    // by node: it depends on a sample, so there is more than one right answer
-	quarantined content   // what is quarantined because functions fail on it
+	nodes       []content          // by exchange and sink: the records that come to it
+	rounds      map[[2]int]content // the same in a loop, by node and by the number of rounds before
+	sampled     []bool             // by node: it depends on a sample, so there is more than one right answer
+	quarantined content            // what is quarantined because functions fail on it
 }
 
 // solve runs a job in the simplest way. A record on which a function fails is left out everywhere downstream of its root, except on the way
 // to calls that do not wait for that function.
 func solve(j *job) *answer {
 	g := j.graph
-	a := &answer{nodes: make([]content, len(g.Nodes)), sampled: make([]bool, len(g.Nodes))}
+	a := &answer{nodes: make([]content, len(g.Nodes)), rounds: map[[2]int]content{}, sampled: make([]bool, len(g.Nodes))}
 	functions := functionsOf(j)
 	out := make([]map[int][]record, len(g.Nodes)) // by node and by the root that they come from
-	for i := range g.Nodes {
+	head, round := 0, 0                           // of the latest loop
+	for i := 0; i < len(g.Nodes); i++ {
 		n := &g.Nodes[i]
 		out[i] = map[int][]record{}
 		a.sampled[i] = n.Exchange != nil && n.Exchange.Thin
@@ -42,11 +44,30 @@ func solve(j *job) *answer {
 			whole, _ := j.filterFailed(functions[route{root, i}], out[i][root])
 			all = append(all, whole...)
 		}
+		if n.Loop != nil {
+			head, round = i, 0
+		}
+		all = j.leave(i, round, all)
 		a.nodes[i], out[i] = contentOf(all), map[int][]record{i: all}
+		if head != 0 && i <= g.Nodes[head].Loop.Done {
+			a.rounds[[2]int{i, round}] = a.nodes[i]
+		}
+		if _, isDone := j.converges[i]; isDone && len(all) > 0 && round+1 < g.Nodes[head].Loop.Rounds {
+			out[head], round, i = map[int][]record{head: out[i-1][i-1]}, round+1, head
+			continue
+		}
 		_, failed := j.filterFailed(functions[route{i, i}], all)
 		a.quarantined.join(contentOf(failed))
 	}
 	return a
+}
+
+// of returns the records that come to an exchange after some rounds of its loop, if it is in one.
+func (a *answer) of(node, round int) content {
+	if c, inLoop := a.rounds[[2]int{node, round}]; inLoop {
+		return c
+	}
+	return a.nodes[node]
 }
 
 // route leads from a root to an exchange or a sink.

@@ -16,6 +16,7 @@ type attempt struct {
 	agent     *agent
 	job       *assigned
 	order     *api.StartOrder
+	orders    *plan.Orders // not nil
 	name      string
 	id        state.AttemptID
 	epoch     uint64 // in which it was ordered
@@ -44,6 +45,7 @@ type written struct {
 	epoch       uint64          // in which it was ordered
 	blocks      map[int]*blocks // by exchange
 	parts       []part
+	pieces      []plan.Part
 	failed      []record // on which functions fail, and that were not quarantined before
 	reads       *reads
 	flaw        string // why it must not count
@@ -76,7 +78,12 @@ func (a *agent) begin(m *api.StartOrder) {
 		a.conclude(nil, &api.AttemptEnded{Attempt: name, Epoch: a.epoch, Error: errLeaving})
 		return
 	}
-	t := &attempt{agent: a, job: j, order: m, name: name, id: id, epoch: a.epoch, reads: map[int][]*written{}}
+	orders := &plan.Orders{}
+	if task, err := m.GetTask().Plan(); err == nil && task.Orders != nil {
+		orders = task.Orders
+		a.expire(j.id, orders)
+	}
+	t := &attempt{agent: a, job: j, order: m, orders: orders, name: name, id: id, epoch: a.epoch, reads: map[int][]*written{}}
 	a.attempts = append(a.attempts, t)
 	a.world.attemptChecker.begun(t)
 	if j.loaded == 0 {
@@ -96,7 +103,10 @@ func (t *attempt) begin() {
 		t.fail(fault.Permanent, fmt.Sprintf("it reads version %d of its producers: known is %d", t.order.GetProducers(), p.GetVersion()))
 		return
 	}
-	t.producers = p
+	if t.producers = p; p.GetVersion() > t.order.GetProducers() && t.abandoned() {
+		t.fail(fault.Cancelled, "its producers are those of another round")
+		return
+	}
 	names := make([][]string, len(p.GetWorkers()))
 	for i, name := range p.GetAttempts() {
 		names[p.GetHolders()[i]] = append(names[p.GetHolders()[i]], name)
@@ -109,7 +119,9 @@ func (t *attempt) begin() {
 			t.reads[int(x.GetExchange())] = append(t.reads[int(x.GetExchange())], t.agent.world.written[p.GetAttempts()[i]])
 		}
 	}
-	t.fetch()
+	if t.readPieces() {
+		t.fetch()
+	}
 }
 
 // work runs the stage's operators and ends the attempt.
@@ -150,7 +162,7 @@ func (t *attempt) work() {
 	w := &written{
 		name: t.name, id: t.id, worker: a.id, incarnation: a.incarnation, epoch: t.epoch, blocks: map[int]*blocks{}, reads: a.world.readsOf(t),
 	}
-	(&run{rand: a.world.rand, job: t.job.job, stage: &t.job.stages[t.id.Stage], task: task, reads: t.reads, omit: omit, out: w}).do()
+	(&run{rand: a.world.rand, job: t.job.job, stage: &t.job.stages[t.id.Stage], task: task, orders: t.orders, reads: t.reads, omit: omit, out: w}).do()
 	result, err := t.store(w)
 	if err != nil {
 		t.fail(fault.ClassOf(err), err.Error())
@@ -165,7 +177,7 @@ func (t *attempt) work() {
 
 // store puts parts into storage and returns what the attempt reports about its output.
 func (t *attempt) store(w *written) (*plan.Result, error) {
-	r := &plan.Result{}
+	r := &plan.Result{Parts: w.pieces}
 	parts := w.parts
 	if len(w.failed) > 0 {
 		// What is quarantined is published with the job's first output.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"fletch/engine/plan"
 	"fletch/master/state"
 )
 
@@ -29,6 +30,7 @@ const (
 	callsOnce
 	stepsAllowed
 	concurrencyKept
+	roundsBounded
 )
 
 // checks compares what happens with the invariants.
@@ -105,9 +107,16 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 		c.ended(j)
 		return
 	}
-	lost := false
+	lost := c.loops(command, was, j)
+	back := lost
 	for i, before := range was.Stages {
 		s := j.Stages[i]
+		if s.FirstAttempt != before.FirstAttempt {
+			if commit, isCommit := command.(state.Commit); isCommit && commit.Attempt.Stage == i { // it has completed a round
+				c.won(was, &state.Task{Winner: commit.Attempt})
+			}
+			continue
+		}
 		if s == before || before.Len() == 0 {
 			continue
 		}
@@ -119,7 +128,9 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 			case old.Committed && !t.Committed:
 				lost = true
 				c.world.stats.Reruns++
-				c.lost(command, j, old)
+				if !back { // otherwise it may have read the result of a loop
+					c.lost(command, j, old)
+				}
 			}
 			if len(t.Failures) > len(old.Failures) {
 				c.failed(command, t.Failures[len(t.Failures)-1])
@@ -171,10 +182,16 @@ func (c *checks) stands(j *state.Job, t *state.Task) {
 		return
 	}
 	for _, x := range wrote.reads.choices {
-		if now := j.Stages[x.id.Stage].Task(x.id.Task); now.Winner != x.id {
+		if !hasWon(j, x) {
 			c.world.violated(readStands, "%s has won, and has read of %s, which counts no more", t.Winner, x.name)
 		}
 	}
+}
+
+// hasWon reports whether an attempt is the winner of its task.
+func hasWon(j *state.Job, x *written) bool {
+	s := j.Stages[x.id.Stage]
+	return x.id.Task < s.Len() && s.Task(x.id.Task).Winner == x.id
 }
 
 // lost checks that a committed task became pending again for a reason: its blocks are gone and needed, or it has read something that can't
@@ -196,7 +213,7 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	}
 	if r := w.written[t.Winner.String()].reads; r != nil {
 		for _, x := range r.choices {
-			if now := j.Stages[x.id.Stage].Task(x.id.Task); now.Winner != x.id {
+			if !hasWon(j, x) {
 				return
 			}
 		}
@@ -214,8 +231,18 @@ func dependsOn(j *state.Job, stage, source int) bool {
 	return s.Root == source || slices.ContainsFunc(s.Parents, func(p int) bool { return dependsOn(j, p, source) })
 }
 
-// needed reports whether a stage has incomplete readers.
+// needed reports whether a stage has blocks that may be read, and incomplete readers.
 func (c *checks) needed(j *state.Job, stage int) bool {
+	isRead := func(out int) bool {
+		n := &j.Graph.Nodes[out]
+		_, isDone := c.world.job(j.ID).converges[out]
+		begun := slices.ContainsFunc(j.Loops, func(l *state.Loop) bool { return l.Head == out && l.Current.Round > 0 })
+		return n.Kind == plan.Exchange && n.Checkpoint == nil && !isDone && !begun &&
+			slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { return slices.Contains(s.Reads(j.Graph), out) && !s.Complete() })
+	}
+	if g := j.Graph; g.HasLoops() || g.HasCheckpoints() {
+		return slices.ContainsFunc(j.Stages[stage].Outputs, isRead)
+	}
 	return slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { return slices.Contains(s.Parents, stage) && !s.Complete() })
 }
 

@@ -12,6 +12,7 @@
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
 //	worker     an agent; link: its connection to the leader; leaving; attempt and step: what it runs
 //	job        a random graph; its answer     records, operators, connector: what attempts do with data
+//	loop       rounds and their invariant      pieces: checkpoints and saved states
 //	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants
 //	checks     the invariants, with attempt_checker and journals; planned_failures: the failures that are no bugs
 //
@@ -51,6 +52,8 @@
 //  17. A call is repeated only if its attempt was lost or stopped before it had saved the result, or if two leaders have ordered its task.
 //  18. A commit is ordered only after it is decided, and a clean-up only after the job's end.
 //  19. The attempts that one leader has ordered keep to the concurrency of connectors.
+//  20. A loop goes back only if its state is lost, and then to the last saved one, unless what it has read can't be made again in the same
+//     way. No blocks or pieces that count are freed with the earlier rounds.
 //
 // # Running it
 //

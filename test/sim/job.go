@@ -22,6 +22,9 @@ type job struct {
 	submitAt  time.Duration
 	cancelAt  time.Duration         // zero: never
 	calls     map[int]*callOperator // by node
+	converges map[int]int           // by the node Done of a loop: after how many rounds
+	pieces    map[string]*piece     // by name
+	damaged   int                   // pieces so far
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool
@@ -34,11 +37,14 @@ const mostLost = 50
 
 // newJob makes a random job.
 func newJob(w *world, id string) *job {
-	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim", Steps: w.chance(3, 4), RowBytes: w.chance(1, 2)}, poison: w.chance(1, 4), calls: map[int]*callOperator{}}
+	d := &graphGenerator{world: w, graph: &plan.Graph{Job: "sim", Steps: w.chance(3, 4), RowBytes: w.chance(1, 2)}, poison: w.chance(1, 4), calls: map[int]*callOperator{}, converges: map[int]int{}}
 	d.draw()
 	j := &job{
 		world: w, id: id, graph: d.graph, salt: w.rand.Uint64(), perItem: 1 + w.rand.IntN(3), bytes: 1 << w.rand.IntN(23),
-		pace: w.skewed(5*time.Millisecond, 4*time.Second), calls: d.calls,
+		pace: w.skewed(5*time.Millisecond, 4*time.Second), calls: d.calls, converges: d.converges, pieces: map[string]*piece{},
+	}
+	if d.graph.HasCheckpoints() || d.graph.HasLoops() && w.chance(4, 5) {
+		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
 	}
 	j.settings.MaxLost = mostLost
 	if d.poison {
@@ -96,11 +102,12 @@ func (j *job) records(source int, s *plan.Split) []record {
 
 // graphGenerator makes a random graph.
 type graphGenerator struct {
-	world  *world
-	graph  *plan.Graph
-	poison bool  // functions fail on some records, which are quarantined
-	usable []int // nodes whose records may be used
-	calls  map[int]*callOperator
+	world     *world
+	graph     *plan.Graph
+	poison    bool  // functions fail on some records, which are quarantined
+	usable    []int // nodes whose records may be used
+	calls     map[int]*callOperator
+	converges map[int]int
 }
 
 func (d *graphGenerator) draw() {
@@ -108,7 +115,7 @@ func (d *graphGenerator) draw() {
 		d.source()
 	}
 	for range d.world.rand.IntN(d.world.scale.operators + 1) {
-		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.join, d.lookupJoin, d.broadcast, d.sort, d.call})()
+		pick(d.world, []func(){d.source, d.narrow, d.shuffle, d.shuffle, d.deal, d.join, d.lookupJoin, d.broadcast, d.sort, d.call, d.checkpoint, d.loop, d.loop})()
 	}
 	d.sink(d.usable[len(d.usable)-1])
 	if d.world.chance(1, 3) {
@@ -173,16 +180,20 @@ func (d *graphGenerator) lookupJoin() {
 	}
 }
 
-func (d *graphGenerator) addJoin(lookup []int) {
+func (d *graphGenerator) addJoin(lookup []int) { d.joinWith(pick(d.world, d.usable), lookup) }
+
+func (d *graphGenerator) joinWith(other int, lookup []int) {
 	a := d.add(plan.Node{Kind: plan.Exchange, Inputs: d.inputs(), Exchange: &plan.Shuffle{}}, false)
-	b := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{pick(d.world, d.usable)}, Exchange: &plan.Shuffle{}}, false)
+	b := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{other}, Exchange: &plan.Shuffle{}}, false)
 	filtered := pick(d.world, [][]int{nil, {1}, {0, 1}})
 	d.add(plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Inputs: []int{a, b}, Lookup: lookup, Filtered: filtered}, true)
 }
 
 // broadcast makes every task read a dataset completely.
-func (d *graphGenerator) broadcast() {
-	side := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{pick(d.world, d.usable)}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}}, false)
+func (d *graphGenerator) broadcast() { d.broadcastOf(pick(d.world, d.usable)) }
+
+func (d *graphGenerator) broadcastOf(small int) {
+	side := d.add(plan.Node{Kind: plan.Exchange, Inputs: []int{small}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}}, false)
 	d.add(plan.Node{Kind: plan.Narrow, Inputs: d.inputs(), Sides: []int{side}}, true)
 }
 

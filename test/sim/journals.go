@@ -52,6 +52,9 @@ func (j *journals) check(id string, text []byte) {
 		}
 	}
 	for _, s := range r.End.Job.Stages {
+		if own := j.world.job(id); own.stages[s.ID].Loop != 0 || own.damaged > 0 {
+			continue // the numbers of its tasks repeat
+		}
 		for i := range s.Tasks {
 			if n := counts[task{s.ID, i}]; n != 1 {
 				j.world.violated(journalComplete, "%s: stage %d, task %d has %d attempts that count", id, s.ID, i, n)

@@ -10,13 +10,14 @@ import (
 
 // run is one run of a stage's operators in a task.
 type run struct {
-	rand  *rand.Rand
-	job   *job
-	stage *plan.Stage
-	task  *plan.Task
-	reads map[int][]*written    // by exchange: the producers in the order of their blocks
-	omit  map[plan.RecordID]int // how often each record that was quarantined before is left out
-	out   *written
+	rand   *rand.Rand
+	job    *job
+	stage  *plan.Stage
+	task   *plan.Task
+	orders *plan.Orders          // not nil
+	reads  map[int][]*written    // by exchange: the producers in the order of their blocks
+	omit   map[plan.RecordID]int // how often each record that was quarantined before is left out
+	out    *written
 
 	at     [][]record     // by node: what it emits of the current partition
 	bounds map[int]uint64 // by side input: its order
@@ -29,7 +30,7 @@ func (r *run) do() {
 	r.at, r.bounds, r.rows = make([][]record, len(g.Nodes)), map[int]uint64{}, map[int]int{}
 	r.readSides()
 	for i, id := range r.stage.Outputs {
-		if n := &g.Nodes[id]; n.Kind == plan.Exchange {
+		if n := &g.Nodes[id]; n.Kind == plan.Exchange && n.Checkpoint == nil {
 			b := &blocks{partitions: make([][]record, r.stage.OutputPartitions[i])}
 			for _, side := range n.Sides {
 				b.bounds = mix(b.bounds ^ r.bounds[side])
@@ -55,7 +56,7 @@ func (r *run) readSides() {
 		all, order := whole(r.reads[side], side)
 		r.bounds[side] = order
 		// If records are quarantined, a later stage may find some that have come this far. Then this one runs again.
-		if want := r.job.answer.nodes[side]; all != want && !r.job.answer.sampled[side] && r.job.settings.MaxFailedRecords == 0 {
+		if want := r.job.answer.of(side, r.orders.Round); all != want && !r.job.answer.sampled[side] && r.job.settings.MaxFailedRecords == 0 {
 			r.out.flaw = "it has read a side of " + strconv.Itoa(all.count) + " records, and there are " + strconv.Itoa(want.count)
 		}
 	}
@@ -86,8 +87,13 @@ func (r *run) pass(p int) {
 				Part:    plan.Part{Sink: id, Partition: p, Name: outputID(r.out.name, id) + "-" + strconv.Itoa(p), Rows: int64(len(in))},
 				content: contentOf(in),
 			})
+		case n.Checkpoint != nil:
+			r.store(id, p, in)
 		default:
-			r.write(n, in)
+			if in = r.job.leave(id, r.orders.Round, in); r.orders.Saves && r.job.isNext(id) {
+				r.store(id, p, in)
+			}
+			r.write(n, p, in)
 		}
 	}
 }
@@ -106,6 +112,9 @@ func (r *run) root(n *plan.Node, p int) (in []record) {
 	case plan.Source:
 		return r.job.records(n.ID, r.task.Split)
 	case plan.Exchange:
+		if n.Loop != nil && r.orders.Round > 0 && !r.orders.Stored {
+			return partition(r.reads[n.ID], n.Loop.Next, p)
+		}
 		r.compareBounds(n.ID)
 		return partition(r.reads[n.ID], n.ID, p)
 	default:
@@ -132,9 +141,8 @@ func (r *run) filterFailed(in []record) []record {
 
 // compareBounds finds blocks of one exchange whose records were placed by different ranges.
 func (r *run) compareBounds(exchange int) {
-	first := r.reads[exchange][0]
 	for _, w := range r.reads[exchange] {
-		if w.blocks[exchange].bounds != first.blocks[exchange].bounds {
+		if first := r.reads[exchange][0]; w.blocks[exchange].bounds != first.blocks[exchange].bounds {
 			r.out.flaw = "it has read blocks of " + first.name + " and " + w.name + " that were cut by different ranges"
 		}
 	}
@@ -152,7 +160,7 @@ func (r *run) reorder(n *plan.Node, in []record) []record {
 }
 
 // write places records into the partitions of an exchange.
-func (r *run) write(n *plan.Node, in []record) {
+func (r *run) write(n *plan.Node, ordinal int, in []record) {
 	b := r.out.blocks[n.ID]
 	count := uint64(len(b.partitions))
 	for _, rec := range in {
@@ -169,6 +177,8 @@ func (r *run) write(n *plan.Node, in []record) {
 			at = mix(uint64(rec))
 		case n.Exchange.Partitioning == plan.ByRow:
 			at = uint64(r.task.Index + row)
+		case n.Forwards():
+			at = uint64(ordinal)
 		case n.Exchange.Partitioning == plan.ByRange:
 			at = mix(uint64(rec) ^ b.bounds)
 		}

@@ -20,20 +20,27 @@ func (w *world) readsOf(t *attempt) *reads {
 		return nil
 	}
 	id := readsID{t.id.Job, p.GetStage(), p.GetVersion()}
-	if r := w.reads[id]; r != nil {
-		return r
+	stage, r := &t.job.stages[t.id.Stage], &reads{}
+	var all []*written
+	if len(t.orders.Pieces) > 0 { // each task has its own
+		all = t.reads[stage.Root]
+	} else if known := w.reads[id]; known != nil {
+		return known
+	} else {
+		w.reads[id] = r
 	}
-	r := &reads{}
-	w.reads[id] = r
+	for _, name := range p.GetAttempts() {
+		all = append(all, w.written[name])
+	}
 	seen := map[*written]bool{}
 	choose := func(x *written) {
-		if !seen[x] {
+		// What an earlier round has written is final.
+		if over := stage.Loop != 0 && t.job.stages[x.id.Stage].Loop == stage.Loop && x.id.StageAttempt < t.orders.Turn; !seen[x] && !over {
 			seen[x] = true
 			r.choices = append(r.choices, x)
 		}
 	}
-	for _, name := range p.GetAttempts() {
-		x := w.written[name]
+	for _, x := range all {
 		if t.job.stages[x.id.Stage].OrderDependent {
 			choose(x)
 		}

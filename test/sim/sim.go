@@ -30,6 +30,7 @@ type Result struct {
 // Stats counts events, so that a test can tell whether its faults had an effect.
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms int
+	Rounds, Rollbacks, Resets                 int
 	Steps, Replans                            int
 	Calls, Repeats, Pauses                    int
 	Ended                                     [state.Cancelled + 1]int // jobs, by status
@@ -44,6 +45,9 @@ func (s *Stats) Add(o Stats) {
 	s.Terms += o.Terms
 	s.Steps += o.Steps
 	s.Replans += o.Replans
+	s.Rounds += o.Rounds
+	s.Rollbacks += o.Rollbacks
+	s.Resets += o.Resets
 	s.Calls += o.Calls
 	s.Repeats += o.Repeats
 	s.Pauses += o.Pauses

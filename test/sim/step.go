@@ -94,7 +94,7 @@ func (s *step) do() *api.AttemptEnded {
 				splits[i] = j.plan()
 			}
 		}
-		result.Listing = api.ListingOf(plan.Listing{Splits: splits})
+		result.Listing = api.ListingOf(plan.Listing{Splits: splits, Earlier: j.earlier()})
 	case api.Step_BEGIN:
 		for _, o := range j.outputs() {
 			o.stage(w.raft.truth.Job(j.id).Status.Ended())
