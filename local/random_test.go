@@ -323,6 +323,9 @@ var steps = []step{
 		return stream{engine.AntiJoinOn(engine.SemiJoinOn(s.in, other.in, sameKey), engine.Sum(other.in), sameRecord),
 			slices.DeleteFunc(slices.Clone(s.want), func(r kv) bool { sum, ok := right[r.Key]; return !ok || sum == r.Value }), false}
 	}},
+	{"Checkpoint", func(s, _ stream) stream {
+		return stream{engine.Checkpoint(s.in, fmt.Sprint("c", len(s.in.Job().Program())), ""), s.want, s.fixed}
+	}},
 	{"Broadcast", func(s, other stream) stream {
 		small := engine.TopN(other.in, 10, engine.Asc(func(r kv) string { return r.Key }), engine.Asc(func(r kv) int64 { return r.Value }))
 		want := slices.Clone(other.want)
@@ -338,6 +341,38 @@ var steps = []step{
 			return func(yield func(kv) bool) { yield(engine.Pair(r.Key, r.Value+sum(small))) }
 		}), each(s.want, func(r kv) []kv { return []kv{engine.Pair(r.Key, r.Value+all)} }), s.fixed}
 	}},
+}
+
+// Each step is also the body of a loop, with the other stream as its state or beside it.
+func init() {
+	for _, body := range slices.Clone(steps) {
+		if body.name != "Checkpoint" {
+			steps = append(steps, step{"Iterate " + body.name, func(s, other stream) stream { return iterated(body, s, other) }})
+		}
+	}
+}
+
+// iterated runs two rounds, in each of which the step gets the state as both of its inputs in turn.
+func iterated(body step, s, other stream) stream {
+	round := func(state, other stream) stream {
+		a, b := modulo(body.add(state, other), 1009), modulo(body.add(other, state), 1009)
+		return stream{engine.Union(a.in, engine.Sum(b.in)), slices.Concat(a.want, pairs(fold(b.want, add))), a.fixed}
+	}
+	want := s.want
+	for range 2 {
+		scratch := engine.NewJob("scratch")
+		want = round(stream{engine.FromSlice(scratch, want), want, true}, stream{engine.FromSlice(scratch, other.want), other.want, true}).want
+		if len(want) == 0 {
+			break // no record says to go on
+		}
+	}
+	fixed := s.fixed
+	result, _ := engine.Iterate(s.in, 2, func(state engine.Dataset[kv]) (engine.Dataset[kv], engine.Dataset[bool]) {
+		next := round(stream{state, nil, fixed}, other)
+		fixed = next.fixed
+		return next.in, engine.Map(next.in, func(kv) bool { return false })
+	})
+	return stream{result, want, fixed}
 }
 
 // source makes records whose keys repeat like words: a few often, many once.
@@ -358,7 +393,11 @@ func small(s stream) stream {
 	if !slices.ContainsFunc(s.want, func(r kv) bool { return max(r.Value, -r.Value) > 1<<40 }) {
 		return s
 	}
-	f := func(r kv) kv { return engine.Pair(r.Key, r.Value%100_003) }
+	return modulo(s, 100_003)
+}
+
+func modulo(s stream, n int64) stream {
+	f := func(r kv) kv { return engine.Pair(r.Key, r.Value%n) }
 	return stream{engine.Map(s.in, f), each(s.want, func(r kv) []kv { return []kv{f(r)} }), s.fixed}
 }
 
