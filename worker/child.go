@@ -42,6 +42,7 @@ type child struct {
 	job        *job        // nil for a spare
 	loaded     bool        // it has loaded its job
 	plugin     string      // SHA-256 of the plugin that it was given; empty if there is none
+	graph      *api.Graph  // that it was given
 	stages     bool        // it was given the job's stages; until then it only performs steps
 	loadBy     time.Time   // the deadline for loading; zero unless it is loading
 	access     []string    // the tickets and servers that it was given last

@@ -139,7 +139,7 @@ func (a *agent) advance(j *job) {
 	case c.plugin != j.order.GetPlugin(): // an earlier leader has left one for steps with files
 		c.killReason = &killReason{}
 		c.end()
-	case !c.stages && j.hasWaitingTasks():
+	case !c.stages && (j.hasWaitingTasks() || c.graph != j.order.GetGraph()): // later steps need what the list step has found
 		if a.hasFiles(j) {
 			a.load(c)
 		} else {
@@ -173,7 +173,7 @@ func (a *agent) giveExecutor(j *job) {
 // load tells an executor to load its job.
 func (a *agent) load(c *child) {
 	j, o := c.job, c.job.order
-	c.loaded, c.plugin, c.stages = false, o.GetPlugin(), j.hasWaitingTasks()
+	c.loaded, c.plugin, c.graph, c.stages = false, o.GetPlugin(), o.GetGraph(), j.hasWaitingTasks()
 	path, stages := "", o.GetStages()
 	if c.plugin != "" {
 		path, _ = a.plugins.Path(c.plugin)

@@ -57,6 +57,8 @@ var benchmarks = map[string]benchmark{
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against all peers", sortInMemory},
+	"checkpoint":       {"the sort of terasort with a checkpoint before it, against the same without", checkpointed},
+	"iterate":          {"20 rounds of a join and a sum in a loop against the same unrolled, also on a cluster; an empty round", iterate},
 	"linear":           {"sorting 0.5 to 8 GB in little memory; slow", linear},
 	"spill":            {"100 million rows grouped by 20 million keys in little memory and in 4 GiB; slow", spill},
 	"sweep":            {"each operator that holds data, by memory, number of keys, skew, key order, key width and size; slow", sweep},
