@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/flock"
 	"fletch/internal/sealed"
 )
 
@@ -20,8 +21,9 @@ type disk struct {
 	renameNoReplace func(from, to string) error
 	exchange        func(a, b string) error // swaps two directories atomically
 	syncDir         func(path string) error
-	remove          func(path string) error // removes a directory with its content
-	listed          func()                  // waits for readers to finish listing a replaced directory
+	remove          func(path string) error      // removes a directory with its content
+	tryLock         func(*os.File) (bool, error) // also succeeds if this file has the lock already
+	listed          func()                       // waits for readers to finish listing a replaced directory
 }
 
 // listTime is how long a reader may take to list a directory after it was replaced. Then its files are removed one by one,
@@ -43,6 +45,7 @@ var systemDisk = disk{
 	exchange:        exchange,
 	syncDir:         sealed.SyncDir,
 	remove:          os.RemoveAll,
+	tryLock:         flock.Try,
 	listed:          func() { time.Sleep(listTime) },
 }
 

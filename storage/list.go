@@ -1,9 +1,11 @@
 package storage
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -29,7 +31,8 @@ type file struct {
 	cut    plan.Cut
 	// version is that of an Object. Local files have a stamp instead.
 	version string
-	whole   bool // as in Object
+	content string // version without the options of its store, which are not part of the file
+	whole   bool   // as in Object
 	// multiline says that the records may span several lines; once the file was inspected, that they do.
 	multiline bool
 }
@@ -82,7 +85,7 @@ func (l *listing) leaveOutAll(at func(i int) bool) {
 //   - leaves out names that begin with a dot and files that tools leave next to data, such as _SUCCESS and _temporary,
 //     unless the pattern itself names them. So the output of one job can be the input of the next one.
 func (l local) List(ctx context.Context, pattern string) ([]Info, error) {
-	found, err := l.list(ctx, pattern, nil)
+	found, err := l.list(ctx, pattern, nil, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -94,7 +97,7 @@ func (l local) List(ctx context.Context, pattern string) ([]Info, error) {
 }
 
 // list is like List, but also returns what was left out.
-func (local) list(ctx context.Context, pattern string, conditions []where.Condition) (listing, error) {
+func (local) list(ctx context.Context, pattern string, conditions []where.Condition, filter *consumedFilter) (listing, error) {
 	path, err := localPath(pattern)
 	if err != nil {
 		return listing{}, err
@@ -102,18 +105,18 @@ func (local) list(ctx context.Context, pattern string, conditions []where.Condit
 	info, err := os.Stat(path)
 	switch {
 	case err == nil && info.IsDir():
-		return listDir(ctx, pattern, path, conditions)
+		return listDir(ctx, pattern, path, conditions, filter)
 	case err == nil:
-		return listFile(pattern, path, info)
+		return listFile(pattern, path, info, filter)
 	case !isMissing(err):
 		return listing{}, listError(err)
 	case !glob.Is(path):
 		return listing{}, permanentf("input %s does not exist", pattern)
 	}
-	return listGlob(ctx, pattern, path, conditions)
+	return listGlob(ctx, pattern, path, conditions, filter)
 }
 
-func listFile(pattern, path string, info fs.FileInfo) (listing, error) {
+func listFile(pattern, path string, info fs.FileInfo, filter *consumedFilter) (listing, error) {
 	if !info.Mode().IsRegular() {
 		return listing{}, notRegular(pattern, info.Mode())
 	}
@@ -128,7 +131,11 @@ func listFile(pattern, path string, info fs.FileInfo) (listing, error) {
 	if err != nil {
 		return listing{}, listError(err)
 	}
-	return listing{files: []file{localFile(path, info, target, self.Mode()&fs.ModeSymlink != 0)}}, nil
+	f := localFile(path, info, target, self.Mode()&fs.ModeSymlink != 0)
+	if filter.drops(&f) {
+		return listing{}, nil
+	}
+	return listing{files: []file{f}}, nil
 }
 
 // realPath returns the absolute path without symbolic links. It is the same for all names of a file, except hard links.
@@ -147,30 +154,30 @@ func realPath(path string) (string, error) {
 	return filepath.Join(dir, target), nil
 }
 
-func listDir(ctx context.Context, pattern, path string, conditions []where.Condition) (listing, error) {
-	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, named: glob.New("")}
+func listDir(ctx context.Context, pattern, path string, conditions []where.Condition, filter *consumedFilter) (listing, error) {
+	w := walk{listing: listing{base: path}, ctx: ctx, where: conditions, filter: filter, named: glob.New("")}
 	if err := w.begin(path); err != nil {
 		return listing{}, listError(err)
 	}
-	if len(w.files) == 0 && !isEmptyOutput(ctx, local{}, filepath.Join(path, manifest.Name)) {
+	if len(w.files) == 0 && filter == nil && !isEmptyOutput(ctx, local{}, filepath.Join(path, manifest.Name)) {
 		return listing{}, permanentf("input directory %s holds no files%s", pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil
 }
 
-func listGlob(ctx context.Context, pattern, path string, conditions []where.Condition) (listing, error) {
+func listGlob(ctx context.Context, pattern, path string, conditions []where.Condition, filter *consumedFilter) (listing, error) {
 	if !doublestar.ValidatePattern(path) {
 		return listing{}, permanentf("input %s is not a valid glob: check its brackets and braces", pattern)
 	}
 	base, rest := doublestar.SplitPattern(path)
-	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, named: glob.New(rest)}
+	w := walk{listing: listing{base: base, glob: rest}, ctx: ctx, where: conditions, filter: filter, named: glob.New(rest)}
 	if _, err := os.Stat(base); isMissing(err) {
 		return listing{}, permanentf("input %s: directory %s does not exist", pattern, base)
 	}
 	if err := w.begin(base); err != nil {
 		return listing{}, listError(err)
 	}
-	if len(w.files) == 0 {
+	if len(w.files) == 0 && filter == nil {
 		return listing{}, permanentf("no file matches the input %s%s (* stays within a directory, ** does not)", pattern, w.whyEmpty(conditions))
 	}
 	return w.listing, nil
@@ -197,13 +204,14 @@ func whose(conditions []where.Condition) string {
 	return " in directories that can have " + strings.Join(all, " and ")
 }
 
-// walk collects the files of one pattern. Within each directory it goes in the order of their names.
+// walk collects the files of one pattern. Within each directory it goes in the order of their names, unless it has a filter.
 type walk struct {
 	listing
-	ctx   context.Context
-	named *glob.Pattern
-	where []where.Condition
-	limit int // the walk ends with errEnough at this number of files; zero: never
+	ctx    context.Context
+	named  *glob.Pattern
+	where  []where.Condition
+	filter *consumedFilter // may be nil
+	limit  int             // the walk ends with errEnough at this number of files; zero: never
 }
 
 var errEnough = errors.New("there are more files")
@@ -238,17 +246,62 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 			return nil
 		}
 	}
+	parents = append(parents, self)
+	if w.filter != nil {
+		return w.stream(d, parents)
+	}
 	entries, err := os.ReadDir(d.path)
 	if err != nil {
 		return err
 	}
-	parents = append(parents, self)
 	for _, e := range entries {
 		if err := w.entry(d, e, parents); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// stream walks a directory that may have millions of consumed files, without holding its entries. Users remove such files at any time.
+func (w *walk) stream(d directory, parents []fs.FileInfo) error {
+	dir, err := os.OpenFile(d.path, os.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return err
+	}
+	defer dir.Close()
+	for {
+		entries, err := dir.ReadDir(entriesAtOnce)
+		if errors.Is(err, io.EOF) {
+			return nil
+		}
+		if err = cmp.Or(err, context.Cause(w.ctx), w.filter.err); err != nil {
+			return err
+		}
+		for _, e := range entries {
+			if e.Type().IsRegular() && w.dropsQuickly(dir, d, e.Name()) {
+				continue
+			}
+			if err := w.entry(d, e, parents); err != nil && !(isMissing(err) && isRemoved(filepath.Join(d.path, e.Name()))) {
+				return err
+			}
+		}
+	}
+}
+
+// dropsQuickly asks the filter about a regular file with less work than entry, which most files of such a walk need not pay for.
+func (w *walk) dropsQuickly(dir *os.File, d directory, name string) bool {
+	var stat unix.Stat_t
+	if w.glob != "" && !w.named.Matches(filepath.Join(d.rel, name)) || unix.Fstatat(int(dir.Fd()), name, &stat, unix.AT_SYMLINK_NOFOLLOW) != nil {
+		return false
+	}
+	target := strings.TrimSuffix(d.target, "/") + "/" + name
+	return w.filter.drops(&file{Info: Info{Size: stat.Size}, target: target, stamp: stamp{written: stat.Mtim.Sec, nanos: stat.Mtim.Nsec}})
+}
+
+// isRemoved reports whether nothing has a name, not even a dangling link.
+func isRemoved(path string) bool {
+	_, err := os.Lstat(path)
+	return isMissing(err)
 }
 
 func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
@@ -287,7 +340,11 @@ func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {
 		w.leaveOut(in.path)
 		return nil
 	}
-	w.files = append(w.files, localFile(in.path, info, in.target, in.linked))
+	f := localFile(in.path, info, in.target, in.linked)
+	if w.filter.drops(&f) {
+		return nil
+	}
+	w.files = append(w.files, f)
 	if len(w.files) == w.limit {
 		return errEnough
 	}

@@ -11,7 +11,7 @@ import (
 )
 
 // provided lists the files of a provider other than the local one.
-func provided(ctx context.Context, p Provider, pattern string, conditions []where.Condition) (out listing, err error) {
+func provided(ctx context.Context, p Provider, pattern string, conditions []where.Condition, filter *consumedFilter) (out listing, err error) {
 	excluded := func(name string) bool {
 		_, ok := where.Below(conditions, name)
 		return !ok
@@ -22,11 +22,23 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 			out.metadata[dir] = true
 		}
 	}
+	options := "" // what the versions begin with
+	fileOf := func(o Object) *file {
+		return &file{Info: o.Info, version: o.Version, content: strings.TrimPrefix(o.Version, options), whole: o.Whole}
+	}
 	var found []Object
 	var left []string
 	switch p := p.(type) {
 	case browser:
-		found, left, err = p.FindObserved(ctx, pattern, excluded, observe)
+		var drop func(Object) bool
+		if filter != nil {
+			if _, options, err = p.Resolve(pattern); err != nil {
+				return out, err
+			}
+			options += " "
+			drop = func(o Object) bool { return !excluded(o.Name) && filter.drops(fileOf(o)) }
+		}
+		found, left, err = p.FindObserved(ctx, pattern, excluded, observe, drop)
 	case Versioned:
 		found, left, err = p.Find(ctx, pattern, excluded)
 	default:
@@ -42,8 +54,8 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 		case excluded(f.Name):
 		case glob.IsMarker(f.Name, f.Size) && (len(found) > 1 || !strings.HasPrefix(pattern, f.Name)):
 			out.leaveOut(f.Name)
-		default:
-			out.files = append(out.files, file{Info: f.Info, version: f.Version, whole: f.Whole})
+		case !filter.drops(fileOf(f)):
+			out.files = append(out.files, *fileOf(f))
 		}
 	}
 	return out, err

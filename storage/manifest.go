@@ -99,9 +99,9 @@ func readManifest(dir string) (m manifest.Manifest, err error) {
 	return manifest.Parse(text), err
 }
 
-// checkParts refuses parts that can't be published.
-func checkParts(parts, quarantine []plan.Part) error {
-	if len(parts) == 0 {
+// checkParts refuses parts that can't be published. A job that consumes files may have none, because it only adopts them.
+func checkParts(parts, quarantine []plan.Part, consumes bool) error {
+	if len(parts) == 0 && !consumes {
 		return permanentf("the output has no parts: an empty result has one empty part")
 	}
 	seen := make(map[string]bool, len(parts))

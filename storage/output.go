@@ -18,7 +18,8 @@ type Output interface {
 	// failure, it may be called again with the same parts, and continues where it stopped. It never replaces anything:
 	// if something has appeared under the output's name, Publish fails and changes neither that nor the parts. The
 	// parts of the quarantine become one file next to the others. An output in memory ignores them. An error wraps
-	// ErrPublished or ErrMaybePublished, unless the output is certainly not published.
+	// ErrPublished or ErrMaybePublished, unless the output is certainly not published. If the location has Consumes,
+	// there may be no parts, and Publish fails if another job has consumed files for the output since they were listed.
 	Publish(parts []plan.Part, quarantine ...plan.Part) error
 	// Abort removes what has not been published. After Publish it does nothing.
 	Abort() error

@@ -14,6 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
 	"fletch/internal/regular"
+	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
 
@@ -34,6 +35,7 @@ type dirOutput struct {
 	path    string // of the output
 	suffix  string
 	mode    plan.Mode
+	change  *consumed.Change            // to the list of consumed files; nil if there is none
 	synced  string                      // the closest directory above path that existed before; those made below it need a sync
 	staging string                      // the staging directory
 	owner   interface{ remove() error } // owns staging
@@ -47,6 +49,10 @@ const (
 
 func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	path, err := localPath(loc.Path)
+	if err != nil {
+		return nil, err
+	}
+	change, err := consumed.ChangeOf(loc)
 	if err != nil {
 		return nil, err
 	}
@@ -66,7 +72,7 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
 	}
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, synced: synced, staging: staging.dir, owner: staging, disk: d,
+		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, change: change, synced: synced, staging: staging.dir, owner: staging, disk: d,
 	}, nil
 }
 
@@ -173,7 +179,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if err := checkParts(parts, quarantine); err != nil {
+	if err := checkParts(parts, quarantine, o.change != nil); err != nil {
 		return err
 	}
 	names := o.names()
@@ -215,7 +221,7 @@ func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part
 	text := m.Encode()
 	there, err := o.holds(text)
 	if err == nil && !there {
-		if err = o.makeVisible(names, m, parts, quarantine, text); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(text) {
+		if err = o.makeVisible(names, m, parts, quarantine); err == nil || errors.Is(err, ErrPublished) || !o.isPublished(text) {
 			return err
 		}
 	} else if err != nil {
@@ -232,7 +238,7 @@ func (o *dirOutput) isComplete() bool {
 
 // isIn reports whether a manifest has the parts of this output. There may be none.
 func (o *dirOutput) isIn(m manifest.Manifest) bool {
-	return m.Job == o.jobID || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
+	return m.WrittenBy(o.jobID) || o.mode != plan.Create && o.names().among(m.Parts) // only then the names contain the job
 }
 
 func (o *dirOutput) names() partNames {
@@ -263,12 +269,18 @@ func (o *dirOutput) isPublished(text []byte) bool {
 }
 
 // makeVisible assembles the output and gives it its name.
-func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
+func (o *dirOutput) makeVisible(names partNames, m manifest.Manifest, parts, quarantine []plan.Part) error {
 	if _, err := os.Lstat(o.path); err == nil && o.mode != plan.Create {
 		return o.wrap(o.swap(names, parts, quarantine))
 	}
 	ready := filepath.Join(o.staging, publishName)
-	err := o.assemble(ready, m, parts, quarantine, text)
+	err := o.disk.mkdir(ready)
+	if err == nil || errors.Is(err, os.ErrExist) {
+		m.Consumed, err = o.writeConsumed(ready, manifest.Manifest{})
+	}
+	if err == nil {
+		err = o.assemble(ready, m, parts, quarantine, m.Encode())
+	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
 	}
@@ -292,9 +304,6 @@ func (o *dirOutput) wrap(err error) error {
 
 // assemble fills the directory that becomes the output.
 func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
-	if err := o.disk.mkdir(ready); err != nil && !errors.Is(err, os.ErrExist) {
-		return err
-	}
 	directories := directoriesOf(m)
 	for _, dir := range directories {
 		if err := o.disk.mkdir(filepath.Join(ready, dir)); err != nil && !errors.Is(err, os.ErrExist) {

@@ -66,7 +66,7 @@ func (o *memOutput) Create(attempt string, partition int) (*PartWriter, error) {
 }
 
 func (o *memOutput) Publish(parts []plan.Part, _ ...plan.Part) error {
-	if err := checkParts(parts, nil); err != nil {
+	if err := checkParts(parts, nil, false); err != nil {
 		return err
 	}
 	o.mu.Lock()

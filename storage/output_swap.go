@@ -36,7 +36,8 @@ const (
 )
 
 // lockWait is how long a process waits for another one that changes the same output. A process may be stopped while it
-// does that. Even then nothing is lost, but readers may miss what others have appended for a moment.
+// does that. Even then nothing is lost, but readers may miss what others have appended for a moment. An output with a list of
+// consumed files does need the lock: see checkLocked.
 const lockWait = 10 * time.Second
 
 // recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file
@@ -122,6 +123,13 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if err != nil {
 		return err
 	}
+	m, err := readManifest(regular.PathOf(previous))
+	if err != nil || o.mode == plan.Append && o.isIn(m) {
+		return cmp.Or(err, errFaster)
+	}
+	if err := o.checkLocked(previous, m); err != nil {
+		return err
+	}
 	ready := filepath.Join(o.staging, swapName+randomHex()+inodeSuffix(old))
 	if err := o.disk.mkdir(ready); err != nil {
 		return err
@@ -129,11 +137,10 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	added := newManifest(o.jobID, names, parts, quarantine)
 	all := added
 	if o.mode == plan.Append {
-		m, err := readManifest(regular.PathOf(previous))
-		if err != nil || o.isIn(m) {
-			return cmp.Or(err, errFaster)
-		}
 		if added, all, quarantine, err = o.extend(previous, ready, names, parts, quarantine); err != nil {
+			return err
+		}
+		if all.Consumed, err = o.writeConsumed(ready, m); err != nil {
 			return err
 		}
 	}

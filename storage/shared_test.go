@@ -99,7 +99,7 @@ func (m *mortal) disk(d disk) disk {
 		},
 		mkdir: one(d.mkdir), link: two(d.link), rename: two(d.rename), renameNoReplace: two(d.renameNoReplace),
 		exchange: two(d.exchange),
-		syncDir:  one(d.syncDir), remove: one(d.remove), listed: func() {},
+		syncDir:  one(d.syncDir), remove: one(d.remove), tryLock: d.tryLock, listed: func() {},
 	}
 }
 

@@ -31,23 +31,40 @@ const (
 )
 
 // Inputs splits the files of the sources that stages read, and returns the splits by node. It records in the graph what
-// was found.
+// was found. Sources with plan.Input.OnlyNew leave out the files that the graph's output has consumed.
 func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
 	splits := map[int][]plan.Split{}
+	var onlyNew []*plan.Node
 	for i := range stages {
 		n := &g.Nodes[stages[i].Root]
 		if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || splits[n.ID] != nil {
+			continue
+		}
+		if n.Source.OnlyNew {
+			if !slices.Contains(onlyNew, n) {
+				onlyNew = append(onlyNew, n)
+			}
 			continue
 		}
 		cut, found, err := findAs(ctx, n.Source, n.Op)
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
-		source := *n.Source // the original belongs to the job
-		source.Found = &found
-		n.Source, splits[n.ID] = &source, cut
+		setFound(n, found)
+		splits[n.ID] = cut
+	}
+	if len(onlyNew) > 0 {
+		if err := findNew(ctx, g, onlyNew, splits); err != nil {
+			return nil, err
+		}
 	}
 	return splits, checkReplaced(g, splits)
+}
+
+func setFound(n *plan.Node, found plan.Found) {
+	source := *n.Source // the original belongs to the job
+	source.Found = &found
+	n.Source = &source
 }
 
 // Splits is like Find, but returns only the splits.
@@ -66,21 +83,38 @@ func Find(ctx context.Context, patterns []string) ([]plan.Split, plan.Found, err
 
 // findAs is Find for files of any kind. Their content matters only if they are text. op names the source.
 func findAs(ctx context.Context, in *plan.Input, op string) ([]plan.Split, plan.Found, error) {
+	s, err := selectFiles(ctx, in, op, nil)
+	if err != nil {
+		return nil, plan.Found{}, err
+	}
+	return s.split(ctx, in)
+}
+
+// selection holds the files that a source reads.
+type selection struct {
+	files []file     // in the order of their names
+	found plan.Found // without the number and the size of these
+}
+
+// selectFiles lists the patterns of a source. With a filter, a directory or a glob may have no files.
+func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consumedFilter) (selection, error) {
 	var all listing
 	tables := &tables{in: in, op: op, checkers: map[string]*table.Checker{}}
 	for _, pattern := range in.Patterns {
-		found, err := list(ctx, pattern, in.Where, tables)
+		found, err := list(ctx, pattern, in.Where, filter, tables)
 		if err != nil {
-			return nil, plan.Found{}, err
+			return selection{}, err
 		}
 		all.files = append(all.files, found.files...)
 		all.left, all.example = all.left+found.left, cmp.Or(all.example, found.example)
 	}
 	files, err := deduplicate(all.files)
-	if err != nil {
-		return nil, plan.Found{}, err
-	}
-	found := plan.Found{Files: len(files), LeftOut: all.left, Example: all.example}
+	return selection{files, plan.Found{LeftOut: all.left, Example: all.example}}, err
+}
+
+func (s selection) split(ctx context.Context, in *plan.Input) ([]plan.Split, plan.Found, error) {
+	files, found := s.files, s.found
+	found.Files = len(files)
 	for i := range files {
 		files[i].cut, files[i].multiline = in.Cut, in.Multiline
 		found.Bytes = addSizes(found.Bytes, files[i].Size)
@@ -93,7 +127,7 @@ func findAs(ctx context.Context, in *plan.Input, op string) ([]plan.Split, plan.
 	return splits, found, err
 }
 
-func list(ctx context.Context, pattern string, conditions []where.Condition, tables *tables) (listing, error) {
+func list(ctx context.Context, pattern string, conditions []where.Condition, filter *consumedFilter, tables *tables) (listing, error) {
 	if pattern == plan.Stdio {
 		return listStdin()
 	}
@@ -105,18 +139,18 @@ func list(ctx context.Context, pattern string, conditions []where.Condition, tab
 		return listing{}, err
 	}
 	if l, ok := p.(local); ok {
-		out, err := l.list(ctx, pattern, conditions)
+		out, err := l.list(ctx, pattern, conditions, filter)
 		if err == nil && len(out.files) > 0 {
 			err = tables.checkDisk(ctx, pattern, &out)
 		}
 		return out, err
 	}
-	out, err := provided(ctx, p, pattern, conditions)
+	out, err := provided(ctx, p, pattern, conditions, filter)
 	switch {
 	case err != nil:
 	case len(out.files) > 0:
 		err = tables.checkProvided(ctx, p, pattern, &out)
-	case !isEmptyOutput(ctx, p, fileIn(pattern, manifest.Name)):
+	case filter == nil && !isEmptyOutput(ctx, p, fileIn(pattern, manifest.Name)):
 		err = permanentf("input %s holds no files%s", pattern, out.whyEmpty(conditions))
 	}
 	return out, err

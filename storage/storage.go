@@ -97,7 +97,7 @@ func OpenRange(ctx context.Context, r plan.FileRange) (File, error) {
 		if err := listed.check(opened.Size(), stampOf(opened.opened)); err != nil {
 			return nil, errors.Join(err, opened.Close())
 		}
-		return listed, nil
+		return asListed(listed, r), nil
 	}
 	if f.Size() < r.Size {
 		return nil, errors.Join(shorter(r.Path, r.Size, f.Size()), f.Close())

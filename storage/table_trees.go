@@ -72,7 +72,8 @@ func (diskTree) Open(ctx context.Context, f table.File) (io.ReadCloser, error) {
 // browser is a provider that can look at the objects around an input. Package object has the methods' contracts.
 type browser interface {
 	Resolve(pattern string) (bare, options string, err error)
-	FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string)) (found []Object, left []string, err error)
+	FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string), drop func(Object) bool) (
+		found []Object, left []string, err error)
 	Browse(ctx context.Context, pattern, prefix string, enough int) (found []Object, more bool, err error)
 }
 

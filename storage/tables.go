@@ -107,7 +107,7 @@ func (t *tables) checker(key string, tree table.Tree) *table.Checker {
 }
 
 func (t *tables) check(ctx context.Context, c *table.Checker, pattern string, in *table.Input) (notData map[string]bool, err error) {
-	in.Where, in.Columnar = t.in.Where, t.in.Cut == plan.CutBlocks
+	in.Where, in.Columnar, in.OnlyNew = t.in.Where, t.in.Cut == plan.CutBlocks, t.in.OnlyNew
 	notData, err = c.Check(ctx, in)
 	if _, refused := errors.AsType[*table.Error](err); refused {
 		return nil, permanentf("input %s: %w. Export the rows with a program that reads the format, such as Spark, and read the export. To read the "+

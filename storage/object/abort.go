@@ -64,18 +64,25 @@ func (o *output) fence(ctx context.Context, version string) error {
 	return err
 }
 
-// retractManifest removes the job's manifest if the parts that it names were removed. Then the error is errEnded.
+// retractManifest removes the job's manifest if the parts or the list of consumed files that it names were removed. Then the error is errEnded.
 func (o *output) retractManifest(ctx context.Context) error {
 	m, version, err := o.readManifest(ctx)
 	if err != nil || m.Job != o.jobID {
 		return err
 	}
-	i := slices.IndexFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
-	if i < 0 {
-		return nil
+	var written []string
+	if m.Consumed != nil && m.Consumed.Job == o.jobID {
+		written = append(written, m.Consumed.Name)
 	}
-	if _, err := o.client.Stat(ctx, o.key(m.Parts[i].Name)); !errors.Is(err, ErrNotFound) {
-		return err
+	if i := slices.IndexFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) }); i >= 0 {
+		written = append(written, m.Parts[i].Name)
 	}
-	return errors.Join(permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
+	for _, name := range written {
+		if _, err := o.client.Stat(ctx, o.key(name)); errors.Is(err, ErrNotFound) {
+			return errors.Join(permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
 }

@@ -18,15 +18,18 @@ func (s *store) Resolve(pattern string) (bare, options string, err error) {
 // FindObserved is Find, and calls observe with the name of each object that the store lists, whether it belongs to the input or not. So at
 // least one object of each directory is observed whose parent Find has entered. After each page but the last, the directory in which
 // it ends is observed too, because Find may skip the rest of it.
-func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string)) (
-	found []storage.Object, left []string, err error,
-) {
+//
+// If drop is not nil, the objects of a directory or a glob for which it returns true are not held, and it is no error if there are none. It
+// may be called several times for an object. A version is the options that Resolve returns, a space, and the store's own version.
+func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string),
+	drop func(storage.Object) bool,
+) (found []storage.Object, left []string, err error) {
 	n, c, err := s.bucket(ctx, pattern)
 	if err != nil {
 		return nil, nil, err
 	}
 	observed := &store{scheme: s.scheme, options: s.options, clients: map[name]*opened{n: {client: observer{c, n.String(), observe}}}}
-	return observed.Find(ctx, pattern, skip)
+	return observed.find(ctx, pattern, skip, drop)
 }
 
 // observer is a Client that reports what it lists.

@@ -85,14 +85,15 @@ func (o *output) clean(ctx context.Context) error {
 	return o.clean(ctx)
 }
 
-// orphanedParts returns the keys of parts that the manifest does not name. If the output is not reserved, only those of this job are
+// orphanedParts returns the keys of parts and lists of consumed files that the manifest does not name. If the output is not reserved, only those of this job are
 // certain.
 func (o *output) orphanedParts(there contents, m manifest.Manifest, mode plan.Mode, reserved bool) (keys []string) {
 	named := namesIn(m)
 	replaced := reserved && mode == plan.Replace && m.Job == o.jobID
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
-		left := old || there.isOrphan(name, named)
+		superseded := reserved && m.Consumed != nil && manifest.IsConsumed(name) && !named[name]
+		left := old || superseded || there.isOrphan(name, named)
 		switch name {
 		case manifest.Name:
 			left = false
@@ -124,7 +125,7 @@ func (o *output) abandon(ctx context.Context, jobs map[string]bool, reserved boo
 	for _, u := range uploads {
 		name := strings.TrimPrefix(u.Key, o.key(""))
 		for job := range jobs {
-			if wrote(job, name) || strings.HasPrefix(name, stagingName+job+"/") || reserved && name == manifest.QuarantineName {
+			if wrote(job, name) || name == consumedName(job) || strings.HasPrefix(name, stagingName+job+"/") || reserved && name == manifest.QuarantineName {
 				g.Go(func() error { return o.client.Abandon(ctx, u.Key, u.ID) })
 				break
 			}

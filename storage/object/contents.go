@@ -62,18 +62,21 @@ func (c *contents) isOrphan(name string, named map[string]bool) bool {
 		return true
 	}
 	for job := range c.jobs {
-		if wrote(job, name) {
+		if wrote(job, name) || name == consumedName(job) {
 			return !named[name]
 		}
 	}
 	return false
 }
 
-// namesIn returns the names of the parts in a manifest.
+// namesIn returns the names of the parts in a manifest, and that of its list of consumed files.
 func namesIn(m manifest.Manifest) map[string]bool {
 	named := make(map[string]bool, len(m.Parts))
 	for _, p := range m.Parts {
 		named[p.Name] = true
+	}
+	if m.Consumed != nil {
+		named[m.Consumed.Name] = true
 	}
 	return named
 }

@@ -30,6 +30,10 @@ const maxListings = 10
 
 // Find implements storage.Versioned. A pattern names an object, all objects below a prefix, or the matches of a glob.
 func (s *store) Find(ctx context.Context, pattern string, skip func(directory string) bool) (found []storage.Object, left []string, err error) {
+	return s.find(ctx, pattern, skip, nil)
+}
+
+func (s *store) find(ctx context.Context, pattern string, skip func(string) bool, drop func(storage.Object) bool) (found []storage.Object, left []string, err error) {
 	n, err := parse(pattern, s.options)
 	if err != nil {
 		return nil, nil, err
@@ -41,6 +45,7 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 	before := versions{map[string]string{}, map[string]string{}}
 	for range maxListings {
 		l := newListing(c, n, skip)
+		l.drop = drop
 		if err := l.read(ctx); err != nil {
 			return nil, nil, fmt.Errorf("input %v: %w", n, err)
 		}
@@ -56,7 +61,7 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 			continue
 		}
 		for _, o := range objects {
-			found = append(found, storage.Object{Info: storage.Info{Name: n.with(o.Key).String(), Size: o.Size}, Version: stamp(n, o.Version)})
+			found = append(found, l.found(o))
 		}
 		for _, name := range l.left {
 			left = append(left, n.with(name).String())
@@ -71,12 +76,14 @@ type listing struct {
 	client Client
 	name   name
 	skip   func(directory string) bool
+	drop   func(storage.Object) bool // see FindObserved; may be nil
 
 	base string        // the directory in which a glob begins; it ends in a slash unless it is empty
 	glob *glob.Pattern // nil: the name is no glob, or not a valid one
 
 	exact     *Object  // has exactly the name
 	below     []Object // in the directory of the name
+	dropped   bool     // there were more in that directory
 	matches   []Object // of the glob
 	left      []string
 	markers   markers
@@ -98,6 +105,11 @@ func newListing(c Client, n name, skip func(string) bool) *listing {
 		}
 	}
 	return l
+}
+
+// found returns an object as Find does.
+func (l *listing) found(o Object) storage.Object {
+	return storage.Object{Info: storage.Info{Name: l.name.with(o.Key).String(), Size: o.Size}, Version: stamp(l.name, o.Version)}
 }
 
 // fixed is what all keys begin with that the name can mean.
@@ -276,6 +288,8 @@ func (l *listing) addIfMatch(to *[]Object, p *glob.Pattern, base string, o Objec
 	case !l.last.in || !p.Matches(o.Key[len(base):]):
 	case p.Ignores(o.Key[end:]):
 		l.leaveOut(o.Key)
+	case l.drop != nil && l.drop(l.found(o)):
+		l.dropped = l.dropped || to == &l.below
 	default:
 		*to = append(*to, o)
 	}
@@ -296,15 +310,15 @@ func (l *listing) choose() ([]Object, error) {
 	listed := len(l.below) + len(l.matches)
 	l.below, l.matches = slices.DeleteFunc(l.below, l.markers.has), slices.DeleteFunc(l.matches, l.markers.has)
 	switch {
-	case l.exact != nil && len(l.below) > 0 && l.exact.Size > 0:
+	case l.exact != nil && (len(l.below) > 0 || l.dropped) && l.exact.Size > 0:
 		return nil, permanentf("input %v is an object, and there are others below %[1]v/: name %[1]v/ to read those, or move them", n)
-	case len(l.below) > 0:
+	case len(l.below) > 0 || l.dropped:
 		return l.below, nil
 	case l.exact != nil:
 		return []Object{*l.exact}, nil
 	case glob.Is(n.key) && l.glob == nil:
 		return nil, permanentf("input %v is not a valid glob: check its brackets and braces", n)
-	case listed+len(l.left)+len(l.suspects) > 0 || l.markers[n.key]:
+	case listed+len(l.left)+len(l.suspects) > 0 || l.markers[n.key] || l.drop != nil:
 		return l.matches, nil
 	case glob.Is(n.key):
 		return nil, permanentf("no object matches the input %v (* stays within a directory, ** does not)", n)

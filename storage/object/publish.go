@@ -20,7 +20,7 @@ const parallel = 32
 
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if len(parts) == 0 {
+	if len(parts) == 0 && o.change == nil {
 		return permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
@@ -79,12 +79,16 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 
 // isPublished reports whether a manifest has parts of the job.
 func (o *output) isPublished(m manifest.Manifest) bool {
-	return m.Job == o.jobID || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
+	return m.WrittenBy(o.jobID) || slices.ContainsFunc(m.Parts, func(p manifest.Part) bool { return wrote(o.jobID, p.Name) })
 }
 
 // commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
 	there, err := o.unchanged(ctx, m, version)
+	if err != nil {
+		return m, err
+	}
+	list, err := o.writeConsumed(ctx, m) // like the parts, before the reservation is checked again: see Abort
 	if err != nil {
 		return m, err
 	}
@@ -114,6 +118,7 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	next := manifest.New(o.jobID, func(i int) string { return names[i] }, files, append(before, quarantine...))
 	if o.loc.Mode == plan.Append {
 		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
+		next.Consumed = list
 	}
 	err = o.assembleQuarantine(ctx, next, quarantine)
 	if err == nil {

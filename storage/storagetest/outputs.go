@@ -19,7 +19,7 @@ import (
 func Test(t *testing.T, place func(t *testing.T) string) {
 	for name, test := range map[string]func(*testing.T, string){
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
-		"quarantine": testQuarantine,
+		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}

@@ -28,6 +28,8 @@ type Manifest struct {
 	Bytes int64  `json:"bytes"`
 	// Quarantine is the file with the job's quarantined records. It is nil if there are none.
 	Quarantine *Part `json:"quarantine,omitempty"`
+	// Consumed is nil unless a job that reads only new files has written to the output.
+	Consumed *Consumed `json:"consumed,omitempty"`
 }
 
 // Part is a file of an output.
@@ -104,9 +106,9 @@ func PartNumber(name string) (number int, rest string, ok bool) {
 // IsWritten reports whether a file name is one that Fletch, Spark or Hadoop write into an output. The latter two put
 // checksum files next to the parts.
 func IsWritten(name string) bool {
-	if hidden, ok := strings.CutPrefix(name, "."); ok {
+	if hidden, ok := strings.CutPrefix(name, "."); ok && !IsConsumed(name) {
 		name, ok = strings.CutSuffix(hidden, ".crc")
 		return ok && IsWritten(name)
 	}
-	return strings.HasPrefix(name, "part-") || name == Name || name == QuarantineName
+	return strings.HasPrefix(name, "part-") || name == Name || name == QuarantineName || IsConsumed(name)
 }

@@ -30,6 +30,8 @@ type Input struct {
 	Where []where.Condition
 	// Columnar says that the files are read as Parquet or Arrow, whatever their names are.
 	Columnar bool
+	// OnlyNew says that Files lacks those that earlier jobs have read.
+	OnlyNew bool
 	// Has reports whether a directory with metadata exists, such as t/_delta_log/. known is false if that would take a request to a store.
 	Has func(dir string) (exists, known bool)
 }
@@ -143,6 +145,9 @@ func (t *table) divide(files []File, whole bool) (data, own []File) {
 
 // prove compares the files that an input has in a table with the live ones.
 func (c *Checker) prove(ctx context.Context, in *Input, t *table, data []File) error {
+	if in.OnlyNew {
+		return unprovenf("OnlyNewFiles can't tell its new rows by its new files, which may repeat the rows of earlier ones")
+	}
 	current, err := c.snapshotOf(ctx, t)
 	if err != nil {
 		return err

@@ -1,0 +1,129 @@
+package consumed
+
+import (
+	"bufio"
+	"crypto/sha256"
+	"encoding/binary"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"slices"
+
+	"fletch/engine/plan"
+	"fletch/storage/internal/manifest"
+)
+
+// Base identifies the state of an output against which a job has decided what is new.
+type Base [16]byte
+
+// BaseOf returns the base of an output with this manifest, which is empty if there is none. Appending parts alone does not change the base
+// of an output that has a list.
+func BaseOf(m manifest.Manifest) Base {
+	state := "no list " + m.Job
+	if d := m.Consumed; d != nil {
+		state = fmt.Sprintf("list %s %d %s", d.Job, d.Rows, d.CRC32C)
+	}
+	sum := sha256.Sum256([]byte(state))
+	return Base(sum[:])
+}
+
+// Change is what a job adds to a list.
+type Change struct {
+	Base Base
+	// Extends is false if the entries begin a new list: there was none, or the user has given up a damaged one.
+	Extends bool
+	// Entries have different keys. Each replaces the entry with its key, if there is one.
+	Entries []Entry
+}
+
+// An encoded Change is the format, Extends as a byte, the base, the entries in the order of their keys, and the CRC32C of all this.
+const (
+	headBytes = 2 + len(Base{})
+	sumBytes  = 4
+)
+
+// Encode returns the value of plan.Found.Consumes. It sorts the entries.
+func (c *Change) Encode() string {
+	slices.SortFunc(c.Entries, compare)
+	text := append(make([]byte, 0, headBytes+len(c.Entries)*entryBytes+sumBytes), format, 0)
+	if c.Extends {
+		text[1] = 1
+	}
+	text = append(text, c.Base[:]...)
+	for _, e := range c.Entries {
+		text = append(text, e[:]...)
+	}
+	return string(binary.BigEndian.AppendUint32(text, crc32.Checksum(text, castagnoli)))
+}
+
+// ChangeOf decodes the change that a job makes to an output. It returns nil if there is none.
+func ChangeOf(loc plan.Location) (*Change, error) {
+	if loc.Consumes == "" {
+		return nil, nil
+	}
+	invalid := permanentf("output %s: the job's record of its new files is invalid: run the job again", loc.Path)
+	text, end := []byte(loc.Consumes), len(loc.Consumes)-sumBytes
+	if loc.Mode != plan.Append || end < headBytes || (end-headBytes)%entryBytes != 0 || text[0] != format || text[1] > 1 ||
+		binary.BigEndian.Uint32(text[end:]) != crc32.Checksum(text[:end], castagnoli) {
+		return nil, invalid
+	}
+	c := &Change{Base: Base(text[2:]), Extends: text[1] == 1, Entries: make([]Entry, (end-headBytes)/entryBytes)}
+	for i := range c.Entries {
+		if c.Entries[i] = Entry(text[headBytes+i*entryBytes:]); i > 0 && compare(c.Entries[i-1], c.Entries[i]) >= 0 {
+			return nil, invalid
+		}
+	}
+	return c, nil
+}
+
+// Check returns an error unless the change applies to the output with this manifest. The caller must make sure that the output still has
+// the manifest when it commits.
+func (c *Change) Check(m manifest.Manifest) error {
+	switch {
+	case BaseOf(m) != c.Base || c.Extends && m.Consumed == nil:
+		return permanentf("another job has changed the output since this one looked for new files, so this one has published nothing: " +
+			"run it again to read the files that are still new")
+	case c.Extends:
+		return Check(m.Consumed)
+	}
+	return nil
+}
+
+// Apply writes the next list of an output, and returns its description. The change must come from ChangeOf, and Check must have accepted the
+// manifest. old is the manifest's list, which is read only if the change extends it.
+func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
+	sum := crc32.New(castagnoli)
+	out := bufio.NewWriterSize(io.MultiWriter(w, sum), 64<<10)
+	d := &manifest.Consumed{Format: format, Job: job, Part: manifest.Part{Name: name}}
+	write := func(e Entry) error {
+		d.Rows++
+		_, err := out.Write(append(out.AvailableBuffer(), e[:]...))
+		return err
+	}
+	added := c.Entries
+	_, err := out.WriteString(header)
+	if err == nil && c.Extends {
+		err = scan(old, m.Consumed, func(e Entry) error {
+			for ; len(added) > 0 && compare(added[0], e) < 0; added = added[1:] {
+				if err := write(added[0]); err != nil {
+					return err
+				}
+			}
+			if len(added) > 0 && compare(added[0], e) == 0 {
+				return nil
+			}
+			return write(e)
+		})
+	}
+	for ; err == nil && len(added) > 0; added = added[1:] {
+		err = write(added[0])
+	}
+	if err != nil {
+		return nil, err
+	}
+	if err := out.Flush(); err != nil {
+		return nil, err
+	}
+	d.Bytes, d.CRC32C = int64(len(header))+d.Rows*entryBytes, fmt.Sprintf("%08x", sum.Sum32())
+	return d, nil
+}

@@ -1,0 +1,37 @@
+// Package consumed keeps the list of the input files that an output has consumed. A List answers whether a listed file is in it, without
+// holding it in memory. A Change is what one job adds: the listing makes it, it travels with the job, and the commit applies it. The package
+// knows hashes and bytes, not where files are. The format is in docs/format/output.md.
+package consumed
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"encoding/binary"
+)
+
+const (
+	keyBytes   = 12
+	entryBytes = 16
+)
+
+// Entry stands for one version of a file: its key, then a hash of the version. A fixed size lets a List find an entry with one read, and
+// keeps a Change small.
+type Entry [entryBytes]byte
+
+// Key is a hash of a file's name. Among a billion names, two have the same key with a probability below 1e-11.
+type Key [keyBytes]byte
+
+// EntryOf returns the entry of a file. The version is any text that changes with the content.
+func EntryOf(name string, size int64, version []byte) (e Entry) {
+	var room [256]byte // spares most files an allocation
+	sum := sha256.Sum256(append(room[:0], name...))
+	copy(e[:keyBytes], sum[:])
+	sum = sha256.Sum256(append(binary.BigEndian.AppendUint64(room[:0], uint64(size)), version...))
+	copy(e[keyBytes:], sum[:])
+	return e
+}
+
+// Key identifies the file in all its versions.
+func (e Entry) Key() Key { return Key(e[:keyBytes]) }
+
+func compare(a, b Entry) int { return bytes.Compare(a[:keyBytes], b[:keyBytes]) }

@@ -1,0 +1,131 @@
+package storage
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"fletch/engine/plan"
+	"fletch/internal/regular"
+	"fletch/storage/internal/consumed"
+	"fletch/storage/internal/manifest"
+)
+
+// consumingOutput is a StoreOutput that can keep a list of consumed files.
+type consumingOutput interface {
+	Consumed(ctx context.Context) (consumed.Output, error)
+}
+
+// openConsumed returns what an output has consumed.
+func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, error) {
+	if o, err := storeOutput("list", loc); err != nil {
+		return consumed.Output{}, err
+	} else if c, ok := o.(consumingOutput); ok {
+		return c.Consumed(ctx)
+	} else if o != nil {
+		return consumed.Output{}, permanentf("output %s: this store can't keep a list of consumed files: choose another output", loc.Path)
+	}
+	path, err := localPath(loc.Path)
+	if err != nil {
+		return consumed.Output{}, err
+	}
+	for ctx.Err() == nil {
+		dir, err := regular.OpenDir(path)
+		if errors.Is(err, fs.ErrNotExist) {
+			return consumed.Output{}, nil
+		}
+		if err != nil {
+			return consumed.Output{}, cmp.Or(checkPrevious(path, loc.Mode), err) // checkPrevious has the better message
+		}
+		o, err := readConsumed(dir)
+		// A directory that was swapped out is emptied, so what is missing in it means nothing.
+		current := o.File != nil || isNamed(dir, path)
+		dir.Close() //nolint:errcheck // nothing was written
+		if current && err != nil {
+			return o, fmt.Errorf("output %s: look for its list of consumed files: %w", path, err)
+		} else if current {
+			return o, nil
+		}
+	}
+	return consumed.Output{}, context.Cause(ctx)
+}
+
+func readConsumed(dir *os.File) (o consumed.Output, err error) {
+	if o.Manifest, err = readManifest(regular.PathOf(dir)); err != nil {
+		return o, err
+	}
+	d := o.Manifest.Consumed
+	if d == nil {
+		names, err := dir.Readdirnames(-1)
+		o.Occupied = slices.ContainsFunc(names, consumed.Occupies)
+		return o, err
+	}
+	if consumed.Check(d) != nil { // Output.List reports it
+		return o, nil
+	}
+	f, err := regular.Open(filepath.Join(regular.PathOf(dir), d.Name))
+	if err == nil {
+		o.File = f
+	} else if isMissing(err) {
+		err = nil
+	}
+	return o, err
+}
+
+// isNamed reports whether an open directory is at a path.
+func isNamed(dir *os.File, path string) bool {
+	opened, failed := dir.Stat()
+	named, missing := os.Lstat(path)
+	return failed == nil && missing == nil && os.SameFile(opened, named)
+}
+
+// checkLocked returns an error unless this process holds the lock of the output, which openPrevious has returned. An exchange has no
+// condition, so only the lock keeps a job from bringing back an earlier list of consumed files, or from committing what another one has just
+// committed. Outputs without a list go on without it.
+func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
+	if o.change == nil && m.Consumed == nil {
+		return nil
+	}
+	switch locked, err := o.disk.tryLock(previous); {
+	case isLockless(err):
+		return permanentf("this file system has no locks, which an output with a list of consumed files needs: choose another output: %w", err)
+	case err != nil:
+		return err
+	case !locked || !isNamed(previous, o.path):
+		return fmt.Errorf("another process has kept the output locked for %v, so this job has published nothing: "+
+			"run it again when that process has ended", lockWait)
+	}
+	return nil
+}
+
+// writeConsumed writes the next list into the directory that becomes the output. That has links to the files of the present output, whose
+// manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns the description of the
+// list that the output has afterwards.
+func (o *dirOutput) writeConsumed(ready string, m manifest.Manifest) (next *manifest.Consumed, err error) {
+	if o.change == nil {
+		return m.Consumed, nil
+	}
+	if err := o.change.Check(m); err != nil {
+		return nil, err
+	}
+	var old *os.File
+	if o.change.Extends {
+		if old, err = regular.Open(filepath.Join(ready, m.Consumed.Name)); isMissing(err) {
+			return nil, consumed.Damaged(m.Consumed, "does not exist")
+		} else if err != nil {
+			return nil, err
+		}
+		defer old.Close()
+	}
+	err = o.writeAtomically(filepath.Join(ready, manifest.ConsumedName), func(w io.Writer) (err error) {
+		next, err = o.change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
+		return err
+	})
+	return next, err
+}

@@ -1,0 +1,219 @@
+package storage
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+
+	"golang.org/x/sys/unix"
+
+	"fletch/engine/plan"
+	"fletch/fault"
+	"fletch/fault/faulttest"
+	"fletch/storage/internal/manifest"
+)
+
+// histories are the states of an output before a job, with the parts that it has then. The input has the new file b.
+var histories = map[string]func(t *testing.T) (*ingest, []string){
+	"first job": func(t *testing.T) (*ingest, []string) { return newIngest(t, "b"), nil },
+	"later job": func(t *testing.T) (*ingest, []string) {
+		j := newIngest(t, "a")
+		j.run("a")
+		j.put("text", "b")
+		return j, []string{"a"}
+	},
+}
+
+// Wherever a process dies, the list and the parts are both published, or neither is.
+func TestConsumeAfterDeath(t *testing.T) {
+	for name, history := range histories {
+		for _, then := range []string{"publish", "abort", "adopt"} {
+			t.Run(name+", "+then, func(t *testing.T) {
+				t.Parallel()
+				deathsOn(t, map[string]disk{"": systemDisk}, func(t *testing.T, d disk, m *mortal) {
+					d.listed = func() {}
+					j, want := history(t)
+					if j.adopt = then == "adopt"; j.adopt {
+						must(t, os.RemoveAll(filepath.Join(j.out, manifest.ConsumedName)))
+					}
+					loc := j.list().loc
+					must(t, Stage("job-1", loc))
+					var parts []plan.Part
+					if !j.adopt {
+						attempt, err := JoinOutput("job-1", appending(j.out))
+						must(t, err)
+						parts, want = append(parts, writePart(t, attempt, "a", 0, "b")), append(want, "b")
+					}
+					first, err := adoptOutput("job-1", loc, m.disk(d))
+					must(t, err)
+					if err := first.Publish(parts); err != nil && !errors.Is(err, errDied) {
+						t.Fatalf("published with %v", err)
+					}
+					second, err := adoptOutput("job-1", loc, d)
+					must(t, err)
+					if then != "abort" {
+						must(t, second.Publish(parts))
+					}
+					must(t, second.Abort())
+					if j.adopt = false; then == "abort" && !second.isComplete() {
+						j.run("b")
+					}
+					j.run("")
+					j.wantParts(want...)
+					wantAlone(t, j.out, "out")
+				})
+			})
+		}
+	}
+}
+
+// Of jobs that have found the same files, one publishes them.
+func TestConsumeAtOnce(t *testing.T) {
+	for name, history := range histories {
+		t.Run(name, func(t *testing.T) {
+			for range 10 {
+				j, want := history(t)
+				var jobs []func() error
+				for range 4 {
+					jobs = append(jobs, j.begin(j.list(), systemDisk))
+				}
+				var wg sync.WaitGroup
+				var winners atomic.Int32
+				for _, publish := range jobs {
+					wg.Go(func() {
+						if err := publish(); err == nil {
+							winners.Add(1)
+						} else if !strings.Contains(err.Error(), "published nothing: run it again") || errors.Is(err, ErrMaybePublished) {
+							t.Error(err)
+						}
+					})
+				}
+				if wg.Wait(); winners.Load() != 1 {
+					t.Errorf("%d jobs have succeeded", winners.Load())
+				}
+				j.wantParts(append(want, "b")...)
+				wantAlone(t, j.out, "out")
+			}
+		})
+	}
+}
+
+// Another job creates the output just before the rename.
+func TestConsumeLosesTheRename(t *testing.T) {
+	j := newIngest(t, "a")
+	winner := j.begin(j.list(), systemDisk)
+	j.put("text", "b")
+	d := systemDisk
+	d.renameNoReplace = func(from, to string) error {
+		if to == j.out {
+			must(t, winner())
+		}
+		return renameNoReplace(from, to)
+	}
+	faulttest.Want(t, j.begin(j.list(), d)(), fault.Permanent, j.out, "published nothing")
+	j.run("b")
+	j.wantParts("a", "b")
+}
+
+func TestOutputChangesBeforeCommit(t *testing.T) {
+	for name, c := range map[string]struct {
+		change func(j *ingest)
+		says   string
+	}{
+		"appended": {func(j *ingest) { publish(t, "plain", appending(j.out), "plain") }, ""},
+		"replaced": {func(j *ingest) { publish(t, "plain", replacing(j.out), "plain") }, "published nothing"},
+		"removed":  {func(j *ingest) { must(t, os.RemoveAll(j.out)) }, "published nothing"},
+		"damaged":  {func(j *ingest) { must(t, os.Truncate(filepath.Join(j.out, manifest.ConsumedName), 16)) }, "damaged"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			j, _ := histories["later job"](t)
+			commit := j.begin(j.list(), systemDisk)
+			if c.change(j); c.says != "" {
+				faulttest.Want(t, commit(), fault.Permanent, j.out, c.says)
+				return
+			}
+			must(t, commit())
+			j.run("")
+			j.wantParts("a", "plain", "b")
+		})
+	}
+}
+
+// A job is stopped between its check and the exchange. No other job may change the output then, however long that takes.
+func TestConsumeNeedsTheLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		j, _ := histories["later job"](t)
+		l := j.list()
+		others := []func() error{j.begin(l, systemDisk)}
+		for _, loc := range []plan.Location{appending(j.out), replacing(j.out)} {
+			others = append(others, j.begin(listed{loc: loc, names: []string{"plain"}}, systemDisk))
+		}
+		d := systemDisk
+		d.exchange = func(a, b string) error {
+			if b == j.out {
+				for _, publish := range others {
+					faulttest.Want(t, publish(), fault.Retryable, "locked", "published nothing")
+				}
+			}
+			return exchange(a, b)
+		}
+		must(t, j.begin(l, d)())
+		j.wantParts("a", "b")
+	})
+}
+
+// A job has given up waiting for the lock, and gets it later, when the directory is no longer the output.
+func TestConsumeLocksTooLate(t *testing.T) {
+	j, _ := histories["later job"](t)
+	winner := j.begin(j.list(), systemDisk)
+	d := systemDisk
+	d.tryLock = func(dir *os.File) (bool, error) {
+		must(t, errors.Join(unix.Flock(int(dir.Fd()), unix.LOCK_UN), winner()))
+		return systemDisk.tryLock(dir)
+	}
+	faulttest.Want(t, j.begin(j.list(), d)(), fault.Retryable, "published nothing")
+	j.wantParts("a", "b")
+}
+
+func TestConsumeWithoutLocks(t *testing.T) {
+	d := systemDisk
+	d.tryLock = func(*os.File) (bool, error) { return false, unix.ENOLCK }
+	j, _ := histories["later job"](t)
+	faulttest.Want(t, j.begin(j.list(), d)(), fault.Permanent, j.out, "has no locks")
+
+	must(t, os.RemoveAll(j.out))
+	for i := range 2 { // an output without a list needs none
+		must(t, j.begin(listed{loc: appending(j.out), names: []string{fmt.Sprint(i)}}, d)())
+	}
+	if text, err := os.ReadFile(filepath.Join(j.out, manifestName)); err != nil || strings.Contains(string(text), "consumed") {
+		t.Errorf("its manifest is %s, %v", text, err)
+	}
+}
+
+// A listing never takes a directory that is being removed for the output.
+func TestListWhileOthersPublish(t *testing.T) {
+	j := newIngest(t, "a")
+	j.run("a")
+	var done atomic.Bool
+	var wg sync.WaitGroup
+	wg.Go(func() {
+		for !done.Load() {
+			if l, err := j.tryList(j.in + "/a"); err != nil || l.found[0].Consumed != 1 {
+				t.Errorf("found %+v, %v", l.found, err)
+				return
+			}
+		}
+	})
+	for i := range 30 {
+		j.put("text", fmt.Sprint(i))
+		j.run(fmt.Sprint(i))
+	}
+	done.Store(true)
+	wg.Wait()
+}

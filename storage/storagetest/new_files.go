@@ -1,0 +1,70 @@
+package storagetest
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// listNew lists the new files of an input for an output. It returns what was found, and the location that the job's commit gets.
+func listNew(t *testing.T, input, output string) (plan.Found, plan.Location) {
+	t.Helper()
+	loc := at(output, plan.Append)
+	g := &plan.Graph{Nodes: []plan.Node{
+		{ID: 0, Kind: plan.Source, Source: &plan.Input{Patterns: []string{input}, OnlyNew: true}},
+		{ID: 1, Kind: plan.Sink, Sink: &loc},
+	}}
+	_, err := storage.Inputs(t.Context(), g, []plan.Stage{{}})
+	must(t, err)
+	loc.Consumes = g.Consumes()
+	return *g.Nodes[0].Source.Found, loc
+}
+
+func wantNew(t *testing.T, input, output string, files, consumed int) plan.Location {
+	t.Helper()
+	found, loc := listNew(t, input, output)
+	if found.Files != files || found.Consumed != consumed || (loc.Consumes == "") != (files == 0) {
+		t.Fatalf("%d files are new and %d consumed, want %d and %d", found.Files, found.Consumed, files, consumed)
+	}
+	return loc
+}
+
+// testConsumes has the list of consumed files at the place.
+func testConsumes(t *testing.T, path string) {
+	input := t.TempDir()
+	must(t, os.WriteFile(filepath.Join(input, "b"), nil, 0o600))
+	publish(t, "words-1-0", wantNew(t, input, path, 1, 0), "one\n")
+	publish(t, "words-2-0", at(path, plan.Append), "plain\n")
+	wantNew(t, input, path, 0, 1)
+
+	must(t, os.WriteFile(filepath.Join(input, "a"), nil, 0o600))
+	loc := wantNew(t, input, path, 1, 1)
+	publish(t, "words-3-0", loc, "two\n")
+	loser, err := storage.NewOutput("words-4-0", loc)
+	must(t, err)
+	if err := loser.Publish(commit(t, loser, "words-4-0", "two\n")); err == nil || !strings.Contains(err.Error(), "run it again") {
+		t.Errorf("a second job with the same files: %v", err)
+	}
+	must(t, loser.Abort())
+	wantNew(t, input, path, 0, 2)
+	want(t, path, "one\n", "plain\n", "two\n")
+
+	publish(t, "words-5-0", at(path, plan.Replace), "other\n")
+	if splits, _, err := storage.Find(t.Context(), []string{strings.TrimSuffix(storage.QuarantineOf(path), "_quarantine.jsonl") + ".consumed*"}); err == nil {
+		t.Errorf("after the output was replaced, there is %v", splits)
+	}
+}
+
+// testNewFiles has the input at the place.
+func testNewFiles(t *testing.T, path string) {
+	output := filepath.Join(t.TempDir(), "out")
+	publish(t, "words-1-0", at(path, plan.Append), "one\n", "two\n")
+	publish(t, "copy-1-0", wantNew(t, path, output, 2, 0), "")
+	wantNew(t, path, output, 0, 2)
+	publish(t, "words-2-0", at(path, plan.Append), "three\n")
+	wantNew(t, path, output, 1, 2)
+}
