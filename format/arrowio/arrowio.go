@@ -32,7 +32,7 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 
 func newSource(typ reflect.Type, o *options) form.Source {
 	from := input.Of(o.Patterns, plan.CutBlocks)
-	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
+	from.Where, from.TablesAsFiles, from.OnlyNew = o.Directories, o.TablesAsFiles, o.OnlyNew
 	source := form.Source{Op: "arrowio.Read", Input: from, Err: o.Err}
 	codec, err := form.Read(typ, &source, o.natural, "arrowio.Natural()")
 	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {

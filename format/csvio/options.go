@@ -164,6 +164,10 @@ func Also(patterns ...string) Option {
 // outdated or uncommitted rows. Without it, such an input is an error unless its metadata proves that the files hold the current rows.
 func TablesAsFiles() Option { return func(o *options) { o.TablesAsFiles = true } }
 
+// OnlyNewFiles reads only the files that the job's output has not consumed in earlier jobs. The job needs exactly one output, with
+// sink.Append, which records them together with its parts. A consumed file that has changed is an error.
+func OnlyNewFiles() Option { return func(o *options) { o.OnlyNew = true } }
+
 const (
 	writeOp       = "csvio.Write"
 	inertFormulas = "csvio.InertFormulas"

@@ -56,7 +56,7 @@ func process[T any](job *engine.Job, op string, o *options, f func(*engine.Task,
 	// The two operators are always in one stage, so the second finds the open source by the coroutine of their task.
 	var sources sync.Map
 	from := input.Of(o.patterns, plan.CutNever)
-	from.TablesAsFiles = true
+	from.TablesAsFiles, from.OnlyNew = true, o.onlyNew
 	entries := engine.From(job, engine.Source[entry]{Op: op, Input: from, Err: o.err, Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		codec, err := batch.CodecOf[entry]()
 		if err != nil {

@@ -16,6 +16,7 @@ type options struct {
 	patterns   []string
 	decompress bool
 	archives   bool
+	onlyNew    bool
 	globs      []string // of members; none: all
 	err        error
 }
@@ -32,6 +33,10 @@ func newOptions(pattern string, set []Option) *options {
 func Also(patterns ...string) Option {
 	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
 }
+
+// OnlyNewFiles reads only the files that the job's output has not consumed in earlier jobs. The job needs exactly one output, with
+// sink.Append, which records them together with its parts. A consumed file that has changed is an error.
+func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
 
 // Decompress decompresses the files, or members, that hold gzip, zstd, bzip2, xz or zlib. Others are read as they are.
 func Decompress() Option { return func(o *options) { o.decompress = true } }

@@ -36,7 +36,7 @@ func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Data
 
 func newSource(typ reflect.Type, o *options) forms.Source {
 	from := input.Of(o.Patterns, plan.CutText)
-	from.Where, from.TablesAsFiles = o.Directories, o.TablesAsFiles
+	from.Where, from.TablesAsFiles, from.OnlyNew = o.Directories, o.TablesAsFiles, o.OnlyNew
 	codec, err := forms.ReadJSON(typ, o.natural) // From says what is wrong with T
 	var members []arrow.Field
 	var arrays bool

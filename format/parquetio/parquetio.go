@@ -24,7 +24,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 
 func newSource(typ reflect.Type, o *options) form.Source {
 	source := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
-	source.Input.TablesAsFiles, source.Conditions = o.TablesAsFiles, len(o.conditions.Parts)
+	source.Input.TablesAsFiles, source.Input.OnlyNew, source.Conditions = o.TablesAsFiles, o.OnlyNew, len(o.conditions.Parts)
 	codec, err := form.Read(typ, &source, o.natural, "parquetio.Natural()")
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)

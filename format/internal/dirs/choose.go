@@ -59,9 +59,9 @@ func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
 type Selection struct {
 	Patterns    []string
 	Directories []where.Condition
-	// TablesAsFiles is that of plan.Input.
-	TablesAsFiles bool
-	Err           error // from invalid options
+	// TablesAsFiles and OnlyNew are those of plan.Input.
+	TablesAsFiles, OnlyNew bool
+	Err                    error // from invalid options
 }
 
 // InDirectories adds a condition on directories.
