@@ -3,6 +3,7 @@ package storage
 import (
 	"cmp"
 	"encoding/binary"
+	"sync"
 
 	"fletch/storage/internal/consumed"
 )
@@ -10,25 +11,42 @@ import (
 // consumedFilter lets a listing drop the files that an output has consumed as it finds them, so that they take no memory. Files that have
 // changed since are kept.
 type consumedFilter struct {
-	list  *consumed.List
-	seen  []bool // by position in the list, because a listing may find a file twice
-	count int    // of the files that it has dropped
-	err   error  // from reading the list; the listing's result is void then
-}
+	list *consumed.List
+	// adoptAll drops all files, and keeps only their entries.
+	adoptAll bool
+	adopted  []consumed.Entry
 
-func newConsumedFilter(list *consumed.List) *consumedFilter {
-	return &consumedFilter{list: list, seen: make([]bool, list.Len())}
-}
-
-// drops reports whether the listing leaves out a file. A nil filter drops none.
-func (c *consumedFilter) drops(f *file) bool {
-	if c == nil {
-		return false
+	mu struct {
+		sync.Mutex
+		seen  []uint8 // a bit for each position in the list, because a listing may find a file twice
+		count int     // of these bits
+		err   error   // from reading the list; the listing's result is void then
 	}
+}
+
+func newConsumedFilter(list *consumed.List, adoptAll bool) *consumedFilter {
+	c := &consumedFilter{list: list, adoptAll: adoptAll}
+	c.mu.seen = make([]uint8, list.Len()/8+1)
+	return c
+}
+
+// drops reports whether the listing leaves out a file of the input. A nil filter drops none.
+func (c *consumedFilter) drops(f *file) bool {
+	if c != nil && c.adoptAll {
+		c.adopted = append(c.adopted, f.entry())
+		return true
+	}
+	return c != nil && c.has(f)
+}
+
+// has is drops for a file that may turn out not to be part of the input, so it adopts none. Several goroutines may call it at once.
+func (c *consumedFilter) has(f *file) bool {
 	position, same, err := c.list.Find(f.entry())
-	if c.err = cmp.Or(c.err, err); same && !c.seen[position] {
-		c.seen[position] = true
-		c.count++
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	if c.mu.err = cmp.Or(c.mu.err, err); same && c.mu.seen[position/8]&(1<<(position%8)) == 0 {
+		c.mu.seen[position/8] |= 1 << (position % 8)
+		c.mu.count++
 	}
 	return same
 }

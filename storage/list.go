@@ -1,11 +1,9 @@
 package storage
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -260,48 +258,6 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 		}
 	}
 	return nil
-}
-
-// stream walks a directory that may have millions of consumed files, without holding its entries. Users remove such files at any time.
-func (w *walk) stream(d directory, parents []fs.FileInfo) error {
-	dir, err := os.OpenFile(d.path, os.O_RDONLY|unix.O_DIRECTORY, 0)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	for {
-		entries, err := dir.ReadDir(entriesAtOnce)
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-		if err = cmp.Or(err, context.Cause(w.ctx), w.filter.err); err != nil {
-			return err
-		}
-		for _, e := range entries {
-			if e.Type().IsRegular() && w.dropsQuickly(dir, d, e.Name()) {
-				continue
-			}
-			if err := w.entry(d, e, parents); err != nil && !(isMissing(err) && isRemoved(filepath.Join(d.path, e.Name()))) {
-				return err
-			}
-		}
-	}
-}
-
-// dropsQuickly asks the filter about a regular file with less work than entry, which most files of such a walk need not pay for.
-func (w *walk) dropsQuickly(dir *os.File, d directory, name string) bool {
-	var stat unix.Stat_t
-	if w.glob != "" && !w.named.Matches(filepath.Join(d.rel, name)) || unix.Fstatat(int(dir.Fd()), name, &stat, unix.AT_SYMLINK_NOFOLLOW) != nil {
-		return false
-	}
-	target := strings.TrimSuffix(d.target, "/") + "/" + name
-	return w.filter.drops(&file{Info: Info{Size: stat.Size}, target: target, stamp: stamp{written: stat.Mtim.Sec, nanos: stat.Mtim.Nsec}})
-}
-
-// isRemoved reports whether nothing has a name, not even a dangling link.
-func isRemoved(path string) bool {
-	_, err := os.Lstat(path)
-	return isMissing(err)
 }
 
 func (w *walk) entry(d directory, e fs.DirEntry, parents []fs.FileInfo) error {

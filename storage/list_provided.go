@@ -36,7 +36,7 @@ func provided(ctx context.Context, p Provider, pattern string, conditions []wher
 				return out, err
 			}
 			options += " "
-			drop = func(o Object) bool { return !excluded(o.Name) && filter.drops(fileOf(o)) }
+			drop = func(o Object) bool { return !excluded(o.Name) && filter.has(fileOf(o)) }
 		}
 		found, left, err = p.FindObserved(ctx, pattern, excluded, observe, drop)
 	case Versioned:

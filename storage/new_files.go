@@ -21,8 +21,9 @@ type newFiles struct {
 	list     *consumed.List
 	adopt    bool // consumed files that have changed are recorded again
 	adoptAll bool // there is no list: all files are recorded, and none is read
-	// recorded has the files that the job reads or adopts.
+	// recorded has the files that the job reads or records again. With adoptAll, all files are in adopted instead, which takes less memory.
 	recorded map[consumed.Key]consumed.Entry
+	adopted  []consumed.Entry
 }
 
 // findNew is findAs for all such sources of a graph.
@@ -53,7 +54,7 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, splits ma
 		return err
 	}
 	if len(n.recorded) > 0 || n.adoptAll {
-		change.Entries = slices.AppendSeq(make([]consumed.Entry, 0, len(n.recorded)), maps.Values(n.recorded))
+		change.Entries = slices.AppendSeq(n.adopted, maps.Values(n.recorded))
 		all[0].found.Consumes = change.Encode()
 	}
 	for i, source := range sources {
@@ -80,7 +81,7 @@ func (n *newFiles) listAll(ctx context.Context, sources []*plan.Node) (all []sel
 		known[i] = len(n.recorded)
 	}
 	for i, source := range sources {
-		if known[i] == len(n.recorded) || n.adoptAll {
+		if known[i] == len(n.recorded) {
 			break
 		}
 		if all[i], err = n.listSource(ctx, source, true); err != nil {
@@ -92,12 +93,14 @@ func (n *newFiles) listAll(ctx context.Context, sources []*plan.Node) (all []sel
 
 // listSource returns the files that a source reads, and records them and those that it adopts. again leaves out files that are not recorded yet.
 func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool) (selection, error) {
-	filter := newConsumedFilter(n.list)
+	filter := newConsumedFilter(n.list, n.adoptAll)
 	s, err := selectFiles(ctx, source.Source, source.Op, filter)
-	if err = cmp.Or(filter.err, err); err != nil {
+	if err = cmp.Or(filter.mu.err, err); err != nil {
 		return s, err
 	}
-	s.found.Consumed = filter.count
+	adopted := consumed.Sorted(filter.adopted)
+	n.adopted = append(n.adopted, adopted...)
+	s.found.Consumed, s.found.Adopted = filter.mu.count, len(adopted)
 	var changed []string
 	unread := s.files[:0]
 	for _, f := range s.files {
@@ -112,7 +115,7 @@ func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool
 		case again && !recorded: // it is left for the next job
 		case recorded && was != e:
 			return s, changedDuringJob(f.Name)
-		case position >= 0 || n.adoptAll:
+		case position >= 0:
 			n.recorded[e.Key()] = e
 			s.found.Adopted++
 		default:

@@ -10,6 +10,7 @@ import (
 	"runtime"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -229,12 +230,12 @@ func TestAdopt(t *testing.T) {
 		"damaged":     {func(j *ingest) { must(t, os.Truncate(list(j), 16)) }, "damaged"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			j := newIngest(t, "a")
+			j := newIngest(t, "a", ".hidden")
 			c.spoil(j)
 			_, err := j.tryList()
 			faulttest.Want(t, err, fault.Permanent, j.out, c.says, "--adopt")
 			j.adopt = true
-			if found := j.run(""); found.Adopted != 1 || found.Files != 0 {
+			if found := j.run(", ", j.in+"|"+j.in+"/a", j.in); found.Adopted != 1 || found.Files != 0 {
 				t.Errorf("found %+v", found)
 			}
 			j.adopt = false
@@ -341,7 +342,12 @@ func (j *ingest) watch(before func() error) (selection, error) {
 	w := &watchedList{o.File.(*os.File), func() error { return nil }}
 	list, err := consumed.Open(w, o.Manifest.Consumed)
 	must(j.t, err)
-	w.before = before
+	var serial sync.Mutex
+	w.before = func() error {
+		serial.Lock()
+		defer serial.Unlock()
+		return before()
+	}
 	n := newFiles{list: list, recorded: map[consumed.Key]consumed.Entry{}}
 	return n.listSource(j.t.Context(), &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}, false)
 }

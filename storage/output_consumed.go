@@ -66,8 +66,8 @@ func readConsumed(dir *os.File) (o consumed.Output, err error) {
 		o.Occupied = slices.ContainsFunc(names, consumed.Occupies)
 		return o, err
 	}
-	if consumed.Check(d) != nil { // Output.List reports it
-		return o, nil
+	if consumed.Check(d) != nil {
+		return o, nil //nolint:nilerr // Output.List reports it, unless the user adopts the present files
 	}
 	f, err := regular.Open(filepath.Join(regular.PathOf(dir), d.Name))
 	if err == nil {

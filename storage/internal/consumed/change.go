@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"hash/crc32"
 	"io"
-	"slices"
 
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
@@ -32,7 +31,7 @@ type Change struct {
 	Base Base
 	// Extends is false if the entries begin a new list: there was none, or the user has given up a damaged one.
 	Extends bool
-	// Entries have different keys. Each replaces the entry with its key, if there is one.
+	// Entries replace those that have their keys.
 	Entries []Entry
 }
 
@@ -44,7 +43,7 @@ const (
 
 // Encode returns the value of plan.Found.Consumes. It sorts the entries.
 func (c *Change) Encode() string {
-	slices.SortFunc(c.Entries, compare)
+	c.Entries = Sorted(c.Entries)
 	text := append(make([]byte, 0, headBytes+len(c.Entries)*entryBytes+sumBytes), format, 0)
 	if c.Extends {
 		text[1] = 1

@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/binary"
+	"slices"
 )
 
 const (
@@ -33,5 +34,11 @@ func EntryOf(name string, size int64, version []byte) (e Entry) {
 
 // Key identifies the file in all its versions.
 func (e Entry) Key() Key { return Key(e[:keyBytes]) }
+
+// Sorted sorts entries in place, and returns one for each key.
+func Sorted(entries []Entry) []Entry {
+	slices.SortFunc(entries, compare)
+	return slices.CompactFunc(entries, func(a, b Entry) bool { return compare(a, b) == 0 })
+}
 
 func compare(a, b Entry) int { return bytes.Compare(a[:keyBytes], b[:keyBytes]) }

@@ -7,6 +7,7 @@ import (
 	"math"
 	"slices"
 	"sort"
+	"sync"
 
 	"fletch/storage/internal/manifest"
 )
@@ -14,13 +15,14 @@ import (
 // blockEntries is how many entries a lookup reads. Each block costs the memory of one entry.
 const blockEntries = 64
 
-// List looks up files in a list. Only one goroutine may use it at a time. The zero value is an empty list.
+// List looks up files in a list. Several goroutines may use it at once. The zero value is an empty list.
 type List struct {
 	file   io.ReaderAt
 	length int64   // in entries
 	firsts []Entry // of each block
-	block  [blockEntries * entryBytes]byte
 }
+
+var blocks = sync.Pool{New: func() any { return new([blockEntries * entryBytes]byte) }}
 
 // Open verifies and indexes a list. The file must stay open while the List is used.
 func Open(file io.ReaderAt, d *manifest.Consumed) (*List, error) {
@@ -51,7 +53,9 @@ func (l *List) Find(e Entry) (position int64, same bool, err error) {
 		return -1, false, nil
 	}
 	first := int64(n) * blockEntries
-	block := l.block[:min(blockEntries, l.length-first)*entryBytes]
+	room := blocks.Get().(*[blockEntries * entryBytes]byte)
+	defer blocks.Put(room)
+	block := room[:min(blockEntries, l.length-first)*entryBytes]
 	if read, err := l.file.ReadAt(block, int64(len(header))+first*entryBytes); read < len(block) {
 		return -1, false, fmt.Errorf("read the list of consumed files: %w", err)
 	}
