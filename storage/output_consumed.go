@@ -43,17 +43,24 @@ func openConsumed(ctx context.Context, loc plan.Location) (consumed.Output, erro
 		if err != nil {
 			return consumed.Output{}, cmp.Or(checkPrevious(path, loc.Mode), err) // checkPrevious has the better message
 		}
-		o, err := readConsumed(dir)
-		// A directory that was swapped out is emptied, so what is missing in it means nothing.
-		current := o.File != nil || isNamed(dir, path)
-		dir.Close() //nolint:errcheck // nothing was written
-		if current && err != nil {
-			return o, fmt.Errorf("output %s: look for its list of consumed files: %w", path, err)
-		} else if current {
-			return o, nil
+		o, current, err := consumedIn(dir, path)
+		if err = errors.Join(err, dir.Close()); current || err != nil {
+			return o, err
 		}
 	}
 	return consumed.Output{}, context.Cause(ctx)
+}
+
+// consumedIn reads a directory that was at a path. If it has been swapped out since, it is being emptied, so what is missing in it means
+// nothing. current is false then.
+func consumedIn(dir *os.File, path string) (o consumed.Output, current bool, err error) {
+	if o, err = readConsumed(dir); o.File == nil && !isNamed(dir, path) {
+		return consumed.Output{}, false, nil
+	}
+	if err != nil {
+		err = fmt.Errorf("output %s: look for its list of consumed files: %w", path, err)
+	}
+	return o, true, err
 }
 
 func readConsumed(dir *os.File) (o consumed.Output, err error) {

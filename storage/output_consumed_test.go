@@ -196,24 +196,24 @@ func TestConsumeWithoutLocks(t *testing.T) {
 	}
 }
 
-// A listing never takes a directory that is being removed for the output.
-func TestListWhileOthersPublish(t *testing.T) {
-	j := newIngest(t, "a")
-	j.run("a")
-	var done atomic.Bool
-	var wg sync.WaitGroup
-	wg.Go(func() {
-		for !done.Load() {
-			if l, err := j.tryList(j.in + "/a"); err != nil || l.found[0].Consumed != 1 {
-				t.Errorf("found %+v, %v", l.found, err)
-				return
-			}
-		}
-	})
-	for i := range 30 {
-		j.put("text", fmt.Sprint(i))
-		j.run(fmt.Sprint(i))
+// A listing has opened the output just before another job replaced the directory and emptied it.
+func TestListSwappedOutput(t *testing.T) {
+	j, _ := histories["later job"](t)
+	dir, err := os.Open(j.out)
+	must(t, err)
+	defer dir.Close()
+	j.run("b")
+	if o, current, err := consumedIn(dir, j.out); current || err != nil {
+		t.Errorf("it takes %+v for the output: %v", o, err)
 	}
-	done.Store(true)
-	wg.Wait()
+}
+
+// A job without parts recognises its own commit by the list, also after another job has appended.
+func TestAdoptTwice(t *testing.T) {
+	j := newIngest(t, "a")
+	j.adopt = true
+	commit := j.begin(j.list(), systemDisk)
+	must(t, commit())
+	publish(t, "plain", appending(j.out), "plain")
+	must(t, commit())
 }

@@ -90,11 +90,23 @@ func (j *ingest) run(job string, want ...string) {
 	}
 }
 
+// look lists as another job may at any time. It must not take what this one has written so far for an output without a list.
+func (j *ingest) look() (names []string) {
+	j.t.Helper()
+	other := *j
+	other.adopt = false
+	_, names, _, err := other.tryList()
+	if err != nil || slices.Contains(names, "a") {
+		j.t.Errorf("new are %q: %v", names, err)
+	}
+	return names
+}
+
 // finish checks that the list agrees with the parts, runs the job again, and checks that nothing else is left.
 func (j *ingest) finish(old []string) {
 	j.t.Helper()
 	want := old
-	if j.adopt {
+	if j.look(); j.adopt {
 		j.run("words-again-0")
 	} else if want = append(slices.Clone(old), "b"); len(j.published(j.t)) == len(old) {
 		j.run("words-again-0", "b")
@@ -134,9 +146,8 @@ func TestConsumeFaults(t *testing.T) {
 					adopt().Publish(parts)
 					j.arm(none, 0)
 					j.revive()
-					// Another job may look at any time, and must not take what is left for an output without a list.
-					if _, names, _, err := j.tryList(); err != nil || !j.adopt && len(names) > 0 == slices.Contains(j.published(j.t), "b") {
-						j.t.Errorf("new are %q, published %q: %v", names, j.published(j.t), err)
+					if names := j.look(); !j.adopt && len(names) > 0 == slices.Contains(j.published(j.t), "b") {
+						j.t.Errorf("new are %q, published %q", names, j.published(j.t))
 					}
 					if !abort {
 						must(j.t, adopt().Publish(parts))
@@ -154,11 +165,7 @@ func TestConsumeAtOnce(t *testing.T) {
 	steps := map[string]func(*ingest, storage.Output, []plan.Part){
 		"publish": func(_ *ingest, o storage.Output, parts []plan.Part) { o.Publish(parts) },
 		"abort":   func(_ *ingest, o storage.Output, _ []plan.Part) { o.Abort() },
-		"list": func(j *ingest, _ storage.Output, _ []plan.Part) {
-			if _, names, _, err := j.tryList(); err != nil || slices.Contains(names, "a") {
-				j.t.Errorf("new are %q: %v", names, err)
-			}
-		},
+		"list":    func(j *ingest, _ storage.Output, _ []plan.Part) { j.look() },
 	}
 	for _, pair := range [][2]string{{"publish", "publish"}, {"publish", "abort"}, {"abort", "publish"}, {"list", "publish"}, {"publish", "list"}} {
 		t.Run(pair[0]+" is stopped for "+pair[1], func(t *testing.T) {
