@@ -96,7 +96,7 @@ func isNamed(dir *os.File, path string) bool {
 // condition, so only the lock keeps a job from bringing back an earlier list of consumed files, or from committing what another one has just
 // committed. Outputs without a list go on without it.
 func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
-	if o.change == nil && m.Consumed == nil {
+	if o.consumes == "" && m.Consumed == nil {
 		return nil
 	}
 	switch locked, err := o.disk.tryLock(previous); {
@@ -115,14 +115,15 @@ func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
 // manifest is m. The list always has the same name, so that keepLateFiles does not bring back the old one. It returns the description of the
 // list that the output has afterwards.
 func (o *dirOutput) writeConsumed(ready string, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	if o.change == nil {
+	if o.consumes == "" {
 		return m.Consumed, nil
 	}
-	if err := o.change.Check(m); err != nil {
+	change, err := consumed.ChangeFor(o.consumes, m)
+	if err != nil {
 		return nil, err
 	}
 	var old *os.File
-	if o.change.Extends {
+	if change.Extends {
 		if old, err = regular.Open(filepath.Join(ready, m.Consumed.Name)); isMissing(err) {
 			return nil, consumed.Damaged(m.Consumed, "does not exist")
 		} else if err != nil {
@@ -131,7 +132,7 @@ func (o *dirOutput) writeConsumed(ready string, m manifest.Manifest) (next *mani
 		defer old.Close()
 	}
 	err = o.writeAtomically(filepath.Join(ready, manifest.ConsumedName), func(w io.Writer) (err error) {
-		next, err = o.change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
+		next, err = change.Apply(w, manifest.ConsumedName, o.jobID, old, m)
 		return err
 	})
 	return next, err

@@ -14,7 +14,6 @@ import (
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
 	"fletch/internal/regular"
-	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
 
@@ -31,15 +30,15 @@ import (
 // with the same manifest, another process was faster, and that is a success. If the output replaces or extends a
 // directory, see swap.
 type dirOutput struct {
-	jobID   string
-	path    string // of the output
-	suffix  string
-	mode    plan.Mode
-	change  *consumed.Change            // to the list of consumed files; nil if there is none
-	synced  string                      // the closest directory above path that existed before; those made below it need a sync
-	staging string                      // the staging directory
-	owner   interface{ remove() error } // owns staging
-	disk    disk
+	jobID    string
+	path     string // of the output
+	suffix   string
+	mode     plan.Mode
+	consumes string                      // as in plan.Location; only Publish decodes it
+	synced   string                      // the closest directory above path that existed before; those made below it need a sync
+	staging  string                      // the staging directory
+	owner    interface{ remove() error } // owns staging
+	disk     disk
 }
 
 const (
@@ -49,10 +48,6 @@ const (
 
 func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	path, err := localPath(loc.Path)
-	if err != nil {
-		return nil, err
-	}
-	change, err := consumed.ChangeOf(loc)
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +67,7 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
 	}
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, change: change, synced: synced, staging: staging.dir, owner: staging, disk: d,
+		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, synced: synced, staging: staging.dir, owner: staging, disk: d,
 	}, nil
 }
 
@@ -179,7 +174,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if err := checkParts(parts, quarantine, o.change != nil); err != nil {
+	if err := checkParts(parts, quarantine, o.consumes != ""); err != nil {
 		return err
 	}
 	names := o.names()

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/storage/internal/consumed"
 )
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system
@@ -122,13 +121,9 @@ func sharedOutput(jobID string, loc plan.Location, d disk) (*dirOutput, *reserva
 	if !filepath.IsAbs(path) {
 		return nil, nil, permanentf("output %s: a cluster needs an absolute path", path)
 	}
-	change, err := consumed.ChangeOf(loc)
-	if err != nil {
-		return nil, nil, err
-	}
 	r := reservationOf(path, jobID, d)
 	return &dirOutput{
-		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, change: change, synced: filepath.Dir(path), staging: r.dir(), owner: r, disk: d,
+		jobID: jobID, path: path, suffix: loc.Suffix, mode: loc.Mode, consumes: loc.Consumes, synced: filepath.Dir(path), staging: r.dir(), owner: r, disk: d,
 	}, r, nil
 }
 

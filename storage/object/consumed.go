@@ -109,14 +109,15 @@ func (o *output) download(ctx context.Context, d *manifest.Consumed) (consumed.F
 // writeConsumed writes the list that follows that of the manifest m. It returns the description of the list that the output has once the job
 // has appended to it.
 func (o *output) writeConsumed(ctx context.Context, m manifest.Manifest) (next *manifest.Consumed, err error) {
-	if o.change == nil {
+	if o.loc.Consumes == "" {
 		return m.Consumed, nil
 	}
-	if err := o.change.Check(m); err != nil {
+	change, err := consumed.ChangeFor(o.loc.Consumes, m)
+	if err != nil {
 		return nil, err
 	}
 	var old io.Reader
-	if o.change.Extends {
+	if change.Extends {
 		f, err := o.download(ctx, m.Consumed)
 		if errors.Is(err, ErrNotFound) {
 			return nil, consumed.Damaged(m.Consumed, "does not exist")
@@ -129,7 +130,7 @@ func (o *output) writeConsumed(ctx context.Context, m manifest.Manifest) (next *
 	name := consumedName(o.jobID)
 	complete := func(c committed) error { return o.complete(afterReserve(), o.key(name), c, Condition{}) }
 	err = o.writeObject(o.key(name), complete, func(w io.Writer) (err error) {
-		next, err = o.change.Apply(w, name, o.jobID, old, m)
+		next, err = change.Apply(w, name, o.jobID, old, m)
 		return err
 	})
 	return next, err

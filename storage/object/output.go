@@ -12,7 +12,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/storage"
-	"fletch/storage/internal/consumed"
 	"fletch/storage/internal/manifest"
 )
 
@@ -23,9 +22,8 @@ type output struct {
 	name   name // its key is that of the directory, without a slash at the end
 	jobID  string
 	loc    plan.Location
-	change *consumed.Change // to the list of consumed files; nil if there is none
-	ended  atomic.Bool      // this process has published or aborted it
-	seen   sync.Map         // the small objects that it has read or written, by their keys: a content each
+	ended  atomic.Bool // this process has published or aborted it
+	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
 	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
 	unpublished atomic.Bool
 }
@@ -44,11 +42,7 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	if err != nil {
 		return nil, fmt.Errorf("output %w", err)
 	}
-	change, err := consumed.ChangeOf(loc)
-	if err != nil {
-		return nil, err
-	}
-	return &output{client: client, name: n, jobID: jobID, loc: loc, change: change}, nil
+	return &output{client: client, name: n, jobID: jobID, loc: loc}, nil
 }
 
 // key returns the key of a name in the output.

@@ -20,7 +20,7 @@ const parallel = 32
 
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
-	if len(parts) == 0 && o.change == nil {
+	if len(parts) == 0 && o.loc.Consumes == "" {
 		return permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()

@@ -50,10 +50,18 @@ func testConsumes(t *testing.T, path string) {
 		t.Errorf("a second job with the same files: %v", err)
 	}
 	must(t, loser.Abort())
+	loc.Consumes = "-" // as in a job that has ended, which still has to be cleaned up
+	must(t, storage.Stage("words-5-0", loc))
+	invalid, err := storage.AdoptOutput("words-5-0", loc)
+	must(t, err)
+	if err := invalid.Publish(nil); err == nil || !strings.Contains(err.Error(), "is invalid") {
+		t.Errorf("a job with an invalid record: %v", err)
+	}
+	must(t, invalid.Abort())
 	wantNew(t, input, path, 0, 2)
 	want(t, path, "one\n", "plain\n", "two\n")
 
-	publish(t, "words-5-0", at(path, plan.Replace), "other\n")
+	publish(t, "words-6-0", at(path, plan.Replace), "other\n")
 	if splits, _, err := storage.Find(t.Context(), []string{strings.TrimSuffix(storage.QuarantineOf(path), "_quarantine.jsonl") + ".consumed*"}); err == nil {
 		t.Errorf("after the output was replaced, there is %v", splits)
 	}

@@ -8,7 +8,6 @@ import (
 	"hash/crc32"
 	"io"
 
-	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
 
@@ -55,14 +54,11 @@ func (c *Change) Encode() string {
 	return string(binary.BigEndian.AppendUint32(text, crc32.Checksum(text, castagnoli)))
 }
 
-// ChangeOf decodes the change that a job makes to an output. It returns nil if there is none.
-func ChangeOf(loc plan.Location) (*Change, error) {
-	if loc.Consumes == "" {
-		return nil, nil
-	}
-	invalid := permanentf("output %s: the job's record of its new files is invalid: run the job again", loc.Path)
-	text, end := []byte(loc.Consumes), len(loc.Consumes)-sumBytes
-	if loc.Mode != plan.Append || end < headBytes || (end-headBytes)%entryBytes != 0 || text[0] != format || text[1] > 1 ||
+// decode is the opposite of Encode.
+func decode(encoded string) (*Change, error) {
+	invalid := permanentf("the job's record of its new files is invalid: run the job again")
+	text, end := []byte(encoded), len(encoded)-sumBytes
+	if end < headBytes || (end-headBytes)%entryBytes != 0 || text[0] != format || text[1] > 1 ||
 		binary.BigEndian.Uint32(text[end:]) != crc32.Checksum(text[:end], castagnoli) {
 		return nil, invalid
 	}
@@ -75,20 +71,23 @@ func ChangeOf(loc plan.Location) (*Change, error) {
 	return c, nil
 }
 
-// Check returns an error unless the change applies to the output with this manifest. The caller must make sure that the output still has
-// the manifest when it commits.
-func (c *Change) Check(m manifest.Manifest) error {
+// ChangeFor decodes a change, and returns an error unless it applies to the output with this manifest. The caller must make sure that the
+// output still has the manifest when it commits.
+func ChangeFor(encoded string, m manifest.Manifest) (*Change, error) {
+	c, err := decode(encoded)
 	switch {
+	case err != nil:
+		return nil, err
 	case BaseOf(m) != c.Base || c.Extends && m.Consumed == nil:
-		return permanentf("another job has changed the output since this one looked for new files, so this one has published nothing: " +
+		return nil, permanentf("another job has changed the output since this one looked for new files, so this one has published nothing: " +
 			"run it again to read the files that are still new")
 	case c.Extends:
-		return Check(m.Consumed)
+		return c, Check(m.Consumed)
 	}
-	return nil
+	return c, nil
 }
 
-// Apply writes the next list of an output, and returns its description. The change must come from ChangeOf, and Check must have accepted the
+// Apply writes the next list of an output, and returns its description. The change must come from ChangeFor with the same
 // manifest. old is the manifest's list, which is read only if the change extends it.
 func (c *Change) Apply(w io.Writer, name, job string, old io.Reader, m manifest.Manifest) (*manifest.Consumed, error) {
 	sum := crc32.New(castagnoli)

@@ -14,21 +14,13 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
-
-func decode(text string) (*Change, error) {
-	return ChangeOf(plan.Location{Mode: plan.Append, Consumes: text})
-}
 
 // apply commits entries as a job does.
 func apply(t rapid.TB, old []byte, m manifest.Manifest, entries ...Entry) ([]byte, manifest.Manifest) {
 	t.Helper()
-	c, err := decode((&Change{Base: BaseOf(m), Extends: m.Consumed != nil, Entries: entries}).Encode())
-	if err == nil {
-		err = c.Check(m)
-	}
+	c, err := ChangeFor((&Change{Base: BaseOf(m), Extends: m.Consumed != nil, Entries: entries}).Encode(), m)
 	var next bytes.Buffer
 	if err == nil {
 		m.Consumed, err = c.Apply(&next, manifest.ConsumedName, "job", bytes.NewReader(old), m)
