@@ -99,6 +99,10 @@ func (g *ingestion) storm() {
 		}
 		return nil
 	})
+	// These jobs have no tasks, so the executor that has listed the files also performs the other steps.
+	harness.Must(g.t, os.WriteFile(g.files[len(g.files)-1], []byte("changed\n"), 0o666))
+	g.Run(g.t, 0, append([]string{"submit", "--adopt"}, g.submission()...)...)
+	g.Run(g.t, 0, append([]string{"submit"}, g.submission()...)...)
 	if arrived := g.check(); arrived != len(g.files) {
 		g.t.Errorf("%d of %d files have arrived", arrived, len(g.files))
 	}
