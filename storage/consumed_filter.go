@@ -3,7 +3,6 @@ package storage
 import (
 	"cmp"
 	"encoding/binary"
-	"sync"
 
 	"fletch/storage/internal/consumed"
 )
@@ -15,19 +14,13 @@ type consumedFilter struct {
 	// adoptAll drops all files, and keeps only their entries.
 	adoptAll bool
 	adopted  []consumed.Entry
-
-	mu struct {
-		sync.Mutex
-		seen  []uint8 // a bit for each position in the list, because a listing may find a file twice
-		count int     // of these bits
-		err   error   // from reading the list; the listing's result is void then
-	}
+	seen     []uint8 // a bit for each position in the list, because a listing may find a file twice
+	count    int     // of these bits
+	err      error   // from reading the list; the listing's result is void then
 }
 
 func newConsumedFilter(list *consumed.List, adoptAll bool) *consumedFilter {
-	c := &consumedFilter{list: list, adoptAll: adoptAll}
-	c.mu.seen = make([]uint8, list.Len()/8+1)
-	return c
+	return &consumedFilter{list: list, adoptAll: adoptAll, seen: make([]uint8, list.Len()/8+1)}
 }
 
 // drops reports whether the listing leaves out a file of the input. A nil filter drops none.
@@ -39,16 +32,22 @@ func (c *consumedFilter) drops(f *file) bool {
 	return c != nil && c.has(f)
 }
 
-// has is drops for a file that may turn out not to be part of the input, so it adopts none. Several goroutines may call it at once.
+// has is drops for a file that may turn out not to be part of the input, so it adopts none.
 func (c *consumedFilter) has(f *file) bool {
-	position, same, err := c.list.Find(f.entry())
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	if c.mu.err = cmp.Or(c.mu.err, err); same && c.mu.seen[position/8]&(1<<(position%8)) == 0 {
-		c.mu.seen[position/8] |= 1 << (position % 8)
-		c.mu.count++
+	q := []consumed.Query{{Entry: f.entry()}}
+	c.findAll(q)
+	return q[0].Same
+}
+
+// findAll answers queries, and counts the files that are consumed.
+func (c *consumedFilter) findAll(queries []consumed.Query) {
+	c.err = cmp.Or(c.err, c.list.FindAll(queries))
+	for _, q := range queries {
+		if q.Same && c.seen[q.Position/8]&(1<<(q.Position%8)) == 0 {
+			c.seen[q.Position/8] |= 1 << (q.Position % 8)
+			c.count++
+		}
 	}
-	return same
 }
 
 // entry identifies a file by what a listing says about it, and in the same way on every machine. Lists keep the result for years, so it

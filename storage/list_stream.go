@@ -13,6 +13,8 @@ import (
 	"sync"
 
 	"golang.org/x/sys/unix"
+
+	"fletch/storage/internal/consumed"
 )
 
 // statsAtOnce is how many files of a directory are looked at in parallel. On a network file system, each takes a round trip.
@@ -26,7 +28,7 @@ func (w *walk) stream(d directory, parents []fs.FileInfo) error {
 	}
 	defer dir.Close()
 	for {
-		entries, err := dir.ReadDir(entriesAtOnce)
+		entries, err := dir.ReadDir(w.filter.list.Batch())
 		if errors.Is(err, io.EOF) {
 			return nil
 		}
@@ -48,22 +50,31 @@ func (w *walk) dropConsumed(dir int, d directory, entries []fs.DirEntry) []fs.Di
 		return entries
 	}
 	target := strings.TrimSuffix(d.target, "/") + "/"
-	var lookups sync.WaitGroup
-	for some := range slices.Chunk(entries, entriesAtOnce/statsAtOnce) {
-		lookups.Go(func() {
-			for i, e := range some {
+	queries := make([]consumed.Query, len(entries))
+	var stats sync.WaitGroup
+	for n := range min(statsAtOnce, len(entries)) {
+		stats.Go(func() {
+			for i := n; i < len(entries); i += statsAtOnce {
 				var stat unix.Stat_t
-				wanted := e.Type().IsRegular() && (w.glob == "" || w.named.Matches(filepath.Join(d.rel, e.Name())))
-				if !wanted || unix.Fstatat(dir, e.Name(), &stat, unix.AT_SYMLINK_NOFOLLOW) != nil { // entry reports the error
+				name := entries[i].Name()
+				wanted := entries[i].Type().IsRegular() && (w.glob == "" || w.named.Matches(filepath.Join(d.rel, name)))
+				if !wanted || unix.Fstatat(dir, name, &stat, unix.AT_SYMLINK_NOFOLLOW) != nil { // entry reports the error
+					queries[i].Index = -1
 					continue
 				}
-				if w.filter.has(&file{Info: Info{Size: stat.Size}, target: target + e.Name(), stamp: stamp{written: stat.Mtim.Sec, nanos: stat.Mtim.Nsec}}) {
-					some[i] = nil
-				}
+				f := file{Info: Info{Size: stat.Size}, target: target + name, stamp: stamp{written: stat.Mtim.Sec, nanos: stat.Mtim.Nsec}}
+				queries[i] = consumed.Query{Entry: f.entry(), Index: i}
 			}
 		})
 	}
-	lookups.Wait()
+	stats.Wait()
+	queries = slices.DeleteFunc(queries, func(q consumed.Query) bool { return q.Index < 0 })
+	w.filter.findAll(queries)
+	for _, q := range queries {
+		if q.Same {
+			entries[q.Index] = nil
+		}
+	}
 	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return e == nil })
 }
 

@@ -95,12 +95,12 @@ func (n *newFiles) listAll(ctx context.Context, sources []*plan.Node) (all []sel
 func (n *newFiles) listSource(ctx context.Context, source *plan.Node, again bool) (selection, error) {
 	filter := newConsumedFilter(n.list, n.adoptAll)
 	s, err := selectFiles(ctx, source.Source, source.Op, filter)
-	if err = cmp.Or(filter.mu.err, err); err != nil {
+	if err = cmp.Or(filter.err, err); err != nil {
 		return s, err
 	}
 	adopted := consumed.Sorted(filter.adopted)
 	n.adopted = append(n.adopted, adopted...)
-	s.found.Consumed, s.found.Adopted = filter.mu.count, len(adopted)
+	s.found.Consumed, s.found.Adopted = filter.count, len(adopted)
 	var changed []string
 	unread := s.files[:0]
 	for _, f := range s.files {

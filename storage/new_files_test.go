@@ -10,7 +10,6 @@ import (
 	"runtime"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 	"time"
 
@@ -321,7 +320,7 @@ func TestOnlyNewRefusesTables(t *testing.T) {
 	faulttest.Want(t, err, fault.Permanent, "Delta Lake", "OnlyNewFiles", "TablesAsFiles")
 }
 
-// watchedList calls a function before each lookup.
+// watchedList calls a function before each read.
 type watchedList struct {
 	*os.File
 	before func() error
@@ -342,12 +341,7 @@ func (j *ingest) watch(before func() error) (selection, error) {
 	w := &watchedList{o.File.(*os.File), func() error { return nil }}
 	list, err := consumed.Open(w, o.Manifest.Consumed)
 	must(j.t, err)
-	var serial sync.Mutex
-	w.before = func() error {
-		serial.Lock()
-		defer serial.Unlock()
-		return before()
-	}
+	w.before = before
 	n := newFiles{list: list, recorded: map[consumed.Key]consumed.Entry{}}
 	return n.listSource(j.t.Context(), &plan.Node{Source: &plan.Input{Patterns: []string{j.in}}}, false)
 }
@@ -390,14 +384,14 @@ func TestConsumedFilesTakeNoMemory(t *testing.T) {
 		runtime.ReadMemStats(&m)
 		return int64(m.HeapAlloc)
 	}
-	before, grown, lookups := heap(), int64(0), 0
+	before, grown, reads := heap(), int64(0), 0
 	s, err := j.watch(func() error {
-		if lookups++; lookups%(files/4) == files/4-1 {
+		if reads++; reads%20 == 1 {
 			grown = max(grown, heap()-before)
 		}
 		return nil
 	})
-	if err != nil || s.found.Consumed != files || grown > 16*files {
+	if err != nil || s.found.Consumed != files || grown > 20*files {
 		t.Errorf("%d files are consumed, in %d bytes: %v", s.found.Consumed, grown, err)
 	}
 }

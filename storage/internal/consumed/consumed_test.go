@@ -45,7 +45,7 @@ func TestFormat(t *testing.T) {
 // A list behaves like a map, whatever changes have made it.
 func TestLikeMap(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
-		const names = 5 * blockEntries
+		const names = 3 * readBlocks * blockEntries / 2
 		entry := func(name, size int) Entry { return EntryOf(fmt.Sprint(name), int64(size), nil) }
 		sizes := map[int]int{}
 		var list []byte
@@ -62,12 +62,20 @@ func TestLikeMap(t *testing.T) {
 			t.Fatalf("%+v, %v", l, err)
 		}
 		taken := map[int64]bool{}
+		var queries []Query
 		for name := range names {
-			position, same, err := l.Find(entry(name, 1))
-			if size, has := sizes[name]; err != nil || has != (position >= 0) || same != (size == 1) || taken[position] || position >= l.Len() {
-				t.Fatalf("file %d: position %d, same %t, %v", name, position, same, err)
+			queries = append(queries, Query{Entry: entry(name, 1), Index: name})
+		}
+		for some := range slices.Chunk(queries, rapid.IntRange(1, names).Draw(t, "batch")) {
+			if err := l.FindAll(some); err != nil {
+				t.Fatal(err)
 			}
-			taken[position] = position >= 0
+		}
+		for _, q := range queries {
+			if size, has := sizes[q.Index]; has != (q.Position >= 0) || q.Same != (size == 1) || taken[q.Position] || q.Position >= l.Len() {
+				t.Fatalf("%+v", q)
+			}
+			taken[q.Position] = q.Position >= 0
 		}
 	})
 }

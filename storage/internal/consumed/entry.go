@@ -4,7 +4,7 @@
 package consumed
 
 import (
-	"bytes"
+	"cmp"
 	"crypto/sha256"
 	"encoding/binary"
 	"slices"
@@ -41,4 +41,10 @@ func Sorted(entries []Entry) []Entry {
 	return slices.CompactFunc(entries, func(a, b Entry) bool { return compare(a, b) == 0 })
 }
 
-func compare(a, b Entry) int { return bytes.Compare(a[:keyBytes], b[:keyBytes]) }
+// compare orders entries by the bytes of their keys.
+func compare(a, b Entry) int {
+	if x, y := binary.BigEndian.Uint64(a[:]), binary.BigEndian.Uint64(b[:]); x != y {
+		return cmp.Compare(x, y)
+	}
+	return cmp.Compare(binary.BigEndian.Uint32(a[8:]), binary.BigEndian.Uint32(b[8:]))
+}
