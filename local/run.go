@@ -87,7 +87,6 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	if err != nil {
 		return report.Job{}, err
 	}
-	defer func() { p.logLeftovers(temp, store.Close()) }()
 	outputs := p.ownFiles(ctx, p.steps, temp)
 	defer func() {
 		if left := p.cleanup(ctx, out.State == report.Succeeded); out.State != report.Succeeded {
@@ -96,6 +95,8 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 			p.config.Log.Warn("the outputs are published, but their temporary files or tables could not be removed", "error", mask.Own().Text(left.Error()))
 		}
 	}()
+	// Removing blocks takes a while, and so comes first: once the checkpoints are gone, a killed job looks like one that has never run.
+	defer func() { p.logLeftovers(temp, store.Close()) }()
 	if err := p.steps.Begin(ctx); err != nil {
 		return report.Job{}, err
 	}

@@ -19,6 +19,9 @@ import (
 //
 // repeated says that an earlier call may have committed. Then no error of a connector proves that its sink is not committed.
 func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, repeated bool) error {
+	if j.Graph.OnlyNew() && !j.Graph.NothingNew() && j.Graph.Consumes() == "" {
+		return fault.WithClass(fault.Permanent, errors.New("the commit lacks the list of the files that the job has read"))
+	}
 	all := j.sinks()
 	// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
 	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {

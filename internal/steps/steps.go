@@ -92,13 +92,13 @@ func (j *Job) Begin(ctx context.Context) error {
 // Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory.
 func (j *Job) Cleanup(ctx context.Context, succeeded bool) error {
 	var errs []error
-	if j.Graph.Earlier != nil {
-		errs = append(errs, checkpoint.Cleanup(ctx, j.Graph, j.ID, succeeded))
-	}
 	for _, n := range j.sinks() {
 		if n.WritesFiles() || j.Program != nil {
 			errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))
 		}
+	}
+	if j.Graph.Earlier != nil {
+		errs = append(errs, checkpoint.Cleanup(ctx, j.Graph, j.ID, succeeded))
 	}
 	return errors.Join(errs...)
 }

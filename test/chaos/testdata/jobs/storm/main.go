@@ -12,6 +12,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/csvio"
+	"fletch/format/sink"
 	"fletch/local"
 )
 
@@ -28,17 +29,27 @@ func Job(args []string) (*engine.Job, error) {
 	flags := flag.NewFlagSet("storm", flag.ContinueOnError)
 	output := flags.String("output", "", "directory for the lines")
 	moments := flags.String("moments", "", "directory of files STAGE-KEY: at that split, group or line the task waits until the file is gone")
+	log := flags.String("log", "", "add two checkpoints and a loop, and append the loop's input to this directory")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}
 	job := engine.NewJob("storm")
-	numbers := engine.FlatMap(waiting(*moments, 0, splits(job), identity), func(split int64) iter.Seq[int64] {
+	var all engine.Dataset[int64]
+	if *log == "" {
+		all = splits(job)
+	} else { // a source with a version, so that single pieces are reused
+		all = engine.Repartition(engine.Range(job, 0, sources), 28)
+	}
+	numbers := engine.FlatMap(waiting(*moments, 0, all, identity), func(split int64) iter.Seq[int64] {
 		return func(yield func(int64) bool) {
 			for n := split * each; n < (split+1)*each && yield(n); n++ {
 			}
 		}
 	})
 	records := engine.Map(numbers, func(n int64) engine.KV[int64, string] { return engine.Pair(n*7919%groups, text(n)) })
+	if *log != "" {
+		records = engine.Checkpoint(records, "records", "")
+	}
 	members := engine.GroupByKey(records, func(group int64, texts iter.Seq[string]) iter.Seq[member] {
 		return func(yield func(member) bool) {
 			place := int64(0)
@@ -61,7 +72,13 @@ func Job(args []string) (*engine.Job, error) {
 			yield(engine.Pair(line, fmt.Sprintf("%d records, %08x", n, sum.Sum32())))
 		}
 	})
-	csvio.Write(waiting(*moments, 2, sums, func(line engine.KV[int64, string]) int64 { return line.Key }), *output)
+	sums = waiting(*moments, 2, sums, func(l line) int64 { return l.Key })
+	if *log != "" {
+		sums = engine.Checkpoint(sums, "sums", "")
+		csvio.WriteWith(sums, *log, sink.Append())
+		sums = mix(*moments, sums)
+	}
+	csvio.Write(sums, *output)
 	return job, nil
 }
 
