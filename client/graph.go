@@ -36,7 +36,7 @@ func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	switch dir := cmp.Or(s.Checkpoints, g.DefaultCheckpoints()); {
 	case dir != "":
 		g.Checkpoints = &plan.Checkpoints{SaveEvery: saveEvery}
-		if g.Resumable() {
+		if g.HasCheckpoints() || s.Checkpoints != "" {
 			g.Checkpoints.Resume, g.Checkpoints.Keep = s.Resume, s.KeepCheckpoints
 		}
 		g.Checkpoints.Dir, err = storage.AbsoluteDirectory(dir)

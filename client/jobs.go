@@ -162,7 +162,8 @@ func Ended(s report.State) bool {
 	return s == report.Succeeded || s == report.Failed || s == report.Cancelled
 }
 
-// Cancel asks for a job's end. It returns the current job, which may not have ended yet.
+// Cancel asks for a job's end. It returns the current job, which may not have ended yet. user is for the job's history, and may be empty;
+// a cluster with a secret takes the name from the caller's credentials.
 func (c *Client) Cancel(ctx context.Context, id, user string) (j Job, err error) {
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
 		reply, err := master.CancelJob(ctx, &api.CancelJobRequest{Id: id, User: api.Text(user)})

@@ -603,6 +603,26 @@ func ExampleMapValues() {
 	// Output: {1 TEA}
 }
 
+func ExampleCheckpoint() {
+	counts := engine.Count(engine.FromSlice(engine.NewJob("example"), []string{"tea", "tea"}))
+	show(engine.Checkpoint(counts, "counts", "1"))
+	// Output: {tea 2}
+}
+
+func ExampleIterate() {
+	first := engine.FromSlice(engine.NewJob("example"), []int{3, 40})
+	last, end := engine.Iterate(first, 100, func(numbers engine.Dataset[int]) (engine.Dataset[int], engine.Dataset[bool]) {
+		next := engine.Map(numbers, func(n int) int { return 2 * n })
+		return next, engine.Map(next, func(n int) bool { return n > 20 })
+	})
+	show(last)
+	show(end)
+	// Output:
+	// 24
+	// 320
+	// {3 true}
+}
+
 func ExampleLimit() {
 	show(engine.Limit(engine.FromSlice(engine.NewJob("example"), poem), 2))
 	// Output:

@@ -94,7 +94,8 @@ func (in dataset) inEachRound(typ reflect.Type) dataset {
 func (j *Job) hasConstantRoot(node int, seen map[int]bool) bool {
 	op := j.ops[node]
 	if op.Kind != plan.Narrow {
-		return !j.varies(node) && !(op.Forwards() && j.loop.kept[op.Inputs[0]].node == node)
+		isKept := j.loop != nil && op.Forwards() && j.loop.kept[op.Inputs[0]].node == node
+		return !j.varies(node) && !isKept
 	}
 	if seen[node] {
 		return false

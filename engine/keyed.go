@@ -99,6 +99,7 @@ func (in dataset) group(name string, kv, typ reflect.Type, f exec.Grouper, wrong
 func (in dataset) groupSorted(kv, typ reflect.Type, f exec.Grouper, isGiven bool, by criteria) dataset {
 	out, g := in.grouping("GroupSorted", kv, typ, f, cmp.Or(given(isGiven), by.check()), nil)
 	offset := kv.Field(1).Offset
+	out.op().Given = []uint64{by.directions()}
 	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
 		key := by.key(t, out.node)
 		return g.RunSorted(t, to, src, func(dst []byte, rec unsafe.Pointer) []byte { return key(dst, unsafe.Add(rec, offset)) })

@@ -46,6 +46,14 @@ func criteriaOf[T any](orders []Order[T]) criteria {
 	return all
 }
 
+// directions returns a number for plan.Node.Given, by which a checkpoint notices that an order has changed.
+func (all criteria) directions() (packed uint64) {
+	for _, c := range all {
+		packed = 3*packed + 1 + uint64(c.flip&1)
+	}
+	return packed
+}
+
 // check returns what is wrong with an order.
 func (all criteria) check() error {
 	if len(all) == 0 {
@@ -97,7 +105,7 @@ func TopN[T any](in Dataset[T], n int, orders ...Order[T]) Dataset[T] {
 func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	out := in.exchange("TopN", typ, plan.UsesOrder, plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Combine: true, Ordered: true}, nil, by.check())
 	op := out.op()
-	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n)} // the number that was submitted takes its place
+	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n), by.directions()} // the number that was submitted takes its place
 	out.require(n >= 0, "the number of records, %d, is negative", n)
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return exec.WriteTop(t, out.node, port, out.typ, int(op.Given[0]), by.key(t, out.node))

@@ -43,7 +43,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	}
 
 	op = sorted.op()
-	op.Moved, op.Sides = sorted.typ.Schema(), []int{bounds.node}
+	op.Moved, op.Sides, op.Given = sorted.typ.Schema(), []int{bounds.node}, []uint64{by.directions()}
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
 		var between exec.Records
 		if partitions > 1 {

@@ -3,13 +3,18 @@ package local
 import (
 	"context"
 	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
+	"syscall"
 	"time"
 
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/flock"
 	"fletch/internal/mask"
 	"fletch/internal/steps"
 	"fletch/report"
@@ -149,4 +154,29 @@ func (p *prepared) checkpointDir() (string, error) {
 	}
 	p.temporary, p.closers = true, append(p.closers, func() { p.logLeftovers(temp, release()) })
 	return temp + "/checkpoints", nil
+}
+
+// lockCheckpoints keeps other processes of this machine out of the job's checkpoint directory, because each would remove the other's pieces.
+// Where it can't lock, such as in a store, the jobs still have correct results, but one of them fails.
+func (p *prepared) lockCheckpoints() (unlock func(), _ error) {
+	c := p.graph.Checkpoints
+	if c == nil || !filepath.IsAbs(c.Dir) {
+		return func() {}, nil
+	}
+	_, missing := os.Stat(c.Dir)
+	os.MkdirAll(c.Dir, 0o777) //nolint:errcheck // the begin step explains why it can't be made
+	dir, err := os.OpenFile(c.Dir, os.O_RDONLY|syscall.O_DIRECTORY, 0)
+	if err != nil {
+		return func() {}, nil //nolint:nilerr // likewise
+	}
+	if locked, err := flock.Try(dir); !locked && err == nil {
+		return nil, errors.Join(fault.WithClass(fault.Permanent,
+			fmt.Errorf("another job is running, and keeps its checkpoints in %s: wait for it, or choose another directory (--checkpoints)", c.Dir)), dir.Close())
+	}
+	return func() {
+		if missing != nil {
+			syscall.Rmdir(c.Dir) //nolint:errcheck // it is empty only if the job has not begun
+		}
+		dir.Close() //nolint:errcheck // nothing was written
+	}, nil
 }

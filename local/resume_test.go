@@ -1,26 +1,23 @@
 package local_test
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"io"
-	"iter"
 	"maps"
 	"math/rand/v2"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"fletch/connector"
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/format/csvio"
-	"fletch/format/sink"
 	"fletch/format/textio"
 	"fletch/local"
 	"fletch/report"
@@ -178,6 +175,10 @@ func damage(t *testing.T, path string, how int) {
 	}
 }
 
+func failUnless[T any](in engine.Dataset[T], ok bool) engine.Dataset[T] {
+	return pass(in, func(T) error { return map[bool]error{false: errBug}[ok] })
+}
+
 func TestResumeSkipsWork(t *testing.T) {
 	r := newResumable(t)
 	r.fail(local.Config{})
@@ -195,58 +196,6 @@ func TestNothingIsReusedWithoutResume(t *testing.T) {
 	r.resume(local.Config{}, 1000, resumableWords, "checkpoint counts is computed: it is incomplete")
 }
 
-func TestStaleCheckpoints(t *testing.T) {
-	for why, change := range map[string]func(*resumable, *local.Config){
-		`its version has changed from "" to "2"`: func(r *resumable, _ *local.Config) { r.version = "2" },
-		"the job's arguments have changed":       func(r *resumable, _ *local.Config) { r.args = []string{"--fast"} },
-		"the number of partitions":               func(_ *resumable, c *local.Config) { c.Partitions = 3 },
-		"the input of textio.Read": func(r *resumable, _ *local.Config) { // of the same size and with the same end, in the same second
-			path := filepath.Join(r.dir, "in.txt")
-			info, _ := os.Stat(path)
-			text, _ := os.ReadFile(path)
-			r.write("in.txt", strings.Replace(string(text), "w 0\nw 1001\n", "w 1001\nw 0\n", 1))
-			os.Chtimes(path, time.Time{}, info.ModTime().Truncate(time.Second).Add(time.Duration((info.ModTime().Nanosecond()+1000)%1e9)))
-		},
-	} {
-		r, config := newResumable(t), local.Config{}
-		r.fail(config)
-		change(r, &config)
-		r.resume(config, 1000, resumableWords, why)
-	}
-}
-
-func TestStalePlanAndType(t *testing.T) {
-	run := func(config local.Config, build func(numbers) numbers) report.Job {
-		job := engine.NewJob("plan")
-		csvio.Write(build(engine.Range(job, 0, 10)), filepath.Join(t.TempDir(), "out"))
-		done, err := local.Run(t.Context(), job, config)
-		if err != nil {
-			t.Fatal(err)
-		}
-		return done
-	}
-	double := func(n int64) int64 { return 2 * n }
-	plain := func(in numbers) numbers { return engine.Checkpoint(engine.Map(in, double), "c", "") }
-	for want, build := range map[string]func(numbers) numbers{
-		"c is used": func(in numbers) numbers { // operators beside it and after it shift its number
-			return engine.Union(engine.Map(in, double), engine.Distinct(plain(in)))
-		},
-		"the operators before it": func(in numbers) numbers { return plain(engine.Filter(in, func(int64) bool { return true })) },
-		"its record type has changed": func(in numbers) numbers {
-			small := engine.Checkpoint(engine.Map(in, func(n int64) int32 { return int32(n) }), "c", "")
-			return engine.Map(small, func(n int32) int64 { return int64(n) })
-		},
-		"the previous run did not have it": func(in numbers) numbers { return engine.Checkpoint(engine.Map(in, double), "d", "") },
-	} {
-		config := local.Config{Checkpoints: t.TempDir(), KeepCheckpoints: true}
-		run(config, plain)
-		config.Resume = true
-		if notes := strings.Join(run(config, build).Notes, "\n"); !strings.Contains(notes, want) {
-			t.Errorf("%q, want %q", notes, want)
-		}
-	}
-}
-
 func TestResumeUnfinished(t *testing.T) {
 	r := newResumable(t)
 	r.middle = func(string) error {
@@ -257,7 +206,7 @@ func TestResumeUnfinished(t *testing.T) {
 	}
 	r.fail(local.Config{})
 	r.middle = nil
-	if done := r.resume(local.Config{}, -1, -1, "only its finished pieces are used"); done.Counters["reused pieces of checkpoint counts"] != 3 {
+	if done := r.resume(local.Config{}, -1, -1, "only the pieces that were finished"); done.Counters["reused pieces of checkpoint counts"] != 3 {
 		t.Errorf("%v", done.Counters)
 	}
 }
@@ -273,7 +222,7 @@ func TestDamagedPieceIsComputedAgain(t *testing.T) {
 		r = newResumable(t)
 		r.fail(local.Config{})
 		damage(t, r.stored("fletch-seal.*")[0], how)
-		r.resume(local.Config{}, 1000, 0, "only its finished pieces are used")
+		r.resume(local.Config{}, 1000, 0, "only the pieces that were finished")
 	}
 }
 
@@ -325,112 +274,71 @@ func TestResumeKeepsTime(t *testing.T) {
 	}
 }
 
-// table is a connector in memory.
-type table struct {
-	plans, reads, commits int
-	refuse                error
-}
-
-func (b *table) source(job *engine.Job) numbers {
-	return connector.Read(job, connector.Source[int64, int]{
-		Name: "table",
-		Plan: func(context.Context) ([]connector.Split[int], error) {
-			b.plans++
-			return []connector.Split[int]{{Value: 0}, {Value: 1}}, nil
-		},
-		Read: func(_ context.Context, split int, emit func(int64) error) error {
-			b.reads++
-			return emit(int64(100*b.plans + split)) // it changes between runs
-		},
-	})
-}
-
-func (b *table) sink(in numbers, name string) {
-	connector.Write(in, connector.Sink[int64, int]{
-		Name: name,
-		Write: func(_ context.Context, _, _ string, records iter.Seq[int64]) (n int, _ error) {
-			for range records {
-				n++
-			}
-			return n, nil
-		},
-		Commit: func(context.Context, string, []int) error {
-			b.commits++
-			return b.refuse
-		},
-	})
-}
-
-// TestUnversionedSource resumes a job that reads a database. All its records must be from one reading.
-func TestUnversionedSource(t *testing.T) {
-	for name, test := range map[string]struct {
-		failAt        int64 // a record before the checkpoint; otherwise the job fails after it
-		damage, plain bool
-		want, note    string
-		plans         int
-	}{
-		"complete":     {want: "100 101", note: "is used: it was completed 0s ago", plans: 1},
-		"incomplete":   {failAt: 101, want: "200 201", note: "its pieces can't be used, because table", plans: 2},
-		"damaged":      {damage: true, want: "200 201", note: "a piece is damaged", plans: 2},
-		"read besides": {plain: true, want: "200 201 200 201", note: "has no versions, and runs again for another part of the job", plans: 2},
-	} {
-		b, dir := &table{}, t.TempDir()
-		run := func(resume bool) (report.Job, error) {
-			job := engine.NewJob("database")
-			read := b.source(job)
-			all := engine.Checkpoint(pass(read, func(n int64) error { return map[bool]error{true: errBug}[n == test.failAt] }), "rows", "")
-			if all = pass(all, func(int64) error { return map[bool]error{false: errBug}[resume] }); test.plain {
-				all = engine.Union(all, read)
-			}
-			textio.Write(engine.Map(all, func(n int64) string { return fmt.Sprint(n) }), dir+"/out")
-			return local.Run(t.Context(), job, local.Config{Resume: resume, Parallelism: 1})
-		}
-		if _, err := run(false); !errors.Is(err, errBug) {
-			t.Fatalf("%s: %v", name, err)
-		}
-		if pieces, _ := filepath.Glob(dir + "/.out.checkpoints/fletch-piece.*"); test.damage {
-			damage(t, pieces[0], 2)
-		}
-		done, err := run(true)
-		if err != nil {
-			t.Fatalf("%s: %v", name, err)
-		}
-		files := filesOf(t, dir+"/out")
-		var got []string
-		for _, file := range slices.Sorted(maps.Keys(files)) {
-			got = append(got, strings.Fields(files[file])...)
-		}
-		if notes := strings.Join(done.Notes, "\n"); strings.Join(got, " ") != test.want || b.plans != test.plans || !strings.Contains(strings.ReplaceAll(notes, "connector.Read", "table"), test.note) {
-			t.Errorf("%s: %q after %d plans; %s", name, got, b.plans, notes)
-		}
+func TestOtherArgumentsHaveTheirOwnTime(t *testing.T) {
+	r := newResumable(t)
+	var times []time.Time
+	r.more = func(job *engine.Job, _ engine.Dataset[kv]) { times = append(times, job.Submitted()) }
+	r.fail(local.Config{})
+	r.args = []string{"tuesday"}
+	if r.resume(local.Config{}, 1000, resumableWords, "arguments have changed"); len(times) != 2 {
+		t.Errorf("the job was made at %v", times)
 	}
 }
 
-// TestPublishedOutputsAreSkipped fails a job between its outputs.
-func TestPublishedOutputsAreSkipped(t *testing.T) {
-	first, last, dir := &table{}, &table{refuse: connector.Permanent(errBug)}, t.TempDir()
-	run := func(config local.Config, args ...string) (report.Job, error) {
-		job, _ := engine.Declare(func([]string) (*engine.Job, error) {
-			job := engine.NewJob("outputs")
-			all := engine.Checkpoint(engine.Range(job, 0, 5), "all", "")
-			csvio.Write(all, dir+"/new")
-			csvio.WriteWith(all, dir+"/log", sink.Append())
-			first.sink(all, "first")
-			last.sink(all, "last")
-			return job, nil
-		}, args)
-		return local.Run(t.Context(), job, config)
+func TestOneJobInADirectory(t *testing.T) {
+	r := newResumable(t)
+	second := sync.OnceValue(func() error {
+		job := engine.NewJob("resumable")
+		csvio.Write(engine.Checkpoint(engine.Range(job, 0, 3), "counts", ""), filepath.Join(r.dir, "other"))
+		_, err := local.Run(t.Context(), job, local.Config{Checkpoints: filepath.Join(r.dir, ".out.checkpoints")})
+		return err
+	})
+	r.middle = func(string) error { return map[bool]error{true: errors.New("both run")}[second() == nil] }
+	if r.fail(local.Config{}); !strings.Contains(second().Error(), "another job is running") {
+		t.Error(second())
 	}
-	if _, err := run(local.Config{}); !errors.Is(err, errBug) {
+}
+
+// TestStoredCheckpoint resumes from files that the first build with format 1 has written. Never write them again.
+func TestStoredCheckpoint(t *testing.T) {
+	dir, out := t.TempDir(), filepath.Join(t.TempDir(), "out")
+	if err := os.CopyFS(dir, os.DirFS("testdata/checkpoints-1")); err != nil {
 		t.Fatal(err)
 	}
-	last.refuse = nil
-	if _, err := run(local.Config{Resume: true}, "--other"); err == nil || !strings.Contains(err.Error(), "but the job's arguments have changed since") {
-		t.Error(err)
+	job, _ := engine.Declare(func([]string) (*engine.Job, error) {
+		job := engine.NewJob("stored")
+		words := engine.Map(failUnless(engine.Range(job, 0, 10), false), func(n int64) string { return fmt.Sprint("w", n%3) })
+		stored := engine.Checkpoint(engine.Count(words), "counts", "7")
+		csvio.Write(engine.SortBy(stored, engine.Asc(func(c kv) string { return c.Key })), out)
+		return job, nil
+	}, []string{"--day", "1"})
+	if _, err := local.Run(t.Context(), job, local.Config{Resume: true, Checkpoints: dir, Partitions: 2}); err != nil {
+		t.Fatal(err)
 	}
-	done, err := run(local.Config{Resume: true})
-	if err != nil || first.commits != 1 || last.commits != 2 || len(filesOf(t, dir+"/log")) != 1 || len(done.Outputs) != 1 {
-		t.Errorf("%d and %d commits, %+v: %v", first.commits, last.commits, done.Outputs, err)
+	if got := wordsOf(t, out); got != "key,value w0,4 key,value w1,3 w2,3" {
+		t.Errorf("%q", got)
+	}
+}
+
+// TestSortSamplesPieces sorts a checkpoint that is too large to be read whole for the sample.
+func TestSortSamplesPieces(t *testing.T) {
+	const n = 300_000
+	job := engine.NewJob("sampled")
+	lines := engine.Map(engine.Range(job, 0, n), func(i int64) string { return fmt.Sprintf("%0200d", i*7919%n) })
+	sorted := engine.SortBy(engine.Checkpoint(lines, "lines", ""), engine.Asc(func(s string) string { return s[190:] }))
+	out := filepath.Join(t.TempDir(), "out")
+	textio.Write(engine.Map(sorted, func(s string) string { return s[194:] }), out)
+	done, err := local.Run(t.Context(), job, local.Config{Partitions: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want strings.Builder
+	for i := range n {
+		fmt.Fprintf(&want, "%06d\n", i)
+	}
+	files := filesOf(t, out)
+	if first := files["part-00000.txt"]; first+files["part-00001.txt"] != want.String() || len(first) < want.Len()/3 || len(first) > want.Len()*2/3 || done.Stages[2].Metrics.RowsIn > n/2 {
+		t.Errorf("the first part has %d of %d bytes, after a sample of %d rows", len(first), want.Len(), done.Stages[2].Metrics.RowsIn)
 	}
 }
 

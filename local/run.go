@@ -78,6 +78,11 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	defer func() { err = errors.Join(err, written.close()) }()
+	unlock, err := p.lockCheckpoints()
+	if err != nil {
+		return report.Job{}, err
+	}
+	defer unlock()
 	temp, release, err := p.tempDir()
 	if err != nil {
 		return report.Job{}, err

@@ -6,6 +6,7 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
+	"strings"
 	"syscall"
 
 	"fletch/engine/plan"
@@ -50,7 +51,7 @@ func parseStamp(text string) (s stamp, ok bool) {
 // Version returns a text that changes when the content of a listed file does, and is the same in every listing until then. It is empty for
 // standard input, and if the file's provider knows no versions.
 func Version(r plan.FileRange) string {
-	if r.Stamp == "" || stdinOf(r.Path) != nil {
+	if r.Stamp == "" || strings.HasSuffix(r.Stamp, UnknownVersion) || stdinOf(r.Path) != nil {
 		return ""
 	}
 	if s, ok := parseStamp(r.Stamp); ok && schemeOf(r.Path) == "" {

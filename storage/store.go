@@ -7,6 +7,9 @@ import (
 	"fletch/engine/plan"
 )
 
+// UnknownVersion ends an Object.Version that is only a hint, because the content may change while it stays the same.
+const UnknownVersion = " ?"
+
 // Object is a file with a version, so that its provider can detect when it is replaced.
 type Object struct {
 	Info

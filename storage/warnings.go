@@ -11,10 +11,13 @@ import (
 	"fletch/storage/internal/glob"
 )
 
-// Warnings returns warnings about a job's files that are not errors. If an output is within an input, the job would
-// read it the next time.
+// Warnings returns warnings about a job's files that are not errors. An output may be within an input, so that the job would
+// read it the next time, or an input of new files may match nothing.
 func Warnings(g *plan.Graph) (warnings []string) {
 	for i := range g.Nodes {
+		if in := g.Nodes[i].Source; in != nil && in.OnlyNew && in.Found != nil && in.Found.Files+in.Found.Consumed+in.Found.Adopted == 0 {
+			warnings = append(warnings, fmt.Sprintf("the input %s has no files at all, neither new nor consumed ones: check its name", in.Name()))
+		}
 		sink := g.Nodes[i].Sink
 		if !g.Nodes[i].WritesFiles() {
 			continue

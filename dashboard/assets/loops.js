@@ -11,7 +11,7 @@ export function loops(journal) {
     const { rounds = 0, ended, converged } = journal.loops.get(head) ?? {};
     const open = stages.some((s) => s.planned !== null) ? `round ${count(rounds + 1)} of at most ${count(most)}` : 'not begun';
     const text = converged ? `converged after ${several(rounds, 'round')}` : ended ? `ended at its maximum of ${several(rounds, 'round')}` : open;
-    return h('p', { class: 'loop' }, '↻ ', h('b', null, op), ' ', h('code', null, site ?? ''), `, a loop of the stages ${stages.map((s) => s.id).join(', ')}: ${text}`,
+    return h('p', { class: 'loop' }, '↻ ', h('b', null, op), ' ', h('code', null, site ?? ''), `, a loop of stage${stages.length > 1 ? 's' : ''} ${stages.map((s) => s.id).join(', ')}: ${text}`,
       !ended && !journal.ended && h('progress', { max: String(most), value: String(rounds), 'aria-label': `rounds of ${op}` }));
   });
 }

@@ -76,9 +76,9 @@ func (g *Graph) HasCheckpoints() bool {
 	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Checkpoint != nil })
 }
 
-// Resumable reports whether a job that fails keeps its checkpoint directory. One that has it only for its loops does not.
+// Resumable reports whether a job that fails keeps its checkpoint directory. One that has it only for its loops, unasked, does not.
 func (g *Graph) Resumable() bool {
-	return g.Checkpoints != nil && (g.HasCheckpoints() || !g.HasLoops())
+	return g.Checkpoints != nil && (g.HasCheckpoints() || g.Checkpoints.Resume || g.Checkpoints.Dir != g.DefaultCheckpoints())
 }
 
 // DefaultCheckpoints returns the checkpoint directory of a job whose submitter names none: a hidden one beside its first output of files. It is

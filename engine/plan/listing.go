@@ -43,5 +43,20 @@ func (g *Graph) CheckListed(stages []Stage) error {
 	if (g.Checkpoints == nil) != (g.Earlier == nil) {
 		return fmt.Errorf("job %s: its checkpoint directory has not been examined", g.Job)
 	}
+	if g.Earlier != nil && !g.Earlier.fits(g) {
+		return fmt.Errorf("job %s: what was found in its checkpoint directory does not fit its operators", g.Job)
+	}
 	return nil
+}
+
+// fits checks what a job's own process has sent, as far as planning relies on it.
+func (e *Earlier) fits(g *Graph) bool {
+	for _, sink := range e.Published {
+		if sink < 0 || sink >= len(g.Nodes) || g.Nodes[sink].Kind != Sink {
+			return false
+		}
+	}
+	return !slices.ContainsFunc(e.Stored, func(s Stored) bool {
+		return s.Seal != nil && slices.ContainsFunc(s.Seal.Pieces, func(p Part) bool { return p.Partition < 0 || p.Bytes < 0 })
+	})
 }

@@ -3,6 +3,7 @@ package plan
 import (
 	"fmt"
 	"slices"
+	"strings"
 
 	"fletch/internal/units"
 )
@@ -67,6 +68,8 @@ func (p *problems) newFiles(g *Graph) {
 		p.check(!g.Adopt, "--adopt is for jobs that read with the option OnlyNewFiles, and job %s does not: leave out the flag", g.Job)
 	case len(sinks) > 1:
 		p.check(false, "%s: OnlyNewFiles needs exactly one output, which records the consumed files, but the job has %d: write each in a job of its own", source, len(sinks))
+	case len(sinks) == 1 && strings.HasPrefix(sinks[0].Sink.Path, "mem:"):
+		p.check(false, "%s: OnlyNewFiles needs an output that records the consumed files, and %s has none: run the job, and collect its output", source, sinks[0])
 	case len(sinks) == 1:
 		to := sinks[0]
 		p.check(to.WritesFiles() && !to.WritesStdout() && to.Sink.Mode == Append,

@@ -26,10 +26,21 @@ const (
 // The blocks of an exchange are unstable if a task that runs again may write the same records to each block in another order. A stage that
 // uses the order of unstable blocks writes blocks with other records, not the same records in another order. markOrder marks such a stage.
 // The blocks that a marked stage writes are not unstable, because all stages that read them run again together with it.
+//
+// The head of a loop is unstable if the state that a round makes is, so the walk is repeated until it has found all such heads.
 func markOrder(g *Graph, stages []Stage) {
-	w := &orderWalk{graph: g, unstable: make([]bool, len(g.Nodes)), at: make([]bool, len(g.Nodes))}
-	for i := range stages {
-		w.through(&stages[i])
+	heads := make([]bool, len(g.Nodes))
+	for again := true; again; {
+		w := &orderWalk{graph: g, unstable: slices.Clone(heads), at: make([]bool, len(g.Nodes))}
+		for i := range stages {
+			w.through(&stages[i])
+		}
+		again = false
+		for i := range g.Nodes {
+			if loop := g.Nodes[i].Loop; loop != nil && w.unstable[loop.Next] && !w.unstable[i] {
+				heads[i], again = true, true
+			}
+		}
 	}
 }
 

@@ -24,7 +24,7 @@ type Reuse struct {
 
 	graph  *Graph
 	stages []Stage
-	before map[int]*needs // by checkpoint: what it takes to compute only it
+	before map[int]*needs // by checkpoint and published sink: what it takes to compute only it
 }
 
 // needs is what it takes to compute some outputs.
@@ -46,6 +46,9 @@ func NewReuse(g *Graph, stages []Stage, damaged []int) *Reuse {
 		if g.Nodes[i].Kind == Sink && !nothingNew && !slices.Contains(g.Earlier.Published, i) {
 			sinks = append(sinks, i)
 		}
+	}
+	for i := 0; g.Earlier != nil && i < len(g.Earlier.Published); i++ {
+		r.before[g.Earlier.Published[i]] = r.needsOf(g.Earlier.Published[i : i+1])
 	}
 	var sealed []int
 	for i := range stages {
@@ -232,6 +235,14 @@ func Notes(g *Graph, r *Reuse) (notes []string) {
 		return notes
 	}
 	notes = append(notes, g.Earlier.Notes...)
+	for _, sink := range g.Earlier.Published {
+		for _, i := range r.Before(sink) {
+			if why := r.whyVolatile(&r.stages[i]); why != "" && !r.Skipped[i] {
+				notes = append(notes, fmt.Sprintf("the other outputs may disagree with %s: %s, and runs again", g.Nodes[sink].Sink.Path, why))
+				break
+			}
+		}
+	}
 	for i := range r.stages {
 		c := r.stages[i].Root
 		stored := g.StoredOf(c)

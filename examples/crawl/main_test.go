@@ -57,7 +57,9 @@ func (s *server) counts() map[string]int {
 	return maps.Clone(s.requests)
 }
 
-func links(to ...string) string { return `<a href="` + strings.Join(to, `">x</a><a href="`) + `">x</a>` }
+func links(to ...string) string {
+	return `<a href="` + strings.Join(to, `">x</a><a href="`) + `">x</a>`
+}
 
 func TestSite(t *testing.T) {
 	other := serve(t, map[string]string{"/": "elsewhere"})

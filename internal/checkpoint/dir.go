@@ -83,7 +83,11 @@ func appendValue[T any](dst []byte, value *T) []byte {
 	if err != nil {
 		panic(err) // all values are plain
 	}
-	return fmt.Appendf(append(dst, text...), footerForm, format, len(text), crc32.Checksum(text, castagnoli))
+	return appendFooter(append(dst, text...), text)
+}
+
+func appendFooter(dst, value []byte) []byte {
+	return fmt.Appendf(dst, footerForm, format, len(value), crc32.Checksum(value, castagnoli))
 }
 
 // readValue reads the value at the end of a file, and returns where it begins.

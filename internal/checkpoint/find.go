@@ -2,9 +2,11 @@ package checkpoint
 
 import (
 	"context"
+	"crypto/rand"
 	"encoding/json"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"fletch/engine/plan"
@@ -19,6 +21,7 @@ type Search struct {
 	earlier *plan.Earlier
 	was     record // zero unless the job is resumed
 	is      record
+	fresh   string // ends the IDs of checkpoints that begin with this run
 }
 
 // Load reads the record of a job's earlier runs. The error is a plan.ResumeError if the job has another time than the first one.
@@ -27,14 +30,14 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}}
+	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}, fresh: hash(rand.Text())[:12]}
 	var found record
-	switch err := get(ctx, d, recordName, &found); {
+	switch err := d.readRecord(ctx, &found); {
 	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
 		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
 	case errors.Is(err, storage.ErrGone):
 	case errors.Is(err, plan.ErrDamaged) && g.Checkpoints.Resume:
-		return nil, permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err) //nolint:errorlint // no attempt has failed
+		return nil, permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err)
 	case errors.Is(err, plan.ErrDamaged):
 	case err != nil:
 		return nil, err
@@ -43,6 +46,8 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	case !g.Checkpoints.Resume && len(found.Checkpoints) > 0:
 		s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
 	case !g.Checkpoints.Resume:
+	case found.Args != g.Args: // nothing can be reused, so the job keeps its own time
+		s.was = found
 	case found.Submitted != g.Submitted:
 		return nil, &plan.ResumeError{Submitted: found.Submitted}
 	default:
@@ -61,7 +66,7 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 	g := s.graph
 	in := inputsOf(g, splits, partitions)
 	s.earlier.Unversioned = in.unversioned
-	s.is = record{Job: g.Job, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
+	s.is = record{Job: g.Job, Args: g.Args, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
 	own := run{ID: s.job}
 	for i := range g.Nodes {
 		switch n := &g.Nodes[i]; {
@@ -89,9 +94,7 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 }
 
 // newID returns an ID that no earlier run has used for a checkpoint.
-func (s *Search) newID(n *plan.Node) string {
-	return n.Checkpoint.Name + "-" + hash(fmt.Sprint(s.job, s.graph.Submitted))[:12]
-}
+func (s *Search) newID(n *plan.Node) string { return n.Checkpoint.Name + "-" + s.fresh }
 
 func (s *Search) checkpoint(ctx context.Context, in *inputs, n *plan.Node) (plan.Stored, error) {
 	stored := plan.Stored{Node: n.ID, ID: s.newID(n)}
@@ -124,11 +127,13 @@ func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node) (publi
 	if s.graph.OnlyNew() { // the output's own list says what it has
 		return false, nil
 	}
-	path := hash(n.Sink.Path)
+	// The sinks of connectors may share a name. Only their order tells them apart.
+	namesakes := slices.DeleteFunc(slices.Clone(s.graph.Nodes), func(o plan.Node) bool { return o.Sink == nil || o.Sink.Path != n.Sink.Path })
 	for _, r := range s.was.Runs {
-		for _, o := range r.Outputs {
+		outputs := slices.DeleteFunc(slices.Clone(r.Outputs), func(o output) bool { return o.Path != hash(n.Sink.Path) })
+		for i, o := range outputs {
 			switch {
-			case o.Path != path:
+			case len(outputs) == len(namesakes) && namesakes[i].ID != n.ID:
 				continue
 			case n.Connector != nil:
 				published, err = s.dir.committed(ctx, n, o.ID)
@@ -139,6 +144,9 @@ func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node) (publi
 				return false, err
 			}
 			why := in.changed(n.ID, o.Fingerprint)
+			if len(outputs) != len(namesakes) {
+				why = "the number of outputs with this name has changed"
+			}
 			switch {
 			case !published:
 			case why == "":
@@ -169,7 +177,7 @@ func (s *Search) Finish(splits map[int][]plan.Split, reuse *plan.Reuse) {
 		switch why := reuse.Volatile(n.ID); {
 		case stored.Seal != nil || stored.ID == s.newID(n):
 		case why == "":
-			stored.Note += ", so only its finished pieces are used"
+			stored.Note += ", so only the pieces that were finished, if any, are used"
 		default: // Begin removes its pieces
 			stored.ID, stored.Note = s.newID(n), stored.Note+", and its pieces can't be used, because "+why
 			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, s.is.Checkpoints[n.Checkpoint.Name].Fingerprint}

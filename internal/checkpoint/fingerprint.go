@@ -4,6 +4,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/engine/plan"
@@ -13,11 +14,12 @@ import (
 // fingerprint identifies the records of a node, as far as the engine can see them. Its parts are separate so that a message can name the one
 // that has changed.
 type fingerprint struct {
-	Version string   `json:"version"`
-	Type    string   `json:"type"`
-	Plan    string   `json:"plan"`
-	Args    string   `json:"args"`
-	Inputs  []string `json:"inputs"` // by source, in the order of their nodes
+	Version string            `json:"version"`
+	Type    string            `json:"type"`
+	Plan    string            `json:"plan"`
+	Args    string            `json:"args"`
+	Earlier map[string]string `json:"earlier,omitempty"` // the versions of the checkpoints before it, by name
+	Inputs  []string          `json:"inputs"`            // by source, in the order of their nodes
 }
 
 func hash[T any](value T) string {
@@ -48,9 +50,10 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 			for _, f := range split.Files {
 				path, err := storage.Absolute(f.Path)
 				version := storage.Version(f)
-				if known = known && err == nil && version != ""; version != "" {
-					fmt.Fprintf(h, "%q %q %d %d\n", path, version, f.Offset, f.Length)
+				if known = known && err == nil && version != ""; n.ReadsStdin() {
+					path = "" // that of its spool
 				}
+				fmt.Fprintf(h, "%q %q %d %d %d\n", path, version, f.Size, f.Offset, f.Length)
 			}
 		}
 		if in.versions[i] = hex.EncodeToString(h.Sum(nil)[:16]); !known {
@@ -63,7 +66,7 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 // of returns the fingerprint of a checkpoint or a sink. It does not depend on the numbers of nodes, which other parts of the job may shift.
 func (in *inputs) of(node int) fingerprint {
 	g := in.graph
-	f := fingerprint{Type: hash(g.Nodes[node].Type), Args: g.Args}
+	f := fingerprint{Type: hash(g.Nodes[node].Type), Args: g.Args, Earlier: map[string]string{}}
 	if c := g.Nodes[node].Checkpoint; c != nil {
 		f.Version = c.Version
 	}
@@ -90,7 +93,7 @@ func (in *inputs) of(node int) fingerprint {
 		case n.Connector != nil:
 			text += fmt.Sprintf(" %q", n.Connector.Name)
 		case n.Checkpoint != nil && id != node:
-			text += fmt.Sprintf(" %q", n.Checkpoint.Version)
+			f.Earlier[n.Checkpoint.Name] = n.Checkpoint.Version
 		case n.Loop != nil:
 			text += fmt.Sprint(" rounds ", n.Loop.Rounds)
 		}
@@ -99,7 +102,7 @@ func (in *inputs) of(node int) fingerprint {
 		} else {
 			f.Inputs = append(f.Inputs, in.versions[id])
 			for _, c := range n.Source.Where {
-				text += " " + string(c.Encode())
+				operators = append(operators, fmt.Sprintf("where %x", c.Encode()))
 			}
 		}
 		operators = append(operators, text)
@@ -119,6 +122,8 @@ func (in *inputs) changed(node int, was fingerprint) string {
 		return "the job's arguments have changed"
 	case is.Plan != was.Plan || len(is.Inputs) != len(was.Inputs):
 		return "the operators before it, or the number of partitions, have changed"
+	case !maps.Equal(is.Earlier, was.Earlier):
+		return "the name or the version of a checkpoint before it has changed"
 	default:
 		sources := slices.DeleteFunc(in.graph.Ancestors(node), func(id int) bool { return in.graph.Nodes[id].Source == nil })
 		for i, id := range sources {

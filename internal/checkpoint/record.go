@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -17,6 +18,7 @@ import (
 type record struct {
 	Job         string           `json:"job"`       // its name
 	Submitted   int64            `json:"submitted"` // of the first run, as in plan.Graph
+	Args        string           `json:"args"`      // as in plan.Graph
 	Runs        []run            `json:"runs"`      // the latest last; none after a success
 	Checkpoints map[string]entry `json:"checkpoints"`
 	// Sizes has the sizes of the splits of each connector's source. With them, a run that does not read the source has the same plan.
@@ -42,6 +44,26 @@ type entry struct {
 
 // maxRuns is how many runs a record remembers.
 const maxRuns = 1000
+
+// validID matches the IDs of checkpoints and outputs. They become parts of paths.
+var validID = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9_.-]{0,199}$`)
+
+func (d Dir) readRecord(ctx context.Context, r *record) error {
+	if err := get(ctx, d, recordName, r); err != nil {
+		return err
+	}
+	valid := true
+	for _, e := range r.Checkpoints {
+		valid = valid && validID.MatchString(e.ID)
+	}
+	for _, run := range r.Runs {
+		valid = valid && !slices.ContainsFunc(run.Outputs, func(o output) bool { return !validID.MatchString(o.ID) })
+	}
+	if !valid {
+		return d.damaged(recordName, errors.New("it has an ID that no job has made"))
+	}
+	return nil
+}
 
 func permanentf(format string, args ...any) error {
 	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
@@ -126,7 +148,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		return err
 	}
 	var r record
-	if err := get(ctx, d, recordName, &r); errors.Is(err, plan.ErrDamaged) || err == nil && (len(r.Runs) == 0 || r.Runs[len(r.Runs)-1].ID != job) {
+	if err := d.readRecord(ctx, &r); errors.Is(err, plan.ErrDamaged) || err == nil && (len(r.Runs) == 0 || r.Runs[len(r.Runs)-1].ID != job) {
 		return nil
 	} else if err != nil {
 		return err

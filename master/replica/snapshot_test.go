@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"reflect"
+	"slices"
 	"strings"
 	"testing"
 
@@ -61,6 +62,11 @@ func fullState(t testing.TB) *state.Machine {
 			apply(state.Cancel{Job: id, Reason: "enough", User: "bob", At: epoch})
 		}
 	}
+	apply(loopJob())
+	for m.Job("loop").Loops[0].Current.Round < 3 {
+		apply(loopStep(m))
+	}
+	apply(loopStep(m))
 	apply(state.Lose{Worker: "w2", Epoch: w2.Epoch, At: epoch})
 	return m
 }
@@ -72,6 +78,47 @@ func shuffleJob(id string) state.Submit {
 	sink.ID, sink.Inputs = 2, []int{1}
 	s.Graph.Nodes = []plan.Node{s.Graph.Nodes[0], {ID: 1, Kind: plan.Exchange, Op: "Count", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 5, Ordered: true}}, sink}
 	return s
+}
+
+// loopJob returns a job that stores a checkpoint, and has a loop that saves every other round.
+func loopJob() state.Submit {
+	s := submitOf("loop", 2)
+	forward := func(id, in int) plan.Node {
+		return plan.Node{ID: id, Kind: plan.Exchange, Op: "Iterate", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByInput}}
+	}
+	stored, head, done, sink := forward(1, 0), forward(2, 1), forward(4, 2), s.Graph.Nodes[1]
+	stored.Checkpoint, head.Loop = &plan.Checkpoint{Name: "c", Version: "1"}, &plan.Loop{Rounds: 9, Next: 3, Done: 4}
+	done.Exchange, sink.ID, sink.Inputs = &plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1}, 5, []int{3}
+	s.Graph.Nodes = []plan.Node{s.Graph.Nodes[0], stored, head, forward(3, 2), done, sink}
+	s.Graph.Checkpoints = &plan.Checkpoints{Dir: "/c", Resume: true, SaveEvery: 2}
+	s.Graph.Earlier = &plan.Earlier{Record: "{}", Stored: []plan.Stored{{Node: 1, ID: "c-1", Note: "new"}}}
+	s.Code.Protocol = 2
+	return s
+}
+
+// loopStep returns the next command for that job.
+func loopStep(m *state.Machine) state.Command {
+	j := m.Job("loop")
+	w, _ := m.Worker("w1")
+	for _, s := range j.Stages {
+		for task := range s.Tasks() {
+			if task.Committed {
+				continue
+			}
+			id := state.AttemptID{Job: j.ID, Stage: s.ID, StageAttempt: task.StageAttempt, Task: task.Index, Term: 3}
+			c := state.Commit{Attempt: id, Worker: "w1", Epoch: w.Epoch, At: epoch, Result: plan.Result{Counters: map[string]int64{"rounds": 1}}}
+			for i, out := range s.Outputs {
+				if out != 1 {
+					c.Result.Shuffles = append(c.Result.Shuffles, plan.ShuffleOutput{Exchange: out, Bytes: slices.Repeat([]int64{7}, s.OutputPartitions[i])})
+				}
+				for p := max(task.Lo, task.Index); p < max(task.Hi, task.Index+1) && (out == 1 || out == 3 && j.Loops[0].Saves); p++ {
+					c.Result.Parts = append(c.Result.Parts, plan.Part{Sink: out, Partition: p, Name: "fletch-piece", Rows: 1, Bytes: 7})
+				}
+			}
+			return c
+		}
+	}
+	return j.PlanNext(epoch)
 }
 
 func nextPlan(t testing.TB, j *state.Job) state.Plan {
@@ -114,6 +161,16 @@ func encodeSnapshot(t testing.TB, m *state.Machine) []byte {
 		t.Errorf("writeSnapshot says %d bytes of %d", n, b.Len())
 	}
 	return b.Bytes()
+}
+
+func TestListingMustFitItsJob(t *testing.T) {
+	for _, published := range []int{0, 99} {
+		s := loopJob()
+		s.Graph.Earlier.Published = []int{published}
+		if _, err := state.New().Apply(s); err == nil || !strings.Contains(err.Error(), "does not fit its operators") {
+			t.Errorf("operator %d: %v", published, err)
+		}
+	}
 }
 
 func TestSnapshotKeepsEverything(t *testing.T) {

@@ -29,7 +29,8 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		if !j.Reuse().Skipped[s.ID] {
 			input[s.Root] = max(input[s.Root], s.InputBytes)
 		}
-		if !s.Skipped || s.EarlierTasks > 0 {
+		unused := s.Loop != 0 && s.FirstAttempt > 0 && s.Len() == 0 // so far; each round decides anew
+		if !s.Skipped && !unused || s.EarlierTasks > 0 {
 			out.Stages = append(out.Stages, stage(j, s, running, now))
 			out.FailedRecords += j.FailedRecords(s.ID)
 		}

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"strings"
+
+	"fletch/storage"
 )
 
 // version identifies the content of a file. If the server can't send parts of a file, or does not say which content it sends, the file is read as
@@ -32,11 +34,14 @@ func (v version) String() string {
 	if v.whole {
 		kind = "whole"
 	}
+	if v.header == "" {
+		return fmt.Sprintf("%s %d %s", kind, v.size, storage.UnknownVersion)
+	}
 	return fmt.Sprintf("%s %d %s %s", kind, v.size, v.header, v.value)
 }
 
 func parseVersion(text string) (v version) {
-	fields := append(strings.SplitN(text, " ", 4), "", "", "", "")
+	fields := append(strings.SplitN(strings.TrimSuffix(text, storage.UnknownVersion), " ", 4), "", "", "", "")
 	v.whole, v.header, v.value = fields[0] == "whole", fields[2], fields[3]
 	v.size, _ = strconv.ParseInt(fields[1], 10, 64) //nolint:errcheck // String wrote it
 	return v

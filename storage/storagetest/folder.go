@@ -1,6 +1,7 @@
 package storagetest
 
 import (
+	"bytes"
 	"errors"
 	"maps"
 	"testing"
@@ -52,4 +53,25 @@ func TestFolder(t *testing.T, root string) {
 		t.Errorf("read a deleted file: %v", err)
 	}
 	wantListed("", map[string]int64{".b": 10})
+
+	// A large file is uploaded in parts.
+	large := bytes.Repeat([]byte("0123456789"), 2<<20)
+	for name, end := range map[string]func(storage.FolderFile) error{"c-kept": storage.FolderFile.Commit, "c-discarded": storage.FolderFile.Discard} {
+		file, err := f.Create(name)
+		check(err)
+		_, err = file.Write(large)
+		check(errors.Join(err, end(file)))
+	}
+	wantListed("c-", map[string]int64{"c-kept": int64(len(large))})
+	check(f.Remove(ctx, "c-")) // it is not empty
+	file, err := f.Open(ctx, "c-kept")
+	check(err)
+	middle := make([]byte, 4)
+	_, err = file.ReadAt(middle, 15_000_003)
+	if check(errors.Join(err, file.Close())); string(middle) != "3456" {
+		t.Errorf("read %q", middle)
+	}
+	if _, err := f.Open(ctx, "c-discarded"); !errors.Is(err, storage.ErrGone) {
+		t.Errorf("open a discarded file: %v", err)
+	}
 }

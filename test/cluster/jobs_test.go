@@ -20,6 +20,8 @@ var packages = map[string]string{
 	"streaming":     "../../examples/streaming",
 	"terasort":      "../../examples/terasort",
 	"wordcount":     "../../examples/wordcount",
+	"components":    "../../examples/components",
+	"resumed":       "testdata/jobs/resumed",
 	"careless":      "testdata/jobs/careless",
 	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",

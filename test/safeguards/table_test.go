@@ -40,6 +40,12 @@ var quick = []file{
 			"TestEveryFlippedBitIsFound shuffle.TestEveryFlippedByteIsFound shuffle.TestDamagedMemory shuffle/spill.TestFlippedBits"},
 		{"a stream that lacks frames", `if «wantFrames != uint64(frames) || wantRows != uint64(rows)» {`, "false", "TestStreamThatIsNotWhatWasWritten"},
 	}},
+	{"internal/checkpoint/dir.go", []safeguard{
+		{"a damaged index, seal or record", `case «crc32.Checksum(text, castagnoli) != sum»:`, "false", "TestEveryDamageIsFound"},
+	}},
+	{"internal/checkpoint/piece.go", []safeguard{
+		{"a piece under another name", `return «x.Name == name» && `, "true", "TestEveryDamageIsFound"},
+	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},
 	}},
@@ -96,9 +102,12 @@ var quick = []file{
 	}},
 	{"storage/output_swap.go", []safeguard{
 		{"another output than when the job began", `if err == nil && «is != string(was)» {`, "false", "TestReplacesWhatWasThere/another_output"},
-		{"parts that another process has added", `if err != nil || «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
+		{"parts that another process has added", `o.mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
+	}},
+	{"storage/internal/consumed/change.go", []safeguard{
+		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestOutputChangesBeforeCommit"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
 		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
