@@ -107,7 +107,7 @@ var quick = []file{
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
 	}},
 	{"storage/internal/consumed/change.go", []safeguard{
-		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestOutputChangesBeforeCommit"},
+		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
 	}},
 	{"storage/output_late_files.go", []safeguard{
 		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
