@@ -80,6 +80,9 @@ func TestResume(t *testing.T) {
 			return withJSON("submit", "--json", "--resume", "--checkpoints", checkpoints, job, dir)
 		}},
 		"run": {"submit", func(checkpoints, dir string) report.Job {
+			if plan := c.Run(t, 0, "run", "--explain", "--resume", "--checkpoints", checkpoints, job, dir).Stdout; !strings.Contains(plan, "checkpoint times is used") {
+				t.Errorf("the plan does not say what is used:\n%s", plan)
+			}
 			return withJSON("run", "--json", "--resume", "--checkpoints", checkpoints, job, dir)
 		}},
 		"client": {"submit", func(checkpoints, dir string) report.Job {
