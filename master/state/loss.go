@@ -84,8 +84,8 @@ func (j *Job) reopen(c *Fail, ws workers) *Job {
 // the two don't reach each other. The producers run again, but the reader must run elsewhere, or it would fail in the
 // same way.
 func (l *loss) cutOff(reader AttemptID, worker string) {
-	t := l.job.Stages[reader.Stage].Task(reader.Task)
-	if worker == "" || t.Avoids(worker) {
+	t := l.job.task(reader) // nil if its loop has gone back
+	if t == nil || worker == "" || t.Avoids(worker) {
 		return
 	}
 	next := *t

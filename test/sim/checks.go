@@ -219,8 +219,10 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 		}
 	}
 	s := j.Stages[t.Stage]
-	if s.Filter != nil && !t.FiltersJoin && slices.ContainsFunc(s.Parents, func(p int) bool { return !j.Stages[p].Complete() }) {
-		return // a stage restarts with the input of its key filter, even if its tasks have not used the filter
+	// A stage restarts as a whole, also the tasks that have not used its key filter, or have read only other pieces of a checkpoint.
+	partial := s.Filter != nil && !t.FiltersJoin || j.Graph.Nodes[s.Root].Checkpoint != nil
+	if partial && slices.ContainsFunc(s.Parents, func(p int) bool { return !j.Stages[p].Complete() }) {
+		return
 	}
 	w.violated(neededAgain, "%T has %s run again, whose output is there, or not needed", command, t.Winner)
 }

@@ -41,3 +41,16 @@ func TestSameSeed(t *testing.T) {
 		}
 	}
 }
+
+// TestRareSchedules repeats schedules that only long runs have found. A change of the simulator may give their seeds another meaning.
+func TestRareSchedules(t *testing.T) {
+	for s, what := range map[uint64]string{
+		21906: "one task calls for more than five minutes",
+		23418: "a task reports that it is cut off, and its loop goes back because of that",
+		33888: "a stage restarts that has read only intact pieces of an order-dependent one",
+	} {
+		if r := Run(Config{Seed: s}); r.Err != nil {
+			t.Errorf("%s: %v\n%s", what, r.Err, r.Tail)
+		}
+	}
+}

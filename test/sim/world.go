@@ -35,7 +35,7 @@ type world struct {
 	jobs            []*job
 	byID            map[string]*job
 	open            int                 // jobs that have not ended
-	progress        time.Duration       // when a task was last committed or a job ended
+	progress        time.Duration       // when a task was last committed, a new result was saved, or a job ended
 	written         map[string]*written // by attempt: everything that was ever written
 	reads           map[readsID]*reads
 	checks          *checks
