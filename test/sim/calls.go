@@ -158,11 +158,11 @@ func (c *caller) fly(q request, charges []ratelimit.Charge) {
 }
 
 func (c *caller) save() {
-	if w := c.attempt.agent.world; slices.ContainsFunc(c.unsaved, func(q request) bool { return !c.operator.saved[q] }) {
-		w.progress = w.now // under a low rate limit, one task may take longer than finishWithin
-	}
 	if c.attempt.over {
 		return
+	}
+	if w := c.attempt.agent.world; slices.ContainsFunc(c.unsaved, func(q request) bool { return !c.operator.saved[q] }) {
+		w.progress = w.now // under a low rate limit, one task may take longer than finishWithin
 	}
 	for _, q := range c.unsaved {
 		c.operator.saved[q] = true
