@@ -37,7 +37,8 @@ type Folder interface {
 	Create(name string) (FolderFile, error)
 	// Open opens a file, or returns ErrGone.
 	Open(ctx context.Context, name string) (File, error)
-	// Remove removes the files with a prefix that were never committed, if these are invisible, and then the folder, if it is empty.
+	// Remove removes the invisible remains of interrupted writes, at least for names with a prefix, and then the folder, if it is empty.
+	// A write that is still under way may fail.
 	Remove(ctx context.Context, prefix string) error
 }
 
