@@ -14,7 +14,6 @@ import (
 const cleanupPatience = 24 * time.Hour
 
 // stopSteps cancels the steps of a job that has ended. It reports whether the clean-up has to wait, for work that could stage something after it.
-// The attempts of a job without connectors can't, once the staging directory is gone.
 func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
 	if j.ended.IsZero() {
 		j.ended = now
@@ -29,13 +28,36 @@ func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
 			wait = wait || s.order.GetKind() == api.Step_BEGIN && len(s.tries) > 0
 		}
 	}
-	if j.state.Graph.HasConnector(plan.Sink) {
+	if writesLate(j.state) {
 		wait = wait || !l.graceOver(now)
 		for id, a := range l.running {
 			wait = wait || id.Job == j.state.ID && a.worker.connection != nil
 		}
 	}
 	return wait && now.Sub(j.ended) < stopTimeout
+}
+
+// writesLate reports whether an attempt of an ended job could leave something behind after the clean-up. Parts of files can't be written once the
+// staging directory is gone.
+func writesLate(j *state.Job) bool { return j.Graph.HasConnector(plan.Sink) || endsCheckpoints(j) }
+
+// endsCheckpoints reports whether the clean-up of an ended job removes or rewrites the record in its checkpoint directory.
+func endsCheckpoints(j *state.Job) bool {
+	return j.Graph.Checkpoints != nil && (j.Status == state.Succeeded || !j.Graph.Resumable())
+}
+
+// awaitsCleanUp reports whether a step is the listing of a job whose checkpoint directory is still being cleaned up for an earlier one. It would
+// take that job's outputs for its own. The limit of the clean-up's first round ends the wait.
+func (l *Coordinator) awaitsCleanUp(s *step) bool {
+	c := s.job.state.Graph.Checkpoints
+	if c == nil || s.order.GetKind() != api.Step_LIST {
+		return false
+	}
+	var ended []*state.Job
+	l.host.Read(func(m *state.Machine) { ended = m.Leftovers() })
+	return slices.ContainsFunc(ended, func(j *state.Job) bool {
+		return endsCheckpoints(j) && j.Graph.Checkpoints.Dir == c.Dir && l.Cleaning(j.ID)
+	})
 }
 
 // cleanUp removes what an ended job has staged. Until then the workers keep hiding it from other jobs.

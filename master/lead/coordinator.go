@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/internal/ratelimit"
 	"fletch/master/schedule"
 	"fletch/master/state"
@@ -122,7 +121,7 @@ func New(config Config, host Host, now time.Time) *Coordinator {
 	})
 	l.arbiter = ratelimit.NewArbiter(now, len(ended)+len(active) > 0) // no earlier leader has granted a call if there never was a job
 	for _, j := range ended {
-		if j.Leftovers && j.Graph.HasConnector(plan.Sink) { // its attempts may still run
+		if j.Leftovers && writesLate(j) { // its attempts may still run
 			l.jobs[j.ID] = newJob(j)
 		} else if j.Leftovers {
 			l.cleanUp(now, newJob(j))

@@ -113,7 +113,7 @@ func (l *Coordinator) perform(now time.Time, s *step) {
 
 // advanceSteps orders the tries that are due, and returns when the next round begins, or zero.
 func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
-	slices.SortStableFunc(l.steps, func(a, b *step) int { // nobody waits for a clean-up
+	slices.SortStableFunc(l.steps, func(a, b *step) int { // a clean-up is the least urgent
 		return count(a.order.GetKind() == api.Step_CLEAN_UP) - count(b.order.GetKind() == api.Step_CLEAN_UP)
 	})
 	for i := 0; i < len(l.steps); i++ { //nolint:intrange // a step that ends may add another one
@@ -140,7 +140,7 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 func (l *Coordinator) advance(now time.Time, s *step) {
 	// The first worker that reports to a new leader may lack a mount, so it must not decide alone.
 	files, settled := !s.needsCode(), l.graceOver(now)
-	if !settled && s.order.GetKind() == api.Step_BEGIN {
+	if !settled && s.order.GetKind() == api.Step_BEGIN || l.awaitsCleanUp(s) {
 		return
 	}
 	if s.round.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {

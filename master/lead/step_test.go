@@ -300,6 +300,25 @@ func TestCleanUpComesLast(t *testing.T) {
 	w.wantSteps("CLEAN_UP w1")
 }
 
+// TestListWaitsForCleanUp submits a job while the checkpoint directory is being removed for one that has succeeded.
+func TestListWaitsForCleanUp(t *testing.T) {
+	w := newWorld(t)
+	one := w.workers(at(api.Step_CLEAN_UP, hangs))[0]
+	first, second := graphOf("a"), graphOf("a")
+	first.Checkpoints, first.Earlier = &plan.Checkpoints{Dir: "/c"}, &plan.Earlier{}
+	if _, err := w.machine.Apply(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now}); err != nil {
+		t.Fatal(err)
+	}
+	w.settle()
+	w.finishAll(one)
+	w.wantSteps("BEGIN w1, COMMIT w1, CLEAN_UP w1")
+	second.Checkpoints, one.answer = &plan.Checkpoints{Dir: "/c", Resume: true}, hangs
+	w.offer(second, true)
+	w.wantSteps("")
+	one.end(performed)
+	w.wantSteps("LIST w1")
+}
+
 // TestNewLeaderWaitsForWorkers lets a worker without the mount connect first, while another one still writes for a cancelled job.
 func TestNewLeaderWaitsForWorkers(t *testing.T) {
 	w := newWorld(t)
