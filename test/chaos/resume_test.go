@@ -77,7 +77,7 @@ func (r *resumption) submission() []string {
 
 // storm interrupts the job in each stage, while it publishes, and at random times.
 func (r *resumption) storm() {
-	for stage := 0; stage < len(loopKeys) && !r.finished(); stage += r.random.IntN(2) {
+	for stage := 0; stage < len(loopKeys) && !r.published(); stage += r.random.IntN(2) {
 		m := moment{stage, r.random.IntN(loopKeys[stage])}
 		if r.random.IntN(3) == 0 {
 			r.local(time.Duration(20 * math.Pow(100, r.random.Float64()) * float64(time.Millisecond)))
@@ -86,7 +86,7 @@ func (r *resumption) storm() {
 		}
 		r.damage()
 	}
-	if !r.finished() {
+	if !r.published() {
 		point := lastPoints[r.random.IntN(len(lastPoints))]
 		fired := r.Arm(r.t, point, killNow)
 		r.Detach(r.t, r.submission()...)
@@ -96,6 +96,9 @@ func (r *resumption) storm() {
 	}
 	switch {
 	case r.finished():
+		if left, _ := filepath.Glob(r.path(".log.checkpoints", "fletch-*")); len(left) == 0 { // the kill may have come just before this
+			harness.Must(r.t, os.RemoveAll(r.path(".log.checkpoints")))
+		}
 	case r.random.IntN(2) == 0:
 		r.local(harness.Timeout)
 	default:
@@ -103,11 +106,16 @@ func (r *resumption) storm() {
 	}
 }
 
-// finished reports whether a run has done everything. It removes its record last.
+// published reports whether a run has published the last output. Then no task and no commit is left to interrupt.
+func (r *resumption) published() bool {
+	_, err := os.Stat(r.path("out", "_SUCCESS"))
+	return err == nil
+}
+
+// finished reports whether a run has also removed its record, so that there is nothing to resume.
 func (r *resumption) finished() bool {
-	_, unpublished := os.Stat(r.path("out", "_SUCCESS"))
 	_, unrecorded := os.Stat(r.path(".log.checkpoints", "fletch-run"))
-	return unpublished == nil && unrecorded != nil
+	return r.published() && unrecorded != nil
 }
 
 // local runs a process that is killed at the end of its life.
@@ -131,12 +139,8 @@ func (r *resumption) interrupt(m moment) {
 	for _, m := range j.ahead {
 		harness.Must(r.t, os.WriteFile(j.file(m), nil, 0o600))
 	}
-	if _, err := os.Stat(r.path("out", "_SUCCESS")); err == nil { // no task is left to wait
-		j.ahead = nil
-	}
-	if j.id = r.Detach(r.t, r.submission()...); len(j.ahead) > 0 {
-		m = j.next()
-	}
+	j.id = r.Detach(r.t, r.submission()...)
+	m = j.next()
 	anew := r.random.IntN(2) == 0
 	r.t.Logf("all processes at %v; a new cluster: %v", m, anew)
 	if r.killAll(anew); !anew {
@@ -144,9 +148,7 @@ func (r *resumption) interrupt(m moment) {
 			j.pass(m)
 			j.next()
 		}
-		if _, err := r.Execute("job", "cancel", j.id); err != nil {
-			r.t.Fatal(err)
-		}
+		r.Run(r.t, 0, "job", "cancel", j.id)
 		harness.Await(r.t, func() error {
 			if status := r.Job(r.t, j.id); status.State == report.Failed {
 				r.t.Fatal(status.Error)
@@ -198,7 +200,8 @@ func (r *resumption) leftBeside(except ...string) error {
 	entries, err := os.ReadDir(r.dir)
 	for _, e := range entries {
 		if !slices.Contains(append(except, "out", "log", "moments"), e.Name()) {
-			err = errors.Join(err, fmt.Errorf("%s is left beside the outputs", e.Name()))
+			content, _ := filepath.Glob(r.path(e.Name(), "*"))
+			err = errors.Join(err, fmt.Errorf("%s is left beside the outputs, with %q", e.Name(), content))
 		}
 	}
 	return err

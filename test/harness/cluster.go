@@ -52,22 +52,19 @@ type Cluster struct {
 	Masters, Workers []Process
 
 	program     *Program
-	flags       []string
+	size        Size
 	environment []string
 }
 
 // Up starts a cluster in a directory. Down ends it.
 func (p *Program) Up(dir string, size Size) (*Cluster, error) {
-	c := &Cluster{Dir: dir, program: p, flags: size.flags(), environment: size.Environment}
+	c := &Cluster{Dir: dir, program: p, size: size, environment: size.Environment}
 	if size.Failpoints {
 		// A confined executor is the first process of its namespace, which can neither kill nor stop itself.
 		c.environment = append(c.environment[:len(c.environment):len(c.environment)], failpoint.Variable+"="+c.failpoints(), "FLETCH_UNCONFINED=true")
 		if err := os.MkdirAll(c.failpoints(), 0o700); err != nil {
 			return nil, err
 		}
-	}
-	if err := assignAddresses(dir, size); err != nil {
-		return nil, err
 	}
 	return c, c.Up()
 }
@@ -160,9 +157,12 @@ func (c *Cluster) By(p *Program) *Cluster {
 
 // Up starts the processes that do not run, and returns when the whole cluster is ready.
 func (c *Cluster) Up() error {
+	if err := assignAddresses(c.Dir, c.size); err != nil {
+		return err
+	}
 	ctx, cancel := context.WithTimeout(context.Background(), Timeout)
 	defer cancel()
-	r, err := c.program.execute(ctx, c, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.flags...)...)
+	r, err := c.program.execute(ctx, c, append([]string{"cluster", "up", "--json", "--dir", c.Dir}, c.size.flags()...)...)
 	if err == nil && r.Code != 0 {
 		err = fmt.Errorf("cluster up: exit code %d\n%s", r.Code, r.Stderr)
 	}
