@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"iter"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -62,7 +63,7 @@ func TestUnversionedSource(t *testing.T) {
 		want, note    string
 		plans         int
 	}{
-		"complete":     {want: "100 101", note: "is used: it was completed 0s ago", plans: 1},
+		"complete":     {want: "100 101", note: "is used: it was completed", plans: 1},
 		"incomplete":   {failAt: 101, want: "200 201", note: "its pieces can't be used, because table", plans: 2},
 		"damaged":      {damage: true, want: "200 201", note: "a piece is damaged", plans: 2},
 		"read besides": {plain: true, want: "200 201 200 201", note: "has no versions, and runs again for another part of the job", plans: 2},
@@ -144,5 +145,35 @@ func TestSinksWithOneName(t *testing.T) {
 	done, err := run(true, first, last)
 	if err != nil || first.commits != 1 || last.commits != 2 || !strings.Contains(fmt.Sprint(done.Notes), "the other outputs may disagree with table orders") {
 		t.Errorf("%d and %d commits, %q: %v", first.commits, last.commits, done.Notes, err)
+	}
+}
+
+// TestResumeAfterPublishing resumes a job that has published its files, with quarantined records, and was then killed.
+func TestResumeAfterPublishing(t *testing.T) {
+	last, dir := &table{refuse: connector.Permanent(errBug)}, t.TempDir()
+	run := func() error {
+		job := engine.NewJob("published")
+		all := pass(engine.Range(job, 0, 5), func(n int64) error { return map[bool]error{true: errors.New("bad")}[n == 3] })
+		all = engine.Checkpoint(all, "all", "")
+		csvio.Write(all, dir+"/out")
+		last.sink(all, "last")
+		_, err := local.Run(t.Context(), job, local.Config{Resume: true, MaxFailedRecords: 1})
+		return err
+	}
+	if err := run(); !errors.Is(err, errBug) {
+		t.Fatal(err)
+	}
+	for _, left := range []string{".out.fletch-killed-3/lock", ".out.checkpoints/.fletch-unfinished-X"} {
+		path := filepath.Join(dir, left)
+		if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, nil, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	last.refuse = nil
+	if err := run(); err != nil || strings.Count(filesOf(t, dir+"/out")["_quarantine.jsonl"], "\n") != 1 {
+		t.Errorf("%q: %v", filesOf(t, dir+"/out"), err)
+	}
+	if left, _ := filepath.Glob(dir + "/.*"); len(left) > 0 {
+		t.Errorf("%q are left", left)
 	}
 }

@@ -4,10 +4,12 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/fault"
 )
 
 // Several processes share the output of a cluster's job, on one machine or on several that have the same file system
@@ -88,6 +90,28 @@ func adoptOutput(jobID string, loc plan.Location, d disk) (*adoptedOutput, error
 		return nil, err
 	}
 	return &adoptedOutput{dirOutput: o, reservation: r}, nil
+}
+
+// ReleaseOutput removes what an earlier job has staged, on a cluster or in one process, so that it can't publish any more. The staging
+// directory of a process that still runs stays, and the error is a ReservedError.
+func ReleaseOutput(jobID string, loc plan.Location) error {
+	staged, err := AdoptOutput(jobID, loc)
+	if err == nil {
+		err = staged.Abort()
+	}
+	path, onDisk := Directory(loc.Path)
+	if err != nil || !onDisk {
+		return err
+	}
+	parent, prefix := stagingOf(path)
+	sweepStaging(parent, prefix)
+	staging := filepath.Join(parent, prefix+jobID)
+	if _, err = os.Lstat(staging); isMissing(err) {
+		return nil
+	} else if err != nil {
+		return fmt.Errorf("output %s: %w", path, err)
+	}
+	return fault.WithClass(fault.Permanent, &ReservedError{Holder: jobID, Output: path, Owner: "which runs in one process", Remove: staging})
 }
 
 // Directory returns the directory that an output's name refers to on a cluster. ok is false if that is not in a file system.

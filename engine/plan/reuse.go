@@ -82,12 +82,17 @@ func NewReuse(g *Graph, stages []Stage, damaged []int) *Reuse {
 	for i := range stages {
 		s := &stages[i]
 		r.Skipped[i] = !n.stages[i]
-		if seal := r.Used[s.Root]; s.Seals && seal != nil && len(seal.Quarantine) > 0 {
+		if seal := r.Used[s.Root]; s.Seals && seal != nil && len(seal.Quarantine) > 0 && !g.quarantineIsPublished() {
 			r.Skipped[i] = false // it restores the quarantine
 		}
 		r.Omitted[i] = n.omitted(s)
 	}
 	return r
+}
+
+// quarantineIsPublished reports whether an earlier run has published the output that lists the quarantined records.
+func (g *Graph) quarantineIsPublished() bool {
+	return slices.Contains(g.Earlier.Published, slices.IndexFunc(g.Nodes, func(n Node) bool { return n.WritesFiles() }))
 }
 
 // needsOf follows outputs back to the sources, and to the checkpoints that are used.

@@ -24,6 +24,7 @@ const (
 	piecePrefix      = prefix + "piece."
 	loopPrefix       = prefix + "loop."
 	quarantinePrefix = prefix + "quarantine."
+	markPrefix       = prefix + "commit" // begins the next two
 	startedPrefix    = prefix + "committing."
 	committedPrefix  = prefix + "committed."
 )

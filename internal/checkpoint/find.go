@@ -67,6 +67,12 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 	in := inputsOf(g, splits, partitions)
 	s.earlier.Unversioned = in.unversioned
 	s.is = record{Job: g.Job, Args: g.Args, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
+	if len(s.was.Runs) > 0 {
+		var err error
+		if s.is.Marks, err = s.dir.marks(ctx); err != nil {
+			return nil, err
+		}
+	}
 	own := run{ID: s.job}
 	for i := range g.Nodes {
 		switch n := &g.Nodes[i]; {

@@ -59,7 +59,7 @@ func (j *Job) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan
 		return commit()
 	}
 	refused := func(err error) bool { return !repeated && fault.ClassOf(err) == fault.Permanent }
-	return checkpoint.Commit(ctx, j.Graph, storage.OutputID(j.ID, n.ID), commit, refused)
+	return checkpoint.Commit(ctx, j.Graph, j.ID, n.ID, commit, refused)
 }
 
 // verdict is an error that says what is published, and what to do about it.

@@ -2,6 +2,7 @@ package attempt
 
 import (
 	"context"
+	"crypto/rand"
 	"fmt"
 	"slices"
 	"sort"
@@ -136,7 +137,8 @@ func (r *run) openPiece(node int) (sinkPart, error) {
 	} else {
 		name = checkpoint.LoopName(r.stage.Loop, r.orders.Turn, r.task.Ordinal)
 	}
-	w, err := dir.Create(fmt.Sprintf("%s%s.%d", name, r.spec.Name, r.number), r.job.Program[node].Moved)
+	// The attempt's name is not unique: a job may be resumed with the same ID on a new cluster.
+	w, err := dir.Create(name+r.spec.Name+"."+rand.Text()[:8], r.job.Program[node].Moved)
 	if err != nil {
 		return nil, err
 	}

@@ -1,0 +1,76 @@
+package checkpoint
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// Release removes what the previous run of a resumed job has staged and reserved, in case its cluster or its machine is gone. After that, the
+// run can't publish any more.
+func Release(ctx context.Context, g *plan.Graph) error {
+	r, err := recordOf(g)
+	if err != nil || len(r.Runs) < 2 {
+		return err
+	}
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		if !n.WritesFiles() || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, "mem:") {
+			continue
+		}
+		for _, o := range r.Runs[len(r.Runs)-2].Outputs {
+			if o.Path == hash(n.Sink.Path) {
+				err = errors.Join(err, release(ctx, g, n, o.ID))
+			}
+		}
+	}
+	return err
+}
+
+func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error {
+	err := storage.ReleaseOutput(id, *n.Sink)
+	if err != nil || slices.Contains(g.Earlier.Published, n.ID) || n.Sink.Mode != plan.Append || g.OnlyNew() {
+		return err
+	}
+	published, err := storage.PublishedBy(ctx, n.Sink.Path, id)
+	if published {
+		return permanentf("the previous run has just appended to %s: resume the job again", n.Sink.Path)
+	}
+	return err
+}
+
+// Begin makes the directory and writes the job's record. Then it removes what no later run could use.
+func Begin(ctx context.Context, g *plan.Graph) error {
+	r, err := recordOf(g)
+	if err != nil {
+		return err
+	}
+	folder, err := storage.OpenFolder(ctx, g.Checkpoints.Dir, "")
+	d := Dir{folder}
+	if err == nil {
+		err = put(ctx, d, recordName, &r)
+	}
+	if err != nil {
+		return fmt.Errorf("%w (--checkpoints names the directory for checkpoints)", err)
+	}
+	if err := d.checkNoLateCommit(ctx, &r); err != nil {
+		return err
+	}
+	return d.remove(ctx, prefix, func(name string) bool {
+		for _, e := range r.Checkpoints {
+			if name == sealPrefix+e.ID || strings.HasPrefix(name, piecePrefix+e.ID+".") {
+				return false
+			}
+		}
+		return name != recordName && (!g.Checkpoints.Resume || hasPrefix(name, sealPrefix, piecePrefix, loopPrefix))
+	})
+}
+
+func hasPrefix(name string, prefixes ...string) bool {
+	return slices.ContainsFunc(prefixes, func(p string) bool { return strings.HasPrefix(name, p) })
+}

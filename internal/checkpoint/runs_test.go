@@ -1,0 +1,119 @@
+package checkpoint
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// The sinks of the graph that listed returns.
+const (
+	fileSink = 1 + iota
+	tableSink
+)
+
+// listed returns the graph of a run with --resume, after its list step.
+func listed(t *testing.T, dir, job string) *plan.Graph {
+	t.Helper()
+	g := &plan.Graph{Job: "runs", Checkpoints: &plan.Checkpoints{Dir: dir + "/c", Resume: true}, Nodes: []plan.Node{
+		{Kind: plan.Source, Source: &plan.Input{Items: 1}},
+		{ID: fileSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: dir + "/out", Suffix: ".txt", Mode: plan.Append}},
+		{ID: tableSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "table"}, Connector: &plan.Connector{Name: "table"}},
+	}}
+	s, err := Load(t.Context(), job, g)
+	if err == nil {
+		g.Earlier, err = s.Find(t.Context(), nil, 0)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Finish(nil, nil)
+	return g
+}
+
+func begun(t *testing.T, dir, job string) *plan.Graph {
+	t.Helper()
+	g := listed(t, dir, job)
+	if err := Begin(t.Context(), g); err != nil {
+		t.Fatal(err)
+	}
+	return g
+}
+
+// TestOnlyOneRunCommits resumes a job that still runs. The first run reaches its commit before each step of the second, and after the last.
+func TestOnlyOneRunCommits(t *testing.T) {
+	for at := range 5 {
+		ctx, dir, commits := t.Context(), t.TempDir(), 0
+		commit := func(g *plan.Graph, job string) error {
+			if !g.Commits(tableSink) {
+				return nil
+			}
+			return Commit(ctx, g, job, tableSink, func() error { commits++; return nil }, func(error) bool { return true })
+		}
+		first := begun(t, dir, "first")
+		var second *plan.Graph
+		var firstErr, secondErr error
+		for i, step := range []func() error{
+			func() error { second = listed(t, dir, "second"); return nil },
+			func() error { return Begin(ctx, second) },
+			func() error { return commit(second, "second") },
+			func() error { return Cleanup(ctx, second, "second", true) },
+			func() error { return nil },
+		} {
+			if i == at {
+				firstErr = commit(first, "first")
+			}
+			if secondErr == nil {
+				secondErr = step()
+			}
+		}
+		if commits != 1 || (firstErr == nil) != (at <= 1) || (secondErr == nil) != (at != 1) {
+			t.Errorf("before step %d: %d commits; the first run: %v; the second: %v", at, commits, firstErr, secondErr)
+		}
+	}
+}
+
+func TestRunningProcessIsNotResumed(t *testing.T) {
+	dir := t.TempDir()
+	staged, err := storage.NewOutput(storage.OutputID("first", fileSink), *begun(t, dir, "first").Nodes[fileSink].Sink)
+	if err != nil {
+		t.Fatal(err)
+	}
+	second := listed(t, dir, "second")
+	if err := Release(t.Context(), second); err == nil || !strings.Contains(err.Error(), "wait until it ends") {
+		t.Errorf("both runs would append: %v", err)
+	}
+	if err := errors.Join(staged.Abort(), Release(t.Context(), second)); err != nil {
+		t.Error(err)
+	}
+}
+
+func TestCleanupContinuesWithoutRecord(t *testing.T) {
+	g := begun(t, t.TempDir(), "first")
+	err := Commit(t.Context(), g, "first", tableSink, func() error { return nil }, nil)
+	if err = errors.Join(err, os.Remove(filepath.Join(g.Checkpoints.Dir, recordName))); err != nil {
+		t.Fatal(err)
+	}
+	for range 2 {
+		err := Cleanup(t.Context(), g, "first", true)
+		if _, gone := os.Stat(g.Checkpoints.Dir); err != nil || !errors.Is(gone, fs.ErrNotExist) {
+			t.Errorf("the directory is left: %v", err)
+		}
+	}
+}
+
+func TestCleanupSparesALaterRun(t *testing.T) {
+	dir := t.TempDir()
+	first := begun(t, dir, "first")
+	begun(t, dir, "second")
+	err := Cleanup(t.Context(), first, "first", true)
+	if _, gone := os.Stat(filepath.Join(first.Checkpoints.Dir, recordName)); err != nil || gone != nil {
+		t.Errorf("%v, %v", err, gone)
+	}
+}
