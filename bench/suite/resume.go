@@ -9,15 +9,23 @@ import (
 	"fletch/bench/report"
 )
 
-// checkpointed compares TeraSort with and without a checkpoint of its whole input.
+// checkpointed compares TeraSort with and without a checkpoint of its whole input. A third contestant shows what the disk alone takes to store
+// and remove that much.
 func checkpointed(ctx context.Context, c Config) ([]report.Row, error) {
 	file, bytes, err := lines(ctx, c, teraBytes)
 	if err != nil {
 		return nil, err
 	}
-	plain := teraSorter(c, file)
-	stored := entrant{name: "with a checkpoint", module: c.Module, command: "./jobs/checkpoint", args: plain.args, env: plain.env}
-	rows, err := compete(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, plain, stored)
+	plain, err := teraSorter(c, file).prepare(ctx, c)
+	if err = errors.Join(err, build(ctx, c, c.Module, "./jobs/checkpoint")); err != nil {
+		return nil, err
+	}
+	stored := contest.Contestant{Name: "with a checkpoint", Program: c.bin("checkpoint"), Args: plain.Args, Env: plain.Env}
+	copied := contest.Contestant{Name: "between cp and rm", Program: "/bin/sh", Env: plain.Env, Args: func(output string) []string {
+		const script = `cp --reflink=never "$1" "$2.copy" && "$0" --input "$2.copy" --output "$2" && rm "$2.copy"`
+		return []string{"-c", script, plain.Program, file, output}
+	}}
+	rows, err := run(ctx, c, c.sorting(bytes), bytes, &contest.Same{}, plain, stored, copied)
 	if err != nil {
 		return nil, err
 	}

@@ -6,7 +6,7 @@ import "testing"
 
 func TestCheckpointed(t *testing.T) {
 	rows, err := checkpointed(t.Context(), newConfig(t))
-	if err != nil || len(rows) != 2 || len(rows[1].Targets) != 2 {
+	if err != nil || len(rows) != 3 || len(rows[1].Targets) != 2 {
 		t.Errorf("%+v, %v", rows, err)
 	}
 }
