@@ -38,7 +38,7 @@ func nodeOf(n *plan.Node) *Node {
 	m := &Node{
 		Id: narrow(n.ID), Kind: uint32(n.Kind), Op: n.Op, Site: n.Site, Inputs: narrowAll(n.Inputs),
 		Sides: narrowAll(n.Sides), Lookup: narrowAll(n.Lookup), Order: uint32(n.Order),
-		Type: n.Type, Given: n.Given, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces),
+		Type: n.Type, Given: n.Given, Options: n.Options, Filtered: narrowAll(n.Filtered), Reduces: uint32(n.Reduces),
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
@@ -95,6 +95,7 @@ func (c *checker) node(m *Node) plan.Node {
 		Type:   m.GetType(),
 		Given:  m.GetGiven(),
 
+		Options:  m.GetOptions(),
 		Filtered: c.nodes("inputs to filter", m.GetFiltered()),
 		Reduces:  uint8(min(m.GetReduces(), math.MaxUint8)),
 	}

@@ -671,6 +671,7 @@ type Node struct {
 	Connector     *Connector             `protobuf:"bytes,17,opt,name=connector,proto3" json:"connector,omitempty"`   // since protocol 2
 	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // since protocol 2
 	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`             // since protocol 2
+	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`       // empty for programs before version 1.8, and unless all masters know it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -836,6 +837,13 @@ func (x *Node) GetLoop() *Loop {
 		return x.Loop
 	}
 	return nil
+}
+
+func (x *Node) GetOptions() string {
+	if x != nil {
+		return x.Options
+	}
+	return ""
 }
 
 type Connector struct {
@@ -3116,7 +3124,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xc5\x04\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\xdf\x04\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -3139,7 +3147,8 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"checkpoint\x18\x12 \x01(\v2\x15.fletch.v1.CheckpointR\n" +
 	"checkpoint\x12#\n" +
-	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\"A\n" +
+	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\x12\x18\n" +
+	"\aoptions\x18\x14 \x01(\tR\aoptions\"A\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +

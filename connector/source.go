@@ -18,6 +18,10 @@ type Source[T, S any] struct {
 	// Name says what is read, such as "table orders". Plans, logs and the dashboard show it, so it must contain no secret.
 	Name string
 
+	// Options describes what else selects the records, such as a server and a query. If it changes, a resumed job does not use the checkpoints
+	// after the source. Only its hash is stored.
+	Options string
+
 	// Plan divides the source into splits, each of which one task reads. It is called before any task runs, and again after ErrPlanLost. All
 	// splits together may take 16 MiB. The context lasts as long as this process keeps the plan, so Plan may leave something open until
 	// then, such as a transaction.
@@ -59,9 +63,10 @@ func Read[T, S any](job *engine.Job, source Source[T, S]) engine.Dataset[T] {
 	}
 	var op *exec.Operator
 	codec, _ := batch.CodecOf[T]() //nolint:errcheck // From reports it
-	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Err: cmp.Or(source.Err, mistake), Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+	open := func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		return newReader(t, op, codec, func(ctx context.Context, emit func(T) error) error { return source.read(ctx, split, emit) }), nil
-	}})
+	}
+	out := engine.From(job, engine.Source[T]{Op: "connector.Read", Options: source.Options, Err: cmp.Or(source.Err, mistake), Open: open})
 	op = attach(job, source.Name, source.Concurrency)
 	op.Order, op.Steps = plan.LosesOrder, &exec.Connector{Plan: source.plan, Release: source.release}
 	return out

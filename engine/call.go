@@ -3,8 +3,6 @@ package engine
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
-	"encoding/binary"
 	"fmt"
 	"reflect"
 	"slices"
@@ -119,12 +117,8 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
 	c.Timeout, c.Attempts, c.MaxFailed = opts.Timeout, opts.Attempts, opts.MaxFailed
-	op := requests.op()
+	op := requests.withOptions(opts.Version).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
-	if opts.Version != "" { // it outdates the checkpoints after the calls
-		sum := sha256.Sum256([]byte(opts.Version))
-		op.Given = []uint64{binary.LittleEndian.Uint64(sum[:])}
-	}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
 
 	tally := requests.gather(name+".tally", reflect.TypeFor[exec.CallTally](), plan.KeepsOrder)

@@ -1,6 +1,8 @@
 package engine
 
 import (
+	"crypto/sha256"
+	"encoding/hex"
 	"reflect"
 
 	"fletch/engine/exec"
@@ -10,12 +12,23 @@ import (
 // Checkpoint returns the records of in, in their order, after it has stored them in the job's checkpoint directory. If the job fails, the
 // next run with --resume reads them from there, and skips the work that made them. See docs/guide/resume.md.
 //
-// The name must be unique in the job. A stored checkpoint is used only if the operators before it, its record type, the job's inputs and
-// arguments, and version are unchanged. The engine can't see what a function does, so change version when you change one before the checkpoint.
+// The name must be unique in the job. A stored checkpoint is used only if the operators before it, their options, its record type, the
+// job's inputs and arguments, and version are unchanged. The engine can't see what a function does, so change version when you change one before
+// the checkpoint.
 func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
 	out := in.d.forward("Checkpoint", reflect.TypeFor[T]())
 	out.op().Checkpoint = &plan.Checkpoint{Name: name, Version: version}
 	return Dataset[T]{d: out}
+}
+
+// withOptions records a text in plan.Node.Options, so that a change of it outdates the checkpoints after the operator. Stored checkpoints have its
+// hash: later versions must make the same text for the same job.
+func (d dataset) withOptions(text string) dataset {
+	if text != "" {
+		sum := sha256.Sum256([]byte(text))
+		d.op().Options = hex.EncodeToString(sum[:16])
+	}
+	return d
 }
 
 // forward adds an exchange that keeps the records together and in order. The attempt's port chooses their partition.

@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/field"
 	"fletch/engine/plan"
 )
 
@@ -128,7 +129,7 @@ func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(
 	}
 	j := &exec.Join{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
 	j.RightFromSource = in.sides[1].fromSource()
-	op := out.op()
+	op := out.withOptions(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...)).op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
 	for side, exchange := range op.Inputs {
 		out.job.ops[exchange].Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {

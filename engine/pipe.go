@@ -1,6 +1,7 @@
 package engine
 
 import (
+	"fmt"
 	"reflect"
 	"slices"
 
@@ -29,5 +30,5 @@ func Pipe(lines Dataset[string], command string, args ...string) Dataset[string]
 		return exec.Pipe(t, out.node, command, args, to)
 	})
 	out.require(command != "", "the command is empty")
-	return Dataset[string]{d: out}
+	return Dataset[string]{d: out.withOptions(fmt.Sprintf("%q %q", command, args))}
 }

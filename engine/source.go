@@ -31,6 +31,9 @@ type Source[T any] struct {
 	Codec *batch.RowCodec
 	// Conditions is the number of conditions by which the reader selects records. The planner estimates sizes from it.
 	Conditions int
+	// Options describes the settings that decide which records are read from the input, such as a delimiter. If it changes, a resumed job
+	// does not use the checkpoints after the source. Only its hash is stored.
+	Options string
 	// Advice, if not empty, is added to the reader's errors about the input's content.
 	Advice string
 	// Err is a mistake that the format has found in T or in its options. Job.Err reports it with the operator's line. From reports a type
@@ -49,7 +52,10 @@ type anySource = Source[struct{}]
 func (j *Job) from(typ reflect.Type, src anySource) dataset {
 	input := src.Input
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Source, Op: src.Op, Source: &input, Reduces: uint8(min(max(src.Conditions, 0), 3))}}
-	out := j.add(op, typ)
+	if src.Codec != nil { // it may take other columns than the type's schema names, by json tags
+		src.Options += "\n" + describe(src.Codec.Schema())
+	}
+	out := j.add(op, typ).withOptions(src.Options)
 	records := out.columns(src.Codec)
 	if src.Err != nil {
 		j.mistake(op, src.Err)

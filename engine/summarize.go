@@ -51,7 +51,7 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 		in, x.Key, x.Value = p.all(a), p.key, p.acc
 		a.fold, a.must = exec.Fold{Add: s.Merge, Merge: s.Merge}, ""
 	}
-	return in.aggregate(a, x, opts)
+	return in.aggregate(a, x, opts).withOptions(s.Signature)
 }
 
 // partials computes a summary of which some states need all values at once. An accumulator with all values would have to fit into memory.

@@ -117,7 +117,7 @@ func protocolOf(r *api.SubmitRequest, graph *plan.Graph, version clusterVersion)
 func dropFilters(g *plan.Graph) {
 	for i := range g.Nodes {
 		g.Nodes[i] = g.Nodes[i].WithoutOptional()
-		g.Nodes[i].Filtered, g.Nodes[i].Reduces = nil, 0
+		g.Nodes[i].Filtered, g.Nodes[i].Reduces, g.Nodes[i].Options = nil, 0, ""
 	}
 }
 

@@ -2,8 +2,10 @@ package postgres
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"fletch/engine"
 )
@@ -53,5 +55,32 @@ func TestConnections(t *testing.T) {
 	}
 	if want := [...]int{8, 2, 8, 3}; got != want {
 		t.Errorf("the concurrencies are %v, want %v", got, want)
+	}
+}
+
+// TestSourceOptions checks that a checkpoint can tell reads of different rows apart, and recognises the same read in another run.
+func TestSourceOptions(t *testing.T) {
+	all := func() (hashes []string) {
+		read := func(url string, from Relation, options ...ReadOption) {
+			job := engine.NewJob("options")
+			Read[struct{ ID int64 }](job, url, from, options...)
+			hashes = append(hashes, job.Program()[0].Options)
+		}
+		read("dbname=a", Table("t"))
+		read("dbname=b", Table("t"))
+		read("dbname=a", Query("SELECT 1"))
+		read("dbname=a", Query("SELECT 2"))
+		for _, arg := range []any{nil, "", 1, new(2), []int64{1, 2}, time.Unix(1, 0), time.Unix(2, 0), map[string]int{"a": 1}, map[string]int{"a": 2}} {
+			read("dbname=a", Query("SELECT $1", arg))
+			read("dbname=a", Table("t"), Where("id > $1", arg))
+			read("dbname=a", Table("t"), Where("id < $1", arg))
+		}
+		return hashes
+	}
+	first, second := all(), all()
+	for i, hash := range first {
+		if k := slices.Index(second, hash); k != i {
+			t.Errorf("read %d is taken for read %d", i, k)
+		}
 	}
 }

@@ -4,8 +4,11 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"reflect"
 	"strings"
+
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"fletch/connector"
 	"fletch/engine"
@@ -61,12 +64,25 @@ func newSource[T any](url string, from Relation, options ...ReadOption) connecto
 		err = errors.New("no table or query is given")
 	}
 	return connector.Source[T, split]{
-		Name: name, Plan: s.plan, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Name: name, Options: s.signature(), Plan: s.plan, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
 		Read: func(ctx context.Context, part split, emit func(T) error) error {
 			var record T
 			return s.read(ctx, part, &record, func() error { return emit(record) })
 		},
 	}
+}
+
+// signature returns a text that differs for sources that select different rows.
+func (s *source) signature() string {
+	words, types := []string{s.url, s.query, s.condition}, pgtype.NewMap()
+	for _, arg := range s.args {
+		text, err := types.Encode(0, pgtype.TextFormatCode, arg, []byte("=")) // nil for NULL
+		if err != nil {                                                       // only the server knows its type
+			text = fmt.Appendf(nil, "%#v", arg)
+		}
+		words = append(words, string(text))
+	}
+	return fmt.Sprintf("%q", words)
 }
 
 func (s *source) plan(ctx context.Context) ([]connector.Split[split], error) {

@@ -99,7 +99,7 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 			}
 		}
 	}}
-	c := Column{Name: name, Into: field.To(into), Of: []field.Pointer{field.To(of), field.To(by)}, States: []fold.State{state}}
+	c := Column{Name: name, Parameter: float64(n), Into: field.To(into), Of: []field.Pointer{field.To(of), field.To(by)}, States: []fold.State{state}}
 	c.Finish = func(into, acc unsafe.Pointer, states []uintptr) bool {
 		l := (*list)(unsafe.Add(acc, states[0])).Best
 		values := make([]V, len(l))

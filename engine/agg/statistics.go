@@ -151,6 +151,6 @@ func Quantile[V Number](into *float64, of *V, p float64) Column {
 func quantile(name string, into, of field.Pointer, p float64) Column {
 	state := fold.State{Type: reflect.TypeFor[fold.QuantileState](), Merge: fold.MergeQuantiles, Exact: true, Quantile: p}
 	c := statistic(name, into, state, func(q *fold.QuantileState) (float64, bool) { return q.Value, q.Known }, of)
-	c.Err = fold.CheckFraction(p)
+	c.Parameter, c.Err = p, fold.CheckFraction(p)
 	return c
 }

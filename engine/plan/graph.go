@@ -89,6 +89,9 @@ type Node struct {
 	// the records; the first does not depend on their order. For other operators they are numeric arguments, and the submitted values take
 	// precedence.
 	Given []uint64 `json:"given,omitempty"`
+	// Options is a hash of whatever else decides the operator's records, besides its functions: a reader's options, or the fields of a join.
+	// Only checkpoints compare it. It may be empty.
+	Options string `json:"-"`
 
 	Source   *Input    `json:"source,omitempty"`   // set for a Source
 	Exchange *Shuffle  `json:"exchange,omitempty"` // set for an Exchange

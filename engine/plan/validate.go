@@ -90,6 +90,7 @@ func (p *problems) node(g *Graph, i int) {
 	p.text(name, "operator's name", n.Op, maxName)
 	p.check(len(n.Site) <= maxPath, "%s: the call site has %d bytes, more than %d", name, len(n.Site), maxPath)
 	p.check(len(n.Type) <= maxType, "%s: the type has %d bytes, more than %d", name, len(n.Type), maxType)
+	p.check(len(n.Options) <= maxName, "%s: the hash of its options has %d bytes, more than %d", name, len(n.Options), maxName)
 	p.check(len(n.Given) <= maxGiven, "%s: it was given %d numbers, more than %d", name, len(n.Given), maxGiven)
 	for _, in := range n.Inputs {
 		ordered := in >= 0 && in < i

@@ -22,7 +22,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 }
 
 func newSource(typ reflect.Type, o *options) form.Source {
-	source := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Err: o.Err}
+	source := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Options: o.signature(), Err: o.Err}
 	source.Input.TablesAsFiles, source.Input.OnlyNew = o.TablesAsFiles, o.OnlyNew
 	var l *layout
 	codec, err := form.Read(typ, &source, o.natural, "csvio.Natural()")

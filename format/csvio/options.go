@@ -35,6 +35,12 @@ type options struct {
 	encoding    encoding.Encoding
 }
 
+// signature returns the Options of the source.
+func (o *options) signature() string {
+	return fmt.Sprintf("%d %t %d %t %t %d %q %#v %d %t %v",
+		o.delimiter, o.noHeader, o.skipLines, o.noQuotes, o.emptyLines, o.decimalMark, o.timeLayouts, o.nulls, o.comment, o.partial, o.encoding)
+}
+
 func newOptions(pattern string, set []Option) *options {
 	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}, delimiter: ','}
 	for _, option := range set {

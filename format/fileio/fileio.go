@@ -2,6 +2,7 @@ package fileio
 
 import (
 	"errors"
+	"fmt"
 	"io"
 	"sync"
 
@@ -57,7 +58,7 @@ func process[T any](job *engine.Job, op string, o *options, f func(*engine.Task,
 	var sources sync.Map
 	from := input.Of(o.patterns, plan.CutNever)
 	from.TablesAsFiles, from.OnlyNew = true, o.onlyNew
-	entries := engine.From(job, engine.Source[entry]{Op: op, Input: from, Err: o.err, Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+	open := func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		codec, err := batch.CodecOf[entry]()
 		if err != nil {
 			return nil, err
@@ -65,10 +66,12 @@ func process[T any](job *engine.Job, op string, o *options, f func(*engine.Task,
 		s := newSource(t, o, split.Files, codec.NewBuilder(t.Allocator()), func() { sources.Delete(t.Coroutine()) })
 		sources.Store(t.Coroutine(), s)
 		return s, nil
-	}})
+	}
+	signature := fmt.Sprintf("%t %t %q", o.decompress, o.archives, o.globs)
+	entries := engine.From(job, engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open})
 	return engine.Process(entries, func(t *engine.Task, _ entry, emit func(T)) error {
-		open, _ := sources.Load(t.Coroutine())
-		s := open.(*source)
+		opened, _ := sources.Load(t.Coroutine())
+		s := opened.(*source)
 		return s.visit(func(file File, r io.Reader) error { return f(t, s, file, r, emit) })
 	})
 }

@@ -1,6 +1,7 @@
 package jsonio
 
 import (
+	"fmt"
 	"io"
 	"reflect"
 
@@ -48,11 +49,12 @@ func newSource(typ reflect.Type, o *options) forms.Source {
 		from.Cut, from.Multiline = plan.CutNever, false
 	}
 	return forms.Source{
-		Op:     "jsonio.Read",
-		Input:  from,
-		Codec:  codec,
-		Advice: forms.AdviceForJSON(codec),
-		Err:    o.Err,
+		Op:      "jsonio.Read",
+		Input:   from,
+		Codec:   codec,
+		Options: fmt.Sprintf("%q", o.path),
+		Advice:  forms.AdviceForJSON(codec),
+		Err:     o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err

@@ -2,6 +2,7 @@ package parquetio
 
 import (
 	"cmp"
+	"fmt"
 	"io"
 	"reflect"
 
@@ -9,6 +10,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
@@ -25,6 +27,7 @@ func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Data
 func newSource(typ reflect.Type, o *options) form.Source {
 	source := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
 	source.Input.TablesAsFiles, source.Input.OnlyNew, source.Conditions = o.TablesAsFiles, o.OnlyNew, len(o.conditions.Parts)
+	source.Options = fmt.Sprint(o.partial, signature(o.conditions))
 	codec, err := form.Read(typ, &source, o.natural, "parquetio.Natural()")
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
 		source.Err = cmp.Or(source.Err, errNoColumns)
@@ -47,6 +50,15 @@ func newSource(typ reflect.Type, o *options) form.Source {
 		}, codec.Schema(), o, split), nil
 	}
 	return source
+}
+
+// signature returns a text that differs for different conditions.
+func signature(t where.Tree) string {
+	parts := make([]string, len(t.Parts))
+	for i := range parts {
+		parts[i] = signature(t.Parts[i])
+	}
+	return fmt.Sprintf("%s %q %t %v", t.Encode(), t.Other, t.Any, parts)
 }
 
 // Write makes dir a directory of Parquet files, part-00000.parquet and so on.

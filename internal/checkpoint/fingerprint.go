@@ -19,6 +19,7 @@ type fingerprint struct {
 	Plan    string            `json:"plan"`
 	Args    string            `json:"args"`
 	Earlier map[string]string `json:"earlier,omitempty"` // the versions of the checkpoints before it, by name
+	Options map[int]string    `json:"options,omitempty"` // plan.Node.Options, by position among the ancestors
 	Inputs  []string          `json:"inputs"`            // by source, in the order of their nodes
 }
 
@@ -66,7 +67,7 @@ func inputsOf(g *plan.Graph, splits map[int][]plan.Split, partitions int) *input
 // of returns the fingerprint of a checkpoint or a sink. It does not depend on the numbers of nodes, which other parts of the job may shift.
 func (in *inputs) of(node int) fingerprint {
 	g := in.graph
-	f := fingerprint{Type: hash(g.Nodes[node].Type), Args: g.Args, Earlier: map[string]string{}}
+	f := fingerprint{Type: hash(g.Nodes[node].Type), Args: g.Args, Earlier: map[string]string{}, Options: map[int]string{}}
 	if c := g.Nodes[node].Checkpoint; c != nil {
 		f.Version = c.Version
 	}
@@ -80,8 +81,11 @@ func (in *inputs) of(node int) fingerprint {
 	}
 	// The fields are listed here, so that a new one in package plan does not outdate what users have stored.
 	operators := []string{fmt.Sprint(in.partitions)}
-	for _, id := range ancestors {
+	for rank, id := range ancestors {
 		n := &g.Nodes[id]
+		if n.Options != "" {
+			f.Options[rank] = n.Options
+		}
 		text := fmt.Sprintf("%q %v %v", n.Op, ranks(n.Inputs), ranks(n.Sides))
 		if x := n.Exchange; x != nil {
 			text += fmt.Sprint(" shuffle ", x.Partitioning, x.Partitions, x.Ordered)
@@ -125,7 +129,13 @@ func (in *inputs) changed(node int, was fingerprint) string {
 	case !maps.Equal(is.Earlier, was.Earlier):
 		return "the name or the version of a checkpoint before it has changed"
 	default:
-		sources := slices.DeleteFunc(in.graph.Ancestors(node), func(id int) bool { return in.graph.Nodes[id].Source == nil })
+		ancestors := in.graph.Ancestors(node)
+		for rank, id := range ancestors {
+			if is.Options[rank] != was.Options[rank] {
+				return fmt.Sprintf("the options or fields of %s have changed", &in.graph.Nodes[id])
+			}
+		}
+		sources := slices.DeleteFunc(ancestors, func(id int) bool { return in.graph.Nodes[id].Source == nil })
 		for i, id := range sources {
 			if is.Inputs[i] != was.Inputs[i] {
 				return fmt.Sprintf("the input of %s has changed", &in.graph.Nodes[id])

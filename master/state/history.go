@@ -123,7 +123,7 @@ func unlisted(g *plan.Graph) *plan.Graph {
 	for i := range out.Nodes {
 		n := &out.Nodes[i]
 		*n = n.WithoutOptional()
-		n.Filtered, n.Reduces = nil, 0
+		n.Filtered, n.Reduces, n.Options = nil, 0, ""
 		if n.Source != nil {
 			source := *n.Source
 			source.Found, n.Source = nil, &source

@@ -33,7 +33,7 @@ func quantile(into, of field.Pointer, p float64) agg.Column {
 		}
 	}
 	return agg.Column{
-		Name: "sketch.Quantile", Into: into, Of: []field.Pointer{of}, Err: fold.CheckFraction(p),
+		Name: "sketch.Quantile", Parameter: p, Into: into, Of: []field.Pointer{of}, Err: fold.CheckFraction(p),
 		States: folding("ddsketch", (*samples).add, (*samples).merge, bits),
 		Finish: func(into, acc unsafe.Pointer, states []uintptr) bool {
 			v, empty := ofFloats(*(*samples)(unsafe.Add(acc, states[0]))).GetValueAtQuantile(p) // NaN if it is empty

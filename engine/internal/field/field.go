@@ -31,6 +31,15 @@ type Place struct {
 	Valid []uintptr
 }
 
+// Signature identifies some fields among those of their record's type.
+func Signature(fields ...batch.KeyField) string {
+	spans := make([][2]uintptr, len(fields))
+	for i, f := range fields {
+		spans[i] = [2]uintptr{f.Offset, f.Type.Size()}
+	}
+	return fmt.Sprint(spans)
+}
+
 // Record is a placeholder: a record whose fields can be pointed to.
 type Record Pointer
 

@@ -15,8 +15,10 @@ import (
 
 // Column says how one field of a result is computed.
 type Column struct {
-	Name string // of the function that made it, for messages
+	Name string // of the function that made it, for messages and Summary.Signature
 	Into field.Pointer
+	// Parameter is the number that the function was given, if any, such as the probability of a quantile.
+	Parameter float64
 	// Of are the fields of the input that it is computed from. It skips records in which one of them is in an Optional without a value.
 	Of []field.Pointer
 	// NeedsOptional is set if the column makes no sense otherwise.

@@ -19,7 +19,9 @@ type Summary struct {
 	Key, OutKey []batch.KeyField
 	Acc         reflect.Type
 	States      []Placed
-	columns     []placedColumn
+	// Signature says which aggregate of which fields each column is.
+	Signature string
+	columns   []placedColumn
 }
 
 // Placed is a state with its place in the accumulator and the places of its input.
@@ -107,6 +109,7 @@ func (s *Summary) add(in, out field.Record, c Column) (into field.Place, err err
 		}
 		of, valid = append(of, place.KeyField), append(valid, place.Valid...)
 	}
+	s.Signature += fmt.Sprintln(c.Name, c.Parameter, field.Signature(into.KeyField), field.Signature(of...))
 	if c.Key {
 		if valid != nil || into.Valid != nil {
 			return into, errors.New("a key can't be the value inside an Optional: name the Optional itself, in both records")
