@@ -13,6 +13,9 @@ import (
 // cleanupPatience is how long what a job has staged is tried to be removed.
 const cleanupPatience = 24 * time.Hour
 
+// directoryWait is how long a submission waits for the clean-up of its checkpoint directory, which may hang or find no worker.
+const directoryWait = 25 * time.Second
+
 // stopSteps cancels the steps of a job that has ended. It reports whether the clean-up has to wait, for work that could stage something after it.
 func (l *Coordinator) stopSteps(now time.Time, j *job) (wait bool) {
 	if j.ended.IsZero() {
@@ -47,16 +50,16 @@ func endsCheckpoints(j *state.Job) bool {
 }
 
 // awaitsCleanUp reports whether a step is the listing of a job whose checkpoint directory is still being cleaned up for an earlier one. It would
-// take that job's outputs for its own. The limit of the clean-up's first round ends the wait.
-func (l *Coordinator) awaitsCleanUp(s *step) bool {
+// take that job's outputs for its own.
+func (l *Coordinator) awaitsCleanUp(now time.Time, s *step) bool {
 	c := s.job.state.Graph.Checkpoints
-	if c == nil || s.order.GetKind() != api.Step_LIST {
+	if c == nil || s.order.GetKind() != api.Step_LIST || l.Connected() == 0 || now.Sub(s.created) >= directoryWait {
 		return false
 	}
 	var ended []*state.Job
 	l.host.Read(func(m *state.Machine) { ended = m.Leftovers() })
 	return slices.ContainsFunc(ended, func(j *state.Job) bool {
-		return endsCheckpoints(j) && j.Graph.Checkpoints.Dir == c.Dir && l.Cleaning(j.ID)
+		return endsCheckpoints(j) && j.Graph.Checkpoints.Dir == c.Dir
 	})
 }
 

@@ -140,7 +140,7 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 func (l *Coordinator) advance(now time.Time, s *step) {
 	// The first worker that reports to a new leader may lack a mount, so it must not decide alone.
 	files, settled := !s.needsCode(), l.graceOver(now)
-	if !settled && s.order.GetKind() == api.Step_BEGIN || l.awaitsCleanUp(s) {
+	if !settled && s.order.GetKind() == api.Step_BEGIN || l.awaitsCleanUp(now, s) {
 		return
 	}
 	if s.round.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {

@@ -302,21 +302,26 @@ func TestCleanUpComesLast(t *testing.T) {
 
 // TestListWaitsForCleanUp submits a job while the checkpoint directory is being removed for one that has succeeded.
 func TestListWaitsForCleanUp(t *testing.T) {
-	w := newWorld(t)
-	one := w.workers(at(api.Step_CLEAN_UP, hangs))[0]
-	first, second := graphOf("a"), graphOf("a")
-	first.Checkpoints, first.Earlier = &plan.Checkpoints{Dir: "/c"}, &plan.Earlier{}
-	if _, err := w.machine.Apply(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now}); err != nil {
-		t.Fatal(err)
+	for _, ends := range []bool{true, false} {
+		w := newWorld(t)
+		one := w.workers(at(api.Step_CLEAN_UP, hangs))[0]
+		first, second := graphOf("a"), graphOf("a")
+		first.Checkpoints, first.Earlier = &plan.Checkpoints{Dir: "/c"}, &plan.Earlier{}
+		if _, err := w.machine.Apply(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now}); err != nil {
+			t.Fatal(err)
+		}
+		w.settle()
+		w.finishAll(one)
+		w.wantSteps("BEGIN w1, COMMIT w1, CLEAN_UP w1")
+		second.Checkpoints, one.answer = &plan.Checkpoints{Dir: "/c", Resume: true}, hangs
+		w.offer(second, true)
+		if w.wantSteps(""); ends {
+			one.end(performed)
+		} else {
+			w.pass(directoryWait + time.Second)
+		}
+		w.wantSteps("LIST w1")
 	}
-	w.settle()
-	w.finishAll(one)
-	w.wantSteps("BEGIN w1, COMMIT w1, CLEAN_UP w1")
-	second.Checkpoints, one.answer = &plan.Checkpoints{Dir: "/c", Resume: true}, hangs
-	w.offer(second, true)
-	w.wantSteps("")
-	one.end(performed)
-	w.wantSteps("LIST w1")
 }
 
 // TestNewLeaderWaitsForWorkers lets a worker without the mount connect first, while another one still writes for a cancelled job.
