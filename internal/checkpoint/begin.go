@@ -53,12 +53,15 @@ func Begin(ctx context.Context, g *plan.Graph) error {
 	folder, err := storage.OpenFolder(ctx, g.Checkpoints.Dir, "")
 	d := Dir{folder}
 	if err == nil {
+		if err := d.checkAsListed(ctx, &r); err != nil {
+			return err
+		}
 		err = put(ctx, d, recordName, &r)
 	}
 	if err != nil {
 		return fmt.Errorf("%w (--checkpoints names the directory for checkpoints)", err)
 	}
-	if err := d.checkNoLateCommit(ctx, &r); err != nil {
+	if err := d.checkAsListed(ctx, &r); err != nil { // again, now that the other run would notice this one
 		return err
 	}
 	return d.remove(ctx, prefix, func(name string) bool {

@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/storage"
 )
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.
@@ -17,14 +16,15 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	if err != nil {
 		return err
 	}
-	var r record
-	switch err := d.readRecord(ctx, &r); {
-	case errors.Is(err, storage.ErrGone) && succeeded && !g.Checkpoints.Keep: // an earlier call may have been interrupted
-		return d.removeRest(ctx, g)
-	case err != nil && !errors.Is(err, plan.ErrDamaged):
+	r, err := recordOf(g)
+	if err != nil {
 		return err
-	case err != nil || !r.isLatest(job):
-		return nil
+	}
+	switch latest, missing, err := d.latestRun(ctx); {
+	case missing && succeeded && !g.Checkpoints.Keep: // an earlier call may have been interrupted
+		return d.removeRest(ctx, r.Runs)
+	case latest != job:
+		return err
 	}
 	keep := succeeded && g.Checkpoints.Keep || !succeeded && g.Resumable()
 	err = d.remove(ctx, prefix, func(name string) bool {
@@ -34,11 +34,8 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		return err
 	}
 	// Until the record changes, a resumed job knows that the outputs are published. One may have begun while the pieces were removed.
-	var current record
-	if err := d.readRecord(ctx, &current); err != nil && !errors.Is(err, plan.ErrDamaged) {
+	if latest, _, err := d.latestRun(ctx); latest != job {
 		return err
-	} else if err != nil || !current.isLatest(job) {
-		return nil
 	}
 	if keep {
 		r.Runs = nil // the next run writes all outputs again
@@ -47,17 +44,13 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	if err := d.folder.Delete(ctx, recordName); err != nil {
 		return err
 	}
-	return d.removeRest(ctx, g)
+	return d.removeRest(ctx, r.Runs)
 }
 
 // removeRest removes the marks of a job's runs and the directory, once the record is gone.
-func (d Dir) removeRest(ctx context.Context, g *plan.Graph) error {
-	r, err := recordOf(g)
-	if err != nil {
-		return err
-	}
-	err = d.remove(ctx, markPrefix, func(name string) bool {
-		return slices.ContainsFunc(r.Runs, func(r run) bool { return strings.Contains(name, "."+r.ID+"-") })
+func (d Dir) removeRest(ctx context.Context, runs []run) error {
+	err := d.remove(ctx, markPrefix, func(name string) bool {
+		return slices.ContainsFunc(runs, func(r run) bool { return strings.Contains(name, "."+r.ID+"-") })
 	})
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err

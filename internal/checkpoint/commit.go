@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/storage"
 )
 
@@ -38,29 +39,34 @@ func Commit(ctx context.Context, g *plan.Graph, job string, sink int, commit fun
 // A job may be resumed while it still runs elsewhere. It writes its mark and then reads the record, and the new run writes the record and then
 // reads the marks. So at least one of them notices the other, and only one commits.
 
-// checkNotResumed returns an error unless the directory's record is still that of a job. A resumed run removes it when it has succeeded.
+// checkNotResumed returns an error unless the directory's record is still that of a job.
 func (d Dir) checkNotResumed(ctx context.Context, job string) error {
-	var r record
-	switch err := d.readRecord(ctx, &r); {
-	case err != nil && !errors.Is(err, plan.ErrDamaged):
-		return err
-	case errors.Is(err, storage.ErrGone) || err == nil && !r.isLatest(job):
-		return permanentf("another run has taken over or removed %s, and may have committed the same records: only one job at a time may use it", d.folder)
+	latest, missing, err := d.latestRun(ctx)
+	switch {
+	case missing: // another worker may see it
+		return fault.OfMachine(permanentf("another run has finished the job and removed %s, or that %w", d.folder, storage.ErrNotVisible))
+	case err == nil && latest != job:
+		return permanentf("another run has taken over %s, and may commit the same records: only one job at a time may use it", d.folder)
 	}
-	return nil
+	return err
 }
 
-// checkNoLateCommit returns an error if the previous run has begun to commit a sink since this one was listed.
-func (d Dir) checkNoLateCommit(ctx context.Context, r *record) error {
+// checkAsListed returns an error if another run has begun, committed a connector's sink or succeeded since the last one in r was listed.
+func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	if len(r.Runs) < 2 {
 		return nil
 	}
-	marks, err := d.marks(ctx)
-	own := "." + r.Runs[len(r.Runs)-1].ID + "-"
-	if slices.ContainsFunc(marks, func(name string) bool { return !slices.Contains(r.Marks, name) && !strings.Contains(name, own) }) {
-		return permanentf("the previous run is still running, and commits its outputs: wait for its end")
+	previous, own := r.Runs[len(r.Runs)-2].ID, r.Runs[len(r.Runs)-1].ID
+	marks, unlisted := d.marks(ctx)
+	latest, _, err := d.latestRun(ctx) // second, because a clean-up removes the marks after it
+	if err = errors.Join(unlisted, err); err != nil {
+		return err
 	}
-	return err
+	isNew := func(mark string) bool { return !slices.Contains(r.Marks, mark) && !strings.Contains(mark, "."+own+"-") }
+	if latest != previous && latest != own || slices.ContainsFunc(marks, isNew) {
+		return permanentf("job %s or another run is still using %s: wait for its end, and resume the job only if it has failed", previous, d.folder)
+	}
+	return nil
 }
 
 // marks returns the names of the marks that precede commits.

@@ -46,6 +46,8 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	case !g.Checkpoints.Resume && len(found.Checkpoints) > 0:
 		s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
 	case !g.Checkpoints.Resume:
+	case slices.ContainsFunc(found.Runs, func(r run) bool { return r.ID == job }): // it would release its own outputs
+		return nil, permanentf("job ID %s belongs to a run that this one resumes: choose another ID", job)
 	case found.Args != g.Args: // nothing can be reused, so the job keeps its own time
 		s.was = found
 	case found.Submitted != g.Submitted:

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/storage"
 )
 
 // record describes a job's runs since the last one without --resume.
@@ -24,9 +25,6 @@ type record struct {
 	// Marks names the commits that had begun when the latest run was listed.
 	Marks []string `json:"marks,omitempty"`
 }
-
-// isLatest reports whether a job is the latest run, and so owns the directory.
-func (r *record) isLatest(job string) bool { return len(r.Runs) > 0 && r.Runs[len(r.Runs)-1].ID == job }
 
 type run struct {
 	ID      string   `json:"id"`
@@ -66,6 +64,18 @@ func (d Dir) readRecord(ctx context.Context, r *record) error {
 		return d.damaged(recordName, errors.New("it has an ID that no job has made"))
 	}
 	return nil
+}
+
+// latestRun returns the ID of the run that owns the directory. It is empty if there is none, or if the record is missing or damaged.
+func (d Dir) latestRun(ctx context.Context) (id string, missing bool, err error) {
+	var r record
+	switch err := d.readRecord(ctx, &r); {
+	case errors.Is(err, plan.ErrDamaged):
+		return "", errors.Is(err, storage.ErrGone), nil
+	case err != nil || len(r.Runs) == 0:
+		return "", false, err
+	}
+	return r.Runs[len(r.Runs)-1].ID, false, nil
 }
 
 func permanentf(format string, args ...any) error {

@@ -117,3 +117,20 @@ func TestCleanupSparesALaterRun(t *testing.T) {
 		t.Errorf("%v, %v", err, gone)
 	}
 }
+
+func TestRunThatSucceedsMeanwhileIsNotResumed(t *testing.T) {
+	dir := t.TempDir()
+	first, second := begun(t, dir, "first"), listed(t, dir, "second")
+	if err := Cleanup(t.Context(), first, "first", true); err != nil {
+		t.Fatal(err)
+	}
+	if err := Begin(t.Context(), second); err == nil || !strings.Contains(err.Error(), "only if it has failed") {
+		t.Errorf("the second run would commit again: %v", err)
+	}
+}
+
+func TestResumeNeedsANewID(t *testing.T) {
+	if _, err := Load(t.Context(), "first", begun(t, t.TempDir(), "first")); err == nil || !strings.Contains(err.Error(), "choose another ID") {
+		t.Error(err)
+	}
+}

@@ -137,7 +137,7 @@ func (r *run) openPiece(node int) (sinkPart, error) {
 	} else {
 		name = checkpoint.LoopName(r.stage.Loop, r.orders.Turn, r.task.Ordinal)
 	}
-	// The attempt's name is not unique: a job may be resumed with the same ID on a new cluster.
+	// The attempt's name is not unique: kept pieces may be those of a job with the same ID on another cluster.
 	w, err := dir.Create(name+r.spec.Name+"."+rand.Text()[:8], r.job.Program[node].Moved)
 	if err != nil {
 		return nil, err
