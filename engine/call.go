@@ -117,7 +117,7 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
 	c.Timeout, c.Attempts, c.MaxFailed = opts.Timeout, opts.Attempts, opts.MaxFailed
-	op := requests.withOptions(opts.Version).op()
+	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
 

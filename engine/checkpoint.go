@@ -4,6 +4,10 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"reflect"
+	"strconv"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
@@ -21,14 +25,29 @@ func Checkpoint[T any](in Dataset[T], name, version string) Dataset[T] {
 	return Dataset[T]{d: out}
 }
 
-// withOptions records a text in plan.Node.Options, so that a change of it outdates the checkpoints after the operator. Stored checkpoints have its
+// withOptions adds a text to plan.Node.Options, so that a change of it outdates the checkpoints after the operator. Stored checkpoints have its
 // hash: later versions must make the same text for the same job.
-func (d dataset) withOptions(text string) dataset {
-	if text != "" {
-		sum := sha256.Sum256([]byte(text))
-		d.op().Options = hex.EncodeToString(sum[:16])
+func (in dataset) withOptions(text string) dataset {
+	if op := in.op(); text != "" {
+		sum := sha256.Sum256([]byte(op.Options + text))
+		op.Options = hex.EncodeToString(sum[:16])
 	}
-	return d
+	return in
+}
+
+// nullable lists the positions of the fields that may be null, which plan.Node.Type does not show.
+func nullable(fields []arrow.Field, path string) string {
+	var all strings.Builder
+	for i, f := range fields {
+		at := path + "." + strconv.Itoa(i)
+		if f.Nullable {
+			all.WriteString(at + "?")
+		}
+		if nested, ok := f.Type.(arrow.NestedType); ok {
+			all.WriteString(nullable(nested.Fields(), at))
+		}
+	}
+	return all.String()
 }
 
 // forward adds an exchange that keeps the records together and in order. The attempt's port chooses their partition.

@@ -165,14 +165,15 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 	}
 	op.ID, op.Site, op.Running, op.Resources = len(j.ops), caller(), &j.running, &j.resources
 	var err error
+	var nulls string
 	if op.Out, err = exec.TypeOf(out); err == nil {
-		op.Type = describe(op.Out.Schema())
+		op.Type, nulls = describe(op.Out.Schema()), nullable(op.Out.Schema().Fields(), "")
 	}
 	if err = cmp.Or(cmp.Or(wrong...), err); err != nil {
 		j.mistype(op, err)
 	}
 	j.ops = append(j.ops, op)
-	return dataset{j, op.ID, op.Out}
+	return dataset{j, op.ID, op.Out}.withOptions(nulls)
 }
 
 // inTask reports whether a task called the function that calls inTask. Another goroutine may add operators at the same time.

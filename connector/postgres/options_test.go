@@ -70,7 +70,7 @@ func TestSourceOptions(t *testing.T) {
 		read("dbname=b", Table("t"))
 		read("dbname=a", Query("SELECT 1"))
 		read("dbname=a", Query("SELECT 2"))
-		for _, arg := range []any{nil, "", 1, new(2), []int64{1, 2}, time.Unix(1, 0), time.Unix(2, 0), map[string]int{"a": 1}, map[string]int{"a": 2}} {
+		for _, arg := range []any{nil, "", 1, new(2), []int64{1, 2}, time.Unix(1, 0), time.Unix(2, 0), map[string]int{"a": 1}, map[string]*int{"a": new(2)}} {
 			read("dbname=a", Query("SELECT $1", arg))
 			read("dbname=a", Table("t"), Where("id > $1", arg))
 			read("dbname=a", Table("t"), Where("id < $1", arg))

@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"reflect"
@@ -78,6 +79,9 @@ func (s *source) signature() string {
 	for _, arg := range s.args {
 		text, err := types.Encode(0, pgtype.TextFormatCode, arg, []byte("=")) // nil for NULL
 		if err != nil {                                                       // only the server knows its type
+			text, err = json.Marshal(arg)
+		}
+		if err != nil {
 			text = fmt.Appendf(nil, "%#v", arg)
 		}
 		words = append(words, string(text))

@@ -52,7 +52,7 @@ func newSource(typ reflect.Type, o *options) forms.Source {
 		Op:      "jsonio.Read",
 		Input:   from,
 		Codec:   codec,
-		Options: fmt.Sprintf("%q", o.path),
+		Options: fmt.Sprintf("%q %t", o.path, o.natural),
 		Advice:  forms.AdviceForJSON(codec),
 		Err:     o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {

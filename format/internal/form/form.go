@@ -23,6 +23,9 @@ type Sink = engine.Sink[struct{}]
 
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
 func Read(t reflect.Type, source *Source, natural bool, option string) (_ *batch.RowCodec, err error) {
+	if natural {
+		source.Options += " natural"
+	}
 	if source.Codec, err = codecOf(t, columns{natural}, nil); err != nil {
 		return nil, err
 	}
