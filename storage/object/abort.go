@@ -10,7 +10,7 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// On a cluster, a process may abort a job while a stale process still publishes it. The manifest decides who was first:
+// On a cluster, or to resume it, a process may abort a job while a stale process still publishes it. The manifest decides who was first:
 //
 //   - The aborting process marks the reservation, before it looks for parts. A process that sees the mark publishes nothing, and removes what it
 //     has made appear since. So all other parts are among those that the aborting process sees.
@@ -37,7 +37,7 @@ func (o *output) Abort() error {
 
 func (o *output) markAborted(ctx context.Context) error {
 	holder, version, err := o.holder(ctx)
-	if err != nil || holder.Job != o.jobID || holder.Aborted || holder.Process != "" {
+	if err != nil || holder.Job != o.jobID || holder.Aborted || o.sole.Load() || isDead(holder.Process) {
 		return err
 	}
 	holder.Aborted = true

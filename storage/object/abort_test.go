@@ -2,6 +2,7 @@ package object_test
 
 import (
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -51,6 +52,40 @@ func TestAbortAtOnce(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+// TestReleaseWhilePublishing resumes a job whose process still runs. The process publishes before each request of the release in turn.
+func TestReleaseWhilePublishing(t *testing.T) {
+	for before, more := 0, true; more; before++ {
+		b, old := newBucket(), []string{"old"}
+		must(t, run(b, "words-old-0", plan.Create, old, once))
+		o, err := storage.NewOutput(job, b.location(plan.Append))
+		must(t, err)
+		part, err := write(o, attempt(job, 0, 1), 0, "new")
+		must(t, err)
+		arrived, proceed, published := make(chan struct{}), make(chan struct{}), make(chan error)
+		finish := sync.OnceValue(func() error { close(proceed); return <-published })
+		var stopped atomic.Bool
+		var requests atomic.Int32
+		b.Fail = func(method, key string) error {
+			if method == "Put" && key == "dir/out/_SUCCESS" && !stopped.Swap(true) {
+				close(arrived)
+				<-proceed
+			} else if stopped.Load() && int(requests.Add(1)) == before+1 {
+				finish()
+			}
+			return nil
+		}
+		go func() { published <- o.Publish([]plan.Part{part}) }()
+		<-arrived
+		must(t, storage.ReleaseOutput(job, b.location(plan.Append)))
+		more = int(requests.Swap(math.MinInt32)) > before
+		want := old
+		if finish() == nil {
+			want = []string{"old", "new"}
+		}
+		b.whole(t, fmt.Sprintf("request %d", before), want, want)
 	}
 }
 

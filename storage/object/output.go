@@ -23,6 +23,7 @@ type output struct {
 	jobID  string
 	loc    plan.Location
 	ended  atomic.Bool // this process has published or aborted it
+	sole   atomic.Bool // it was reserved through this value, and nothing else publishes it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
 	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
 	unpublished atomic.Bool

@@ -27,6 +27,7 @@ func (o *output) Reserve(shared bool) error {
 	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}}
 	if !shared {
 		mine.Process = thisProcess()
+		o.sole.Store(true)
 		o.unpublished.Store(true)
 	}
 	holder, _, err := o.holder(ctx)
