@@ -177,3 +177,25 @@ func TestResumeAfterPublishing(t *testing.T) {
 		t.Errorf("%q are left", left)
 	}
 }
+
+// TestNoSecondAppendByMistake fails a job between its outputs. Then it forgets --resume, and adds an output that moves the default directory.
+func TestNoSecondAppendByMistake(t *testing.T) {
+	last, dir := &table{refuse: connector.Permanent(errBug)}, t.TempDir()
+	run := func(config local.Config, want string, outputs ...string) {
+		t.Helper()
+		job := engine.NewJob("mistakes")
+		all := engine.Checkpoint(engine.Range(job, 0, 5), "all", "")
+		for _, name := range outputs {
+			csvio.WriteWith(all, filepath.Join(dir, name), sink.Append())
+		}
+		last.sink(all, "last")
+		if _, err := local.Run(t.Context(), job, config); !strings.Contains(fmt.Sprint(err), want) || len(filesOf(t, dir+"/log")) != 1 {
+			t.Fatalf("%d parts: %v, want %q", len(filesOf(t, dir+"/log")), err, want)
+		}
+	}
+	run(local.Config{}, "unless it is resumed", "log")
+	last.refuse = nil
+	run(local.Config{}, "finish it with --resume", "log")
+	run(local.Config{Resume: true}, "add --checkpoints "+dir+"/.log.checkpoints", "debug", "log")
+	run(local.Config{Resume: true, Checkpoints: dir + "/.log.checkpoints"}, "<nil>", "debug", "log")
+}

@@ -17,5 +17,5 @@ func ResumeHint(command []string) string {
 			words[i] = "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
 		}
 	}
-	return "\nthis resumes the job:\n  " + terminal.Line(strings.Join(words, " ")) + "\n"
+	return "\nthis resumes the job, unless another run has taken it over:\n  " + terminal.Line(strings.Join(words, " ")) + "\n"
 }

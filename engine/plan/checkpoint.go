@@ -1,6 +1,7 @@
 package plan
 
 import (
+	"cmp"
 	"errors"
 	"path"
 	"regexp"
@@ -83,7 +84,10 @@ func (g *Graph) Resumable() bool {
 
 // DefaultCheckpoints returns the checkpoint directory of a job whose submitter names none: a hidden one beside its first output of files. It is
 // empty if there is no such output.
-func (g *Graph) DefaultCheckpoints() string {
+func (g *Graph) DefaultCheckpoints() string { return cmp.Or(g.BesideOutputs()...) }
+
+// BesideOutputs returns, for each output of files, what DefaultCheckpoints would return if it were the first.
+func (g *Graph) BesideOutputs() (dirs []string) {
 	for i := range g.Nodes {
 		n := &g.Nodes[i]
 		if !n.WritesFiles() || n.WritesStdout() || strings.HasPrefix(n.Sink.Path, "mem:") {
@@ -91,10 +95,10 @@ func (g *Graph) DefaultCheckpoints() string {
 		}
 		output, options := splitOptions(n.Sink.Path)
 		if parent, base := path.Split(strings.TrimRight(output, "/")); base != "" && !strings.HasSuffix(parent, "://") {
-			return parent + "." + base + ".checkpoints" + options
+			dirs = append(dirs, parent+"."+base+".checkpoints"+options)
 		}
 	}
-	return ""
+	return dirs
 }
 
 // StoredOf returns what is stored of a checkpoint, or nil if the job is not listed yet.

@@ -15,13 +15,14 @@ import (
 
 // Search is what the list step of a job does with its checkpoint directory: Load, Find, Sizes and Finish, in this order. It writes nothing.
 type Search struct {
-	dir     Dir
-	job     string // its ID
-	graph   *plan.Graph
-	earlier *plan.Earlier
-	was     record // zero unless the job is resumed
-	is      record
-	fresh   string // ends the IDs of checkpoints that begin with this run
+	dir       Dir
+	job       string // its ID
+	graph     *plan.Graph
+	earlier   *plan.Earlier
+	was       record // zero unless the job is resumed
+	discarded []run  // the unfinished runs that it does not resume
+	is        record
+	fresh     string // ends the IDs of checkpoints that begin with this run
 }
 
 // Load reads the record of a job's earlier runs. The error is a plan.ResumeError if the job has another time than the first one.
@@ -35,6 +36,7 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	switch err := d.readRecord(ctx, &found); {
 	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
 		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
+		return s, checkNotMoved(ctx, g)
 	case errors.Is(err, storage.ErrGone):
 	case errors.Is(err, plan.ErrDamaged) && g.Checkpoints.Resume:
 		return nil, permanentf("%v: the job can't tell which outputs it has published; run it without --resume", err)
@@ -42,10 +44,14 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	case err != nil:
 		return nil, err
 	case found.Job != g.Job:
-		return nil, permanentf("%s has the checkpoints of job %s: choose another directory (--checkpoints), or remove it", d.folder, found.Job)
-	case !g.Checkpoints.Resume && len(found.Checkpoints) > 0:
-		s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
+		return nil, permanentf("%s has the checkpoints of job %s: give this job that name to resume it, choose another directory (--checkpoints), or remove it", d.folder, found.Job)
 	case !g.Checkpoints.Resume:
+		if g.Resumable() {
+			s.discarded = found.Runs
+		}
+		if len(found.Checkpoints) > 0 {
+			s.note("the checkpoints of an earlier run are discarded, because this one is without --resume")
+		}
 	case slices.ContainsFunc(found.Runs, func(r run) bool { return r.ID == job }): // it would release its own outputs
 		return nil, permanentf("job ID %s belongs to a run that this one resumes: choose another ID", job)
 	case found.Args != g.Args: // nothing can be reused, so the job keeps its own time
@@ -57,6 +63,21 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 		s.note("resumes the job that was submitted at %s", time.Unix(0, found.Submitted).UTC().Format(time.RFC3339))
 	}
 	return s, nil
+}
+
+// checkNotMoved returns an error if the job's default directory has changed with the order of its outputs, and the old one has its record.
+func checkNotMoved(ctx context.Context, g *plan.Graph) error {
+	if g.Checkpoints.Dir != g.DefaultCheckpoints() {
+		return nil
+	}
+	for _, dir := range g.BesideOutputs()[1:] {
+		var r record
+		// The job need not be allowed to read there.
+		if folder, err := storage.FolderAt(ctx, dir); err == nil && (Dir{folder}).readRecord(ctx, &r) == nil && r.Job == g.Job {
+			return permanentf("an earlier run has its checkpoints beside another output: add --checkpoints %s, or remove that directory", folder)
+		}
+	}
+	return nil
 }
 
 func (s *Search) note(format string, args ...any) {
@@ -86,7 +107,10 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 			s.earlier.Stored = append(s.earlier.Stored, stored)
 			s.is.Checkpoints[n.Checkpoint.Name] = entry{stored.ID, in.of(i)}
 		case n.Sink != nil && !n.WritesStdout():
-			published, err := s.published(ctx, in, n)
+			published, err := s.published(ctx, in, n, s.was.Runs)
+			if err == nil {
+				err = s.checkNotRepeated(ctx, in, n)
+			}
 			if err != nil {
 				return nil, err
 			}
@@ -128,43 +152,6 @@ func (s *Search) checkpoint(ctx context.Context, in *inputs, n *plan.Node) (plan
 		stored.Seal, stored.Note = &seal.Seal, fmt.Sprintf("it was completed %v ago", max(time.Since(seal.Sealed), 0).Round(time.Second))
 	}
 	return stored, nil
-}
-
-// published reports whether an earlier run has published what a sink would write.
-func (s *Search) published(ctx context.Context, in *inputs, n *plan.Node) (published bool, err error) {
-	if s.graph.OnlyNew() { // the output's own list says what it has
-		return false, nil
-	}
-	// The sinks of connectors may share a name. Only their order tells them apart.
-	namesakes := slices.DeleteFunc(slices.Clone(s.graph.Nodes), func(o plan.Node) bool { return o.Sink == nil || o.Sink.Path != n.Sink.Path })
-	for _, r := range s.was.Runs {
-		outputs := slices.DeleteFunc(slices.Clone(r.Outputs), func(o output) bool { return o.Path != hash(n.Sink.Path) })
-		for i, o := range outputs {
-			switch {
-			case len(outputs) == len(namesakes) && namesakes[i].ID != n.ID:
-				continue
-			case n.Connector != nil:
-				published, err = s.dir.committed(ctx, n, o.ID)
-			default:
-				published, err = storage.PublishedBy(ctx, n.Sink.Path, o.ID)
-			}
-			if err != nil {
-				return false, err
-			}
-			why := in.changed(n.ID, o.Fingerprint)
-			if len(outputs) != len(namesakes) {
-				why = "the number of outputs with this name has changed"
-			}
-			switch {
-			case !published:
-			case why == "":
-				return true, nil
-			case n.Connector != nil || n.Sink.Mode != plan.Replace:
-				return false, permanentf("job %s has published %s, but %s since: take that result out, and run the job without --resume", r.ID, n.Sink.Path, why)
-			}
-		}
-	}
-	return false, nil
 }
 
 func sizesKey(n *plan.Node) string { return hash([]string{n.Op, n.Connector.Name, n.Type}) }

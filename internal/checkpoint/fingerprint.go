@@ -125,7 +125,7 @@ func (in *inputs) changed(node int, was fingerprint) string {
 	case is.Args != was.Args:
 		return "the job's arguments have changed"
 	case is.Plan != was.Plan || len(is.Inputs) != len(was.Inputs):
-		return "the operators before it, or the number of partitions, have changed"
+		return "the operators before it, their types, or the number of partitions, have changed"
 	case !maps.Equal(is.Earlier, was.Earlier):
 		return "the name or the version of a checkpoint before it has changed"
 	default:

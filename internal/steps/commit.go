@@ -80,7 +80,10 @@ func Cause(err error) error {
 
 // commitError puts the states before the cause, because the end of a long message is cut off.
 func (j *Job) commitError(published, rest []*plan.Node, inDoubt bool, cause error) error {
-	const rerunAdvice = "running the job again would write the published records a second time"
+	rerunAdvice := "running the job again would write the published records a second time"
+	if j.Graph.Resumable() {
+		rerunAdvice += ", unless it is resumed"
+	}
 	checkAdvice := j.Graph.CheckAdvice(j.ID)
 	switch {
 	case len(published) == 0 && !inDoubt:
