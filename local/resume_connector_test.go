@@ -7,6 +7,7 @@ import (
 	"iter"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
 
@@ -63,7 +64,7 @@ func TestUnversionedSource(t *testing.T) {
 		want, note    string
 		plans         int
 	}{
-		"complete":     {want: "100 101", note: "is used: it was completed", plans: 1},
+		"complete":     {want: "100 101", note: `is used: it was completed \d\w*s ago`, plans: 1},
 		"incomplete":   {failAt: 101, want: "200 201", note: "its pieces can't be used, because table", plans: 2},
 		"damaged":      {damage: true, want: "200 201", note: "a piece is damaged", plans: 2},
 		"read besides": {plain: true, want: "200 201 200 201", note: "has no versions, and runs again for another part of the job", plans: 2},
@@ -90,7 +91,7 @@ func TestUnversionedSource(t *testing.T) {
 			t.Fatalf("%s: %v", name, err)
 		}
 		got := wordsOf(t, dir+"/out")
-		if notes := strings.Join(done.Notes, "\n"); got != test.want || b.plans != test.plans || !strings.Contains(strings.ReplaceAll(notes, "connector.Read", "table"), test.note) {
+		if notes := strings.Join(done.Notes, "\n"); got != test.want || b.plans != test.plans || !regexp.MustCompile(test.note).MatchString(strings.ReplaceAll(notes, "connector.Read", "table")) {
 			t.Errorf("%s: %q after %d plans; %s", name, got, b.plans, notes)
 		}
 	}

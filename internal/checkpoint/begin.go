@@ -39,7 +39,7 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 	}
 	published, err := storage.PublishedBy(ctx, n.Sink.Path, id)
 	if published {
-		return permanentf("the previous run has just appended to %s: resume the job again", n.Sink.Path)
+		return permanentf("the previous run has just appended to %s: wait for its end, and resume the job only if it has failed", n.Sink.Path)
 	}
 	return err
 }

@@ -44,7 +44,7 @@ func (d Dir) checkNotResumed(ctx context.Context, job string) error {
 	latest, missing, err := d.latestRun(ctx)
 	switch {
 	case missing: // another worker may see it
-		return fault.OfMachine(permanentf("another run has finished the job and removed %s, or that %w", d.folder, storage.ErrNotVisible))
+		return fault.OfMachine(permanentf("another run has finished the job and removed %s, or the directory %w", d.folder, storage.ErrNotVisible))
 	case err == nil && latest != job:
 		return permanentf("another run has taken over %s, and may commit the same records: only one job at a time may use it", d.folder)
 	}

@@ -16,7 +16,7 @@ import (
 	"fletch/storage"
 )
 
-// All names begin with prefix, and nothing else in the directory is ever read or removed.
+// All names begin with prefix, and nothing else in the directory is ever read or removed, except the temporary files of storage.Folder.
 const (
 	prefix           = "fletch-"
 	recordName       = prefix + "run"

@@ -10,7 +10,7 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
-// On a cluster, or to resume it, a process may abort a job while a stale process still publishes it. The manifest decides who was first:
+// A cluster or a resumed run may abort a job while a stale process still publishes it. The manifest decides who was first:
 //
 //   - The aborting process marks the reservation, before it looks for parts. A process that sees the mark publishes nothing, and removes what it
 //     has made appear since. So all other parts are among those that the aborting process sees.

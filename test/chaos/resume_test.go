@@ -96,9 +96,6 @@ func (r *resumption) storm() {
 	}
 	switch {
 	case r.finished():
-		if left, _ := filepath.Glob(r.path(".log.checkpoints", "fletch-*")); len(left) == 0 { // the kill may have come just before this
-			harness.Must(r.t, os.RemoveAll(r.path(".log.checkpoints")))
-		}
 	case r.random.IntN(2) == 0:
 		r.local(harness.Timeout)
 	default:
@@ -127,6 +124,10 @@ func (r *resumption) local(life time.Duration) {
 	out, _ := cmd.CombinedOutput()
 	if r.t.Logf("one process for %v: %v", life, cmd.ProcessState); cmd.ProcessState.ExitCode() > 0 {
 		r.t.Fatalf("%s", out)
+	}
+	// A process that is killed just after it has removed its record can't remove the directory.
+	if left, _ := filepath.Glob(r.path(".log.checkpoints", "fletch-*")); cmd.ProcessState.ExitCode() < 0 && r.published() && len(left) == 0 {
+		harness.Must(r.t, os.RemoveAll(r.path(".log.checkpoints")))
 	}
 }
 
