@@ -931,6 +931,7 @@ type Settings struct {
 	SingleAttempts   bool                   `protobuf:"varint,5,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`         // no second attempt at a slow task
 	MaxFailedRecords int32                  `protobuf:"varint,6,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"` // how many records may be quarantined
 	Profile          bool                   `protobuf:"varint,7,opt,name=profile,proto3" json:"profile,omitempty"`                                             // executors record CPU profiles; since 1.8
+	Priority         int32                  `protobuf:"zigzag32,8,opt,name=priority,proto3" json:"priority,omitempty"`                                         // since 1.8
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1012,6 +1013,13 @@ func (x *Settings) GetProfile() bool {
 		return x.Profile
 	}
 	return false
+}
+
+func (x *Settings) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 type SubmitReply struct {
@@ -2834,7 +2842,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x04user\x18\x06 \x01(\tR\x04user\x12\x18\n" +
 	"\aprogram\x18\a \x01(\tR\aprogram\x12\x1a\n" +
 	"\bprotocol\x18\b \x01(\rR\bprotocol\x128\n" +
-	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\x85\x02\n" +
+	"\venvironment\x18\t \x01(\v2\x16.fletch.v1.EnvironmentR\venvironment\"\xa1\x02\n" +
 	"\bSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -2844,7 +2852,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0fdeadline_millis\x18\x04 \x01(\x03R\x0edeadlineMillis\x12'\n" +
 	"\x0fsingle_attempts\x18\x05 \x01(\bR\x0esingleAttempts\x12,\n" +
 	"\x12max_failed_records\x18\x06 \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
-	"\aprofile\x18\a \x01(\bR\aprofile\"9\n" +
+	"\aprofile\x18\a \x01(\bR\aprofile\x12\x1a\n" +
+	"\bpriority\x18\b \x01(\x11R\bpriority\"9\n" +
 	"\vSubmitReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1a\n" +
 	"\bwarnings\x18\x02 \x03(\tR\bwarnings\"?\n" +

@@ -813,6 +813,7 @@ type Producers struct {
 	Holders       []uint32               `protobuf:"varint,5,rep,packed,name=holders,proto3" json:"holders,omitempty"`
 	Exchanges     []*ExchangeProducers   `protobuf:"bytes,6,rep,name=exchanges,proto3" json:"exchanges,omitempty"`
 	Epochs        []uint64               `protobuf:"varint,7,rep,packed,name=epochs,proto3" json:"epochs,omitempty"` // by worker, as in ProducersOrder
+	Own           string                 `protobuf:"bytes,8,opt,name=own,proto3" json:"own,omitempty"`               // this worker's address, for readers that have begun to fetch an output that is here now
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -894,6 +895,13 @@ func (x *Producers) GetEpochs() []uint64 {
 		return x.Epochs
 	}
 	return nil
+}
+
+func (x *Producers) GetOwn() string {
+	if x != nil {
+		return x.Own
+	}
+	return ""
 }
 
 type StartAttempt struct {
@@ -1336,7 +1344,7 @@ const file_executor_proto_rawDesc = "" +
 	"\tSetLimits\x12!\n" +
 	"\fmemory_bytes\x18\x01 \x01(\x03R\vmemoryBytes\x12\x18\n" +
 	"\atickets\x18\x02 \x03(\tR\atickets\x12\x18\n" +
-	"\aservers\x18\x03 \x03(\tR\aservers\"\xdf\x01\n" +
+	"\aservers\x18\x03 \x03(\tR\aservers\"\xf1\x01\n" +
 	"\tProducers\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\x04R\aversion\x12\x18\n" +
@@ -1344,7 +1352,8 @@ const file_executor_proto_rawDesc = "" +
 	"\battempts\x18\x04 \x03(\tR\battempts\x12\x18\n" +
 	"\aholders\x18\x05 \x03(\rR\aholders\x12:\n" +
 	"\texchanges\x18\x06 \x03(\v2\x1c.fletch.v1.ExchangeProducersR\texchanges\x12\x16\n" +
-	"\x06epochs\x18\a \x03(\x04R\x06epochs\"\x7f\n" +
+	"\x06epochs\x18\a \x03(\x04R\x06epochs\x12\x10\n" +
+	"\x03own\x18\b \x01(\tR\x03own\"\x7f\n" +
 	"\fStartAttempt\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12#\n" +
 	"\x04task\x18\x02 \x01(\v2\x0f.fletch.v1.TaskR\x04task\x12\x1c\n" +

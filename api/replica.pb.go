@@ -95,6 +95,7 @@ type LogCommand struct {
 	//	*LogCommand_Reseal_
 	//	*LogCommand_Listed_
 	//	*LogCommand_Replan_
+	//	*LogCommand_Move_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -336,6 +337,15 @@ func (x *LogCommand) GetReplan() *LogCommand_Replan {
 	return nil
 }
 
+func (x *LogCommand) GetMove() *LogCommand_Move {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_Move_); ok {
+			return x.Move
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -439,6 +449,10 @@ type LogCommand_Replan_ struct {
 	Replan *LogCommand_Replan `protobuf:"bytes,23,opt,name=replan,proto3,oneof"`
 }
 
+type LogCommand_Move_ struct {
+	Move *LogCommand_Move `protobuf:"bytes,24,opt,name=move,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -482,6 +496,8 @@ func (*LogCommand_Reseal_) isLogCommand_Command() {}
 func (*LogCommand_Listed_) isLogCommand_Command() {}
 
 func (*LogCommand_Replan_) isLogCommand_Command() {}
+
+func (*LogCommand_Move_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -672,7 +688,8 @@ type ReplicatedSettings struct {
 	DeadlineNanos    int64                  `protobuf:"varint,6,opt,name=deadline_nanos,json=deadlineNanos,proto3" json:"deadline_nanos,omitempty"`
 	SingleAttempts   bool                   `protobuf:"varint,7,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`
 	MaxFailedRecords int32                  `protobuf:"varint,8,opt,name=max_failed_records,json=maxFailedRecords,proto3" json:"max_failed_records,omitempty"`
-	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"` // since 1.8
+	Profile          bool                   `protobuf:"varint,9,opt,name=profile,proto3" json:"profile,omitempty"`      // since 1.8
+	Priority         int32                  `protobuf:"zigzag32,10,opt,name=priority,proto3" json:"priority,omitempty"` // since 1.8
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -768,6 +785,13 @@ func (x *ReplicatedSettings) GetProfile() bool {
 		return x.Profile
 	}
 	return false
+}
+
+func (x *ReplicatedSettings) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 // ReplicatedEnvironment is state.Environment.
@@ -1413,6 +1437,74 @@ func (x *LogCommand_Replan) GetReason() string {
 	return ""
 }
 
+type LogCommand_Move struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	Attempts      []*ReplicatedAttempt   `protobuf:"bytes,2,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	From          *SnapshotRecord_Holder `protobuf:"bytes,3,opt,name=from,proto3" json:"from,omitempty"`
+	To            *SnapshotRecord_Holder `protobuf:"bytes,4,opt,name=to,proto3" json:"to,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Move) Reset() {
+	*x = LogCommand_Move{}
+	mi := &file_replica_proto_msgTypes[11]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Move) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Move) ProtoMessage() {}
+
+func (x *LogCommand_Move) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[11]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Move.ProtoReflect.Descriptor instead.
+func (*LogCommand_Move) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 3}
+}
+
+func (x *LogCommand_Move) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *LogCommand_Move) GetAttempts() []*ReplicatedAttempt {
+	if x != nil {
+		return x.Attempts
+	}
+	return nil
+}
+
+func (x *LogCommand_Move) GetFrom() *SnapshotRecord_Holder {
+	if x != nil {
+		return x.From
+	}
+	return nil
+}
+
+func (x *LogCommand_Move) GetTo() *SnapshotRecord_Holder {
+	if x != nil {
+		return x.To
+	}
+	return nil
+}
+
 type LogCommand_Reseal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1423,7 +1515,7 @@ type LogCommand_Reseal struct {
 
 func (x *LogCommand_Reseal) Reset() {
 	*x = LogCommand_Reseal{}
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1435,7 +1527,7 @@ func (x *LogCommand_Reseal) String() string {
 func (*LogCommand_Reseal) ProtoMessage() {}
 
 func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[11]
+	mi := &file_replica_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1448,7 +1540,7 @@ func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
 func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 3}
+	return file_replica_proto_rawDescGZIP(), []int{1, 4}
 }
 
 func (x *LogCommand_Reseal) GetJob() string {
@@ -1477,7 +1569,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1489,7 +1581,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1502,7 +1594,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_replica_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1546,7 +1638,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1558,7 +1650,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1571,7 +1663,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_replica_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -1626,7 +1718,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1638,7 +1730,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1651,7 +1743,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_replica_proto_rawDescGZIP(), []int{1, 7}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -1726,7 +1818,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1738,7 +1830,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1751,7 +1843,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_replica_proto_rawDescGZIP(), []int{1, 8}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -1770,7 +1862,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1782,7 +1874,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1795,7 +1887,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_replica_proto_rawDescGZIP(), []int{1, 9}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -1816,7 +1908,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1828,7 +1920,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1841,7 +1933,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_replica_proto_rawDescGZIP(), []int{1, 10}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -1877,7 +1969,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1889,7 +1981,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1902,7 +1994,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_replica_proto_rawDescGZIP(), []int{1, 11}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -1944,7 +2036,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1956,7 +2048,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1969,7 +2061,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_replica_proto_rawDescGZIP(), []int{1, 12}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -2005,7 +2097,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2017,7 +2109,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2030,7 +2122,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_replica_proto_rawDescGZIP(), []int{1, 13}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -2075,7 +2167,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2087,7 +2179,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2100,7 +2192,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_replica_proto_rawDescGZIP(), []int{1, 14}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -2158,7 +2250,7 @@ type LogCommand_Note struct {
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2170,7 +2262,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2183,7 +2275,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_replica_proto_rawDescGZIP(), []int{1, 15}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -2224,7 +2316,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2236,7 +2328,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2249,7 +2341,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 15}
+	return file_replica_proto_rawDescGZIP(), []int{1, 16}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2277,7 +2369,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2289,7 +2381,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2302,7 +2394,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 16}
+	return file_replica_proto_rawDescGZIP(), []int{1, 17}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2336,7 +2428,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2348,7 +2440,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2361,7 +2453,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 17}
+	return file_replica_proto_rawDescGZIP(), []int{1, 18}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2388,7 +2480,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2400,7 +2492,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2444,7 +2536,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2456,7 +2548,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2526,7 +2618,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2538,7 +2630,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2608,6 +2700,7 @@ type SnapshotRecord_Job struct {
 	Unlisted    bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
 	Replans     int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
 	Leftovers   bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
+	Moves       int32                         `protobuf:"varint,27,opt,name=moves,proto3" json:"moves,omitempty"`
 	// Of a job with checkpoints or loops:
 	Damaged       []int32                `protobuf:"varint,23,rep,packed,name=damaged,proto3" json:"damaged,omitempty"`
 	Resets        int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
@@ -2619,7 +2712,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2631,7 +2724,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2801,6 +2894,13 @@ func (x *SnapshotRecord_Job) GetLeftovers() bool {
 	return false
 }
 
+func (x *SnapshotRecord_Job) GetMoves() int32 {
+	if x != nil {
+		return x.Moves
+	}
+	return 0
+}
+
 func (x *SnapshotRecord_Job) GetDamaged() []int32 {
 	if x != nil {
 		return x.Damaged
@@ -2846,7 +2946,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2858,7 +2958,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2952,7 +3052,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2964,7 +3064,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3040,7 +3140,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3052,7 +3152,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3099,7 +3199,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3111,7 +3211,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3153,7 +3253,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3165,7 +3265,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3222,7 +3322,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3234,7 +3334,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3306,7 +3406,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3318,7 +3418,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3436,7 +3536,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3448,7 +3548,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3487,7 +3587,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3499,7 +3599,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3543,7 +3643,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3555,7 +3655,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3672,7 +3772,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3684,7 +3784,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3724,7 +3824,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3736,7 +3836,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3765,7 +3865,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x85\x1d\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf4\x1e\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3790,7 +3890,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x14submit_with_protocol\x18\x14 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x12submitWithProtocol\x126\n" +
 	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x126\n" +
 	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x126\n" +
-	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x12\"\n" +
+	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x120\n" +
+	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x12\"\n" +
 	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\x9a\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
@@ -3813,7 +3914,12 @@ const file_replica_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12-\n" +
 	"\x06splits\x18\x02 \x01(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12\x16\n" +
 	"\x06number\x18\x03 \x01(\x05R\x06number\x12\x16\n" +
-	"\x06reason\x18\x04 \x01(\tR\x06reason\x1a2\n" +
+	"\x06reason\x18\x04 \x01(\tR\x06reason\x1a\xba\x01\n" +
+	"\x04Move\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x128\n" +
+	"\battempts\x18\x02 \x03(\v2\x1c.fletch.v1.ReplicatedAttemptR\battempts\x124\n" +
+	"\x04from\x18\x03 \x01(\v2 .fletch.v1.SnapshotRecord.HolderR\x04from\x120\n" +
+	"\x02to\x18\x04 \x01(\v2 .fletch.v1.SnapshotRecord.HolderR\x02to\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1ag\n" +
@@ -3897,7 +4003,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rstage_attempt\x18\x03 \x01(\x05R\fstageAttempt\x12\x12\n" +
 	"\x04task\x18\x04 \x01(\x05R\x04task\x12\x12\n" +
 	"\x04term\x18\x05 \x01(\x04R\x04term\x12\x16\n" +
-	"\x06number\x18\x06 \x01(\x04R\x06number\"\xcd\x02\n" +
+	"\x06number\x18\x06 \x01(\x04R\x06number\"\xe9\x02\n" +
 	"\x12ReplicatedSettings\x12\x1e\n" +
 	"\n" +
 	"partitions\x18\x01 \x01(\x05R\n" +
@@ -3909,7 +4015,9 @@ const file_replica_proto_rawDesc = "" +
 	"\x0edeadline_nanos\x18\x06 \x01(\x03R\rdeadlineNanos\x12'\n" +
 	"\x0fsingle_attempts\x18\a \x01(\bR\x0esingleAttempts\x12,\n" +
 	"\x12max_failed_records\x18\b \x01(\x05R\x10maxFailedRecords\x12\x18\n" +
-	"\aprofile\x18\t \x01(\bR\aprofile\"c\n" +
+	"\aprofile\x18\t \x01(\bR\aprofile\x12\x1a\n" +
+	"\bpriority\x18\n" +
+	" \x01(\x11R\bpriority\"c\n" +
 	"\x15ReplicatedEnvironment\x12\x1c\n" +
 	"\tvariables\x18\x01 \x03(\fR\tvariables\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x12\x14\n" +
@@ -3918,7 +4026,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xc6$\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xdc$\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -3948,7 +4056,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xcd\b\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xe3\b\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -3972,7 +4080,8 @@ const file_replica_proto_rawDesc = "" +
 	"\venvironment\x18\x13 \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
 	"\bunlisted\x18\x14 \x01(\bR\bunlisted\x12\x18\n" +
 	"\areplans\x18\x15 \x01(\x05R\areplans\x12\x1c\n" +
-	"\tleftovers\x18\x16 \x01(\bR\tleftovers\x12\x18\n" +
+	"\tleftovers\x18\x16 \x01(\bR\tleftovers\x12\x14\n" +
+	"\x05moves\x18\x1b \x01(\x05R\x05moves\x12\x18\n" +
 	"\adamaged\x18\x17 \x03(\x05R\adamaged\x12\x16\n" +
 	"\x06resets\x18\x18 \x01(\x05R\x06resets\x12\x1a\n" +
 	"\brestarts\x18\x19 \x01(\x05R\brestarts\x124\n" +
@@ -4078,7 +4187,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 44)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -4091,138 +4200,143 @@ var file_replica_proto_goTypes = []any{
 	(*LogCommand_Submit)(nil),          // 8: fletch.v1.LogCommand.Submit
 	(*LogCommand_Listed)(nil),          // 9: fletch.v1.LogCommand.Listed
 	(*LogCommand_Replan)(nil),          // 10: fletch.v1.LogCommand.Replan
-	(*LogCommand_Reseal)(nil),          // 11: fletch.v1.LogCommand.Reseal
-	(*LogCommand_Plan)(nil),            // 12: fletch.v1.LogCommand.Plan
-	(*LogCommand_Commit)(nil),          // 13: fletch.v1.LogCommand.Commit
-	(*LogCommand_Fail)(nil),            // 14: fletch.v1.LogCommand.Fail
-	(*LogCommand_Publish)(nil),         // 15: fletch.v1.LogCommand.Publish
-	(*LogCommand_Published)(nil),       // 16: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 17: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 18: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 19: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 20: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 21: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 22: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 23: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 24: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 25: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 26: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 27: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 28: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 29: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 30: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 31: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 32: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 33: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 34: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 35: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 36: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 37: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 38: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 39: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 40: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 41: fletch.v1.SnapshotRecord.End
-	nil,                                // 42: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 43: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 44: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 45: fletch.v1.Graph
-	(*Listing)(nil),                    // 46: fletch.v1.Listing
-	(*Task)(nil),                       // 47: fletch.v1.Task
-	(*Result)(nil),                     // 48: fletch.v1.Result
-	(*CallCounts)(nil),                 // 49: fletch.v1.CallCounts
-	(*Part)(nil),                       // 50: fletch.v1.Part
-	(*Quarantine)(nil),                 // 51: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 52: fletch.v1.Stage
-	(*Metrics)(nil),                    // 53: fletch.v1.Metrics
-	(*Skew)(nil),                       // 54: fletch.v1.Skew
+	(*LogCommand_Move)(nil),            // 11: fletch.v1.LogCommand.Move
+	(*LogCommand_Reseal)(nil),          // 12: fletch.v1.LogCommand.Reseal
+	(*LogCommand_Plan)(nil),            // 13: fletch.v1.LogCommand.Plan
+	(*LogCommand_Commit)(nil),          // 14: fletch.v1.LogCommand.Commit
+	(*LogCommand_Fail)(nil),            // 15: fletch.v1.LogCommand.Fail
+	(*LogCommand_Publish)(nil),         // 16: fletch.v1.LogCommand.Publish
+	(*LogCommand_Published)(nil),       // 17: fletch.v1.LogCommand.Published
+	(*LogCommand_Abort)(nil),           // 18: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 19: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 20: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 21: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 22: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 23: fletch.v1.LogCommand.Note
+	(*LogCommand_Expire)(nil),          // 24: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 25: fletch.v1.LogCommand.Audit
+	(*LogCommand_RevokeToken)(nil),     // 26: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 27: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 28: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 29: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 30: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 31: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 32: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 33: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 34: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 35: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 36: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 37: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 38: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 39: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 40: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 41: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 42: fletch.v1.SnapshotRecord.End
+	nil,                                // 43: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 44: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 45: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 46: fletch.v1.Graph
+	(*Listing)(nil),                    // 47: fletch.v1.Listing
+	(*Task)(nil),                       // 48: fletch.v1.Task
+	(*Result)(nil),                     // 49: fletch.v1.Result
+	(*CallCounts)(nil),                 // 50: fletch.v1.CallCounts
+	(*Part)(nil),                       // 51: fletch.v1.Part
+	(*Quarantine)(nil),                 // 52: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 53: fletch.v1.Stage
+	(*Metrics)(nil),                    // 54: fletch.v1.Metrics
+	(*Skew)(nil),                       // 55: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
 	8,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	12, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	13, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	14, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	15, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	16, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	17, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	18, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	19, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	20, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	24, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	22, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	23, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	13, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	14, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	15, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	16, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	17, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	18, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	19, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	20, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	21, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	25, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	23, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	24, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
 	8,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	25, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	26, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
 	8,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	11, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	12, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
 	9,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
 	10, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
-	26, // 23: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	27, // 24: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	28, // 25: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	29, // 26: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	44, // 27: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	36, // 28: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	38, // 29: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	37, // 30: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	29, // 31: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 32: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	29, // 33: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	29, // 34: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	41, // 35: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	45, // 36: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	44, // 37: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 38: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 39: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	46, // 40: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	44, // 41: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	47, // 42: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 43: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	48, // 44: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 45: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 46: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	21, // 47: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	21, // 48: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	21, // 49: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 50: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	49, // 51: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	21, // 52: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	45, // 53: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 54: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	35, // 55: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	42, // 56: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	34, // 57: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	33, // 58: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	32, // 59: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 60: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	30, // 61: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	31, // 62: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	31, // 63: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	37, // 64: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 65: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	40, // 66: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	50, // 67: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	43, // 68: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	51, // 69: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 70: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	52, // 71: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	53, // 72: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	54, // 73: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	39, // 74: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	47, // 75: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	40, // 76: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 77: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	40, // 78: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	48, // 79: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	35, // 80: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	81, // [81:81] is the sub-list for method output_type
-	81, // [81:81] is the sub-list for method input_type
-	81, // [81:81] is the sub-list for extension type_name
-	81, // [81:81] is the sub-list for extension extendee
-	0,  // [0:81] is the sub-list for field type_name
+	11, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
+	27, // 24: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	28, // 25: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	29, // 26: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	30, // 27: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	45, // 28: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	37, // 29: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	39, // 30: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	38, // 31: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	30, // 32: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 33: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	30, // 34: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	30, // 35: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	42, // 36: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	46, // 37: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	45, // 38: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 39: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 40: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	47, // 41: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	45, // 42: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,  // 43: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	41, // 44: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	41, // 45: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	48, // 46: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	3,  // 47: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	49, // 48: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 49: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 50: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	22, // 51: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	22, // 52: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	22, // 53: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 54: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	50, // 55: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	22, // 56: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	46, // 57: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 58: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	36, // 59: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	43, // 60: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	35, // 61: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	34, // 62: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	33, // 63: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 64: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	31, // 65: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	32, // 66: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	32, // 67: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	38, // 68: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 69: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	41, // 70: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	51, // 71: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	44, // 72: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	52, // 73: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 74: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	53, // 75: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	54, // 76: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	55, // 77: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	40, // 78: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	48, // 79: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	41, // 80: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 81: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	41, // 82: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	49, // 83: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	36, // 84: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	85, // [85:85] is the sub-list for method output_type
+	85, // [85:85] is the sub-list for method input_type
+	85, // [85:85] is the sub-list for extension type_name
+	85, // [85:85] is the sub-list for extension extendee
+	0,  // [0:85] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -4254,6 +4368,7 @@ func file_replica_proto_init() {
 		(*LogCommand_Reseal_)(nil),
 		(*LogCommand_Listed_)(nil),
 		(*LogCommand_Replan_)(nil),
+		(*LogCommand_Move_)(nil),
 	}
 	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -4276,7 +4391,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   44,
+			NumMessages:   45,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -319,6 +319,8 @@ type Heartbeat struct {
 	Kept          bool                   `protobuf:"varint,6,opt,name=kept,proto3" json:"kept,omitempty"`                                        // it runs nothing, and ends when it is Released: its next process continues with what it holds
 	DiskBytes     int64                  `protobuf:"varint,7,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,8,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"` // it is leaving, no process will follow, and others can copy its outputs
+	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                  // each is sent once
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -409,6 +411,20 @@ func (x *Heartbeat) GetDiskFreeBytes() int64 {
 	return 0
 }
 
+func (x *Heartbeat) GetForGood() bool {
+	if x != nil {
+		return x.ForGood
+	}
+	return false
+}
+
+func (x *Heartbeat) GetCopied() []*Copied {
+	if x != nil {
+		return x.Copied
+	}
+	return nil
+}
+
 // MasterMessage is an order. A message without content says that the leader is running.
 type MasterMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -426,6 +442,7 @@ type MasterMessage struct {
 	//	*MasterMessage_Released
 	//	*MasterMessage_Staging
 	//	*MasterMessage_Rates
+	//	*MasterMessage_Copy
 	Message       isMasterMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -576,6 +593,15 @@ func (x *MasterMessage) GetRates() *RateGrants {
 	return nil
 }
 
+func (x *MasterMessage) GetCopy() *CopyOrder {
+	if x != nil {
+		if x, ok := x.Message.(*MasterMessage_Copy); ok {
+			return x.Copy
+		}
+	}
+	return nil
+}
+
 type isMasterMessage_Message interface {
 	isMasterMessage_Message()
 }
@@ -628,6 +654,10 @@ type MasterMessage_Rates struct {
 	Rates *RateGrants `protobuf:"bytes,12,opt,name=rates,proto3,oneof"`
 }
 
+type MasterMessage_Copy struct {
+	Copy *CopyOrder `protobuf:"bytes,13,opt,name=copy,proto3,oneof"` // since protocol 2
+}
+
 func (*MasterMessage_Welcome) isMasterMessage_Message() {}
 
 func (*MasterMessage_Job) isMasterMessage_Message() {}
@@ -651,6 +681,8 @@ func (*MasterMessage_Released) isMasterMessage_Message() {}
 func (*MasterMessage_Staging) isMasterMessage_Message() {}
 
 func (*MasterMessage_Rates) isMasterMessage_Message() {}
+
+func (*MasterMessage_Copy) isMasterMessage_Message() {}
 
 // Welcome accepts a worker.
 type Welcome struct {
@@ -1015,6 +1047,7 @@ type StartOrder struct {
 	Task          *Task                  `protobuf:"bytes,3,opt,name=task,proto3" json:"task,omitempty"`
 	Producers     uint64                 `protobuf:"varint,4,opt,name=producers,proto3" json:"producers,omitempty"` // version of the stage's ProducersOrder; zero for a source
 	Omit          []byte                 `protobuf:"bytes,5,opt,name=omit,proto3" json:"omit,omitempty"`            // records that were quarantined before, as in Quarantine
+	Extra         bool                   `protobuf:"varint,6,opt,name=extra,proto3" json:"extra,omitempty"`         // the worker had no free slot, so this attempt gives way if memory is short
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1082,6 +1115,13 @@ func (x *StartOrder) GetOmit() []byte {
 		return x.Omit
 	}
 	return nil
+}
+
+func (x *StartOrder) GetExtra() bool {
+	if x != nil {
+		return x.Extra
+	}
+	return false
 }
 
 type StopOrder struct {
@@ -1316,6 +1356,119 @@ func (x *EndJob) GetJob() string {
 	return ""
 }
 
+// CopyOrder asks a worker to copy outputs from one that leaves. It answers with a Copied for each, unless the stream or the job ends first.
+type CopyOrder struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
+	From          string                 `protobuf:"bytes,2,opt,name=from,proto3" json:"from,omitempty"` // address of a shuffle service
+	Attempts      []string               `protobuf:"bytes,3,rep,name=attempts,proto3" json:"attempts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *CopyOrder) Reset() {
+	*x = CopyOrder{}
+	mi := &file_worker_proto_msgTypes[14]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *CopyOrder) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*CopyOrder) ProtoMessage() {}
+
+func (x *CopyOrder) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[14]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use CopyOrder.ProtoReflect.Descriptor instead.
+func (*CopyOrder) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{14}
+}
+
+func (x *CopyOrder) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *CopyOrder) GetFrom() string {
+	if x != nil {
+		return x.From
+	}
+	return ""
+}
+
+func (x *CopyOrder) GetAttempts() []string {
+	if x != nil {
+		return x.Attempts
+	}
+	return nil
+}
+
+type Copied struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"` // empty if the worker holds a verified copy
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Copied) Reset() {
+	*x = Copied{}
+	mi := &file_worker_proto_msgTypes[15]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Copied) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Copied) ProtoMessage() {}
+
+func (x *Copied) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[15]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Copied.ProtoReflect.Descriptor instead.
+func (*Copied) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{15}
+}
+
+func (x *Copied) GetAttempt() string {
+	if x != nil {
+		return x.Attempt
+	}
+	return ""
+}
+
+func (x *Copied) GetError() string {
+	if x != nil {
+		return x.Error
+	}
+	return ""
+}
+
 var File_worker_proto protoreflect.FileDescriptor
 
 const file_worker_proto_rawDesc = "" +
@@ -1348,7 +1501,7 @@ const file_worker_proto_rawDesc = "" +
 	"unconfined\x12\x18\n" +
 	"\alimited\x18\x11 \x01(\bR\alimited\x12-\n" +
 	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
-	"\x06mounts\x18\x13 \x01(\tR\x06mounts\"\xa6\x02\n" +
+	"\x06mounts\x18\x13 \x01(\tR\x06mounts\"\xec\x02\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1358,7 +1511,10 @@ const file_worker_proto_rawDesc = "" +
 	"\x04kept\x18\x06 \x01(\bR\x04kept\x12\x1d\n" +
 	"\n" +
 	"disk_bytes\x18\a \x01(\x03R\tdiskBytes\x12&\n" +
-	"\x0fdisk_free_bytes\x18\b \x01(\x03R\rdiskFreeBytes\"\xcc\x04\n" +
+	"\x0fdisk_free_bytes\x18\b \x01(\x03R\rdiskFreeBytes\x12\x19\n" +
+	"\bfor_good\x18\t \x01(\bR\aforGood\x12)\n" +
+	"\x06copied\x18\n" +
+	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\"\xf8\x04\n" +
 	"\rMasterMessage\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.fletch.v1.WelcomeH\x00R\awelcome\x12'\n" +
 	"\x03job\x18\x02 \x01(\v2\x13.fletch.v1.JobOrderH\x00R\x03job\x129\n" +
@@ -1372,7 +1528,8 @@ const file_worker_proto_rawDesc = "" +
 	"\breleased\x18\n" +
 	" \x01(\v2\x13.fletch.v1.ReleasedH\x00R\breleased\x123\n" +
 	"\astaging\x18\v \x01(\v2\x17.fletch.v1.StagingOrderH\x00R\astaging\x12-\n" +
-	"\x05rates\x18\f \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05ratesB\t\n" +
+	"\x05rates\x18\f \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12*\n" +
+	"\x04copy\x18\r \x01(\v2\x14.fletch.v1.CopyOrderH\x00R\x04copyB\t\n" +
 	"\amessage\"\xb5\x01\n" +
 	"\aWelcome\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x12\n" +
@@ -1407,14 +1564,15 @@ const file_worker_proto_rawDesc = "" +
 	"\battempts\x18\x05 \x03(\tR\battempts\x12\x18\n" +
 	"\aholders\x18\x06 \x03(\rR\aholders\x12:\n" +
 	"\texchanges\x18\a \x03(\v2\x1c.fletch.v1.ExchangeProducersR\texchanges\x12\x16\n" +
-	"\x06epochs\x18\b \x03(\x04R\x06epochs\"\x8f\x01\n" +
+	"\x06epochs\x18\b \x03(\x04R\x06epochs\"\xa5\x01\n" +
 	"\n" +
 	"StartOrder\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x10\n" +
 	"\x03job\x18\x02 \x01(\tR\x03job\x12#\n" +
 	"\x04task\x18\x03 \x01(\v2\x0f.fletch.v1.TaskR\x04task\x12\x1c\n" +
 	"\tproducers\x18\x04 \x01(\x04R\tproducers\x12\x12\n" +
-	"\x04omit\x18\x05 \x01(\fR\x04omit\"=\n" +
+	"\x04omit\x18\x05 \x01(\fR\x04omit\x12\x14\n" +
+	"\x05extra\x18\x06 \x01(\bR\x05extra\"=\n" +
 	"\tStopOrder\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x16\n" +
 	"\x06reason\x18\x02 \x01(\tR\x06reason\"<\n" +
@@ -1427,7 +1585,14 @@ const file_worker_proto_rawDesc = "" +
 	"\n" +
 	"\bReleased\"\x1a\n" +
 	"\x06EndJob\x12\x10\n" +
-	"\x03job\x18\x01 \x01(\tR\x03job2L\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\"M\n" +
+	"\tCopyOrder\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
+	"\x04from\x18\x02 \x01(\tR\x04from\x12\x1a\n" +
+	"\battempts\x18\x03 \x03(\tR\battempts\"8\n" +
+	"\x06Copied\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x14\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error2L\n" +
 	"\aWorkers\x12A\n" +
 	"\aConnect\x12\x18.fletch.v1.WorkerMessage\x1a\x18.fletch.v1.MasterMessage(\x010\x01B\fZ\n" +
 	"fletch/apib\x06proto3"
@@ -1444,7 +1609,7 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 15)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
 var file_worker_proto_goTypes = []any{
 	(*WorkerMessage)(nil),     // 0: fletch.v1.WorkerMessage
 	(*Hello)(nil),             // 1: fletch.v1.Hello
@@ -1460,49 +1625,53 @@ var file_worker_proto_goTypes = []any{
 	(*Leave)(nil),             // 11: fletch.v1.Leave
 	(*Released)(nil),          // 12: fletch.v1.Released
 	(*EndJob)(nil),            // 13: fletch.v1.EndJob
-	nil,                       // 14: fletch.v1.StagingOrder.OutputsEntry
-	(*RateRequests)(nil),      // 15: fletch.v1.RateRequests
-	(*AttemptEnded)(nil),      // 16: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 17: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 18: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 19: fletch.v1.RateGrants
-	(*Graph)(nil),             // 20: fletch.v1.Graph
-	(*Stage)(nil),             // 21: fletch.v1.Stage
-	(*Environment)(nil),       // 22: fletch.v1.Environment
-	(*ExchangeProducers)(nil), // 23: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 24: fletch.v1.Task
+	(*CopyOrder)(nil),         // 14: fletch.v1.CopyOrder
+	(*Copied)(nil),            // 15: fletch.v1.Copied
+	nil,                       // 16: fletch.v1.StagingOrder.OutputsEntry
+	(*RateRequests)(nil),      // 17: fletch.v1.RateRequests
+	(*AttemptEnded)(nil),      // 18: fletch.v1.AttemptEnded
+	(*AttemptProgress)(nil),   // 19: fletch.v1.AttemptProgress
+	(*Epochs)(nil),            // 20: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 21: fletch.v1.RateGrants
+	(*Graph)(nil),             // 22: fletch.v1.Graph
+	(*Stage)(nil),             // 23: fletch.v1.Stage
+	(*Environment)(nil),       // 24: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 25: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 26: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
 	2,  // 1: fletch.v1.WorkerMessage.heartbeat:type_name -> fletch.v1.Heartbeat
-	15, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
-	16, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
-	17, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
-	4,  // 5: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	5,  // 6: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	7,  // 7: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	8,  // 8: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	9,  // 9: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	10, // 10: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	13, // 11: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	18, // 12: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	11, // 13: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	12, // 14: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	6,  // 15: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	19, // 16: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
-	20, // 17: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	21, // 18: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	22, // 19: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
-	14, // 20: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	23, // 21: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	24, // 22: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 23: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	3,  // 24: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	24, // [24:25] is the sub-list for method output_type
-	23, // [23:24] is the sub-list for method input_type
-	23, // [23:23] is the sub-list for extension type_name
-	23, // [23:23] is the sub-list for extension extendee
-	0,  // [0:23] is the sub-list for field type_name
+	17, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
+	18, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
+	19, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
+	15, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
+	4,  // 6: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	5,  // 7: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	7,  // 8: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	8,  // 9: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	9,  // 10: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	10, // 11: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	13, // 12: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	20, // 13: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	11, // 14: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	12, // 15: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	6,  // 16: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	21, // 17: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	14, // 18: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
+	22, // 19: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	23, // 20: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	24, // 21: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	16, // 22: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	25, // 23: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	26, // 24: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 25: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	3,  // 26: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	26, // [26:27] is the sub-list for method output_type
+	25, // [25:26] is the sub-list for method input_type
+	25, // [25:25] is the sub-list for extension type_name
+	25, // [25:25] is the sub-list for extension extendee
+	0,  // [0:25] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1531,6 +1700,7 @@ func file_worker_proto_init() {
 		(*MasterMessage_Released)(nil),
 		(*MasterMessage_Staging)(nil),
 		(*MasterMessage_Rates)(nil),
+		(*MasterMessage_Copy)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1538,7 +1708,7 @@ func file_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   15,
+			NumMessages:   17,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -35,6 +35,8 @@ type Submission struct {
 	MaxFailedRecords int
 	// Profile makes the executors record CPU profiles: see Client.Profiles.
 	Profile bool
+	// Priority is from -10 to 10. Each step up doubles the job's share of the cluster.
+	Priority int
 	// Env and Secrets are variables, by name, that the job's executors get, and no other process. The masters store Env as clear text until
 	// the job has ended, and Secrets only encrypted. Secrets are masked in the job's logs, errors and status; an open cluster refuses them.
 	Env, Secrets map[string]string
@@ -63,7 +65,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 		Id: s.ID, Plugin: s.Plugin, Program: s.Program, Args: s.Args, Graph: graphOf(s.Graph), User: api.Text(s.User),
 		Settings: &api.Settings{
 			Partitions: int32(s.Partitions), MaxLineBytes: s.MaxLineBytes, DeadlineMillis: s.Deadline.Milliseconds(), SingleAttempts: s.SingleAttempts,
-			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile,
+			MaxFailedRecords: int32(s.MaxFailedRecords), Profile: s.Profile, Priority: int32(s.Priority),
 		},
 	}
 	if request.Environment, err = s.environment(); err == nil {

@@ -78,10 +78,13 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		Settings: state.Settings{
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
-			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(),
+			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
 		},
 	}
 	if version.number < 2 {
+		if c.Settings.Priority != 0 {
+			return c, version.require(2, "priorities")
+		}
 		dropFilters(graph)
 	}
 	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {

@@ -18,6 +18,7 @@ import (
 	"fletch/internal/terminal"
 	"fletch/internal/upload"
 	"fletch/local"
+	"fletch/master/state"
 	"fletch/plugins"
 	"fletch/report"
 )
@@ -30,6 +31,7 @@ func (s *submitSettings) section() config.Section {
 		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.Partitions, 1, plan.MaxPartitions)},
 		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.MaxLineBytes, 1, 1<<30)},
 		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.Deadline, time.Millisecond)},
+		{Name: "priority", Usage: "set the priority to `N`, from -10 to 10: each step doubles the job's share of the cluster (default: 0)", Value: config.Count(&s.Priority, -state.MaxPriority, state.MaxPriority)},
 		{Name: "single-attempts", Usage: "turn off speculation: never start a second attempt of a slow task", Value: config.Switch(&s.SingleAttempts)},
 		{Name: "max-failed-records", Usage: "quarantine up to `N` records that fail (default: 0)", Value: config.Count(&s.MaxFailedRecords, 0, plan.MaxFailedRecords)},
 		{Name: "overwrite", Usage: "replace outputs that exist, when the job has succeeded", Value: config.Switch(&s.Overwrite)},

@@ -56,7 +56,13 @@ func (l *Coordinator) releaseForRestart(w *worker) {
 
 // needed reports whether any task may still read what a worker holds.
 func (l *Coordinator) needed(w *worker) (needed bool) {
-	l.host.Read(func(s *state.Machine) { needed = s.Needed(state.Holder{Worker: w.id, Epoch: w.epoch}) })
+	l.host.Read(func(s *state.Machine) {
+		for _, j := range s.Active() {
+			for p := range j.Held() {
+				needed = needed || p.Holder == state.Holder{Worker: w.id, Epoch: w.epoch}
+			}
+		}
+	})
 	return needed
 }
 

@@ -74,6 +74,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
 		replan := &api.LogCommand_Replan{Job: api.Text(c.Job), Splits: splits, Number: narrow(c.Number), Reason: api.Text(c.Reason)}
 		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
+	case state.Move:
+		return moveMessage(&c), nil
 	case state.Reseal:
 		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Sealed}}}, nil
 	case state.Expire:
@@ -183,6 +185,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
 		return state.Replan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
+	case *api.LogCommand_Move_:
+		return move(c.Move), nil
 	case *api.LogCommand_Reseal_:
 		return state.Reseal{Job: c.Reseal.GetJob(), Sealed: c.Reseal.GetSealed()}, nil
 	case *api.LogCommand_Expire_:
@@ -195,6 +199,22 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Audit{User: c.Audit.GetUser(), Action: c.Audit.GetAction(), Subject: c.Audit.GetSubject(), At: at}, nil
 	}
 	return nil, errUnknownKind
+}
+
+func moveMessage(c *state.Move) *api.LogCommand {
+	m := &api.LogCommand_Move{Job: api.Text(c.Job), From: holderOf(c.From), To: holderOf(c.To)}
+	for _, id := range c.Attempts {
+		m.Attempts = append(m.Attempts, attemptOf(id))
+	}
+	return &api.LogCommand{Command: &api.LogCommand_Move_{Move: m}}
+}
+
+func move(m *api.LogCommand_Move) state.Move {
+	c := state.Move{Job: m.GetJob(), From: holder(m.GetFrom()), To: holder(m.GetTo())}
+	for _, id := range m.GetAttempts() {
+		c.Attempts = append(c.Attempts, attempt(id))
+	}
+	return c
 }
 
 // noted returns the command that a note carries.
@@ -284,7 +304,7 @@ func settingsOf(s state.Settings) *api.ReplicatedSettings {
 	return &api.ReplicatedSettings{
 		Partitions: narrow(s.Partitions), MaxRetryable: narrow(s.MaxRetryable), MaxUser: narrow(s.MaxUser), MaxLost: narrow(s.MaxLost),
 		MaxLineBytes: s.MaxLineBytes, DeadlineNanos: int64(s.Deadline), SingleAttempts: s.SingleAttempts,
-		MaxFailedRecords: narrow(s.MaxFailedRecords), Profile: s.Profile,
+		MaxFailedRecords: narrow(s.MaxFailedRecords), Profile: s.Profile, Priority: narrow(s.Priority),
 	}
 }
 
@@ -292,7 +312,7 @@ func settings(m *api.ReplicatedSettings) state.Settings {
 	return state.Settings{
 		Partitions: int(m.GetPartitions()), MaxRetryable: int(m.GetMaxRetryable()), MaxUser: int(m.GetMaxUser()), MaxLost: int(m.GetMaxLost()),
 		MaxLineBytes: m.GetMaxLineBytes(), Deadline: time.Duration(m.GetDeadlineNanos()), SingleAttempts: m.GetSingleAttempts(),
-		MaxFailedRecords: int(m.GetMaxFailedRecords()), Profile: m.GetProfile(),
+		MaxFailedRecords: int(m.GetMaxFailedRecords()), Profile: m.GetProfile(), Priority: int(m.GetPriority()),
 	}
 }
 

@@ -46,6 +46,7 @@ func commands() []state.Command {
 		state.Replan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
 		state.Raise{Version: 2},
+		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},
 		state.Reseal{Job: "b", Sealed: [][]byte{{3}}},
 		planOf(submit),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, Turn: 3, At: at},

@@ -92,7 +92,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
 		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
-		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts),
+		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts), Moves: narrow(j.Moves),
 	}
 	for _, node := range j.Damaged {
 		m.Damaged = append(m.Damaged, narrow(node))

@@ -76,7 +76,12 @@ type Settings struct {
 	MaxFailedRecords int `json:"max_failed_records,omitempty"`
 	// Profile makes the executors record CPU profiles, which stay with their workers.
 	Profile bool `json:"profile,omitempty"`
+	// Priority is from -MaxPriority to MaxPriority. Each step up doubles the job's share of the slots.
+	Priority int `json:"priority,omitempty"`
 }
+
+// MaxPriority limits Settings.Priority.
+const MaxPriority = 10
 
 // maxFailures limits these settings, and with them what a task remembers of its failures.
 const maxFailures = 100
@@ -84,6 +89,9 @@ const maxFailures = 100
 func (s Settings) withDefaults() (Settings, error) {
 	if s.Deadline < 0 {
 		return s, fmt.Errorf("the deadline is %v: it can't be negative", s.Deadline)
+	}
+	if s.Priority < -MaxPriority || s.Priority > MaxPriority {
+		return s, fmt.Errorf("the priority is %d: use %d to %d", s.Priority, -MaxPriority, MaxPriority)
 	}
 	if n := s.MaxFailedRecords; n < 0 || n > plan.MaxFailedRecords {
 		return s, fmt.Errorf("the job may quarantine %d records: use 0 to %d", n, plan.MaxFailedRecords)
@@ -119,6 +127,8 @@ type Job struct {
 	Damaged []int
 	// Restarts is how often the readers of a stage have restarted, if the job has a checkpoint directory: see plan.Seal.Origin.
 	Restarts int
+	// Moves is how many Move commands have changed the job.
+	Moves int
 	// Leftovers says that the job has ended, and that its sinks may still have what it staged: see Cleaned. Masters before version 1.8 drop it.
 	Leftovers bool
 
@@ -350,26 +360,4 @@ func (j *Job) TaskBytes(t *Task) int64 {
 		}
 	}
 	return n
-}
-
-// Needed reports whether a job that has not ended still reads, or may read, what a worker holds in an epoch.
-func (m *Machine) Needed(h Holder) bool {
-	for _, j := range m.Active() {
-		for _, l := range j.Loops {
-			if !j.Ended(l) && slices.ContainsFunc(l.Current.Blocks, func(p Producer) bool { return p.Holder == h }) {
-				return true
-			}
-		}
-		for _, s := range j.Stages {
-			if !j.needs(&s.Stage) {
-				continue
-			}
-			for t := range s.Tasks() {
-				if t.Committed && t.Holder == h {
-					return true
-				}
-			}
-		}
-	}
-	return false
 }
