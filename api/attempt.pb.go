@@ -539,6 +539,75 @@ func (x *ExchangeProducers) GetAttempts() []uint32 {
 	return nil
 }
 
+// StoreStatus says that requests wait for an object store, or that it answers. See package outage.
+type StoreStatus struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`       // agents fill it in
+	Store         string                 `protobuf:"bytes,2,opt,name=store,proto3" json:"store,omitempty"`   // such as s3://bucket
+	Answer        string                 `protobuf:"bytes,3,opt,name=answer,proto3" json:"answer,omitempty"` // why requests wait; empty if none does, and the store has answered since the last report
+	WaitedMillis  int64                  `protobuf:"varint,4,opt,name=waited_millis,json=waitedMillis,proto3" json:"waited_millis,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreStatus) Reset() {
+	*x = StoreStatus{}
+	mi := &file_attempt_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreStatus) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreStatus) ProtoMessage() {}
+
+func (x *StoreStatus) ProtoReflect() protoreflect.Message {
+	mi := &file_attempt_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreStatus.ProtoReflect.Descriptor instead.
+func (*StoreStatus) Descriptor() ([]byte, []int) {
+	return file_attempt_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *StoreStatus) GetJob() string {
+	if x != nil {
+		return x.Job
+	}
+	return ""
+}
+
+func (x *StoreStatus) GetStore() string {
+	if x != nil {
+		return x.Store
+	}
+	return ""
+}
+
+func (x *StoreStatus) GetAnswer() string {
+	if x != nil {
+		return x.Answer
+	}
+	return ""
+}
+
+func (x *StoreStatus) GetWaitedMillis() int64 {
+	if x != nil {
+		return x.WaitedMillis
+	}
+	return 0
+}
+
 var File_attempt_proto protoreflect.FileDescriptor
 
 const file_attempt_proto_rawDesc = "" +
@@ -583,7 +652,12 @@ const file_attempt_proto_rawDesc = "" +
 	"\x06latest\x18\x02 \x01(\x04R\x06latest\"K\n" +
 	"\x11ExchangeProducers\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1a\n" +
-	"\battempts\x18\x02 \x03(\rR\battemptsB\fZ\n" +
+	"\battempts\x18\x02 \x03(\rR\battempts\"r\n" +
+	"\vStoreStatus\x12\x10\n" +
+	"\x03job\x18\x01 \x01(\tR\x03job\x12\x14\n" +
+	"\x05store\x18\x02 \x01(\tR\x05store\x12\x16\n" +
+	"\x06answer\x18\x03 \x01(\tR\x06answer\x12#\n" +
+	"\rwaited_millis\x18\x04 \x01(\x03R\fwaitedMillisB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -598,7 +672,7 @@ func file_attempt_proto_rawDescGZIP() []byte {
 	return file_attempt_proto_rawDescData
 }
 
-var file_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_attempt_proto_msgTypes = make([]protoimpl.MessageInfo, 9)
 var file_attempt_proto_goTypes = []any{
 	(*AttemptEnded)(nil),      // 0: fletch.v1.AttemptEnded
 	(*AttemptProgress)(nil),   // 1: fletch.v1.AttemptProgress
@@ -608,14 +682,15 @@ var file_attempt_proto_goTypes = []any{
 	(*RateGrants)(nil),        // 5: fletch.v1.RateGrants
 	(*Epochs)(nil),            // 6: fletch.v1.Epochs
 	(*ExchangeProducers)(nil), // 7: fletch.v1.ExchangeProducers
-	(*Result)(nil),            // 8: fletch.v1.Result
-	(*Error)(nil),             // 9: fletch.v1.Error
-	(*CallCounts)(nil),        // 10: fletch.v1.CallCounts
+	(*StoreStatus)(nil),       // 8: fletch.v1.StoreStatus
+	(*Result)(nil),            // 9: fletch.v1.Result
+	(*Error)(nil),             // 10: fletch.v1.Error
+	(*CallCounts)(nil),        // 11: fletch.v1.CallCounts
 }
 var file_attempt_proto_depIdxs = []int32{
-	8,  // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
-	9,  // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
-	10, // 2: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
+	9,  // 0: fletch.v1.AttemptEnded.result:type_name -> fletch.v1.Result
+	10, // 1: fletch.v1.AttemptEnded.error:type_name -> fletch.v1.Error
+	11, // 2: fletch.v1.AttemptProgress.calls:type_name -> fletch.v1.CallCounts
 	3,  // 3: fletch.v1.RateRequests.requests:type_name -> fletch.v1.RateRequest
 	4,  // 4: fletch.v1.RateRequests.pauses:type_name -> fletch.v1.RatePause
 	4,  // 5: fletch.v1.RateGrants.pauses:type_name -> fletch.v1.RatePause
@@ -639,7 +714,7 @@ func file_attempt_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_attempt_proto_rawDesc), len(file_attempt_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   9,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -1181,6 +1181,7 @@ func (x *ListJobsReply) GetTotal() int32 {
 type GetJobRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Submission    bool                   `protobuf:"varint,20,opt,name=submission,proto3" json:"submission,omitempty"` // for GetJob: only Job.waits, of a job whose Submit has not returned yet
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1220,6 +1221,13 @@ func (x *GetJobRequest) GetId() string {
 		return x.Id
 	}
 	return ""
+}
+
+func (x *GetJobRequest) GetSubmission() bool {
+	if x != nil {
+		return x.Submission
+	}
+	return false
 }
 
 // Job is a job as report.Job shows it.
@@ -2862,9 +2870,12 @@ const file_cluster_proto_rawDesc = "" +
 	"\x06active\x18\x02 \x01(\bR\x06active\"I\n" +
 	"\rListJobsReply\x12\"\n" +
 	"\x04jobs\x18\x01 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
-	"\x05total\x18\x02 \x01(\x05R\x05total\"\x1f\n" +
+	"\x05total\x18\x02 \x01(\x05R\x05total\"?\n" +
 	"\rGetJobRequest\x12\x0e\n" +
-	"\x02id\x18\x01 \x01(\tR\x02id\"\x8c\a\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
+	"\n" +
+	"submission\x18\x14 \x01(\bR\n" +
+	"submission\"\x8c\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +

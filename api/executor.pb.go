@@ -31,6 +31,8 @@ type ExecutorMessage struct {
 	//	*ExecutorMessage_Progress
 	//	*ExecutorMessage_Log
 	//	*ExecutorMessage_Rates
+	//	*ExecutorMessage_Traffic
+	//	*ExecutorMessage_Stack
 	Message       isExecutorMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -127,6 +129,24 @@ func (x *ExecutorMessage) GetRates() *RateRequests {
 	return nil
 }
 
+func (x *ExecutorMessage) GetTraffic() *TrafficReport {
+	if x != nil {
+		if x, ok := x.Message.(*ExecutorMessage_Traffic); ok {
+			return x.Traffic
+		}
+	}
+	return nil
+}
+
+func (x *ExecutorMessage) GetStack() *Stack {
+	if x != nil {
+		if x, ok := x.Message.(*ExecutorMessage_Stack); ok {
+			return x.Stack
+		}
+	}
+	return nil
+}
+
 type isExecutorMessage_Message interface {
 	isExecutorMessage_Message()
 }
@@ -155,6 +175,14 @@ type ExecutorMessage_Rates struct {
 	Rates *RateRequests `protobuf:"bytes,6,opt,name=rates,proto3,oneof"`
 }
 
+type ExecutorMessage_Traffic struct {
+	Traffic *TrafficReport `protobuf:"bytes,20,opt,name=traffic,proto3,oneof"` // older agents ignore it
+}
+
+type ExecutorMessage_Stack struct {
+	Stack *Stack `protobuf:"bytes,21,opt,name=stack,proto3,oneof"`
+}
+
 func (*ExecutorMessage_Hello) isExecutorMessage_Message() {}
 
 func (*ExecutorMessage_Loaded) isExecutorMessage_Message() {}
@@ -167,10 +195,15 @@ func (*ExecutorMessage_Log) isExecutorMessage_Message() {}
 
 func (*ExecutorMessage_Rates) isExecutorMessage_Message() {}
 
+func (*ExecutorMessage_Traffic) isExecutorMessage_Message() {}
+
+func (*ExecutorMessage_Stack) isExecutorMessage_Message() {}
+
 type ExecutorHello struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Pid           int64                  `protobuf:"varint,1,opt,name=pid,proto3" json:"pid,omitempty"`
 	Protocol      uint32                 `protobuf:"varint,2,opt,name=protocol,proto3" json:"protocol,omitempty"` // the version that the agent must know, whatever the job is
+	Stacks        bool                   `protobuf:"varint,20,opt,name=stacks,proto3" json:"stacks,omitempty"`    // it answers StackRequest; since 1.8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -217,6 +250,13 @@ func (x *ExecutorHello) GetProtocol() uint32 {
 		return x.Protocol
 	}
 	return 0
+}
+
+func (x *ExecutorHello) GetStacks() bool {
+	if x != nil {
+		return x.Stacks
+	}
+	return false
 }
 
 // Opened is what a program says when it has opened a plugin to describe its job.
@@ -353,6 +393,240 @@ func (x *ProgressReport) GetAttempts() []*AttemptProgress {
 	return nil
 }
 
+// TrafficReport has an executor's totals, and the status of its stores. It is sent twice a second and before each AttemptEnded, if there is news.
+type TrafficReport struct {
+	state         protoimpl.MessageState   `protogen:"open.v1"`
+	Totals        map[string]*StoreTraffic `protobuf:"bytes,1,rep,name=totals,proto3" json:"totals,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"` // by scheme
+	Stores        []*StoreStatus           `protobuf:"bytes,2,rep,name=stores,proto3" json:"stores,omitempty"`
+	FetchedBytes  int64                    `protobuf:"varint,3,opt,name=fetched_bytes,json=fetchedBytes,proto3" json:"fetched_bytes,omitempty"` // blocks of other workers
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TrafficReport) Reset() {
+	*x = TrafficReport{}
+	mi := &file_executor_proto_msgTypes[5]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TrafficReport) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TrafficReport) ProtoMessage() {}
+
+func (x *TrafficReport) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[5]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TrafficReport.ProtoReflect.Descriptor instead.
+func (*TrafficReport) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{5}
+}
+
+func (x *TrafficReport) GetTotals() map[string]*StoreTraffic {
+	if x != nil {
+		return x.Totals
+	}
+	return nil
+}
+
+func (x *TrafficReport) GetStores() []*StoreStatus {
+	if x != nil {
+		return x.Stores
+	}
+	return nil
+}
+
+func (x *TrafficReport) GetFetchedBytes() int64 {
+	if x != nil {
+		return x.FetchedBytes
+	}
+	return 0
+}
+
+type StoreTraffic struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Requests      int64                  `protobuf:"varint,1,opt,name=requests,proto3" json:"requests,omitempty"`
+	ReadBytes     int64                  `protobuf:"varint,2,opt,name=read_bytes,json=readBytes,proto3" json:"read_bytes,omitempty"`
+	WrittenBytes  int64                  `protobuf:"varint,3,opt,name=written_bytes,json=writtenBytes,proto3" json:"written_bytes,omitempty"`
+	Failures      int64                  `protobuf:"varint,4,opt,name=failures,proto3" json:"failures,omitempty"`
+	Retries       int64                  `protobuf:"varint,5,opt,name=retries,proto3" json:"retries,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StoreTraffic) Reset() {
+	*x = StoreTraffic{}
+	mi := &file_executor_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StoreTraffic) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StoreTraffic) ProtoMessage() {}
+
+func (x *StoreTraffic) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StoreTraffic.ProtoReflect.Descriptor instead.
+func (*StoreTraffic) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{6}
+}
+
+func (x *StoreTraffic) GetRequests() int64 {
+	if x != nil {
+		return x.Requests
+	}
+	return 0
+}
+
+func (x *StoreTraffic) GetReadBytes() int64 {
+	if x != nil {
+		return x.ReadBytes
+	}
+	return 0
+}
+
+func (x *StoreTraffic) GetWrittenBytes() int64 {
+	if x != nil {
+		return x.WrittenBytes
+	}
+	return 0
+}
+
+func (x *StoreTraffic) GetFailures() int64 {
+	if x != nil {
+		return x.Failures
+	}
+	return 0
+}
+
+func (x *StoreTraffic) GetRetries() int64 {
+	if x != nil {
+		return x.Retries
+	}
+	return 0
+}
+
+type StackRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *StackRequest) Reset() {
+	*x = StackRequest{}
+	mi := &file_executor_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *StackRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*StackRequest) ProtoMessage() {}
+
+func (x *StackRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use StackRequest.ProtoReflect.Descriptor instead.
+func (*StackRequest) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{7}
+}
+
+func (x *StackRequest) GetAttempt() string {
+	if x != nil {
+		return x.Attempt
+	}
+	return ""
+}
+
+// Stack answers a StackRequest.
+type Stack struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"` // empty if the attempt has not begun, or has ended
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Stack) Reset() {
+	*x = Stack{}
+	mi := &file_executor_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Stack) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Stack) ProtoMessage() {}
+
+func (x *Stack) ProtoReflect() protoreflect.Message {
+	mi := &file_executor_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Stack.ProtoReflect.Descriptor instead.
+func (*Stack) Descriptor() ([]byte, []int) {
+	return file_executor_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Stack) GetAttempt() string {
+	if x != nil {
+		return x.Attempt
+	}
+	return ""
+}
+
+func (x *Stack) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
 type LogRecord struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
@@ -365,7 +639,7 @@ type LogRecord struct {
 
 func (x *LogRecord) Reset() {
 	*x = LogRecord{}
-	mi := &file_executor_proto_msgTypes[5]
+	mi := &file_executor_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -377,7 +651,7 @@ func (x *LogRecord) String() string {
 func (*LogRecord) ProtoMessage() {}
 
 func (x *LogRecord) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[5]
+	mi := &file_executor_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -390,7 +664,7 @@ func (x *LogRecord) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogRecord.ProtoReflect.Descriptor instead.
 func (*LogRecord) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{5}
+	return file_executor_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *LogRecord) GetAttempt() string {
@@ -432,6 +706,7 @@ type AgentMessage struct {
 	//	*AgentMessage_Stop
 	//	*AgentMessage_Epochs
 	//	*AgentMessage_Rates
+	//	*AgentMessage_Stack
 	Message       isAgentMessage_Message `protobuf_oneof:"message"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
@@ -439,7 +714,7 @@ type AgentMessage struct {
 
 func (x *AgentMessage) Reset() {
 	*x = AgentMessage{}
-	mi := &file_executor_proto_msgTypes[6]
+	mi := &file_executor_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -451,7 +726,7 @@ func (x *AgentMessage) String() string {
 func (*AgentMessage) ProtoMessage() {}
 
 func (x *AgentMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[6]
+	mi := &file_executor_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -464,7 +739,7 @@ func (x *AgentMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AgentMessage.ProtoReflect.Descriptor instead.
 func (*AgentMessage) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{6}
+	return file_executor_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *AgentMessage) GetMessage() isAgentMessage_Message {
@@ -537,6 +812,15 @@ func (x *AgentMessage) GetRates() *RateGrants {
 	return nil
 }
 
+func (x *AgentMessage) GetStack() *StackRequest {
+	if x != nil {
+		if x, ok := x.Message.(*AgentMessage_Stack); ok {
+			return x.Stack
+		}
+	}
+	return nil
+}
+
 type isAgentMessage_Message interface {
 	isAgentMessage_Message()
 }
@@ -569,6 +853,10 @@ type AgentMessage_Rates struct {
 	Rates *RateGrants `protobuf:"bytes,7,opt,name=rates,proto3,oneof"` // only after the executor has sent RateRequests, because older programs refuse it
 }
 
+type AgentMessage_Stack struct {
+	Stack *StackRequest `protobuf:"bytes,20,opt,name=stack,proto3,oneof"` // only if ExecutorHello allows it
+}
+
 func (*AgentMessage_Load) isAgentMessage_Message() {}
 
 func (*AgentMessage_Limits) isAgentMessage_Message() {}
@@ -582,6 +870,8 @@ func (*AgentMessage_Stop) isAgentMessage_Message() {}
 func (*AgentMessage_Epochs) isAgentMessage_Message() {}
 
 func (*AgentMessage_Rates) isAgentMessage_Message() {}
+
+func (*AgentMessage_Stack) isAgentMessage_Message() {}
 
 // Load names the executor's only job. If it has no stages, the executor performs only steps, until a second Load brings them.
 type Load struct {
@@ -609,7 +899,7 @@ type Load struct {
 
 func (x *Load) Reset() {
 	*x = Load{}
-	mi := &file_executor_proto_msgTypes[7]
+	mi := &file_executor_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -621,7 +911,7 @@ func (x *Load) String() string {
 func (*Load) ProtoMessage() {}
 
 func (x *Load) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[7]
+	mi := &file_executor_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -634,7 +924,7 @@ func (x *Load) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Load.ProtoReflect.Descriptor instead.
 func (*Load) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{7}
+	return file_executor_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Load) GetJob() string {
@@ -755,7 +1045,7 @@ type SetLimits struct {
 
 func (x *SetLimits) Reset() {
 	*x = SetLimits{}
-	mi := &file_executor_proto_msgTypes[8]
+	mi := &file_executor_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -767,7 +1057,7 @@ func (x *SetLimits) String() string {
 func (*SetLimits) ProtoMessage() {}
 
 func (x *SetLimits) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[8]
+	mi := &file_executor_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -780,7 +1070,7 @@ func (x *SetLimits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use SetLimits.ProtoReflect.Descriptor instead.
 func (*SetLimits) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{8}
+	return file_executor_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *SetLimits) GetMemoryBytes() int64 {
@@ -820,7 +1110,7 @@ type Producers struct {
 
 func (x *Producers) Reset() {
 	*x = Producers{}
-	mi := &file_executor_proto_msgTypes[9]
+	mi := &file_executor_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -832,7 +1122,7 @@ func (x *Producers) String() string {
 func (*Producers) ProtoMessage() {}
 
 func (x *Producers) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[9]
+	mi := &file_executor_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -845,7 +1135,7 @@ func (x *Producers) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Producers.ProtoReflect.Descriptor instead.
 func (*Producers) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{9}
+	return file_executor_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Producers) GetStage() int32 {
@@ -916,7 +1206,7 @@ type StartAttempt struct {
 
 func (x *StartAttempt) Reset() {
 	*x = StartAttempt{}
-	mi := &file_executor_proto_msgTypes[10]
+	mi := &file_executor_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -928,7 +1218,7 @@ func (x *StartAttempt) String() string {
 func (*StartAttempt) ProtoMessage() {}
 
 func (x *StartAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[10]
+	mi := &file_executor_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -941,7 +1231,7 @@ func (x *StartAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartAttempt.ProtoReflect.Descriptor instead.
 func (*StartAttempt) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{10}
+	return file_executor_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *StartAttempt) GetAttempt() string {
@@ -982,7 +1272,7 @@ type StopAttempt struct {
 
 func (x *StopAttempt) Reset() {
 	*x = StopAttempt{}
-	mi := &file_executor_proto_msgTypes[11]
+	mi := &file_executor_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -994,7 +1284,7 @@ func (x *StopAttempt) String() string {
 func (*StopAttempt) ProtoMessage() {}
 
 func (x *StopAttempt) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[11]
+	mi := &file_executor_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1007,7 +1297,7 @@ func (x *StopAttempt) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopAttempt.ProtoReflect.Descriptor instead.
 func (*StopAttempt) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{11}
+	return file_executor_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *StopAttempt) GetAttempt() string {
@@ -1034,7 +1324,7 @@ type ReserveRequest struct {
 
 func (x *ReserveRequest) Reset() {
 	*x = ReserveRequest{}
-	mi := &file_executor_proto_msgTypes[12]
+	mi := &file_executor_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1046,7 +1336,7 @@ func (x *ReserveRequest) String() string {
 func (*ReserveRequest) ProtoMessage() {}
 
 func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[12]
+	mi := &file_executor_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1059,7 +1349,7 @@ func (x *ReserveRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveRequest.ProtoReflect.Descriptor instead.
 func (*ReserveRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{12}
+	return file_executor_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *ReserveRequest) GetAttempt() string {
@@ -1085,7 +1375,7 @@ type ReserveReply struct {
 
 func (x *ReserveReply) Reset() {
 	*x = ReserveReply{}
-	mi := &file_executor_proto_msgTypes[13]
+	mi := &file_executor_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1097,7 +1387,7 @@ func (x *ReserveReply) String() string {
 func (*ReserveReply) ProtoMessage() {}
 
 func (x *ReserveReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[13]
+	mi := &file_executor_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1110,7 +1400,7 @@ func (x *ReserveReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ReserveReply.ProtoReflect.Descriptor instead.
 func (*ReserveReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{13}
+	return file_executor_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *ReserveReply) GetGranted() bool {
@@ -1129,7 +1419,7 @@ type OpenOutputRequest struct {
 
 func (x *OpenOutputRequest) Reset() {
 	*x = OpenOutputRequest{}
-	mi := &file_executor_proto_msgTypes[14]
+	mi := &file_executor_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1141,7 +1431,7 @@ func (x *OpenOutputRequest) String() string {
 func (*OpenOutputRequest) ProtoMessage() {}
 
 func (x *OpenOutputRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[14]
+	mi := &file_executor_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1154,7 +1444,7 @@ func (x *OpenOutputRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOutputRequest.ProtoReflect.Descriptor instead.
 func (*OpenOutputRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{14}
+	return file_executor_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *OpenOutputRequest) GetAttempt() string {
@@ -1173,7 +1463,7 @@ type OpenOutputReply struct {
 
 func (x *OpenOutputReply) Reset() {
 	*x = OpenOutputReply{}
-	mi := &file_executor_proto_msgTypes[15]
+	mi := &file_executor_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1185,7 +1475,7 @@ func (x *OpenOutputReply) String() string {
 func (*OpenOutputReply) ProtoMessage() {}
 
 func (x *OpenOutputReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[15]
+	mi := &file_executor_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1198,7 +1488,7 @@ func (x *OpenOutputReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use OpenOutputReply.ProtoReflect.Descriptor instead.
 func (*OpenOutputReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{15}
+	return file_executor_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *OpenOutputReply) GetFound() bool {
@@ -1217,7 +1507,7 @@ type PutProfileRequest struct {
 
 func (x *PutProfileRequest) Reset() {
 	*x = PutProfileRequest{}
-	mi := &file_executor_proto_msgTypes[16]
+	mi := &file_executor_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1229,7 +1519,7 @@ func (x *PutProfileRequest) String() string {
 func (*PutProfileRequest) ProtoMessage() {}
 
 func (x *PutProfileRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[16]
+	mi := &file_executor_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1242,7 +1532,7 @@ func (x *PutProfileRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfileRequest.ProtoReflect.Descriptor instead.
 func (*PutProfileRequest) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{16}
+	return file_executor_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *PutProfileRequest) GetData() []byte {
@@ -1260,7 +1550,7 @@ type PutProfileReply struct {
 
 func (x *PutProfileReply) Reset() {
 	*x = PutProfileReply{}
-	mi := &file_executor_proto_msgTypes[17]
+	mi := &file_executor_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1272,7 +1562,7 @@ func (x *PutProfileReply) String() string {
 func (*PutProfileReply) ProtoMessage() {}
 
 func (x *PutProfileReply) ProtoReflect() protoreflect.Message {
-	mi := &file_executor_proto_msgTypes[17]
+	mi := &file_executor_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1285,36 +1575,58 @@ func (x *PutProfileReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use PutProfileReply.ProtoReflect.Descriptor instead.
 func (*PutProfileReply) Descriptor() ([]byte, []int) {
-	return file_executor_proto_rawDescGZIP(), []int{17}
+	return file_executor_proto_rawDescGZIP(), []int{21}
 }
 
 var File_executor_proto protoreflect.FileDescriptor
 
 const file_executor_proto_rawDesc = "" +
 	"\n" +
-	"\x0eexecutor.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\verror.proto\x1a\vgraph.proto\"\xc0\x02\n" +
+	"\x0eexecutor.proto\x12\tfletch.v1\x1a\rattempt.proto\x1a\verror.proto\x1a\vgraph.proto\"\xa0\x03\n" +
 	"\x0fExecutorMessage\x120\n" +
 	"\x05hello\x18\x01 \x01(\v2\x18.fletch.v1.ExecutorHelloH\x00R\x05hello\x12+\n" +
 	"\x06loaded\x18\x02 \x01(\v2\x11.fletch.v1.LoadedH\x00R\x06loaded\x12/\n" +
 	"\x05ended\x18\x03 \x01(\v2\x17.fletch.v1.AttemptEndedH\x00R\x05ended\x127\n" +
 	"\bprogress\x18\x04 \x01(\v2\x19.fletch.v1.ProgressReportH\x00R\bprogress\x12(\n" +
 	"\x03log\x18\x05 \x01(\v2\x14.fletch.v1.LogRecordH\x00R\x03log\x12/\n" +
-	"\x05rates\x18\x06 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"=\n" +
+	"\x05rates\x18\x06 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05rates\x124\n" +
+	"\atraffic\x18\x14 \x01(\v2\x18.fletch.v1.TrafficReportH\x00R\atraffic\x12(\n" +
+	"\x05stack\x18\x15 \x01(\v2\x10.fletch.v1.StackH\x00R\x05stackB\t\n" +
+	"\amessage\"U\n" +
 	"\rExecutorHello\x12\x10\n" +
 	"\x03pid\x18\x01 \x01(\x03R\x03pid\x12\x1a\n" +
-	"\bprotocol\x18\x02 \x01(\rR\bprotocol\"$\n" +
+	"\bprotocol\x18\x02 \x01(\rR\bprotocol\x12\x16\n" +
+	"\x06stacks\x18\x14 \x01(\bR\x06stacks\"$\n" +
 	"\x06Opened\x12\x1a\n" +
 	"\bprotocol\x18\x01 \x01(\rR\bprotocol\"0\n" +
 	"\x06Loaded\x12&\n" +
 	"\x05error\x18\x01 \x01(\v2\x10.fletch.v1.ErrorR\x05error\"H\n" +
 	"\x0eProgressReport\x126\n" +
-	"\battempts\x18\x01 \x03(\v2\x1a.fletch.v1.AttemptProgressR\battempts\"w\n" +
+	"\battempts\x18\x01 \x03(\v2\x1a.fletch.v1.AttemptProgressR\battempts\"\xf6\x01\n" +
+	"\rTrafficReport\x12<\n" +
+	"\x06totals\x18\x01 \x03(\v2$.fletch.v1.TrafficReport.TotalsEntryR\x06totals\x12.\n" +
+	"\x06stores\x18\x02 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12#\n" +
+	"\rfetched_bytes\x18\x03 \x01(\x03R\ffetchedBytes\x1aR\n" +
+	"\vTotalsEntry\x12\x10\n" +
+	"\x03key\x18\x01 \x01(\tR\x03key\x12-\n" +
+	"\x05value\x18\x02 \x01(\v2\x17.fletch.v1.StoreTrafficR\x05value:\x028\x01\"\xa4\x01\n" +
+	"\fStoreTraffic\x12\x1a\n" +
+	"\brequests\x18\x01 \x01(\x03R\brequests\x12\x1d\n" +
+	"\n" +
+	"read_bytes\x18\x02 \x01(\x03R\treadBytes\x12#\n" +
+	"\rwritten_bytes\x18\x03 \x01(\x03R\fwrittenBytes\x12\x1a\n" +
+	"\bfailures\x18\x04 \x01(\x03R\bfailures\x12\x18\n" +
+	"\aretries\x18\x05 \x01(\x03R\aretries\"(\n" +
+	"\fStackRequest\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\tR\aattempt\"5\n" +
+	"\x05Stack\x12\x18\n" +
+	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\"w\n" +
 	"\tLogRecord\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12&\n" +
 	"\x0ftime_unix_nanos\x18\x02 \x01(\x03R\rtimeUnixNanos\x12\x14\n" +
 	"\x05level\x18\x03 \x01(\tR\x05level\x12\x12\n" +
-	"\x04text\x18\x04 \x01(\tR\x04text\"\xe1\x02\n" +
+	"\x04text\x18\x04 \x01(\tR\x04text\"\x92\x03\n" +
 	"\fAgentMessage\x12%\n" +
 	"\x04load\x18\x01 \x01(\v2\x0f.fletch.v1.LoadH\x00R\x04load\x12.\n" +
 	"\x06limits\x18\x02 \x01(\v2\x14.fletch.v1.SetLimitsH\x00R\x06limits\x124\n" +
@@ -1322,7 +1634,8 @@ const file_executor_proto_rawDesc = "" +
 	"\x05start\x18\x04 \x01(\v2\x17.fletch.v1.StartAttemptH\x00R\x05start\x12,\n" +
 	"\x04stop\x18\x05 \x01(\v2\x16.fletch.v1.StopAttemptH\x00R\x04stop\x12+\n" +
 	"\x06epochs\x18\x06 \x01(\v2\x11.fletch.v1.EpochsH\x00R\x06epochs\x12-\n" +
-	"\x05rates\x18\a \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05ratesB\t\n" +
+	"\x05rates\x18\a \x01(\v2\x15.fletch.v1.RateGrantsH\x00R\x05rates\x12/\n" +
+	"\x05stack\x18\x14 \x01(\v2\x17.fletch.v1.StackRequestH\x00R\x05stackB\t\n" +
 	"\amessage\"\xc8\x03\n" +
 	"\x04Load\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
@@ -1395,71 +1708,83 @@ func file_executor_proto_rawDescGZIP() []byte {
 	return file_executor_proto_rawDescData
 }
 
-var file_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
+var file_executor_proto_msgTypes = make([]protoimpl.MessageInfo, 23)
 var file_executor_proto_goTypes = []any{
 	(*ExecutorMessage)(nil),   // 0: fletch.v1.ExecutorMessage
 	(*ExecutorHello)(nil),     // 1: fletch.v1.ExecutorHello
 	(*Opened)(nil),            // 2: fletch.v1.Opened
 	(*Loaded)(nil),            // 3: fletch.v1.Loaded
 	(*ProgressReport)(nil),    // 4: fletch.v1.ProgressReport
-	(*LogRecord)(nil),         // 5: fletch.v1.LogRecord
-	(*AgentMessage)(nil),      // 6: fletch.v1.AgentMessage
-	(*Load)(nil),              // 7: fletch.v1.Load
-	(*SetLimits)(nil),         // 8: fletch.v1.SetLimits
-	(*Producers)(nil),         // 9: fletch.v1.Producers
-	(*StartAttempt)(nil),      // 10: fletch.v1.StartAttempt
-	(*StopAttempt)(nil),       // 11: fletch.v1.StopAttempt
-	(*ReserveRequest)(nil),    // 12: fletch.v1.ReserveRequest
-	(*ReserveReply)(nil),      // 13: fletch.v1.ReserveReply
-	(*OpenOutputRequest)(nil), // 14: fletch.v1.OpenOutputRequest
-	(*OpenOutputReply)(nil),   // 15: fletch.v1.OpenOutputReply
-	(*PutProfileRequest)(nil), // 16: fletch.v1.PutProfileRequest
-	(*PutProfileReply)(nil),   // 17: fletch.v1.PutProfileReply
-	(*AttemptEnded)(nil),      // 18: fletch.v1.AttemptEnded
-	(*RateRequests)(nil),      // 19: fletch.v1.RateRequests
-	(*Error)(nil),             // 20: fletch.v1.Error
-	(*AttemptProgress)(nil),   // 21: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 22: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 23: fletch.v1.RateGrants
-	(*Graph)(nil),             // 24: fletch.v1.Graph
-	(*Stage)(nil),             // 25: fletch.v1.Stage
-	(*ExchangeProducers)(nil), // 26: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 27: fletch.v1.Task
+	(*TrafficReport)(nil),     // 5: fletch.v1.TrafficReport
+	(*StoreTraffic)(nil),      // 6: fletch.v1.StoreTraffic
+	(*StackRequest)(nil),      // 7: fletch.v1.StackRequest
+	(*Stack)(nil),             // 8: fletch.v1.Stack
+	(*LogRecord)(nil),         // 9: fletch.v1.LogRecord
+	(*AgentMessage)(nil),      // 10: fletch.v1.AgentMessage
+	(*Load)(nil),              // 11: fletch.v1.Load
+	(*SetLimits)(nil),         // 12: fletch.v1.SetLimits
+	(*Producers)(nil),         // 13: fletch.v1.Producers
+	(*StartAttempt)(nil),      // 14: fletch.v1.StartAttempt
+	(*StopAttempt)(nil),       // 15: fletch.v1.StopAttempt
+	(*ReserveRequest)(nil),    // 16: fletch.v1.ReserveRequest
+	(*ReserveReply)(nil),      // 17: fletch.v1.ReserveReply
+	(*OpenOutputRequest)(nil), // 18: fletch.v1.OpenOutputRequest
+	(*OpenOutputReply)(nil),   // 19: fletch.v1.OpenOutputReply
+	(*PutProfileRequest)(nil), // 20: fletch.v1.PutProfileRequest
+	(*PutProfileReply)(nil),   // 21: fletch.v1.PutProfileReply
+	nil,                       // 22: fletch.v1.TrafficReport.TotalsEntry
+	(*AttemptEnded)(nil),      // 23: fletch.v1.AttemptEnded
+	(*RateRequests)(nil),      // 24: fletch.v1.RateRequests
+	(*Error)(nil),             // 25: fletch.v1.Error
+	(*AttemptProgress)(nil),   // 26: fletch.v1.AttemptProgress
+	(*StoreStatus)(nil),       // 27: fletch.v1.StoreStatus
+	(*Epochs)(nil),            // 28: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 29: fletch.v1.RateGrants
+	(*Graph)(nil),             // 30: fletch.v1.Graph
+	(*Stage)(nil),             // 31: fletch.v1.Stage
+	(*ExchangeProducers)(nil), // 32: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 33: fletch.v1.Task
 }
 var file_executor_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.ExecutorMessage.hello:type_name -> fletch.v1.ExecutorHello
 	3,  // 1: fletch.v1.ExecutorMessage.loaded:type_name -> fletch.v1.Loaded
-	18, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
+	23, // 2: fletch.v1.ExecutorMessage.ended:type_name -> fletch.v1.AttemptEnded
 	4,  // 3: fletch.v1.ExecutorMessage.progress:type_name -> fletch.v1.ProgressReport
-	5,  // 4: fletch.v1.ExecutorMessage.log:type_name -> fletch.v1.LogRecord
-	19, // 5: fletch.v1.ExecutorMessage.rates:type_name -> fletch.v1.RateRequests
-	20, // 6: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
-	21, // 7: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
-	7,  // 8: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
-	8,  // 9: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
-	9,  // 10: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
-	10, // 11: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
-	11, // 12: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
-	22, // 13: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
-	23, // 14: fletch.v1.AgentMessage.rates:type_name -> fletch.v1.RateGrants
-	24, // 15: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
-	25, // 16: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
-	8,  // 17: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
-	26, // 18: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
-	27, // 19: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
-	0,  // 20: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
-	12, // 21: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
-	14, // 22: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
-	16, // 23: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
-	6,  // 24: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
-	13, // 25: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
-	15, // 26: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
-	17, // 27: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
-	24, // [24:28] is the sub-list for method output_type
-	20, // [20:24] is the sub-list for method input_type
-	20, // [20:20] is the sub-list for extension type_name
-	20, // [20:20] is the sub-list for extension extendee
-	0,  // [0:20] is the sub-list for field type_name
+	9,  // 4: fletch.v1.ExecutorMessage.log:type_name -> fletch.v1.LogRecord
+	24, // 5: fletch.v1.ExecutorMessage.rates:type_name -> fletch.v1.RateRequests
+	5,  // 6: fletch.v1.ExecutorMessage.traffic:type_name -> fletch.v1.TrafficReport
+	8,  // 7: fletch.v1.ExecutorMessage.stack:type_name -> fletch.v1.Stack
+	25, // 8: fletch.v1.Loaded.error:type_name -> fletch.v1.Error
+	26, // 9: fletch.v1.ProgressReport.attempts:type_name -> fletch.v1.AttemptProgress
+	22, // 10: fletch.v1.TrafficReport.totals:type_name -> fletch.v1.TrafficReport.TotalsEntry
+	27, // 11: fletch.v1.TrafficReport.stores:type_name -> fletch.v1.StoreStatus
+	11, // 12: fletch.v1.AgentMessage.load:type_name -> fletch.v1.Load
+	12, // 13: fletch.v1.AgentMessage.limits:type_name -> fletch.v1.SetLimits
+	13, // 14: fletch.v1.AgentMessage.producers:type_name -> fletch.v1.Producers
+	14, // 15: fletch.v1.AgentMessage.start:type_name -> fletch.v1.StartAttempt
+	15, // 16: fletch.v1.AgentMessage.stop:type_name -> fletch.v1.StopAttempt
+	28, // 17: fletch.v1.AgentMessage.epochs:type_name -> fletch.v1.Epochs
+	29, // 18: fletch.v1.AgentMessage.rates:type_name -> fletch.v1.RateGrants
+	7,  // 19: fletch.v1.AgentMessage.stack:type_name -> fletch.v1.StackRequest
+	30, // 20: fletch.v1.Load.graph:type_name -> fletch.v1.Graph
+	31, // 21: fletch.v1.Load.stages:type_name -> fletch.v1.Stage
+	12, // 22: fletch.v1.Load.limits:type_name -> fletch.v1.SetLimits
+	32, // 23: fletch.v1.Producers.exchanges:type_name -> fletch.v1.ExchangeProducers
+	33, // 24: fletch.v1.StartAttempt.task:type_name -> fletch.v1.Task
+	6,  // 25: fletch.v1.TrafficReport.TotalsEntry.value:type_name -> fletch.v1.StoreTraffic
+	0,  // 26: fletch.v1.Executors.Connect:input_type -> fletch.v1.ExecutorMessage
+	16, // 27: fletch.v1.Executors.Reserve:input_type -> fletch.v1.ReserveRequest
+	18, // 28: fletch.v1.Executors.OpenOutput:input_type -> fletch.v1.OpenOutputRequest
+	20, // 29: fletch.v1.Executors.PutProfile:input_type -> fletch.v1.PutProfileRequest
+	10, // 30: fletch.v1.Executors.Connect:output_type -> fletch.v1.AgentMessage
+	17, // 31: fletch.v1.Executors.Reserve:output_type -> fletch.v1.ReserveReply
+	19, // 32: fletch.v1.Executors.OpenOutput:output_type -> fletch.v1.OpenOutputReply
+	21, // 33: fletch.v1.Executors.PutProfile:output_type -> fletch.v1.PutProfileReply
+	30, // [30:34] is the sub-list for method output_type
+	26, // [26:30] is the sub-list for method input_type
+	26, // [26:26] is the sub-list for extension type_name
+	26, // [26:26] is the sub-list for extension extendee
+	0,  // [0:26] is the sub-list for field type_name
 }
 
 func init() { file_executor_proto_init() }
@@ -1477,8 +1802,10 @@ func file_executor_proto_init() {
 		(*ExecutorMessage_Progress)(nil),
 		(*ExecutorMessage_Log)(nil),
 		(*ExecutorMessage_Rates)(nil),
+		(*ExecutorMessage_Traffic)(nil),
+		(*ExecutorMessage_Stack)(nil),
 	}
-	file_executor_proto_msgTypes[6].OneofWrappers = []any{
+	file_executor_proto_msgTypes[10].OneofWrappers = []any{
 		(*AgentMessage_Load)(nil),
 		(*AgentMessage_Limits)(nil),
 		(*AgentMessage_Producers)(nil),
@@ -1486,6 +1813,7 @@ func file_executor_proto_init() {
 		(*AgentMessage_Stop)(nil),
 		(*AgentMessage_Epochs)(nil),
 		(*AgentMessage_Rates)(nil),
+		(*AgentMessage_Stack)(nil),
 	}
 	type x struct{}
 	out := protoimpl.TypeBuilder{
@@ -1493,7 +1821,7 @@ func file_executor_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_executor_proto_rawDesc), len(file_executor_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   18,
+			NumMessages:   23,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

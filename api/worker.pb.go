@@ -321,6 +321,8 @@ type Heartbeat struct {
 	DiskFreeBytes int64                  `protobuf:"varint,8,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
 	ForGood       bool                   `protobuf:"varint,9,opt,name=for_good,json=forGood,proto3" json:"for_good,omitempty"` // it is leaving, no process will follow, and others can copy its outputs
 	Copied        []*Copied              `protobuf:"bytes,10,rep,name=copied,proto3" json:"copied,omitempty"`                  // each is sent once
+	Stores        []*StoreStatus         `protobuf:"bytes,20,rep,name=stores,proto3" json:"stores,omitempty"`                  // what executors have reported since the last heartbeat
+	Usage         *Usage                 `protobuf:"bytes,21,opt,name=usage,proto3" json:"usage,omitempty"`                    // unset before version 1.8
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -425,6 +427,97 @@ func (x *Heartbeat) GetCopied() []*Copied {
 	return nil
 }
 
+func (x *Heartbeat) GetStores() []*StoreStatus {
+	if x != nil {
+		return x.Stores
+	}
+	return nil
+}
+
+func (x *Heartbeat) GetUsage() *Usage {
+	if x != nil {
+		return x.Usage
+	}
+	return nil
+}
+
+// Usage is what a worker and its executors have used since its process began.
+type Usage struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	UptimeNanos   int64                  `protobuf:"varint,1,opt,name=uptime_nanos,json=uptimeNanos,proto3" json:"uptime_nanos,omitempty"`
+	CpuNanos      int64                  `protobuf:"varint,2,opt,name=cpu_nanos,json=cpuNanos,proto3" json:"cpu_nanos,omitempty"`
+	ReceivedBytes int64                  `protobuf:"varint,3,opt,name=received_bytes,json=receivedBytes,proto3" json:"received_bytes,omitempty"` // blocks of other workers, and objects of stores
+	SentBytes     int64                  `protobuf:"varint,4,opt,name=sent_bytes,json=sentBytes,proto3" json:"sent_bytes,omitempty"`
+	Cores         int32                  `protobuf:"varint,5,opt,name=cores,proto3" json:"cores,omitempty"` // that it may use
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Usage) Reset() {
+	*x = Usage{}
+	mi := &file_worker_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Usage) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Usage) ProtoMessage() {}
+
+func (x *Usage) ProtoReflect() protoreflect.Message {
+	mi := &file_worker_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Usage.ProtoReflect.Descriptor instead.
+func (*Usage) Descriptor() ([]byte, []int) {
+	return file_worker_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Usage) GetUptimeNanos() int64 {
+	if x != nil {
+		return x.UptimeNanos
+	}
+	return 0
+}
+
+func (x *Usage) GetCpuNanos() int64 {
+	if x != nil {
+		return x.CpuNanos
+	}
+	return 0
+}
+
+func (x *Usage) GetReceivedBytes() int64 {
+	if x != nil {
+		return x.ReceivedBytes
+	}
+	return 0
+}
+
+func (x *Usage) GetSentBytes() int64 {
+	if x != nil {
+		return x.SentBytes
+	}
+	return 0
+}
+
+func (x *Usage) GetCores() int32 {
+	if x != nil {
+		return x.Cores
+	}
+	return 0
+}
+
 // MasterMessage is an order. A message without content says that the leader is running.
 type MasterMessage struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -450,7 +543,7 @@ type MasterMessage struct {
 
 func (x *MasterMessage) Reset() {
 	*x = MasterMessage{}
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -462,7 +555,7 @@ func (x *MasterMessage) String() string {
 func (*MasterMessage) ProtoMessage() {}
 
 func (x *MasterMessage) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[3]
+	mi := &file_worker_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -475,7 +568,7 @@ func (x *MasterMessage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use MasterMessage.ProtoReflect.Descriptor instead.
 func (*MasterMessage) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{3}
+	return file_worker_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *MasterMessage) GetMessage() isMasterMessage_Message {
@@ -699,7 +792,7 @@ type Welcome struct {
 
 func (x *Welcome) Reset() {
 	*x = Welcome{}
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -711,7 +804,7 @@ func (x *Welcome) String() string {
 func (*Welcome) ProtoMessage() {}
 
 func (x *Welcome) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[4]
+	mi := &file_worker_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -724,7 +817,7 @@ func (x *Welcome) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Welcome.ProtoReflect.Descriptor instead.
 func (*Welcome) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{4}
+	return file_worker_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Welcome) GetCluster() string {
@@ -788,7 +881,7 @@ type JobOrder struct {
 
 func (x *JobOrder) Reset() {
 	*x = JobOrder{}
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -800,7 +893,7 @@ func (x *JobOrder) String() string {
 func (*JobOrder) ProtoMessage() {}
 
 func (x *JobOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[5]
+	mi := &file_worker_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -813,7 +906,7 @@ func (x *JobOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOrder.ProtoReflect.Descriptor instead.
 func (*JobOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{5}
+	return file_worker_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *JobOrder) GetJob() string {
@@ -897,7 +990,7 @@ type StagingOrder struct {
 
 func (x *StagingOrder) Reset() {
 	*x = StagingOrder{}
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -909,7 +1002,7 @@ func (x *StagingOrder) String() string {
 func (*StagingOrder) ProtoMessage() {}
 
 func (x *StagingOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[6]
+	mi := &file_worker_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -922,7 +1015,7 @@ func (x *StagingOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StagingOrder.ProtoReflect.Descriptor instead.
 func (*StagingOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{6}
+	return file_worker_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *StagingOrder) GetJob() string {
@@ -956,7 +1049,7 @@ type ProducersOrder struct {
 
 func (x *ProducersOrder) Reset() {
 	*x = ProducersOrder{}
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1061,7 @@ func (x *ProducersOrder) String() string {
 func (*ProducersOrder) ProtoMessage() {}
 
 func (x *ProducersOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[7]
+	mi := &file_worker_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1074,7 @@ func (x *ProducersOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ProducersOrder.ProtoReflect.Descriptor instead.
 func (*ProducersOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{7}
+	return file_worker_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *ProducersOrder) GetJob() string {
@@ -1054,7 +1147,7 @@ type StartOrder struct {
 
 func (x *StartOrder) Reset() {
 	*x = StartOrder{}
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1066,7 +1159,7 @@ func (x *StartOrder) String() string {
 func (*StartOrder) ProtoMessage() {}
 
 func (x *StartOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[8]
+	mi := &file_worker_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1079,7 +1172,7 @@ func (x *StartOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StartOrder.ProtoReflect.Descriptor instead.
 func (*StartOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{8}
+	return file_worker_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *StartOrder) GetAttempt() string {
@@ -1134,7 +1227,7 @@ type StopOrder struct {
 
 func (x *StopOrder) Reset() {
 	*x = StopOrder{}
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1146,7 +1239,7 @@ func (x *StopOrder) String() string {
 func (*StopOrder) ProtoMessage() {}
 
 func (x *StopOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[9]
+	mi := &file_worker_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1159,7 +1252,7 @@ func (x *StopOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StopOrder.ProtoReflect.Descriptor instead.
 func (*StopOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{9}
+	return file_worker_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *StopOrder) GetAttempt() string {
@@ -1187,7 +1280,7 @@ type Done struct {
 
 func (x *Done) Reset() {
 	*x = Done{}
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1199,7 +1292,7 @@ func (x *Done) String() string {
 func (*Done) ProtoMessage() {}
 
 func (x *Done) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[10]
+	mi := &file_worker_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1212,7 +1305,7 @@ func (x *Done) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Done.ProtoReflect.Descriptor instead.
 func (*Done) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{10}
+	return file_worker_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Done) GetAttempts() []string {
@@ -1239,7 +1332,7 @@ type Leave struct {
 
 func (x *Leave) Reset() {
 	*x = Leave{}
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1251,7 +1344,7 @@ func (x *Leave) String() string {
 func (*Leave) ProtoMessage() {}
 
 func (x *Leave) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[11]
+	mi := &file_worker_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1264,7 +1357,7 @@ func (x *Leave) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Leave.ProtoReflect.Descriptor instead.
 func (*Leave) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{11}
+	return file_worker_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Leave) GetForMillis() int64 {
@@ -1283,7 +1376,7 @@ type Released struct {
 
 func (x *Released) Reset() {
 	*x = Released{}
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1295,7 +1388,7 @@ func (x *Released) String() string {
 func (*Released) ProtoMessage() {}
 
 func (x *Released) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[12]
+	mi := &file_worker_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1308,7 +1401,7 @@ func (x *Released) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Released.ProtoReflect.Descriptor instead.
 func (*Released) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{12}
+	return file_worker_proto_rawDescGZIP(), []int{13}
 }
 
 // EndJob ends a job on the worker: its executors, its blocks, everything except its logs.
@@ -1321,7 +1414,7 @@ type EndJob struct {
 
 func (x *EndJob) Reset() {
 	*x = EndJob{}
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1333,7 +1426,7 @@ func (x *EndJob) String() string {
 func (*EndJob) ProtoMessage() {}
 
 func (x *EndJob) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[13]
+	mi := &file_worker_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1346,7 +1439,7 @@ func (x *EndJob) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use EndJob.ProtoReflect.Descriptor instead.
 func (*EndJob) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{13}
+	return file_worker_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *EndJob) GetJob() string {
@@ -1368,7 +1461,7 @@ type CopyOrder struct {
 
 func (x *CopyOrder) Reset() {
 	*x = CopyOrder{}
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1380,7 +1473,7 @@ func (x *CopyOrder) String() string {
 func (*CopyOrder) ProtoMessage() {}
 
 func (x *CopyOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[14]
+	mi := &file_worker_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1393,7 +1486,7 @@ func (x *CopyOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CopyOrder.ProtoReflect.Descriptor instead.
 func (*CopyOrder) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{14}
+	return file_worker_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *CopyOrder) GetJob() string {
@@ -1427,7 +1520,7 @@ type Copied struct {
 
 func (x *Copied) Reset() {
 	*x = Copied{}
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1439,7 +1532,7 @@ func (x *Copied) String() string {
 func (*Copied) ProtoMessage() {}
 
 func (x *Copied) ProtoReflect() protoreflect.Message {
-	mi := &file_worker_proto_msgTypes[15]
+	mi := &file_worker_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1452,7 +1545,7 @@ func (x *Copied) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Copied.ProtoReflect.Descriptor instead.
 func (*Copied) Descriptor() ([]byte, []int) {
-	return file_worker_proto_rawDescGZIP(), []int{15}
+	return file_worker_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Copied) GetAttempt() string {
@@ -1501,7 +1594,7 @@ const file_worker_proto_rawDesc = "" +
 	"unconfined\x12\x18\n" +
 	"\alimited\x18\x11 \x01(\bR\alimited\x12-\n" +
 	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
-	"\x06mounts\x18\x13 \x01(\tR\x06mounts\"\xec\x02\n" +
+	"\x06mounts\x18\x13 \x01(\tR\x06mounts\"\xc4\x03\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +
 	"\bprogress\x18\x02 \x03(\v2\x1a.fletch.v1.AttemptProgressR\bprogress\x12%\n" +
@@ -1514,7 +1607,16 @@ const file_worker_proto_rawDesc = "" +
 	"\x0fdisk_free_bytes\x18\b \x01(\x03R\rdiskFreeBytes\x12\x19\n" +
 	"\bfor_good\x18\t \x01(\bR\aforGood\x12)\n" +
 	"\x06copied\x18\n" +
-	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\"\xf8\x04\n" +
+	" \x03(\v2\x11.fletch.v1.CopiedR\x06copied\x12.\n" +
+	"\x06stores\x18\x14 \x03(\v2\x16.fletch.v1.StoreStatusR\x06stores\x12&\n" +
+	"\x05usage\x18\x15 \x01(\v2\x10.fletch.v1.UsageR\x05usage\"\xa3\x01\n" +
+	"\x05Usage\x12!\n" +
+	"\fuptime_nanos\x18\x01 \x01(\x03R\vuptimeNanos\x12\x1b\n" +
+	"\tcpu_nanos\x18\x02 \x01(\x03R\bcpuNanos\x12%\n" +
+	"\x0ereceived_bytes\x18\x03 \x01(\x03R\rreceivedBytes\x12\x1d\n" +
+	"\n" +
+	"sent_bytes\x18\x04 \x01(\x03R\tsentBytes\x12\x14\n" +
+	"\x05cores\x18\x05 \x01(\x05R\x05cores\"\xf8\x04\n" +
 	"\rMasterMessage\x12.\n" +
 	"\awelcome\x18\x01 \x01(\v2\x12.fletch.v1.WelcomeH\x00R\awelcome\x12'\n" +
 	"\x03job\x18\x02 \x01(\v2\x13.fletch.v1.JobOrderH\x00R\x03job\x129\n" +
@@ -1609,69 +1711,73 @@ func file_worker_proto_rawDescGZIP() []byte {
 	return file_worker_proto_rawDescData
 }
 
-var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 17)
+var file_worker_proto_msgTypes = make([]protoimpl.MessageInfo, 18)
 var file_worker_proto_goTypes = []any{
 	(*WorkerMessage)(nil),     // 0: fletch.v1.WorkerMessage
 	(*Hello)(nil),             // 1: fletch.v1.Hello
 	(*Heartbeat)(nil),         // 2: fletch.v1.Heartbeat
-	(*MasterMessage)(nil),     // 3: fletch.v1.MasterMessage
-	(*Welcome)(nil),           // 4: fletch.v1.Welcome
-	(*JobOrder)(nil),          // 5: fletch.v1.JobOrder
-	(*StagingOrder)(nil),      // 6: fletch.v1.StagingOrder
-	(*ProducersOrder)(nil),    // 7: fletch.v1.ProducersOrder
-	(*StartOrder)(nil),        // 8: fletch.v1.StartOrder
-	(*StopOrder)(nil),         // 9: fletch.v1.StopOrder
-	(*Done)(nil),              // 10: fletch.v1.Done
-	(*Leave)(nil),             // 11: fletch.v1.Leave
-	(*Released)(nil),          // 12: fletch.v1.Released
-	(*EndJob)(nil),            // 13: fletch.v1.EndJob
-	(*CopyOrder)(nil),         // 14: fletch.v1.CopyOrder
-	(*Copied)(nil),            // 15: fletch.v1.Copied
-	nil,                       // 16: fletch.v1.StagingOrder.OutputsEntry
-	(*RateRequests)(nil),      // 17: fletch.v1.RateRequests
-	(*AttemptEnded)(nil),      // 18: fletch.v1.AttemptEnded
-	(*AttemptProgress)(nil),   // 19: fletch.v1.AttemptProgress
-	(*Epochs)(nil),            // 20: fletch.v1.Epochs
-	(*RateGrants)(nil),        // 21: fletch.v1.RateGrants
-	(*Graph)(nil),             // 22: fletch.v1.Graph
-	(*Stage)(nil),             // 23: fletch.v1.Stage
-	(*Environment)(nil),       // 24: fletch.v1.Environment
-	(*ExchangeProducers)(nil), // 25: fletch.v1.ExchangeProducers
-	(*Task)(nil),              // 26: fletch.v1.Task
+	(*Usage)(nil),             // 3: fletch.v1.Usage
+	(*MasterMessage)(nil),     // 4: fletch.v1.MasterMessage
+	(*Welcome)(nil),           // 5: fletch.v1.Welcome
+	(*JobOrder)(nil),          // 6: fletch.v1.JobOrder
+	(*StagingOrder)(nil),      // 7: fletch.v1.StagingOrder
+	(*ProducersOrder)(nil),    // 8: fletch.v1.ProducersOrder
+	(*StartOrder)(nil),        // 9: fletch.v1.StartOrder
+	(*StopOrder)(nil),         // 10: fletch.v1.StopOrder
+	(*Done)(nil),              // 11: fletch.v1.Done
+	(*Leave)(nil),             // 12: fletch.v1.Leave
+	(*Released)(nil),          // 13: fletch.v1.Released
+	(*EndJob)(nil),            // 14: fletch.v1.EndJob
+	(*CopyOrder)(nil),         // 15: fletch.v1.CopyOrder
+	(*Copied)(nil),            // 16: fletch.v1.Copied
+	nil,                       // 17: fletch.v1.StagingOrder.OutputsEntry
+	(*RateRequests)(nil),      // 18: fletch.v1.RateRequests
+	(*AttemptEnded)(nil),      // 19: fletch.v1.AttemptEnded
+	(*AttemptProgress)(nil),   // 20: fletch.v1.AttemptProgress
+	(*StoreStatus)(nil),       // 21: fletch.v1.StoreStatus
+	(*Epochs)(nil),            // 22: fletch.v1.Epochs
+	(*RateGrants)(nil),        // 23: fletch.v1.RateGrants
+	(*Graph)(nil),             // 24: fletch.v1.Graph
+	(*Stage)(nil),             // 25: fletch.v1.Stage
+	(*Environment)(nil),       // 26: fletch.v1.Environment
+	(*ExchangeProducers)(nil), // 27: fletch.v1.ExchangeProducers
+	(*Task)(nil),              // 28: fletch.v1.Task
 }
 var file_worker_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.WorkerMessage.hello:type_name -> fletch.v1.Hello
 	2,  // 1: fletch.v1.WorkerMessage.heartbeat:type_name -> fletch.v1.Heartbeat
-	17, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
-	18, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
-	19, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
-	15, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
-	4,  // 6: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
-	5,  // 7: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
-	7,  // 8: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
-	8,  // 9: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
-	9,  // 10: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
-	10, // 11: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
-	13, // 12: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
-	20, // 13: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
-	11, // 14: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
-	12, // 15: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
-	6,  // 16: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
-	21, // 17: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
-	14, // 18: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
-	22, // 19: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
-	23, // 20: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
-	24, // 21: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
-	16, // 22: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
-	25, // 23: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
-	26, // 24: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
-	0,  // 25: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
-	3,  // 26: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
-	26, // [26:27] is the sub-list for method output_type
-	25, // [25:26] is the sub-list for method input_type
-	25, // [25:25] is the sub-list for extension type_name
-	25, // [25:25] is the sub-list for extension extendee
-	0,  // [0:25] is the sub-list for field type_name
+	18, // 2: fletch.v1.WorkerMessage.rates:type_name -> fletch.v1.RateRequests
+	19, // 3: fletch.v1.Heartbeat.ended:type_name -> fletch.v1.AttemptEnded
+	20, // 4: fletch.v1.Heartbeat.progress:type_name -> fletch.v1.AttemptProgress
+	16, // 5: fletch.v1.Heartbeat.copied:type_name -> fletch.v1.Copied
+	21, // 6: fletch.v1.Heartbeat.stores:type_name -> fletch.v1.StoreStatus
+	3,  // 7: fletch.v1.Heartbeat.usage:type_name -> fletch.v1.Usage
+	5,  // 8: fletch.v1.MasterMessage.welcome:type_name -> fletch.v1.Welcome
+	6,  // 9: fletch.v1.MasterMessage.job:type_name -> fletch.v1.JobOrder
+	8,  // 10: fletch.v1.MasterMessage.producers:type_name -> fletch.v1.ProducersOrder
+	9,  // 11: fletch.v1.MasterMessage.start:type_name -> fletch.v1.StartOrder
+	10, // 12: fletch.v1.MasterMessage.stop:type_name -> fletch.v1.StopOrder
+	11, // 13: fletch.v1.MasterMessage.done:type_name -> fletch.v1.Done
+	14, // 14: fletch.v1.MasterMessage.end_job:type_name -> fletch.v1.EndJob
+	22, // 15: fletch.v1.MasterMessage.epochs:type_name -> fletch.v1.Epochs
+	12, // 16: fletch.v1.MasterMessage.leave:type_name -> fletch.v1.Leave
+	13, // 17: fletch.v1.MasterMessage.released:type_name -> fletch.v1.Released
+	7,  // 18: fletch.v1.MasterMessage.staging:type_name -> fletch.v1.StagingOrder
+	23, // 19: fletch.v1.MasterMessage.rates:type_name -> fletch.v1.RateGrants
+	15, // 20: fletch.v1.MasterMessage.copy:type_name -> fletch.v1.CopyOrder
+	24, // 21: fletch.v1.JobOrder.graph:type_name -> fletch.v1.Graph
+	25, // 22: fletch.v1.JobOrder.stages:type_name -> fletch.v1.Stage
+	26, // 23: fletch.v1.JobOrder.environment:type_name -> fletch.v1.Environment
+	17, // 24: fletch.v1.StagingOrder.outputs:type_name -> fletch.v1.StagingOrder.OutputsEntry
+	27, // 25: fletch.v1.ProducersOrder.exchanges:type_name -> fletch.v1.ExchangeProducers
+	28, // 26: fletch.v1.StartOrder.task:type_name -> fletch.v1.Task
+	0,  // 27: fletch.v1.Workers.Connect:input_type -> fletch.v1.WorkerMessage
+	4,  // 28: fletch.v1.Workers.Connect:output_type -> fletch.v1.MasterMessage
+	28, // [28:29] is the sub-list for method output_type
+	27, // [27:28] is the sub-list for method input_type
+	27, // [27:27] is the sub-list for extension type_name
+	27, // [27:27] is the sub-list for extension extendee
+	0,  // [0:27] is the sub-list for field type_name
 }
 
 func init() { file_worker_proto_init() }
@@ -1687,7 +1793,7 @@ func file_worker_proto_init() {
 		(*WorkerMessage_Heartbeat)(nil),
 		(*WorkerMessage_Rates)(nil),
 	}
-	file_worker_proto_msgTypes[3].OneofWrappers = []any{
+	file_worker_proto_msgTypes[4].OneofWrappers = []any{
 		(*MasterMessage_Welcome)(nil),
 		(*MasterMessage_Job)(nil),
 		(*MasterMessage_Producers)(nil),
@@ -1708,7 +1814,7 @@ func file_worker_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_worker_proto_rawDesc), len(file_worker_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   17,
+			NumMessages:   18,
 			NumExtensions: 0,
 			NumServices:   1,
 		},
