@@ -55,6 +55,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 	m.metrics.workers.Set(0)
 	m.metrics.running.Set(0)
 	m.metrics.setJobs(0, 0)
+	m.metrics.setDemand(lead.Demand{})
 	err = errors.Join(err, l.work.Wait())
 	m.config.Log.Info("no longer leading", "term", term)
 	select {
@@ -82,6 +83,7 @@ func (l *leader) loop() error {
 			l.lead.Tick(time.Now())
 			l.resealSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
+			l.metrics.setDemand(l.lead.Demand())
 		case <-l.ctx.Done():
 			return context.Cause(l.ctx)
 		}

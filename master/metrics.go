@@ -15,6 +15,9 @@ type metrics struct {
 	term      prometheus.Gauge
 	workers   prometheus.Gauge
 	running   prometheus.Gauge
+	wanted    prometheus.Gauge
+	pending   prometheus.Gauge
+	slots     prometheus.Gauge
 	ended     *prometheus.CounterVec
 	jobs      *prometheus.GaugeVec
 	jobsEnded *prometheus.CounterVec
@@ -33,6 +36,9 @@ func newMetrics() *metrics {
 	m.term = gauge("term", "The last term in which this master led.")
 	m.workers = gauge("workers", "Connected workers; 0 unless this master leads.")
 	m.running = gauge("running_attempts", "Attempts that are running; 0 unless this master leads.")
+	m.wanted = gauge("workers_wanted", "Workers that the cluster could use now, for autoscalers; 0 unless this master leads.")
+	m.pending = gauge("pending_tasks", "Tasks that wait for a slot; 0 unless this master leads.")
+	m.slots = gauge("slots", "Slots of the workers that take tasks; 0 unless this master leads.")
 	m.ended = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "fletch", Subsystem: "master", Name: "attempts_ended_total", Help: "Attempts by outcome.",
 	}, []string{"outcome"})
@@ -66,4 +72,10 @@ func newMetrics() *metrics {
 func (m *metrics) setJobs(running, waiting int) {
 	m.jobs.WithLabelValues("running").Set(float64(running))
 	m.jobs.WithLabelValues("waiting").Set(float64(waiting))
+}
+
+func (m *metrics) setDemand(d lead.Demand) {
+	m.wanted.Set(float64(d.WorkersWanted))
+	m.pending.Set(float64(d.PendingTasks))
+	m.slots.Set(float64(d.Slots))
 }

@@ -22,6 +22,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/trust"
 	"fletch/master/archive"
+	"fletch/master/lead"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"
@@ -44,6 +45,7 @@ func (m *Master) httpHandler(other http.Handler) http.Handler {
 		mux.Handle(path, page)
 	}
 	mux.Handle("GET /api/v1/cluster", s.call(api.Cluster_Status_FullMethodName, s.cached(s.cluster)))
+	mux.Handle("GET /api/v1/demand", s.call(api.Cluster_Status_FullMethodName, s.cached(s.demand)))
 	mux.Handle("GET /api/v1/jobs", s.call(api.Cluster_ListJobs_FullMethodName, s.cached(s.jobs)))
 	mux.Handle("GET /api/v1/jobs/{job}", s.call(api.Cluster_GetJob_FullMethodName, s.cached(s.job)))
 	mux.Handle("GET /api/v1/jobs/{job}/journal", s.call(api.Cluster_JobJournal_FullMethodName, s.journal))
@@ -226,6 +228,19 @@ func (s *web) cluster(ctx context.Context, _ *http.Request) (any, error) {
 		decisions = append(decisions, s.decisions.all()...)
 	}
 	return clusterOf(m, decisions), nil
+}
+
+// demand answers with what autoscalers need to know.
+func (s *web) demand(ctx context.Context, _ *http.Request) (any, error) {
+	l, err := s.leader()
+	if err != nil {
+		return nil, err
+	}
+	var d lead.Demand
+	if err := l.do(ctx, func() { d = l.lead.Demand() }); err != nil {
+		return nil, err
+	}
+	return d, nil
 }
 
 // shownJobs is how many jobs are listed at most. It is more than the number of ended jobs that the masters keep.

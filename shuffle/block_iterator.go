@@ -16,6 +16,7 @@ type piece struct {
 	file      *File          // from which it was read
 	from      *stream        // from which it was fetched; for a block in memory, both file and from are nil
 	query     Query          // that fetched it
+	holder    string         // the worker that answered
 }
 
 // blockIterator iterates over the blocks of a Reader in order, one piece at a time, and reads those on this machine. One goroutine at a time

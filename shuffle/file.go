@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -90,6 +91,26 @@ func (f *File) ReadAt(b []byte, offset int64) error {
 	}
 	defer r.Close()
 	return extent.ReadFull(r, b, offset)
+}
+
+// Verify reads the whole output, and checks its index and every frame.
+func (f *File) Verify(ctx context.Context) error {
+	x, err := f.loadIndex()
+	if err != nil {
+		return err
+	}
+	for _, e := range x.exchanges {
+		for partition := range e.partitions {
+			b, err := f.Block(e.exchange, partition)
+			if err == nil {
+				err = b.Verify(ctx)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
 }
 
 // Remove frees the file's bytes, even if others have it open.

@@ -56,10 +56,12 @@ type stream struct {
 	again    atomic.Bool // a damaged frame is being fetched once more
 
 	// The following fields belong to the pending call of try. If there is none, they belong to the Reader's coroutine.
-	query     Query // where the next chunk begins
-	partition int   // of the next block
-	attempt   int   // of the next block, an index of attempts
-	left      int   // blocks of the query that are not cut completely yet
+	query     Query  // where the next chunk begins
+	holder    string // the worker that gets the query: another one if the outputs have moved
+	moves     uint64 // epochs.moves when the query began
+	partition int    // of the next block
+	attempt   int    // of the next block, an index of attempts
+	left      int    // blocks of the query that are not cut completely yet
 	block     *inBlock
 	chunk     []byte // incomplete after a broken transfer
 	length    int64  // of the whole chunk; 0 between chunks
@@ -84,7 +86,8 @@ func (s *stream) try(ctx context.Context, limit int64) (arrival, error) {
 	if s.err != nil {
 		return arrival{}, s.err
 	}
-	if s.left == 0 {
+	if moves := s.store.epochs.moves.Load(); s.left == 0 || moves != s.moves {
+		s.moves = moves
 		s.ask()
 	}
 	if err := s.receive(ctx, limit); err != nil {
@@ -110,15 +113,19 @@ type arrival struct {
 	bytes  int64
 }
 
-// ask begins the next query. It covers as much of the rest as one query can.
+// ask begins a query at the next unit. It covers as much of the rest as one query to one worker can.
 func (s *stream) ask() {
-	q := Query{Exchange: s.exchange, Attempts: s.attempts, Lo: s.partition, Hi: s.partition + 1}
-	if len(s.attempts) <= MaxAttempts {
-		q.Hi = min(s.hi, s.partition+MaxBlocks/len(s.attempts))
-	} else {
-		q.Attempts = s.attempts[s.attempt:min(s.attempt+MaxAttempts, len(s.attempts))]
+	rest := s.attempts[s.attempt:min(s.attempt+MaxAttempts, len(s.attempts))]
+	at, n := s.store.epochs.locate(s.workerEpoch, rest)
+	q := Query{Exchange: s.exchange, Attempts: rest[:n], Lo: s.partition, Hi: s.partition + 1}
+	if n == len(s.attempts) {
+		q.Hi = min(s.hi, s.partition+MaxBlocks/n)
 	}
-	s.query, s.left, s.suspect = q, len(q.Attempts)*(q.Hi-q.Lo), -1
+	if s.block != nil {
+		q.Offset = s.block.cut
+	}
+	s.holder, s.query, s.left, s.suspect = at.worker, q, n*(q.Hi-q.Lo), -1
+	s.chunk, s.length = nil, 0
 }
 
 // receive fetches the missing part of chunk.
@@ -131,7 +138,7 @@ func (s *stream) receive(ctx context.Context, limit int64) error {
 	}
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
-	body, n, err := s.store.fetcher().Fetch(ctx, s.worker, q)
+	body, n, err := s.store.fetcher().Fetch(ctx, s.holder, q)
 	if err != nil {
 		return deadline.cause(err)
 	}
@@ -171,10 +178,10 @@ func (s *stream) examine(ctx context.Context, damage error) error {
 	case final(damage):
 		return damage
 	case s.suspect == s.query.Offset:
-		return transitError(s.worker, damage)
+		return transitError(s.holder, damage)
 	}
 	s.suspect = s.query.Offset
-	return s.verify(ctx, s.attempts[s.attempt], s.partition)
+	return s.verify(ctx, s.holder, s.attempts[s.attempt], s.partition)
 }
 
 // transitError returns the error for a unit that arrived damaged twice although the worker says that its copy is intact.
@@ -184,14 +191,14 @@ func transitError(worker string, damage error) error {
 
 // decodeAgain fetches a damaged frame once more if the worker's copy is intact. It doesn't touch the fields of a pending call of try.
 func (s *stream) decodeAgain(ctx context.Context, p piece, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
-	if err := s.verify(ctx, p.attempt, p.partition); err != nil {
+	if err := s.verify(ctx, p.holder, p.attempt, p.partition); err != nil {
 		return nil, err
 	}
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
 	q := p.query
 	q.Offset, q.Limit = f.Offset, int64(len(f.Bytes))
-	body, n, err := s.store.fetcher().Fetch(ctx, s.worker, q)
+	body, n, err := s.store.fetcher().Fetch(ctx, p.holder, q)
 	if err != nil {
 		return nil, deadline.cause(err)
 	}
@@ -206,16 +213,16 @@ func (s *stream) decodeAgain(ctx context.Context, p piece, f extent.Frame, schem
 	}
 	rec, err := frame.Decode(b, schema)
 	if err != nil {
-		return nil, transitError(s.worker, err)
+		return nil, transitError(p.holder, err)
 	}
 	return rec, nil
 }
 
 // verify asks the worker to check its copy of a block. It returns an error if the copy is damaged or missing.
-func (s *stream) verify(ctx context.Context, attempt string, partition int) error {
+func (s *stream) verify(ctx context.Context, worker, attempt string, partition int) error {
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
-	err := s.store.fetcher().Verify(ctx, s.worker, s.exchange, partition, attempt)
+	err := s.store.fetcher().Verify(ctx, worker, s.exchange, partition, attempt)
 	if final(err) {
 		return err
 	}

@@ -19,12 +19,13 @@ func (s *stream) cut() (pieces []piece, used int64, damage error) {
 			rest = rest[n:]
 		}
 		at := s.query.Offset + int64(len(s.chunk)-len(rest))
-		p := piece{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: s, query: s.query}
+		p := piece{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: s, query: s.query, holder: s.holder}
 		var n int
 		if n, damage = s.block.take(rest, at, &p); n > 0 || len(s.block.header.extents) == 0 {
 			pieces = append(pieces, p)
 		}
 		rest = rest[n:]
+		s.block.cut += int64(n)
 		if p.last {
 			s.close()
 		}
@@ -44,7 +45,7 @@ func (s *stream) open(b []byte) (int, error) {
 	if h.attempt != s.attempts[s.attempt] || h.exchange != s.query.Exchange || h.partition != s.partition {
 		return 0, fmt.Errorf("%w: it is that of attempt %s, exchange %d, partition %d", errHeader, h.attempt, h.exchange, h.partition)
 	}
-	s.block = &inBlock{header: h}
+	s.block = &inBlock{header: h, cut: int64(n)}
 	for _, e := range h.extents {
 		s.block.rows += e.Rows
 	}
@@ -66,6 +67,7 @@ type inBlock struct {
 	extent int // the next unit belongs to header.extents[extent];
 	frame  int // it is this frame, or the end mark
 	rows   int64
+	cut    int64 // bytes of the units so far, with the header
 }
 
 // take moves the block's units from the start of b, which is at offset, into p. It returns their length in bytes.

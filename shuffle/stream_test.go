@@ -51,7 +51,7 @@ func FuzzCut(f *testing.F) {
 	f.Add(block, uint16(0))
 	f.Add([]byte("FLBK"), uint16(2))
 	f.Fuzz(func(t *testing.T, b []byte, at uint16) {
-		s := newStream(nil, workerEpoch{worker: "there:1"}, 1, 0, 1)
+		s := newStream(&Store{}, workerEpoch{worker: "there:1"}, 1, 0, 1)
 		s.attempts = []string{"a", "b"}
 		s.ask()
 		middle := min(int(at), len(b))

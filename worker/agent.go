@@ -47,6 +47,7 @@ type agent struct {
 	number   int             // of the next directory
 	ticked   time.Time       // when tick was last called
 	leaving  leaving
+	copied   []*api.Copied // for the next heartbeat
 	rates    rates
 }
 
@@ -196,6 +197,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 	a.epoch = m.GetEpoch()
 	a.staged, a.staging = a.staging, map[string][]string{} // jobs may have ended meanwhile, and the leader names the others next
 	a.outcomes.resendAll()
+	a.copied = nil // the leader orders again what it still wants
 	a.restartRates(m)
 	return nil
 }
@@ -236,6 +238,8 @@ func (a *agent) handle(m *api.MasterMessage) {
 		a.endJob(m.EndJob.GetJob())
 	case *api.MasterMessage_Leave:
 		a.leave(time.Duration(m.Leave.GetForMillis()) * time.Millisecond)
+	case *api.MasterMessage_Copy:
+		a.copyOutputs(m.Copy)
 	case *api.MasterMessage_Rates:
 		a.granted(m.Rates)
 	case *api.MasterMessage_Released:

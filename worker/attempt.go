@@ -53,6 +53,7 @@ func (a *agent) start(m *api.StartOrder) {
 		a.refuse(name, errNoJob)
 		return
 	}
+	j.hadSlot = j.hadSlot || step == nil && !m.GetExtra()
 	a.expire(j, m.GetTask().GetOrders())
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
 	a.attempts[name], j.attempts[name] = t, t
@@ -214,6 +215,8 @@ type beat struct {
 func (a *agent) heartbeat(repeat time.Duration) beat {
 	ended, more := a.outcomes.take(time.Now(), repeat)
 	m := &api.Heartbeat{Ended: ended, ResidentBytes: a.residentBytes(), Leaving: a.leaving.begun(), Ending: a.leaving.ending, Kept: !a.leaving.savedAt.IsZero()}
+	m.ForGood = a.leaving.begun() && !a.leaving.shutdown
+	m.Copied, a.copied = a.copied, nil
 	for name, t := range a.attempts {
 		if t.sent {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, Calls: api.CallCountsOf(t.calls)})

@@ -38,6 +38,8 @@ type Config struct {
 	Unconfined bool
 	// UnconfinedSecrets accepts jobs with secrets even if there is no sandbox.
 	UnconfinedSecrets bool
+	// Ephemeral says that no process will continue with Dir after Shutdown, so the worker hands its outputs to others.
+	Ephemeral bool
 	// Hide are more directories and files that jobs must not see.
 	Hide []string
 	// Version is the program's version, which the masters show.

@@ -23,6 +23,7 @@ type job struct {
 	expired   map[int32]int32          // by the first stage of a loop, the latest Orders.blocks_from
 	attempts  map[string]*attempt
 	waiting   []*attempt // those that were not sent to an executor yet, in the order of their orders
+	hadSlot   bool       // it has had an attempt here that was not an extra one
 	ended     bool       // it is no longer in agent.jobs
 	sweeping  bool       // files of its last executor are being deleted, and a new one must wait
 }
@@ -70,7 +71,7 @@ func (a *agent) setProducers(m *api.ProducersOrder) {
 	}
 	p := &api.Producers{
 		Stage: m.GetStage(), Version: m.GetVersion(), Attempts: m.GetAttempts(), Holders: m.GetHolders(), Exchanges: m.GetExchanges(),
-		Epochs: m.GetEpochs(),
+		Epochs: m.GetEpochs(), Own: a.address,
 	}
 	for _, address := range m.GetWorkers() {
 		if address == a.address {

@@ -8,12 +8,13 @@ import (
 )
 
 // leaving is the state of a worker that leaves its cluster. It takes no more attempts, finishes those that run, and
-// serves its outputs until the leader says that they are not needed any more. Its time is limited: unfinished work is
+// serves its outputs until the leader says that others have copied them, or that they are not needed. Its time is limited: unfinished work is
 // then done elsewhere.
 type leaving struct {
 	by     time.Time // when the time is up; zero unless the worker was asked to leave
 	ending bool      // the time is up, and the leader must know before the worker ends
 	over   bool      // the worker ends now
+	exitBy time.Time // when it ends without the leader's consent
 
 	shutdown bool      // it is a graceful shutdown: the next process continues with the outputs
 	frozen   bool      // the restart state is saved, or being saved
@@ -36,13 +37,23 @@ func (a *agent) leave(within time.Duration) {
 		return
 	}
 	a.config.Log.Info("leaving the cluster", "within", within, "attempts", len(a.attempts), "outputs", len(a.held))
-	a.leaving.by = by
+	a.leaving.by, a.leaving.exitBy = by, by.Add(a.config.waits.release)
 	if !a.leaving.shutdown {
 		for _, j := range a.jobs {
 			a.failWaiting(j, errLeaving)
 		}
 	}
 	a.link.wake()
+}
+
+// maxLastHandover is the end of a notice that is reserved for handing over the outputs of the last attempts.
+const maxLastHandover = 10 * time.Second
+
+// leaveForGood starts leaving a machine that is gone after the notice.
+func (a *agent) leaveForGood(notice time.Duration) {
+	reserved := min(notice/4, maxLastHandover)
+	a.leave(notice - reserved)
+	a.leaving.exitBy = a.leaving.by.Add(reserved)
 }
 
 // checkLeaving ends the worker once its time is up. The leader is told first, so that it can have the work done
@@ -53,13 +64,12 @@ func (a *agent) checkLeaving(now time.Time) {
 		a.checkShutdown(now)
 		return
 	}
-	late := now.Sub(l.by)
 	alone := a.link.leader.Load() == nil
 	switch {
 	case !l.begun():
-	case alone && (late >= 0 || a.empty()), late >= a.config.waits.release:
+	case alone && (a.empty() || !now.Before(l.by) && len(a.held) == 0), !now.Before(l.exitBy):
 		l.over = true
-	case late >= 0 && !l.ending:
+	case !now.Before(l.by) && !l.ending:
 		l.ending = true
 		a.link.wake()
 	}

@@ -84,7 +84,7 @@ func (a *agent) checkMemory(now time.Time) {
 			worst, excess = c, e
 		}
 	}
-	if worst == nil {
+	if worst == nil || a.evictExtra(now, worst) {
 		return
 	}
 	stages := map[int32]bool{}
@@ -100,3 +100,31 @@ func (a *agent) checkMemory(now time.Time) {
 	}
 	a.killExecutor(worst, &killReason{what: what, class: class})
 }
+
+// evictExtra makes room for an executor that had enough memory until other jobs got extra attempts beside it. It reports whether those give way.
+func (a *agent) evictExtra(now time.Time, crowded *child) (evicting bool) {
+	if crowded.isExtra() {
+		return false
+	}
+	var extra []*child
+	others := int64(0)
+	for c := range a.children {
+		if c.isExtra() {
+			extra = append(extra, c)
+		} else if c.stages && c.hasShare() {
+			others++
+		}
+	}
+	if limit := (a.config.MemoryBytes - a.config.blockBytes()) / max(others, 1); crowded.resident > limit+slack(limit) {
+		return false
+	}
+	for _, c := range extra {
+		if crowded.lowered = now; c.killReason == nil {
+			a.killExecutor(c, &killReason{what: "the worker has no memory for this job beside those that fill its slots, so the task waits for a slot", class: fault.Interrupted})
+		}
+	}
+	return len(extra) > 0
+}
+
+// isExtra reports whether an executor runs tasks, but has never had a slot.
+func (c *child) isExtra() bool { return c.stages && !c.job.hadSlot }

@@ -48,6 +48,10 @@ func newMetrics(a *agent) *metrics {
 			bytes, _ := a.outputs.used()
 			return float64(bytes)
 		}),
+		gauge("fletch_worker_outputs", "Shuffle outputs of finished tasks that the worker holds.", func() float64 {
+			n, _ := ask(a, func() int { return len(a.held) })
+			return float64(n)
+		}),
 		gauge("fletch_worker_resident_bytes", "Memory of the executors and of blocks.", func() float64 {
 			n, _ := ask(a, a.residentBytes)
 			return float64(n)

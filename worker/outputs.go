@@ -220,8 +220,8 @@ func (j *jobOutputs) dropLocked(attempt string) (remove func() error) {
 // sweep deletes files that are not outputs: those that a dead executor has left. No executor of the job may be running.
 // It may take a long time.
 func (j *jobOutputs) sweep(remove func(path string) error) error {
-	keep := j.files()
 	entries, err := os.ReadDir(*j.dir.Load())
+	keep := j.files() // after the listing, because a copy may arrive at any time
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil // the job has ended
 	}
@@ -270,6 +270,17 @@ func (j *jobOutputs) restore(attempt string) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	j.addFileLocked(attempt)
+}
+
+// receive makes the file at path an output, by renaming it.
+func (j *jobOutputs) receive(attempt, path string) error {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	if err := os.Rename(path, j.path(attempt)); err != nil {
+		return err
+	}
+	j.addFileLocked(attempt)
+	return nil
 }
 
 func (j *jobOutputs) addFileLocked(attempt string) {

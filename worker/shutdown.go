@@ -11,7 +11,7 @@ import (
 
 // Shutdown starts a graceful shutdown, in which running attempts get the given time. After that, Run returns nil. Any goroutine may call it.
 //
-// A worker can't know whether it will be restarted. So it finishes its attempts, writes its outputs to disk, and tells the leader. The leader waits
+// Unless it is Ephemeral, a worker expects to be restarted. So it finishes its attempts, writes its outputs to disk, and tells the leader. The leader waits
 // for the next process as long as for a silent worker, and then runs the lost tasks on other workers.
 func (w *Worker) Shutdown(within time.Duration) {
 	select {
@@ -23,6 +23,10 @@ func (w *Worker) Shutdown(within time.Duration) {
 // beginShutdown starts leaving, with a restart in mind. The worker still runs attempts that the leader orders before it learns of the shutdown:
 // refusing them would count as failures.
 func (a *agent) beginShutdown(within time.Duration) {
+	if a.config.Ephemeral {
+		a.leaveForGood(within)
+		return
+	}
 	a.leaving.shutdown = true
 	a.leave(within)
 }
@@ -93,7 +97,7 @@ func (a *agent) saved(err error) {
 	}
 	if err != nil {
 		a.config.Log.Warn("could not keep this worker's outputs: they have to be made again", "error", err)
-		l.shutdown, l.by = false, time.Now()
+		l.shutdown, l.by, l.exitBy = false, time.Now(), time.Now().Add(a.config.waits.release)
 		return
 	}
 	a.config.Log.Info("ending, this worker's outputs are kept for its next process", "outputs", len(a.held))

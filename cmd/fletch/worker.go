@@ -25,7 +25,7 @@ type workerSettings struct {
 	memory                              int64
 	stuck, shutdown                     time.Duration
 	insecure, unconfined                bool
-	unconfinedSecrets                   bool
+	unconfinedSecrets, ephemeral        bool
 	hide                                []string
 	log                                 logSettings
 }
@@ -43,6 +43,7 @@ func (s *workerSettings) section() config.Section {
 		{Name: "memory", Usage: "use up to `SIZE`, such as 8GiB (default: half of the memory)", Value: config.Size(&s.memory, machine.LeastMemory, 1<<60)},
 		{Name: "stuck-after", Usage: "stop an attempt that finishes no record for `DURATION` (default: 10m)", Value: config.Duration(&s.stuck, time.Second)},
 		{Name: "leave-within", Usage: "after SIGTERM, finish running attempts for up to `DURATION` (default: 30s)", Value: config.Duration(&s.shutdown, time.Second)},
+		{Name: "ephemeral", Usage: "after SIGTERM, leave for good: hand the results of finished tasks to other workers", Value: config.Switch(&s.ephemeral)},
 		secretSetting(&s.secret),
 		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
 		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.insecure)},
@@ -60,8 +61,9 @@ func workerCommand() *cli.Command {
 It serves the results of the attempts to the other workers.
 
 On SIGTERM it finishes running attempts for up to --leave-within, stores their results in DIR, and
-ends. If it is started again soon, it continues with these results. Ctrl-C or a second SIGTERM stops
-it immediately, and the cluster repeats its work. http://HOST:PORT has /livez, /readyz and /metrics.`,
+ends. If it is started again soon, it continues with these results. With --ephemeral it hands them
+to other workers instead. Ctrl-C or a second SIGTERM stops it immediately, and the cluster repeats
+its work. http://HOST:PORT has /livez, /readyz and /metrics.`,
 	}, s.run, s.section())
 }
 
@@ -117,7 +119,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 	w, err := worker.New(worker.Config{
 		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
-		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Log: log,
+		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
 	})
 	if err != nil {
 		return err

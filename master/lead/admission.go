@@ -37,7 +37,7 @@ func (l *Coordinator) jobsAtOnce() int {
 }
 
 // holdBack marks the active jobs that have to wait until others have ended. Jobs start in the order of their
-// submission. A job that no worker can run takes no memory.
+// priority, then of their submission. A job that no worker can run takes no memory.
 func (l *Coordinator) holdBack(active []*state.Job) {
 	running, limit := 0, l.jobsAtOnce()
 	for _, s := range active {
@@ -45,7 +45,8 @@ func (l *Coordinator) holdBack(active []*state.Job) {
 			running++
 		}
 	}
-	for _, s := range active {
+	byPriority := func(a, b *state.Job) int { return cmp.Compare(b.Settings.Priority, a.Settings.Priority) }
+	for _, s := range slices.SortedStableFunc(slices.Values(active), byPriority) {
 		j := l.jobs[s.ID]
 		next := s.Status == state.Waiting && !j.stepRunning && !s.Unlisted
 		if j.heldBack = next && running >= limit; next && !j.heldBack {

@@ -36,7 +36,8 @@ type Connection struct {
 	last    *api.Heartbeat // nil before the first one
 	ended   error          // why the stream ended, if it ended before the registration
 	jobs    map[string]*sentJob
-	stopped map[string]bool // attempts whose stop was ordered
+	stopped map[string]bool     // attempts whose stop was ordered
+	copies  map[string]*copying // that were ordered and not answered, by attempt
 }
 
 // sentJob is what a worker has been told about a job.
@@ -58,7 +59,7 @@ var (
 // sends earlier must not be passed to Heartbeat. The caller has checked the hello. If another living process has the
 // same worker ID, the new one is refused. Otherwise two copies of one data directory would keep evicting each other.
 func (l *Coordinator) Connect(now time.Time, stream Stream, hello *api.Hello, then func(error)) *Connection {
-	c := &Connection{hello: hello, stream: stream, jobs: map[string]*sentJob{}, stopped: map[string]bool{}}
+	c := &Connection{hello: hello, stream: stream, jobs: map[string]*sentJob{}, stopped: map[string]bool{}, copies: map[string]*copying{}}
 	address, lives := l.duplicate(now, hello)
 	if !lives {
 		l.register(now, c, then)
@@ -114,7 +115,7 @@ func (l *Coordinator) connect(now time.Time, c *Connection) {
 		for id := range w.running {
 			delete(l.running, id)
 		}
-		w.running = nil
+		w.running, w.handover = nil, nil
 		l.stale = true
 	}
 	if w.epoch != registered.Epoch || w.restarting {
@@ -160,6 +161,7 @@ func (l *Coordinator) welcome(c *Connection) {
 		Cluster: l.config.Cluster, Term: l.config.Term, Epoch: c.worker.epoch,
 		HeartbeatMillis: Heartbeat.Milliseconds(), SilenceMillis: silenceTimeout.Milliseconds(), Rates: true,
 	}}})
+	l.redirect(c)
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}})
 	for _, id := range sorted(l.jobs) {
 		c.sendStaging(l.jobs[id])
@@ -214,6 +216,7 @@ func (l *Coordinator) Heartbeat(now time.Time, c *Connection, s *api.Heartbeat) 
 		w.leaving, w.ending = s.GetLeaving(), s.GetEnding()
 		l.scheduler.SetSlots(w.id, w.slots())
 	}
+	l.hearHandover(now, c, s)
 	for _, p := range s.GetProgress() {
 		if id, err := state.ParseAttemptID(p.GetAttempt()); err == nil {
 			if a := c.worker.running[id]; a != nil {

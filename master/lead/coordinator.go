@@ -85,11 +85,12 @@ type Coordinator struct {
 	// mixedAddresses is set if some workers are on other machines, and some can be reached only from this machine.
 	mixedAddresses bool
 	gracePeriod
-	epochs   *api.Epochs // what workers were told
-	stale    bool        // epochs is older than the state
-	released []*Connection
-	began    time.Time
-	ticked   time.Time // when Tick was last called
+	epochs    *api.Epochs // what workers were told
+	stale     bool        // epochs is older than the state
+	released  []*Connection
+	meanSlots int // of the workers that were last ready; zero if there were none in this term
+	began     time.Time
+	ticked    time.Time // when Tick was last called
 }
 
 // TickInterval is how often Tick must be called.
@@ -193,6 +194,7 @@ func (l *Coordinator) Tick(now time.Time) {
 	for _, id := range sorted(l.workers) {
 		l.watch(now, l.workers[id])
 	}
+	l.watchLeaving(now)
 	l.closeReleased(now)
 	l.setSlots(now)
 	l.excluded = nil

@@ -11,9 +11,9 @@ import (
 	"fletch/master/state"
 )
 
-// A worker that leaves takes no more attempts. It finishes those that it runs, and serves its blocks as long as any
-// task may read them. Then it is declared lost, which costs no work, and told that it may end. If its time is up
-// earlier, the rest of its work runs elsewhere.
+// A worker that leaves takes no more attempts. It finishes those that it runs, and serves its blocks until other
+// workers have them (see handover) or no task reads them. Then it is declared lost, which costs no work, and told that it may end.
+// If its time is up earlier, the rest of its work runs elsewhere.
 //
 // A worker that restarts gracefully does the same until its time is up or it is idle. Then its process ends, and the next
 // process continues with its blocks, in the same epoch. Until that process connects, no other worker repeats its finished
@@ -33,13 +33,40 @@ func (l *Coordinator) Drain(id string, within time.Duration) (leaving bool, err 
 // Knows reports whether a worker belongs to the cluster, connected or not.
 func (l *Coordinator) Knows(id string) bool { return l.workers[id] != nil }
 
-// watchLeaving lets a leaving worker go once it is not needed any more or its time is up.
-func (l *Coordinator) watchLeaving(now time.Time, w *worker) {
-	switch {
-	case w.ending:
-		l.lose(now, w, "it has left before its work was done")
-	case w.leaving && len(w.running)+len(w.tries) == 0 && !l.needed(w):
-		l.lose(now, w, "it has left")
+// hasLeft is the reason for the loss of a worker that takes no work with it.
+const hasLeft = "it has left"
+
+// watchLeaving has the outputs of leaving workers copied, and lets each go once it is not needed any more or its time is up.
+func (l *Coordinator) watchLeaving(now time.Time) {
+	held := map[state.Holder][]state.AttemptID{}
+	var leaving []*worker
+	for _, id := range sorted(l.workers) {
+		if w := l.workers[id]; w.connection != nil && !w.losing && (w.leaving || w.ending) {
+			leaving, held[w.holder()] = append(leaving, w), nil
+		}
+	}
+	if len(leaving) == 0 {
+		return
+	}
+	var active []*state.Job
+	l.host.Read(func(s *state.Machine) { active = s.Active() })
+	for _, j := range active {
+		for p := range j.Held() {
+			if outputs, leaves := held[p.Holder]; leaves {
+				held[p.Holder] = append(outputs, p.Attempt)
+			}
+		}
+	}
+	for _, w := range leaving {
+		outputs := held[w.holder()]
+		idle := len(w.running)+len(w.tries)+len(outputs) == 0
+		switch {
+		case l.handOver(now, w, outputs): // a worker whose time is up does not wait for long
+		case idle && (w.ending || !l.isRead(w)):
+			l.lose(now, w, hasLeft)
+		case w.ending:
+			l.lose(now, w, "it has left before its work was done")
+		}
 	}
 }
 
@@ -52,18 +79,6 @@ func (l *Coordinator) releaseForRestart(w *worker) {
 		}
 	}
 	w.connection.send(&api.MasterMessage{Message: &api.MasterMessage_Released{Released: &api.Released{}}})
-}
-
-// needed reports whether any task may still read what a worker holds.
-func (l *Coordinator) needed(w *worker) (needed bool) {
-	l.host.Read(func(s *state.Machine) {
-		for _, j := range s.Active() {
-			for p := range j.Held() {
-				needed = needed || p.Holder == state.Holder{Worker: w.id, Epoch: w.epoch}
-			}
-		}
-	})
-	return needed
 }
 
 // release tells a worker that it may end. The worker then ends its stream.

@@ -30,6 +30,9 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		l.acknowledge(a, failed, true)
 		return
 	}
+	if w := c.worker; w.ending && w.handover != nil && len(e.GetResult().GetShuffles()) > 0 {
+		return // too late to hand its output over, so it ends with its worker
+	}
 	holder := state.Holder{Worker: c.worker.id, Epoch: e.GetEpoch()}
 	command, err := endOf(now, id, holder, e)
 	if err != nil {
@@ -40,6 +43,9 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		c.Ordered = a.ordered
 		command = c
 	case state.Fail:
+		if l.excuseReader(now, a, &c) {
+			return
+		}
 		if e.GetError().GetOfMachine() {
 			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}

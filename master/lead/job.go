@@ -21,6 +21,7 @@ type job struct {
 	machineFaults map[string]machineFault // by ID, workers whose machines lack something
 	staging       *api.StagingOrder       // what the workers were told; nil before
 	progress      progress
+	moved         map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
 
 	home             *worker       // where a step has last succeeded; nil if there is none
 	held             []heldFailure // the first one's source is being planned again

@@ -33,7 +33,6 @@ func (l *Coordinator) watch(now time.Time, w *worker) {
 		l.config.Log.Warn("a worker is silent", "worker", w.id, "for", now.Sub(w.connection.heard).Round(time.Millisecond))
 		l.Disconnect(now, w.connection, errSilent)
 	case w.connection != nil:
-		l.watchLeaving(now, w)
 	case now.Sub(w.gone) > l.config.LostAfter:
 		l.lose(now, w, fmt.Sprintf("it was gone for %v", now.Sub(w.gone).Round(100*time.Millisecond)))
 	case w.restarting: // its next process is not listening yet, which is expected
@@ -55,12 +54,17 @@ func (l *Coordinator) watch(now time.Time, w *worker) {
 // lose declares a worker lost: its attempts, and the tasks whose blocks only it held, run elsewhere.
 func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
 	w.losing = true
-	l.config.Log.Warn("a worker is lost: its tasks run elsewhere", "worker", w.id, "reason", reason)
+	if reason == hasLeft {
+		l.config.Log.Info("a worker has left", "worker", w.id)
+	} else {
+		l.config.Log.Warn("a worker is lost: its tasks run elsewhere", "worker", w.id, "reason", reason)
+	}
 	l.host.Propose(state.Lose{Worker: w.id, Epoch: w.epoch, Reason: reason, At: now, Running: oldestAttempts(slices.Collect(maps.Values(w.running)))}, func(now time.Time, _ state.Outcome, err error) {
 		w.losing = false
 		if err != nil {
 			return // another incarnation of the worker has connected meanwhile
 		}
+		l.noteHandover(now, w)
 		l.noteLoss(now, w, reason)
 		l.interruptTries(now, w)
 		for _, a := range w.running {
@@ -114,6 +118,7 @@ func (l *Coordinator) sendEpochs() {
 	m := &api.MasterMessage{Message: &api.MasterMessage_Epochs{Epochs: l.epochs}}
 	for _, id := range sorted(l.workers) {
 		if c := l.workers[id].connection; c != nil {
+			l.redirect(c)
 			c.send(m)
 		}
 	}

@@ -21,6 +21,7 @@ type producers struct {
 	version uint64         // starts from the term, as a worker may have the list of an earlier leader
 	parents []*state.Stage // the snapshots that the list was made from
 	turn    int            // the stage's FirstAttempt at that time
+	moves   int            // the job's Moves at that time
 	order   *api.ProducersOrder
 	bytes   int // of order
 	count   int // producers in all exchanges
@@ -30,7 +31,7 @@ type producers struct {
 func (l *Coordinator) start(now time.Time, s schedule.Start) {
 	l.number = max(l.number, s.Attempt.Number+1)
 	w, j := l.workers[s.Worker], l.jobs[s.Attempt.Job]
-	a := &attempt{id: s.Attempt, name: s.Attempt.String(), worker: w, ordered: now}
+	a := &attempt{id: s.Attempt, name: s.Attempt.String(), worker: w, ordered: now, moves: j.state.Moves}
 	w.running[a.id], l.running[a.id] = a, a
 	if s.Slow != "" {
 		l.note(s.Attempt.Job, now, fmt.Sprintf("stage %d, task %d is slow on %s: a second attempt runs on %s", s.Task.Stage, s.Task.Index, s.Slow, w.id))
@@ -42,7 +43,7 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 		l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: err.Error(), At: now}, func(time.Time, state.Outcome, error) {})
 		return // the slot becomes free when the job ends
 	}
-	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
+	order := &api.StartOrder{Attempt: a.name, Job: j.state.ID, Extra: s.Extra, Task: api.TaskOf(&s.Task), Omit: api.RecordsOf(j.state.QuarantinedRecords(s.Task.Stage, s.Task.Index))}
 	if len(j.state.Stages[s.Task.Stage].Parents) > 0 {
 		p := l.producersOf(j, s.Task.Stage)
 		if p.bytes > maxProducersBytes || p.count > api.MaxProducers {
@@ -51,13 +52,18 @@ func (l *Coordinator) start(now time.Time, s schedule.Start) {
 			l.host.Propose(state.Abort{Job: j.state.ID, Class: fault.Permanent, Message: message, At: now}, func(time.Time, state.Outcome, error) {})
 			return // the slot becomes free when the job ends
 		}
-		if sent.producers[s.Task.Stage] != p.version {
-			sent.producers[s.Task.Stage] = p.version
-			c.send(&api.MasterMessage{Message: &api.MasterMessage_Producers{Producers: p.order}})
-		}
+		c.sendProducers(sent, p)
 		order.Producers = p.version
 	}
 	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: order}})
+}
+
+// sendProducers sends a list, unless the worker has it.
+func (c *Connection) sendProducers(sent *sentJob, p *producers) {
+	if stage := int(p.order.GetStage()); sent.producers[stage] != p.version {
+		sent.producers[stage] = p.version
+		c.send(&api.MasterMessage{Message: &api.MasterMessage_Producers{Producers: p.order}})
+	}
 }
 
 // describe sends a worker the order for a job, unless it has it. If filesOnly is set, the job's executor runs none of its code, and can perform
@@ -125,7 +131,7 @@ func (l *Coordinator) environmentFor(j *state.Job, worker *api.Hello) (m *api.En
 	return m, err
 }
 
-// producersOf returns what a stage reads. The list is made once, and again only after a loss has changed it.
+// producersOf returns what a stage reads. The list is made once, and again only after a loss or a handover has changed it.
 func (l *Coordinator) producersOf(j *job, stage int) *producers {
 	var parents []*state.Stage
 	for _, p := range j.state.Stages[stage].Parents {
@@ -133,10 +139,10 @@ func (l *Coordinator) producersOf(j *job, stage int) *producers {
 	}
 	known := j.producers[stage]
 	turn := j.state.Stages[stage].FirstAttempt
-	if known != nil && known.turn == turn && slices.Equal(known.parents, parents) {
+	if known != nil && known.turn == turn && known.moves == j.state.Moves && slices.Equal(known.parents, parents) {
 		return known
 	}
-	p := &producers{parents: parents, turn: turn, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
+	p := &producers{parents: parents, turn: turn, moves: j.state.Moves, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
 	if p.version = l.config.Term << 32; known != nil {
 		p.version = known.version
 	}

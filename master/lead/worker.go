@@ -28,6 +28,9 @@ type worker struct {
 	ending     bool        // its time to leave is up
 	restarting bool        // its next process will take over all that it holds
 	probe      probe
+	handover   *handover // nil unless it leaves for good
+	moving     int       // proposed commands that move outputs from or to it
+	received   int       // outputs that it was ordered to copy
 }
 
 // attempt was ordered and is not known to have ended.
@@ -40,6 +43,7 @@ type attempt struct {
 	rows, bytes int64
 	calls       plan.CallCounts
 	deciding    bool // its end is proposed
+	moves       int  // state.Job.Moves when it was ordered; zero if that is unknown
 }
 
 // since returns the earliest known time at which the attempt existed.

@@ -82,7 +82,7 @@ func TestAdoptedCalls(t *testing.T) {
 	}
 	addJob(t, m, "b", 1)
 	d := Assign(m.Active(), []Worker{w}, Round{Term: 2, Next: 1})
-	if wantStarts(t, d, "a0:w1"); !t.Failed() && d.Starts[0].Attempt.Stage != 2 {
+	if wantStarts(t, d, "a0:w1 b0:w1"); !t.Failed() && d.Starts[0].Attempt.Stage != 2 {
 		t.Errorf("it starts %s", d.Starts[0].Attempt)
 	}
 }

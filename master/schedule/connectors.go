@@ -1,6 +1,7 @@
 package schedule
 
 import (
+	"math"
 	"slices"
 
 	"fletch/master/state"
@@ -30,12 +31,19 @@ func limitsOf(j *state.Job) (limits []limit) {
 }
 
 // atLimit reports whether another attempt of a stage would exceed the concurrency of a connector.
-func (q *queue) atLimit(stage int) bool {
-	return slices.ContainsFunc(q.limits, func(l limit) bool {
-		running := 0
+func (q *queue) atLimit(stage int) bool { return q.room(stage) <= 0 }
+
+// room returns how many more attempts of a stage its connectors allow.
+func (q *queue) room(stage int) int {
+	room := math.MaxInt
+	for _, l := range q.limits {
+		free := l.most
 		for _, s := range l.stages {
-			running += q.byStage[s]
+			free -= q.byStage[s]
 		}
-		return running >= l.most && slices.Contains(l.stages, stage)
-	})
+		if slices.Contains(l.stages, stage) {
+			room = min(room, free)
+		}
+	}
+	return room
 }

@@ -216,13 +216,14 @@ func earlier(a, b time.Time) time.Time {
 	return a
 }
 
-// queues is a heap: the job with the fewest running attempts first, then the one that was submitted first.
+// queues is a heap: the job with the fewest running attempts for its priority first, then by priority, then by submission.
 type queues []*queue
 
 func (qs queues) Len() int      { return len(qs) }
 func (qs queues) Swap(i, j int) { qs[i], qs[j] = qs[j], qs[i] }
 func (qs queues) Less(i, j int) bool {
-	return cmp.Or(cmp.Compare(qs[i].running, qs[j].running), cmp.Compare(qs[i].rank, qs[j].rank)) < 0
+	return cmp.Or(cmp.Compare(qs[i].running*qs[j].shares(), qs[j].running*qs[i].shares()), cmp.Compare(qs[j].shares(), qs[i].shares()),
+		cmp.Compare(qs[i].rank, qs[j].rank)) < 0
 }
 
 // Push implements heap.Interface.

@@ -102,6 +102,8 @@ func TestAssignProperties(t *testing.T) {
 		running, perJob := checkStops(t, m, workers, d)
 		could := startable(m.Active(), running, now)
 		checkStarts(t, m, workers, d, could)
+		all := d
+		d.Starts = slices.DeleteFunc(slices.Clone(d.Starts), func(s Start) bool { return s.Extra })
 		for _, s := range d.Starts {
 			running[taskName(s.Attempt.Job, s.Attempt.Stage, s.Attempt.Task)] = true
 			perJob[s.Attempt.Job]++
@@ -118,7 +120,7 @@ func TestAssignProperties(t *testing.T) {
 		for i := range shuffled {
 			shuffled[i].Running = rapid.Permutation(shuffled[i].Running).Draw(t, "running")
 		}
-		if retry := Assign(m.Active(), shuffled, round); show(retry) != show(d) {
+		if retry := Assign(m.Active(), shuffled, round); show(retry) != show(all) {
 			t.Fatalf("in another order of workers: %+v instead of %+v", retry, d)
 		}
 	})
@@ -151,9 +153,13 @@ func checkStops(t *rapid.T, m *state.Machine, workers []Worker, d Decision) (map
 // checkStarts checks that each started task was startable, is started once, fits into the worker's slots, and is
 // numbered in order.
 func checkStarts(t *rapid.T, m *state.Machine, workers []Worker, d Decision, could []ready) {
-	used := make(map[string]int)
+	used, extra := make(map[string]int), make(map[string]int)
 	for i, s := range d.Starts {
-		used[s.Worker]++
+		if s.Extra {
+			extra[s.Worker]++
+		} else {
+			used[s.Worker]++
+		}
 		at := slices.IndexFunc(could, func(r ready) bool { return r.attempt(7, 100+uint64(i)) == s.Attempt })
 		if at < 0 || !reflect.DeepEqual(could[at].task.Task, s.Task) {
 			t.Fatalf("start %d is of %s, which can't be started", i, s.Attempt)
@@ -162,6 +168,9 @@ func checkStarts(t *rapid.T, m *state.Machine, workers []Worker, d Decision, cou
 	}
 	checkAvoids(t, workers, d, m)
 	for _, w := range workers {
+		if filled := len(w.Running) + used[w.ID]; extra[w.ID] > 0 && (filled < w.Slots || filled+extra[w.ID] > Overcommit*w.Slots) {
+			t.Fatalf("%s starts %d extra attempts with %d of %d slots filled", w.ID, extra[w.ID], filled, w.Slots)
+		}
 		if used[w.ID] > max(0, w.Slots-len(w.Running)) {
 			t.Fatalf("%s starts %d with %d slots, %d running", w.ID, used[w.ID], w.Slots, len(w.Running))
 		}

@@ -32,6 +32,7 @@ type Start struct {
 	Attempt state.AttemptID
 	Task    plan.Task
 	Slow    string // the worker whose attempt at this task is slow; empty if there is none
+	Extra   bool   // the worker has no free slot, but the job is below its fair share
 }
 
 // Stop orders the end of an attempt that can't win any more.

@@ -14,6 +14,7 @@ import (
 type Scheduler struct {
 	workers     map[string]*worker
 	free        freeWorkers
+	slots       int // of all workers
 	attempts    map[state.AttemptID]*attempt
 	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
 	rounds      uint64            // decisions so far
@@ -49,6 +50,7 @@ func (s *Scheduler) Put(w Worker) {
 	s.Remove(w.ID)
 	known := &worker{id: w.ID, slots: w.Slots, index: notInHeap}
 	s.workers[w.ID] = known
+	s.slots += w.Slots
 	for _, id := range w.Running {
 		if s.attempts[id] == nil {
 			a := s.add(id, known)
@@ -62,6 +64,7 @@ func (s *Scheduler) Put(w Worker) {
 // SetSlots changes how many attempts a worker may run at once. Attempts beyond the new limit continue.
 func (s *Scheduler) SetSlots(id string, slots int) {
 	if w := s.workers[id]; w != nil && w.slots != slots {
+		s.slots += slots - w.slots
 		w.slots = slots
 		s.free.update(w)
 	}
@@ -78,8 +81,7 @@ func (s *Scheduler) Remove(id string) {
 			s.drop(a)
 		}
 	}
-	w.slots = 0
-	s.free.update(w)
+	s.SetSlots(id, 0)
 	delete(s.workers, id)
 }
 
@@ -134,14 +136,14 @@ func (s *Scheduler) queue(job string) *queue {
 
 // Assign gives free slots to pending tasks, in this order:
 //
-//   - The job with the fewest running attempts comes first, then the job that was submitted first.
+//   - The job with the fewest running attempts for its priority comes first, then the higher priority, then the earlier submission.
 //   - Within a job the latest stage comes first, because it frees what the earlier ones wrote.
 //   - Within a stage the lowest index comes first.
 //
 // The worker with the most free slots gets the task. A worker that the task avoids, because it failed there, gets it
 // only if the task avoids all workers: a broken worker always has free slots, while the others are busy. A running task
 // is not started again, unless it is slow and nothing else needs the slot. If all free workers are excluded from a job, the
-// job waits. Tasks that make calls need no slot: see startCalls.
+// job waits. Tasks that make calls need no slot: see startCalls. Nor do those of a job below its fair share: see startExtra.
 //
 // The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
 // attempts that Assign starts count as running from then on.
@@ -175,6 +177,7 @@ func (s *Scheduler) Assign(jobs []*state.Job, round Round) Decision {
 	for _, offer := range retry {
 		offer()
 	}
+	s.startExtra(jobs, round, &d)
 	if s.free.Len() > 0 {
 		s.speculate(jobs, round, &d)
 		for _, j := range jobs {

@@ -84,12 +84,8 @@ func (s *Scheduler) speculate(jobs []*state.Job, round Round, d *Decision) {
 	slices.SortFunc(slow, func(x, y slowTask) int {
 		return cmp.Or(cmp.Compare(y.factor, x.factor), x.attempt.id.Compare(y.attempt.id))
 	})
-	slots := 0
-	for _, w := range s.workers {
-		slots += w.slots
-	}
 	for _, slowest := range slow {
-		if s.speculative >= max(slots/speculationShare, 1) {
+		if s.speculative >= max(s.slots/speculationShare, 1) {
 			return
 		}
 		excluded := round.Excluded[slowest.queue.job.ID]

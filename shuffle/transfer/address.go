@@ -15,6 +15,7 @@ import (
 const (
 	blocksPattern = "GET /v1/jobs/{job}/shuffle/{exchange}/{partitions}"
 	verifyPattern = "GET /v1/jobs/{job}/shuffle/{exchange}/{partitions}/verify"
+	outputPattern = "GET /v1/jobs/{job}/shuffle/outputs/{attempt}"
 )
 
 // maxURL is the length of the longest request line that gets an answer. It has room for as many names as a query may have, each as long as

@@ -22,6 +22,7 @@ func NewHandler(r *Registry) *Handler {
 	h := &Handler{registry: r}
 	h.mux.HandleFunc(blocksPattern, h.blocks)
 	h.mux.HandleFunc(verifyPattern, h.verify)
+	h.mux.HandleFunc(outputPattern, h.output)
 	return h
 }
 

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/master/schedule"
 	"fletch/master/state"
 )
 
@@ -25,7 +26,12 @@ func (x *attemptChecker) begun(t *attempt) {
 			filled++
 		}
 	}
-	if filled > a.slots {
+	most := a.slots
+	if t.order.GetExtra() {
+		w.stats.Extra++
+		most *= schedule.Overcommit
+	}
+	if filled > most && t.callOperator() == nil {
 		w.violated(slotsKept, "%s has %d slots and runs %d attempts", a.id, a.slots, filled)
 	}
 	x.checkConcurrency(t)

@@ -31,6 +31,7 @@ const (
 	stepsAllowed
 	concurrencyKept
 	roundsBounded
+	handedOver
 )
 
 // checks compares what happens with the invariants.
@@ -107,6 +108,7 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 		c.ended(j)
 		return
 	}
+	c.world.stats.Moves += j.Moves - was.Moves
 	lost := c.loops(command, was, j)
 	back := lost
 	for i, before := range was.Stages {
@@ -128,6 +130,7 @@ func (c *checks) changed(command state.Command, was, j *state.Job) {
 			case old.Committed && !t.Committed:
 				lost = true
 				c.world.stats.Reruns++
+				c.keptWork(command, j, old.Winner)
 				if !back { // otherwise it may have read the result of a loop
 					c.lost(command, j, old)
 				}

@@ -10,7 +10,7 @@
 //	network    hosts, connections, calls      process   runs, is stopped as by SIGSTOP, ends
 //	raft       terms and the log              replica   a master's copy of the state
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
-//	worker     an agent; link: its connection to the leader; leaving; attempt and step: what it runs
+//	worker     an agent; link: its connection to the leader; leaving, handover; attempt and step: what it runs
 //	job        a random graph; its answer     records, operators, connector: what attempts do with data
 //	loop       rounds and their invariant      pieces: checkpoints and saved states
 //	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants
@@ -35,7 +35,7 @@
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.
 //  6. What a winner has read from an order-dependent stage is still valid output, and the same holds for everything that its
 //     producers have read.
-//  7. No worker runs more attempts than it has slots, besides those that make calls.
+//  7. No worker runs more attempts than it has slots, besides those that make calls, and as many extra ones.
 //  8. After the last job nothing is left: no attempts, no blocks, no parts that will never be published. Only a worker that begins
 //     an output after its job has ended may leave it staged.
 //  9. One leader has at most two attempts of a task running, and second attempts take at most a quarter of the slots.
@@ -54,6 +54,7 @@
 //  19. The attempts that one leader has ordered keep to the concurrency of connectors.
 //  20. A loop goes back only if its state is lost, and then to the last saved one, unless what it has read can't be made again in the same
 //     way. No blocks or pieces that count are freed with the earlier rounds.
+//  21. If workers only leave with notice, and one stays, no finished task runs again and no loop goes back.
 //
 // # Running it
 //

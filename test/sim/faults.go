@@ -21,7 +21,7 @@ type luck struct {
 
 // kinds are the faults. Each of them ends after a while.
 var kinds = []func(*world){
-	(*world).killWorker, (*world).stopWorker, (*world).drainWorker, (*world).pauseWorker, (*world).killExecutor, (*world).loseBlocks,
+	(*world).killWorker, (*world).stopWorker, (*world).drainWorker, (*world).reclaimWorker, (*world).pauseWorker, (*world).killExecutor, (*world).loseBlocks,
 	(*world).killMaster, (*world).stopMaster, (*world).restartMasters, (*world).electMaster,
 	(*world).cutWay, (*world).isolate, (*world).tearConnection, (*world).slowDown, (*world).unmount,
 }
@@ -256,7 +256,7 @@ func (w *world) heal() {
 	sick = w.rand.IntN(min(len(w.workers), small.workers)) // the others have to finish everything in time
 	for i, k := range w.rand.Perm(len(w.workers)) {
 		switch o := w.workers[k]; {
-		case i < sick:
+		case i < sick && !w.churn:
 			o.host.mute, o.host.deaf = true, true
 		case o.agent == nil:
 			o.start()

@@ -32,7 +32,7 @@ func (t *attempt) fetch() {
 		return
 	}
 	h := &t.holders[t.at]
-	if a.over(h.epoch) {
+	if len(h.attempts) > 0 && a.over(h.epoch) {
 		t.lose(h.attempts, "the epoch of their worker is over")
 		return
 	}
@@ -98,7 +98,7 @@ func (t *attempt) failed(try int) {
 // giveUp ends the attempt if it still has to read from a worker whose epoch has ended.
 func (t *attempt) giveUp() {
 	for _, h := range t.holders[t.at:] {
-		if t.agent.over(h.epoch) {
+		if len(h.attempts) > 0 && t.agent.over(h.epoch) {
 			t.lose(h.attempts, "the epoch of their worker is over")
 			return
 		}

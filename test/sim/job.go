@@ -46,7 +46,7 @@ func newJob(w *world, id string) *job {
 	if d.graph.HasCheckpoints() || d.graph.HasLoops() && w.chance(4, 5) {
 		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
 	}
-	j.settings.MaxLost = mostLost
+	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {
 		j.settings.MaxFailedRecords = plan.MaxFailedRecords
 	}

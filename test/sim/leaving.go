@@ -11,12 +11,13 @@ import (
 
 // leaving says how far an agent is in leaving its cluster.
 type leaving struct {
-	begun  bool
-	by     time.Duration // the deadline
-	ending bool          // the deadline has passed, and the leader is being told
-	pauses bool          // the next process is to continue with what this one holds
-	frozen bool          // the list of it is written, or being written
-	kept   time.Duration // since when it is written; zero before
+	begun    bool
+	by       time.Duration // the deadline
+	ending   bool          // the deadline has passed, and the leader is being told
+	reserved time.Duration // after that, for the last handover; zero unless its machine is reclaimed
+	pauses   bool          // the next process is to continue with what this one holds
+	frozen   bool          // the list of it is written, or being written
+	kept     time.Duration // since when it is written; zero before
 }
 
 const (
@@ -58,7 +59,7 @@ func (a *agent) lookAtLeaving() {
 	late := a.world.now - l.by
 	empty := len(a.attempts) == 0 && len(a.held) == 0 && len(a.outcomes) == 0
 	switch {
-	case !a.link.welcomed && (late >= 0 || empty), late >= releaseWait:
+	case !a.link.welcomed && (late >= 0 && len(a.held) == 0 || empty), late >= max(releaseWait, l.reserved):
 		a.leave("its time is up, or nobody is there")
 	case late >= 0 && !l.ending:
 		l.ending = true

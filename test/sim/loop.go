@@ -95,6 +95,7 @@ func (c *checks) loops(command state.Command, was, j *state.Job) (back bool) {
 			continue
 		}
 		w.stats.Rollbacks++
+		c.keptWork(command, j, &j.Graph.Nodes[l.Head])
 		fail, _ := command.(state.Fail)
 		lost := slices.ContainsFunc(before.Current.Blocks, func(p state.Producer) bool {
 			of, _ := w.raft.truth.Worker(p.Holder.Worker)

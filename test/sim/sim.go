@@ -31,6 +31,7 @@ type Result struct {
 type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms int
 	Rounds, Rollbacks, Resets                 int
+	Moves, Refusals, Redirects, Extra         int
 	Steps, Replans                            int
 	Calls, Repeats, Pauses                    int
 	Ended                                     [state.Cancelled + 1]int // jobs, by status
@@ -45,6 +46,10 @@ func (s *Stats) Add(o Stats) {
 	s.Terms += o.Terms
 	s.Steps += o.Steps
 	s.Replans += o.Replans
+	s.Moves += o.Moves
+	s.Refusals += o.Refusals
+	s.Redirects += o.Redirects
+	s.Extra += o.Extra
 	s.Rounds += o.Rounds
 	s.Rollbacks += o.Rollbacks
 	s.Resets += o.Resets
@@ -130,11 +135,15 @@ func newWorld(config Config) *world {
 	w.plannedFailures = &plannedFailures{world: w, meant: map[string]bool{}, failures: map[stageAttempt]int{}}
 	w.service = newService(w)
 	w.drawLuck()
+	if config.Seed%churnEvery == 0 {
+		w.drawChurn()
+	}
 	w.drawLimits()
 	for i := range pick(w, []int{1, 3, 3, 3, 5}) {
 		w.masters = append(w.masters, newMaster(w, fmt.Sprintf("m%d", i+1)))
 	}
 	w.raft = newRaft(w)
+	w.raft.apply([]state.Command{state.Raise{Version: 2}})
 	for i := range w.scale.least + w.rand.IntN(w.scale.workers-w.scale.least+1) {
 		o := newWorker(w, fmt.Sprintf("w%d", i+1))
 		w.workers, w.byName[o.id] = append(w.workers, o), o

@@ -29,6 +29,9 @@ func TestSchedules(t *testing.T) {
 		stats.Add(r.Stats)
 	}
 	t.Logf("%d schedules from seed %d on: %+v", *schedules, first, stats)
+	if *schedules >= 100 && min(stats.Moves, stats.Refusals, stats.Redirects, stats.Extra) == 0 {
+		t.Error("no schedule has had a handover, a receiver that leaves, a redirected reader, or an extra attempt")
+	}
 }
 
 // TestSameSeed runs schedules twice. The events must be the same, or failures could not be repeated.

@@ -39,6 +39,7 @@ type agent struct {
 	outcomes []*ending // that the leader has not acknowledged
 	held     map[string]*written
 	leaving  leaving
+	copied   []*api.Copied // for the next heartbeat
 	pauses   ratelimit.Pauses
 }
 
@@ -143,7 +144,7 @@ func (a *agent) welcome(m *api.Welcome) error {
 		}
 		a.outcomes = ended
 	}
-	a.epoch = m.GetEpoch()
+	a.epoch, a.copied = m.GetEpoch(), nil
 	for _, o := range a.outcomes {
 		o.sent = never
 	}
@@ -163,6 +164,11 @@ func (a *agent) obey(m *api.MasterMessage) {
 		if j := a.job(m.Producers.GetJob()); j != nil {
 			j.producers[m.Producers.GetStage()] = m.Producers
 		}
+		for _, t := range a.attempts {
+			t.follow(m.Producers)
+		}
+	case *api.MasterMessage_Copy:
+		a.copyOutputs(m.Copy)
 	case *api.MasterMessage_Epochs:
 		a.learn(m.Epochs)
 	case *api.MasterMessage_Start:
@@ -249,7 +255,8 @@ func (a *agent) attempt(name string) *attempt {
 
 // heartbeat returns what the leader has to know now. It repeats what the leader has not acknowledged for a while.
 func (a *agent) heartbeat() *api.Heartbeat {
-	m := &api.Heartbeat{Leaving: a.leaving.begun, Ending: a.leaving.ending, Kept: a.leaving.kept > 0}
+	m := &api.Heartbeat{Leaving: a.leaving.begun, Ending: a.leaving.ending, Kept: a.leaving.kept > 0, ForGood: a.leaving.begun && !a.leaving.pauses}
+	m.Copied, a.copied = a.copied, nil
 	for _, o := range a.outcomes {
 		if a.world.now-o.sent >= a.link.every {
 			o.sent = a.world.now

@@ -76,8 +76,21 @@ func (j *job) setProducers(m *api.Producers) error {
 		}
 		of[int(x.GetExchange())] = wrote
 	}
+	j.follow(j.producers[int(m.GetStage())].of, of, m.GetOwn())
 	j.producers[int(m.GetStage())] = producers{m.GetVersion(), of}
 	return nil
+}
+
+// follow tells running readers of the outputs that have another holder in a new list. own is this worker's address.
+func (j *job) follow(before, after map[int][]shuffle.Producer, own string) {
+	for exchange, list := range before {
+		for i, from := range list[:min(len(list), len(after[exchange]))] {
+			if to := after[exchange][i]; to.Attempt == from.Attempt && to != from {
+				from.Worker, to.Worker = cmp.Or(from.Worker, own), cmp.Or(to.Worker, own)
+				j.attempts.Shuffle.Move(from, to)
+			}
+		}
+	}
 }
 
 // start starts an attempt. If the order is invalid, the attempt ends at once.

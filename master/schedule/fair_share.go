@@ -1,0 +1,99 @@
+package schedule
+
+import (
+	"cmp"
+	"container/heap"
+	"slices"
+
+	"fletch/master/state"
+)
+
+// Overcommit is how many times its slots a worker runs at most, with extra attempts.
+const Overcommit = 2
+
+// shares is the job's weight when the slots are divided.
+func (q *queue) shares() int { return 1 << (q.job.Settings.Priority + state.MaxPriority) }
+
+// startExtra starts tasks of jobs that have less than their fair share of the slots, on workers whose slots other jobs fill. The attempts
+// share the cores, so nothing is preempted. Such a worker has no free slot until it is back within its limit.
+func (s *Scheduler) startExtra(jobs []*state.Job, round Round, d *Decision) {
+	if len(jobs) < 2 {
+		return
+	}
+	var waiting queues
+	shares := 0
+	for _, j := range jobs {
+		q := s.queues[j.ID]
+		pending := q.pending()
+		if q.running+pending > 0 {
+			shares += q.shares()
+		}
+		if pending > 0 {
+			waiting = append(waiting, q)
+		}
+	}
+	for heap.Init(&waiting); waiting.Len() > 0; {
+		q := heap.Pop(&waiting).(*queue)
+		if fair := max(s.slots*q.shares()/shares, 1); q.running < fair {
+			s.fill(q, fair, round, d)
+		}
+	}
+}
+
+// fill starts extra attempts of a job until it has that many, on the least busy workers in turn.
+func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
+	own := map[*worker]int{}
+	for _, a := range q.attempts {
+		for ; a != nil; a = a.next {
+			if !a.calls {
+				own[a.worker]++
+			}
+		}
+	}
+	// An executor runs as many attempts at a time as its worker has slots.
+	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < Overcommit*w.slots && own[w] < w.slots }
+	var hosts []*worker
+	for _, w := range s.workers {
+		if hasRoom(w) && !round.Excluded[q.job.ID][w.id] {
+			hosts = append(hosts, w)
+		}
+	}
+	slices.SortFunc(hosts, func(a, b *worker) int { return cmp.Or(cmp.Compare(b.free(), a.free()), cmp.Compare(a.id, b.id)) })
+	for q.stage, q.open = len(q.job.Stages), false; q.running < fair && len(hosts) > 0; {
+		t := q.take(round.Now)
+		if t == nil {
+			return
+		}
+		if len(t.Failures)+len(t.CutOff) > 0 { // perhaps it had to give way for lack of memory, as would the tasks after it
+			q.offer(t.Stage, t.Index)
+			return
+		}
+		w := hosts[0]
+		s.start(q, t, w, round, d)
+		d.Starts[len(d.Starts)-1].Extra = true
+		own[w]++
+		if hosts = hosts[1:]; hasRoom(w) {
+			hosts = append(hosts, w)
+		}
+	}
+}
+
+// pending returns about how many more slots the job could fill now.
+func (q *queue) pending() (n int) {
+	for i, s := range q.job.Stages {
+		if q.startable(i) && !q.makesCalls(i) {
+			n += max(min(s.Len()-s.Committed-q.byStage[i], q.room(i)), 0)
+		}
+	}
+	return n
+}
+
+// Tasks returns how many tasks fill a slot, and how many wait for one, as of the last decision.
+func (s *Scheduler) Tasks() (running, pending int) {
+	for _, q := range s.queues {
+		if q.job != nil {
+			running, pending = running+q.running, pending+q.pending()
+		}
+	}
+	return running, pending
+}

@@ -1,0 +1,91 @@
+package transfer
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"net/url"
+	"os"
+	"strconv"
+	"time"
+
+	"fletch/shuffle"
+)
+
+// output answers with the whole file of an output.
+func (h *Handler) output(w http.ResponseWriter, r *http.Request) {
+	attempt := r.PathValue("attempt")
+	f := h.registry.file(r.PathValue("job"), attempt)
+	size, err := sizeOf(f)
+	if err != nil {
+		answer(w, http.StatusNotFound, gone{Attempts: []string{attempt}, Reason: err.Error()})
+		return
+	}
+	w.Header().Set("Content-Type", "application/octet-stream")
+	w.Header().Set("Content-Length", strconv.FormatInt(size, 10))
+	out := sender{w: w, control: http.NewResponseController(w)}
+	if err := out.long(f, shuffle.Section{Length: size}); err != nil {
+		panic(http.ErrAbortHandler) // the receiver sees a transfer that breaks off
+	}
+	h.sent.Add(size)
+}
+
+func sizeOf(f *shuffle.File) (int64, error) {
+	if f == nil {
+		return 0, errors.New("it has no output here")
+	}
+	open, err := f.Open()
+	if err != nil {
+		return 0, err
+	}
+	defer open.Close()
+	return open.Seek(0, io.SeekEnd)
+}
+
+// A copy is given up if copyStepBytes take longer than copyStepTime. That is short, because another receiver has to fit into the same notice.
+const (
+	copyStepBytes = 1 << 20
+	copyStepTime  = 5 * time.Second
+)
+
+var errStalled = errors.New("the transfer has stalled")
+
+// Copy makes a new file at path with a whole output of another worker, and verifies it. The error is a *shuffle.GoneError if the output is
+// missing or damaged. After an error, the caller removes the file.
+func (c *Client) Copy(ctx context.Context, worker, attempt, path string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return err
+	}
+	if err := errors.Join(c.download(ctx, worker, attempt, f), f.Close()); err != nil {
+		return err
+	}
+	if err := shuffle.FileAt(attempt, path).Verify(ctx); err != nil {
+		return &shuffle.GoneError{Attempts: []string{attempt}, Reason: err.Error()}
+	}
+	return nil
+}
+
+func (c *Client) download(ctx context.Context, worker, attempt string, to io.Writer) error {
+	ctx, cancel := context.WithCancelCause(ctx)
+	defer cancel(nil)
+	stalled := time.AfterFunc(copyStepTime, func() { cancel(errStalled) })
+	defer stalled.Stop()
+	response, err := c.get(ctx, fmt.Sprintf("http://%s/v1/jobs/%s/shuffle/outputs/%s", worker, url.PathEscape(c.job), url.PathEscape(attempt)))
+	if err != nil {
+		return err
+	}
+	if response.StatusCode != http.StatusOK || response.ContentLength < 0 {
+		return responseError(response)
+	}
+	defer response.Body.Close()
+	for rest := response.ContentLength; rest > 0; rest -= copyStepBytes {
+		stalled.Reset(copyStepTime)
+		if _, err := io.CopyN(to, response.Body, min(rest, copyStepBytes)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
