@@ -36,6 +36,8 @@ var callers = map[string][]trust.Role{
 	Cluster_AddToken_FullMethodName:     {trust.Admin},
 	Cluster_RevokeToken_FullMethodName:  {trust.Admin},
 	Cluster_ListTokens_FullMethodName:   {trust.Admin},
+	Cluster_Backup_FullMethodName:       {trust.Admin},
+	Cluster_Restore_FullMethodName:      {trust.Admin},
 	Workers_Connect_FullMethodName:      {trust.Worker},
 }
 

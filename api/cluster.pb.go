@@ -211,13 +211,16 @@ func (x *StatusRequest) GetMasters() bool {
 }
 
 type StatusReply struct {
-	state         protoimpl.MessageState `protogen:"open.v1"`
-	Cluster       string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // its id
-	Version       string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // of this master
-	Leader        string                 `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`   // address; empty if none is known
-	Masters       []*Master              `protobuf:"bytes,4,rep,name=masters,proto3" json:"masters,omitempty"`
-	Workers       []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"` // as the leader knows them; empty from a follower
-	Jobs          []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`       // without stages; the latest ones; empty from a follower
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Cluster string                 `protobuf:"bytes,1,opt,name=cluster,proto3" json:"cluster,omitempty"` // its id
+	Version string                 `protobuf:"bytes,2,opt,name=version,proto3" json:"version,omitempty"` // of this master
+	Leader  string                 `protobuf:"bytes,3,opt,name=leader,proto3" json:"leader,omitempty"`   // address; empty if none is known
+	Masters []*Master              `protobuf:"bytes,4,rep,name=masters,proto3" json:"masters,omitempty"`
+	Workers []*Worker              `protobuf:"bytes,5,rep,name=workers,proto3" json:"workers,omitempty"` // as the leader knows them; empty from a follower
+	Jobs    []*Job                 `protobuf:"bytes,6,rep,name=jobs,proto3" json:"jobs,omitempty"`       // without stages; the latest ones; empty from a follower
+	// Since 1.8:
+	Leads         bool `protobuf:"varint,7,opt,name=leads,proto3" json:"leads,omitempty"`       // this is the leader's answer
+	Forwards      bool `protobuf:"varint,8,opt,name=forwards,proto3" json:"forwards,omitempty"` // this master forwards calls to the leader if the caller allows it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -292,6 +295,20 @@ func (x *StatusReply) GetJobs() []*Job {
 		return x.Jobs
 	}
 	return nil
+}
+
+func (x *StatusReply) GetLeads() bool {
+	if x != nil {
+		return x.Leads
+	}
+	return false
+}
+
+func (x *StatusReply) GetForwards() bool {
+	if x != nil {
+		return x.Forwards
+	}
+	return false
 }
 
 type Master struct {
@@ -2770,6 +2787,222 @@ func (x *ListTokensReply) GetTokens() []*Token {
 	return nil
 }
 
+type BackupRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Stale         bool                   `protobuf:"varint,1,opt,name=stale,proto3" json:"stale,omitempty"` // from this master's own log, without a leader
+	User          string                 `protobuf:"bytes,2,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupRequest) Reset() {
+	*x = BackupRequest{}
+	mi := &file_cluster_proto_msgTypes[41]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupRequest) ProtoMessage() {}
+
+func (x *BackupRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[41]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
+func (*BackupRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{41}
+}
+
+func (x *BackupRequest) GetStale() bool {
+	if x != nil {
+		return x.Stale
+	}
+	return false
+}
+
+func (x *BackupRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+type BackupReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Backup        []byte                 `protobuf:"bytes,1,opt,name=backup,proto3" json:"backup,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *BackupReply) Reset() {
+	*x = BackupReply{}
+	mi := &file_cluster_proto_msgTypes[42]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *BackupReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*BackupReply) ProtoMessage() {}
+
+func (x *BackupReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[42]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
+func (*BackupReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{42}
+}
+
+func (x *BackupReply) GetBackup() []byte {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+type RestoreRequest struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"` // random
+	Backup        []byte                 `protobuf:"bytes,2,opt,name=backup,proto3" json:"backup,omitempty"`
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreRequest) Reset() {
+	*x = RestoreRequest{}
+	mi := &file_cluster_proto_msgTypes[43]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreRequest) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreRequest) ProtoMessage() {}
+
+func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[43]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
+func (*RestoreRequest) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{43}
+}
+
+func (x *RestoreRequest) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *RestoreRequest) GetBackup() []byte {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+func (x *RestoreRequest) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
+type RestoreReply struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Jobs          int32                  `protobuf:"varint,1,opt,name=jobs,proto3" json:"jobs,omitempty"`
+	Unfinished    []*Job                 `protobuf:"bytes,2,rep,name=unfinished,proto3" json:"unfinished,omitempty"` // they have failed; without stages
+	Tokens        int32                  `protobuf:"varint,3,opt,name=tokens,proto3" json:"tokens,omitempty"`        // they are revoked
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *RestoreReply) Reset() {
+	*x = RestoreReply{}
+	mi := &file_cluster_proto_msgTypes[44]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *RestoreReply) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*RestoreReply) ProtoMessage() {}
+
+func (x *RestoreReply) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[44]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
+func (*RestoreReply) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{44}
+}
+
+func (x *RestoreReply) GetJobs() int32 {
+	if x != nil {
+		return x.Jobs
+	}
+	return 0
+}
+
+func (x *RestoreReply) GetUnfinished() []*Job {
+	if x != nil {
+		return x.Unfinished
+	}
+	return nil
+}
+
+func (x *RestoreReply) GetTokens() int32 {
+	if x != nil {
+		return x.Tokens
+	}
+	return 0
+}
+
 var File_cluster_proto protoreflect.FileDescriptor
 
 const file_cluster_proto_rawDesc = "" +
@@ -2789,14 +3022,16 @@ const file_cluster_proto_rawDesc = "" +
 	"\x06tokens\x18\b \x01(\bR\x06tokensJ\x04\b\t\x10\n" +
 	"\")\n" +
 	"\rStatusRequest\x12\x18\n" +
-	"\amasters\x18\x01 \x01(\bR\amasters\"\xd7\x01\n" +
+	"\amasters\x18\x01 \x01(\bR\amasters\"\x89\x02\n" +
 	"\vStatusReply\x12\x18\n" +
 	"\acluster\x18\x01 \x01(\tR\acluster\x12\x18\n" +
 	"\aversion\x18\x02 \x01(\tR\aversion\x12\x16\n" +
 	"\x06leader\x18\x03 \x01(\tR\x06leader\x12+\n" +
 	"\amasters\x18\x04 \x03(\v2\x11.fletch.v1.MasterR\amasters\x12+\n" +
 	"\aworkers\x18\x05 \x03(\v2\x11.fletch.v1.WorkerR\aworkers\x12\"\n" +
-	"\x04jobs\x18\x06 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\"z\n" +
+	"\x04jobs\x18\x06 \x03(\v2\x0e.fletch.v1.JobR\x04jobs\x12\x14\n" +
+	"\x05leads\x18\a \x01(\bR\x05leads\x12\x1a\n" +
+	"\bforwards\x18\b \x01(\bR\bforwards\"z\n" +
 	"\x06Master\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -2998,8 +3233,22 @@ const file_cluster_proto_rawDesc = "" +
 	"\x10RevokeTokenReply\"\x13\n" +
 	"\x11ListTokensRequest\";\n" +
 	"\x0fListTokensReply\x12(\n" +
-	"\x06tokens\x18\x01 \x03(\v2\x10.fletch.v1.TokenR\x06tokens2\xd8\n" +
+	"\x06tokens\x18\x01 \x03(\v2\x10.fletch.v1.TokenR\x06tokens\"9\n" +
+	"\rBackupRequest\x12\x14\n" +
+	"\x05stale\x18\x01 \x01(\bR\x05stale\x12\x12\n" +
+	"\x04user\x18\x02 \x01(\tR\x04user\"%\n" +
+	"\vBackupReply\x12\x16\n" +
+	"\x06backup\x18\x01 \x01(\fR\x06backup\"L\n" +
+	"\x0eRestoreRequest\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06backup\x18\x02 \x01(\fR\x06backup\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\"j\n" +
+	"\fRestoreReply\x12\x12\n" +
+	"\x04jobs\x18\x01 \x01(\x05R\x04jobs\x12.\n" +
 	"\n" +
+	"unfinished\x18\x02 \x03(\v2\x0e.fletch.v1.JobR\n" +
+	"unfinished\x12\x16\n" +
+	"\x06tokens\x18\x03 \x01(\x05R\x06tokens2\xd3\v\n" +
 	"\aCluster\x12:\n" +
 	"\x06Status\x12\x18.fletch.v1.StatusRequest\x1a\x16.fletch.v1.StatusReply\x124\n" +
 	"\x04Ping\x12\x16.fletch.v1.PingRequest\x1a\x14.fletch.v1.PingReply\x12F\n" +
@@ -3025,7 +3274,9 @@ const file_cluster_proto_rawDesc = "" +
 	"\bAddToken\x12\x1a.fletch.v1.AddTokenRequest\x1a\x18.fletch.v1.AddTokenReply\x12I\n" +
 	"\vRevokeToken\x12\x1d.fletch.v1.RevokeTokenRequest\x1a\x1b.fletch.v1.RevokeTokenReply\x12F\n" +
 	"\n" +
-	"ListTokens\x12\x1c.fletch.v1.ListTokensRequest\x1a\x1a.fletch.v1.ListTokensReplyB\fZ\n" +
+	"ListTokens\x12\x1c.fletch.v1.ListTokensRequest\x1a\x1a.fletch.v1.ListTokensReply\x12:\n" +
+	"\x06Backup\x12\x18.fletch.v1.BackupRequest\x1a\x16.fletch.v1.BackupReply\x12=\n" +
+	"\aRestore\x12\x19.fletch.v1.RestoreRequest\x1a\x17.fletch.v1.RestoreReplyB\fZ\n" +
 	"fletch/apib\x06proto3"
 
 var (
@@ -3040,7 +3291,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 42)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),           // 1: fletch.v1.PingReply
@@ -3083,78 +3334,87 @@ var file_cluster_proto_goTypes = []any{
 	(*RevokeTokenReply)(nil),    // 38: fletch.v1.RevokeTokenReply
 	(*ListTokensRequest)(nil),   // 39: fletch.v1.ListTokensRequest
 	(*ListTokensReply)(nil),     // 40: fletch.v1.ListTokensReply
-	nil,                         // 41: fletch.v1.Job.CountersEntry
-	(*Graph)(nil),               // 42: fletch.v1.Graph
-	(*Environment)(nil),         // 43: fletch.v1.Environment
-	(*Metrics)(nil),             // 44: fletch.v1.Metrics
-	(*Skew)(nil),                // 45: fletch.v1.Skew
-	(*Token)(nil),               // 46: fletch.v1.Token
+	(*BackupRequest)(nil),       // 41: fletch.v1.BackupRequest
+	(*BackupReply)(nil),         // 42: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),      // 43: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),        // 44: fletch.v1.RestoreReply
+	nil,                         // 45: fletch.v1.Job.CountersEntry
+	(*Graph)(nil),               // 46: fletch.v1.Graph
+	(*Environment)(nil),         // 47: fletch.v1.Environment
+	(*Metrics)(nil),             // 48: fletch.v1.Metrics
+	(*Skew)(nil),                // 49: fletch.v1.Skew
+	(*Token)(nil),               // 50: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	5,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	17, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
-	42, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	46, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	12, // 4: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	43, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	47, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	17, // 6: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
 	20, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
 	21, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	41, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	45, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
 	19, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
 	18, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	44, // 12: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	45, // 13: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	48, // 12: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	49, // 13: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
 	34, // 14: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	46, // 15: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	46, // 16: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	2,  // 17: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 18: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 19: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 20: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 21: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 22: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 23: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	14, // 24: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	16, // 25: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	16, // 26: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	22, // 27: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	16, // 28: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	24, // 29: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	25, // 30: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	28, // 31: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	30, // 32: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	31, // 33: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	32, // 34: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	35, // 35: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	37, // 36: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	39, // 37: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	3,  // 38: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 39: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 40: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 41: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 42: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 43: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	13, // 44: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	15, // 45: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	17, // 46: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	17, // 47: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	17, // 48: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	23, // 49: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	27, // 50: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	26, // 51: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	29, // 52: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 53: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 54: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	33, // 55: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	36, // 56: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	38, // 57: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	40, // 58: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	38, // [38:59] is the sub-list for method output_type
-	17, // [17:38] is the sub-list for method input_type
-	17, // [17:17] is the sub-list for extension type_name
-	17, // [17:17] is the sub-list for extension extendee
-	0,  // [0:17] is the sub-list for field type_name
+	50, // 15: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	50, // 16: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	17, // 17: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 18: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 19: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 20: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 21: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 22: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 23: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 24: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	14, // 25: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	16, // 26: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	16, // 27: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	22, // 28: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	16, // 29: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	24, // 30: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	25, // 31: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	28, // 32: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	30, // 33: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	31, // 34: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	32, // 35: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	35, // 36: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	37, // 37: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	39, // 38: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	41, // 39: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	43, // 40: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 41: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 42: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 43: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 44: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 45: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 46: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	13, // 47: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	15, // 48: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	17, // 49: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	17, // 50: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	17, // 51: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	23, // 52: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	27, // 53: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	26, // 54: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	29, // 55: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 56: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 57: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	33, // 58: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	36, // 59: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	38, // 60: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	40, // 61: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	42, // 62: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	44, // 63: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	41, // [41:64] is the sub-list for method output_type
+	18, // [18:41] is the sub-list for method input_type
+	18, // [18:18] is the sub-list for extension type_name
+	18, // [18:18] is the sub-list for extension extendee
+	0,  // [0:18] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3171,7 +3431,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   42,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -40,6 +40,8 @@ const (
 	Cluster_AddToken_FullMethodName     = "/fletch.v1.Cluster/AddToken"
 	Cluster_RevokeToken_FullMethodName  = "/fletch.v1.Cluster/RevokeToken"
 	Cluster_ListTokens_FullMethodName   = "/fletch.v1.Cluster/ListTokens"
+	Cluster_Backup_FullMethodName       = "/fletch.v1.Cluster/Backup"
+	Cluster_Restore_FullMethodName      = "/fletch.v1.Cluster/Restore"
 )
 
 // ClusterClient is the client API for Cluster service.
@@ -47,7 +49,8 @@ const (
 // For semantics around ctx use and closing/ending streaming RPCs, please refer to https://pkg.go.dev/google.golang.org/grpc/?tab=doc#ClientConn.NewStream.
 //
 // Cluster serves clients and the command line. Every master has it. A master that does not lead answers with an Error of kind
-// NotLeader and the leader's address, except to Status, HavePlugin and PutPlugin of another master.
+// NotLeader and the leader's address, except to Status, HavePlugin and PutPlugin of another master. If the caller asks for it
+// (api.AllowForwarding), the master forwards the call to the leader instead.
 type ClusterClient interface {
 	// Status describes the cluster as this master sees it. It works without a leader, too.
 	Status(ctx context.Context, in *StatusRequest, opts ...grpc.CallOption) (*StatusReply, error)
@@ -83,6 +86,10 @@ type ClusterClient interface {
 	AddToken(ctx context.Context, in *AddTokenRequest, opts ...grpc.CallOption) (*AddTokenReply, error)
 	RevokeToken(ctx context.Context, in *RevokeTokenRequest, opts ...grpc.CallOption) (*RevokeTokenReply, error)
 	ListTokens(ctx context.Context, in *ListTokensRequest, opts ...grpc.CallOption) (*ListTokensReply, error)
+	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
+	Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupReply, error)
+	// Restore loads a backup into a cluster that has had no jobs. It may be sent again with the same id.
+	Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreReply, error)
 }
 
 type clusterClient struct {
@@ -345,12 +352,33 @@ func (c *clusterClient) ListTokens(ctx context.Context, in *ListTokensRequest, o
 	return out, nil
 }
 
+func (c *clusterClient) Backup(ctx context.Context, in *BackupRequest, opts ...grpc.CallOption) (*BackupReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(BackupReply)
+	err := c.cc.Invoke(ctx, Cluster_Backup_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
+func (c *clusterClient) Restore(ctx context.Context, in *RestoreRequest, opts ...grpc.CallOption) (*RestoreReply, error) {
+	cOpts := append([]grpc.CallOption{grpc.StaticMethod()}, opts...)
+	out := new(RestoreReply)
+	err := c.cc.Invoke(ctx, Cluster_Restore_FullMethodName, in, out, cOpts...)
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
+}
+
 // ClusterServer is the server API for Cluster service.
 // All implementations must embed UnimplementedClusterServer
 // for forward compatibility.
 //
 // Cluster serves clients and the command line. Every master has it. A master that does not lead answers with an Error of kind
-// NotLeader and the leader's address, except to Status, HavePlugin and PutPlugin of another master.
+// NotLeader and the leader's address, except to Status, HavePlugin and PutPlugin of another master. If the caller asks for it
+// (api.AllowForwarding), the master forwards the call to the leader instead.
 type ClusterServer interface {
 	// Status describes the cluster as this master sees it. It works without a leader, too.
 	Status(context.Context, *StatusRequest) (*StatusReply, error)
@@ -386,6 +414,10 @@ type ClusterServer interface {
 	AddToken(context.Context, *AddTokenRequest) (*AddTokenReply, error)
 	RevokeToken(context.Context, *RevokeTokenRequest) (*RevokeTokenReply, error)
 	ListTokens(context.Context, *ListTokensRequest) (*ListTokensReply, error)
+	// Backup returns the state that outlives a cluster: see docs/format/backup.md.
+	Backup(context.Context, *BackupRequest) (*BackupReply, error)
+	// Restore loads a backup into a cluster that has had no jobs. It may be sent again with the same id.
+	Restore(context.Context, *RestoreRequest) (*RestoreReply, error)
 	mustEmbedUnimplementedClusterServer()
 }
 
@@ -458,6 +490,12 @@ func (UnimplementedClusterServer) RevokeToken(context.Context, *RevokeTokenReque
 }
 func (UnimplementedClusterServer) ListTokens(context.Context, *ListTokensRequest) (*ListTokensReply, error) {
 	return nil, status.Error(codes.Unimplemented, "method ListTokens not implemented")
+}
+func (UnimplementedClusterServer) Backup(context.Context, *BackupRequest) (*BackupReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Backup not implemented")
+}
+func (UnimplementedClusterServer) Restore(context.Context, *RestoreRequest) (*RestoreReply, error) {
+	return nil, status.Error(codes.Unimplemented, "method Restore not implemented")
 }
 func (UnimplementedClusterServer) mustEmbedUnimplementedClusterServer() {}
 func (UnimplementedClusterServer) testEmbeddedByValue()                 {}
@@ -808,6 +846,42 @@ func _Cluster_ListTokens_Handler(srv interface{}, ctx context.Context, dec func(
 	return interceptor(ctx, in, info, handler)
 }
 
+func _Cluster_Backup_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(BackupRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).Backup(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_Backup_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).Backup(ctx, req.(*BackupRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
+func _Cluster_Restore_Handler(srv interface{}, ctx context.Context, dec func(interface{}) error, interceptor grpc.UnaryServerInterceptor) (interface{}, error) {
+	in := new(RestoreRequest)
+	if err := dec(in); err != nil {
+		return nil, err
+	}
+	if interceptor == nil {
+		return srv.(ClusterServer).Restore(ctx, in)
+	}
+	info := &grpc.UnaryServerInfo{
+		Server:     srv,
+		FullMethod: Cluster_Restore_FullMethodName,
+	}
+	handler := func(ctx context.Context, req interface{}) (interface{}, error) {
+		return srv.(ClusterServer).Restore(ctx, req.(*RestoreRequest))
+	}
+	return interceptor(ctx, in, info, handler)
+}
+
 // Cluster_ServiceDesc is the grpc.ServiceDesc for Cluster service.
 // It's only intended for direct use with grpc.RegisterService,
 // and not to be introspected or modified (even as a copy)
@@ -874,6 +948,14 @@ var Cluster_ServiceDesc = grpc.ServiceDesc{
 		{
 			MethodName: "ListTokens",
 			Handler:    _Cluster_ListTokens_Handler,
+		},
+		{
+			MethodName: "Backup",
+			Handler:    _Cluster_Backup_Handler,
+		},
+		{
+			MethodName: "Restore",
+			Handler:    _Cluster_Restore_Handler,
 		},
 	},
 	Streams: []grpc.StreamDesc{

@@ -32,6 +32,8 @@ func ErrorOf(err error) *Error {
 	switch {
 	case errors.As(err, &notLeader):
 		m.Kind, m.Leader = uint32(kindNotLeader), Text(notLeader.Leader)
+	case errors.Is(err, ErrNewMasters):
+		m.Kind = uint32(kindNewMasters)
 	case errors.As(err, &notFound):
 		m.Kind, m.Subject = uint32(kindNotFound), Text(notFound.What)
 		if m.Class == uint32(fault.Retryable) {
@@ -81,6 +83,8 @@ func (m *Error) withCode(code codes.Code) error {
 		f.cause = &NotLeader{Leader: m.GetLeader()}
 	case kindNotFound:
 		f.cause = &NotFound{What: m.GetSubject()}
+	case kindNewMasters:
+		f.cause = ErrNewMasters
 	default:
 		f.cause = causes[code]
 	}

@@ -6,9 +6,10 @@ import "errors"
 type kind uint32
 
 const (
-	kindOther     kind = 0
-	kindNotLeader kind = 1
-	kindNotFound  kind = 2
+	kindOther      kind = 0
+	kindNotLeader  kind = 1
+	kindNotFound   kind = 2
+	kindNewMasters kind = 3
 )
 
 // NotLeader means that a master can't answer because it does not lead.
@@ -29,6 +30,9 @@ type NotFound struct {
 }
 
 func (e *NotFound) Error() string { return "there is no " + e.What }
+
+// ErrNewMasters refuses a worker whose epoch comes from masters with another state.
+var ErrNewMasters = errors.New("the masters were rebuilt or restored since this worker joined, or have forgotten it")
 
 // ErrUnreachable means that a call got no answer: nothing listens at the address, or the connection broke. The request
 // may still have been carried out.

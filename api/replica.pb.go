@@ -96,6 +96,7 @@ type LogCommand struct {
 	//	*LogCommand_Listed_
 	//	*LogCommand_Replan_
 	//	*LogCommand_Move_
+	//	*LogCommand_Recover_
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -346,6 +347,15 @@ func (x *LogCommand) GetMove() *LogCommand_Move {
 	return nil
 }
 
+func (x *LogCommand) GetRecover() *LogCommand_Recover {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_Recover_); ok {
+			return x.Recover
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -453,6 +463,10 @@ type LogCommand_Move_ struct {
 	Move *LogCommand_Move `protobuf:"bytes,24,opt,name=move,proto3,oneof"`
 }
 
+type LogCommand_Recover_ struct {
+	Recover *LogCommand_Recover `protobuf:"bytes,25,opt,name=recover,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -498,6 +512,8 @@ func (*LogCommand_Listed_) isLogCommand_Command() {}
 func (*LogCommand_Replan_) isLogCommand_Command() {}
 
 func (*LogCommand_Move_) isLogCommand_Command() {}
+
+func (*LogCommand_Recover_) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -1505,6 +1521,66 @@ func (x *LogCommand_Move) GetTo() *SnapshotRecord_Holder {
 	return nil
 }
 
+type LogCommand_Recover struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Id            string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Backup        []byte                 `protobuf:"bytes,2,opt,name=backup,proto3" json:"backup,omitempty"` // docs/format/backup.md
+	User          string                 `protobuf:"bytes,3,opt,name=user,proto3" json:"user,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LogCommand_Recover) Reset() {
+	*x = LogCommand_Recover{}
+	mi := &file_replica_proto_msgTypes[12]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LogCommand_Recover) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LogCommand_Recover) ProtoMessage() {}
+
+func (x *LogCommand_Recover) ProtoReflect() protoreflect.Message {
+	mi := &file_replica_proto_msgTypes[12]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LogCommand_Recover.ProtoReflect.Descriptor instead.
+func (*LogCommand_Recover) Descriptor() ([]byte, []int) {
+	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+}
+
+func (x *LogCommand_Recover) GetId() string {
+	if x != nil {
+		return x.Id
+	}
+	return ""
+}
+
+func (x *LogCommand_Recover) GetBackup() []byte {
+	if x != nil {
+		return x.Backup
+	}
+	return nil
+}
+
+func (x *LogCommand_Recover) GetUser() string {
+	if x != nil {
+		return x.User
+	}
+	return ""
+}
+
 type LogCommand_Reseal struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1515,7 +1591,7 @@ type LogCommand_Reseal struct {
 
 func (x *LogCommand_Reseal) Reset() {
 	*x = LogCommand_Reseal{}
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1527,7 +1603,7 @@ func (x *LogCommand_Reseal) String() string {
 func (*LogCommand_Reseal) ProtoMessage() {}
 
 func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[12]
+	mi := &file_replica_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1540,7 +1616,7 @@ func (x *LogCommand_Reseal) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Reseal.ProtoReflect.Descriptor instead.
 func (*LogCommand_Reseal) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 4}
+	return file_replica_proto_rawDescGZIP(), []int{1, 5}
 }
 
 func (x *LogCommand_Reseal) GetJob() string {
@@ -1569,7 +1645,7 @@ type LogCommand_Plan struct {
 
 func (x *LogCommand_Plan) Reset() {
 	*x = LogCommand_Plan{}
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1581,7 +1657,7 @@ func (x *LogCommand_Plan) String() string {
 func (*LogCommand_Plan) ProtoMessage() {}
 
 func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[13]
+	mi := &file_replica_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1594,7 +1670,7 @@ func (x *LogCommand_Plan) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Plan.ProtoReflect.Descriptor instead.
 func (*LogCommand_Plan) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 5}
+	return file_replica_proto_rawDescGZIP(), []int{1, 6}
 }
 
 func (x *LogCommand_Plan) GetJob() string {
@@ -1638,7 +1714,7 @@ type LogCommand_Commit struct {
 
 func (x *LogCommand_Commit) Reset() {
 	*x = LogCommand_Commit{}
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1650,7 +1726,7 @@ func (x *LogCommand_Commit) String() string {
 func (*LogCommand_Commit) ProtoMessage() {}
 
 func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[14]
+	mi := &file_replica_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1663,7 +1739,7 @@ func (x *LogCommand_Commit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Commit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Commit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 6}
+	return file_replica_proto_rawDescGZIP(), []int{1, 7}
 }
 
 func (x *LogCommand_Commit) GetAttempt() *ReplicatedAttempt {
@@ -1718,7 +1794,7 @@ type LogCommand_Fail struct {
 
 func (x *LogCommand_Fail) Reset() {
 	*x = LogCommand_Fail{}
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1730,7 +1806,7 @@ func (x *LogCommand_Fail) String() string {
 func (*LogCommand_Fail) ProtoMessage() {}
 
 func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[15]
+	mi := &file_replica_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1743,7 +1819,7 @@ func (x *LogCommand_Fail) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Fail.ProtoReflect.Descriptor instead.
 func (*LogCommand_Fail) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 7}
+	return file_replica_proto_rawDescGZIP(), []int{1, 8}
 }
 
 func (x *LogCommand_Fail) GetAttempt() *ReplicatedAttempt {
@@ -1818,7 +1894,7 @@ type LogCommand_Publish struct {
 
 func (x *LogCommand_Publish) Reset() {
 	*x = LogCommand_Publish{}
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1830,7 +1906,7 @@ func (x *LogCommand_Publish) String() string {
 func (*LogCommand_Publish) ProtoMessage() {}
 
 func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[16]
+	mi := &file_replica_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1843,7 +1919,7 @@ func (x *LogCommand_Publish) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Publish.ProtoReflect.Descriptor instead.
 func (*LogCommand_Publish) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 8}
+	return file_replica_proto_rawDescGZIP(), []int{1, 9}
 }
 
 func (x *LogCommand_Publish) GetJob() string {
@@ -1862,7 +1938,7 @@ type LogCommand_Published struct {
 
 func (x *LogCommand_Published) Reset() {
 	*x = LogCommand_Published{}
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1874,7 +1950,7 @@ func (x *LogCommand_Published) String() string {
 func (*LogCommand_Published) ProtoMessage() {}
 
 func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[17]
+	mi := &file_replica_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1887,7 +1963,7 @@ func (x *LogCommand_Published) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Published.ProtoReflect.Descriptor instead.
 func (*LogCommand_Published) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 9}
+	return file_replica_proto_rawDescGZIP(), []int{1, 10}
 }
 
 func (x *LogCommand_Published) GetJob() string {
@@ -1908,7 +1984,7 @@ type LogCommand_Abort struct {
 
 func (x *LogCommand_Abort) Reset() {
 	*x = LogCommand_Abort{}
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1920,7 +1996,7 @@ func (x *LogCommand_Abort) String() string {
 func (*LogCommand_Abort) ProtoMessage() {}
 
 func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[18]
+	mi := &file_replica_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1933,7 +2009,7 @@ func (x *LogCommand_Abort) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Abort.ProtoReflect.Descriptor instead.
 func (*LogCommand_Abort) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 10}
+	return file_replica_proto_rawDescGZIP(), []int{1, 11}
 }
 
 func (x *LogCommand_Abort) GetJob() string {
@@ -1969,7 +2045,7 @@ type LogCommand_Cancel struct {
 
 func (x *LogCommand_Cancel) Reset() {
 	*x = LogCommand_Cancel{}
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1981,7 +2057,7 @@ func (x *LogCommand_Cancel) String() string {
 func (*LogCommand_Cancel) ProtoMessage() {}
 
 func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[19]
+	mi := &file_replica_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1994,7 +2070,7 @@ func (x *LogCommand_Cancel) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Cancel.ProtoReflect.Descriptor instead.
 func (*LogCommand_Cancel) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 11}
+	return file_replica_proto_rawDescGZIP(), []int{1, 12}
 }
 
 func (x *LogCommand_Cancel) GetJob() string {
@@ -2036,7 +2112,7 @@ type LogCommand_Register struct {
 
 func (x *LogCommand_Register) Reset() {
 	*x = LogCommand_Register{}
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2048,7 +2124,7 @@ func (x *LogCommand_Register) String() string {
 func (*LogCommand_Register) ProtoMessage() {}
 
 func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[20]
+	mi := &file_replica_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2061,7 +2137,7 @@ func (x *LogCommand_Register) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Register.ProtoReflect.Descriptor instead.
 func (*LogCommand_Register) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 12}
+	return file_replica_proto_rawDescGZIP(), []int{1, 13}
 }
 
 func (x *LogCommand_Register) GetWorker() string {
@@ -2097,7 +2173,7 @@ type LogCommand_Lose struct {
 
 func (x *LogCommand_Lose) Reset() {
 	*x = LogCommand_Lose{}
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2109,7 +2185,7 @@ func (x *LogCommand_Lose) String() string {
 func (*LogCommand_Lose) ProtoMessage() {}
 
 func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[21]
+	mi := &file_replica_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2122,7 +2198,7 @@ func (x *LogCommand_Lose) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Lose.ProtoReflect.Descriptor instead.
 func (*LogCommand_Lose) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 13}
+	return file_replica_proto_rawDescGZIP(), []int{1, 14}
 }
 
 func (x *LogCommand_Lose) GetWorker() string {
@@ -2167,7 +2243,7 @@ type LogCommand_Ordered struct {
 
 func (x *LogCommand_Ordered) Reset() {
 	*x = LogCommand_Ordered{}
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2179,7 +2255,7 @@ func (x *LogCommand_Ordered) String() string {
 func (*LogCommand_Ordered) ProtoMessage() {}
 
 func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[22]
+	mi := &file_replica_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2192,7 +2268,7 @@ func (x *LogCommand_Ordered) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Ordered.ProtoReflect.Descriptor instead.
 func (*LogCommand_Ordered) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 14}
+	return file_replica_proto_rawDescGZIP(), []int{1, 15}
 }
 
 func (x *LogCommand_Ordered) GetAttempt() *ReplicatedAttempt {
@@ -2250,7 +2326,7 @@ type LogCommand_Note struct {
 
 func (x *LogCommand_Note) Reset() {
 	*x = LogCommand_Note{}
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2262,7 +2338,7 @@ func (x *LogCommand_Note) String() string {
 func (*LogCommand_Note) ProtoMessage() {}
 
 func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[23]
+	mi := &file_replica_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2275,7 +2351,7 @@ func (x *LogCommand_Note) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Note.ProtoReflect.Descriptor instead.
 func (*LogCommand_Note) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 15}
+	return file_replica_proto_rawDescGZIP(), []int{1, 16}
 }
 
 func (x *LogCommand_Note) GetJob() string {
@@ -2316,7 +2392,7 @@ type LogCommand_Expire struct {
 
 func (x *LogCommand_Expire) Reset() {
 	*x = LogCommand_Expire{}
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2328,7 +2404,7 @@ func (x *LogCommand_Expire) String() string {
 func (*LogCommand_Expire) ProtoMessage() {}
 
 func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[24]
+	mi := &file_replica_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2341,7 +2417,7 @@ func (x *LogCommand_Expire) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Expire.ProtoReflect.Descriptor instead.
 func (*LogCommand_Expire) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 16}
+	return file_replica_proto_rawDescGZIP(), []int{1, 17}
 }
 
 func (x *LogCommand_Expire) GetJob() string {
@@ -2369,7 +2445,7 @@ type LogCommand_Audit struct {
 
 func (x *LogCommand_Audit) Reset() {
 	*x = LogCommand_Audit{}
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2381,7 +2457,7 @@ func (x *LogCommand_Audit) String() string {
 func (*LogCommand_Audit) ProtoMessage() {}
 
 func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[25]
+	mi := &file_replica_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2394,7 +2470,7 @@ func (x *LogCommand_Audit) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_Audit.ProtoReflect.Descriptor instead.
 func (*LogCommand_Audit) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 17}
+	return file_replica_proto_rawDescGZIP(), []int{1, 18}
 }
 
 func (x *LogCommand_Audit) GetUser() string {
@@ -2428,7 +2504,7 @@ type LogCommand_RevokeToken struct {
 
 func (x *LogCommand_RevokeToken) Reset() {
 	*x = LogCommand_RevokeToken{}
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2440,7 +2516,7 @@ func (x *LogCommand_RevokeToken) String() string {
 func (*LogCommand_RevokeToken) ProtoMessage() {}
 
 func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[26]
+	mi := &file_replica_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2453,7 +2529,7 @@ func (x *LogCommand_RevokeToken) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogCommand_RevokeToken.ProtoReflect.Descriptor instead.
 func (*LogCommand_RevokeToken) Descriptor() ([]byte, []int) {
-	return file_replica_proto_rawDescGZIP(), []int{1, 18}
+	return file_replica_proto_rawDescGZIP(), []int{1, 19}
 }
 
 func (x *LogCommand_RevokeToken) GetId() string {
@@ -2480,7 +2556,7 @@ type SnapshotRecord_Head struct {
 
 func (x *SnapshotRecord_Head) Reset() {
 	*x = SnapshotRecord_Head{}
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2492,7 +2568,7 @@ func (x *SnapshotRecord_Head) String() string {
 func (*SnapshotRecord_Head) ProtoMessage() {}
 
 func (x *SnapshotRecord_Head) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[27]
+	mi := &file_replica_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2536,7 +2612,7 @@ type SnapshotRecord_Worker struct {
 
 func (x *SnapshotRecord_Worker) Reset() {
 	*x = SnapshotRecord_Worker{}
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2548,7 +2624,7 @@ func (x *SnapshotRecord_Worker) String() string {
 func (*SnapshotRecord_Worker) ProtoMessage() {}
 
 func (x *SnapshotRecord_Worker) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[28]
+	mi := &file_replica_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2618,7 +2694,7 @@ type SnapshotRecord_Audit struct {
 
 func (x *SnapshotRecord_Audit) Reset() {
 	*x = SnapshotRecord_Audit{}
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2630,7 +2706,7 @@ func (x *SnapshotRecord_Audit) String() string {
 func (*SnapshotRecord_Audit) ProtoMessage() {}
 
 func (x *SnapshotRecord_Audit) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[29]
+	mi := &file_replica_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2712,7 +2788,7 @@ type SnapshotRecord_Job struct {
 
 func (x *SnapshotRecord_Job) Reset() {
 	*x = SnapshotRecord_Job{}
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2724,7 +2800,7 @@ func (x *SnapshotRecord_Job) String() string {
 func (*SnapshotRecord_Job) ProtoMessage() {}
 
 func (x *SnapshotRecord_Job) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[30]
+	mi := &file_replica_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2946,7 +3022,7 @@ type SnapshotRecord_Loop struct {
 
 func (x *SnapshotRecord_Loop) Reset() {
 	*x = SnapshotRecord_Loop{}
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2958,7 +3034,7 @@ func (x *SnapshotRecord_Loop) String() string {
 func (*SnapshotRecord_Loop) ProtoMessage() {}
 
 func (x *SnapshotRecord_Loop) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[31]
+	mi := &file_replica_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3052,7 +3128,7 @@ type SnapshotRecord_LoopState struct {
 
 func (x *SnapshotRecord_LoopState) Reset() {
 	*x = SnapshotRecord_LoopState{}
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3064,7 +3140,7 @@ func (x *SnapshotRecord_LoopState) String() string {
 func (*SnapshotRecord_LoopState) ProtoMessage() {}
 
 func (x *SnapshotRecord_LoopState) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[32]
+	mi := &file_replica_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3140,7 +3216,7 @@ type SnapshotRecord_Quarantined struct {
 
 func (x *SnapshotRecord_Quarantined) Reset() {
 	*x = SnapshotRecord_Quarantined{}
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3152,7 +3228,7 @@ func (x *SnapshotRecord_Quarantined) String() string {
 func (*SnapshotRecord_Quarantined) ProtoMessage() {}
 
 func (x *SnapshotRecord_Quarantined) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[33]
+	mi := &file_replica_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3199,7 +3275,7 @@ type SnapshotRecord_Event struct {
 
 func (x *SnapshotRecord_Event) Reset() {
 	*x = SnapshotRecord_Event{}
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3211,7 +3287,7 @@ func (x *SnapshotRecord_Event) String() string {
 func (*SnapshotRecord_Event) ProtoMessage() {}
 
 func (x *SnapshotRecord_Event) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[34]
+	mi := &file_replica_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3253,7 +3329,7 @@ type SnapshotRecord_Output struct {
 
 func (x *SnapshotRecord_Output) Reset() {
 	*x = SnapshotRecord_Output{}
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3265,7 +3341,7 @@ func (x *SnapshotRecord_Output) String() string {
 func (*SnapshotRecord_Output) ProtoMessage() {}
 
 func (x *SnapshotRecord_Output) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[35]
+	mi := &file_replica_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3322,7 +3398,7 @@ type SnapshotRecord_Failure struct {
 
 func (x *SnapshotRecord_Failure) Reset() {
 	*x = SnapshotRecord_Failure{}
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3334,7 +3410,7 @@ func (x *SnapshotRecord_Failure) String() string {
 func (*SnapshotRecord_Failure) ProtoMessage() {}
 
 func (x *SnapshotRecord_Failure) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[36]
+	mi := &file_replica_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3406,7 +3482,7 @@ type SnapshotRecord_Stage struct {
 
 func (x *SnapshotRecord_Stage) Reset() {
 	*x = SnapshotRecord_Stage{}
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3418,7 +3494,7 @@ func (x *SnapshotRecord_Stage) String() string {
 func (*SnapshotRecord_Stage) ProtoMessage() {}
 
 func (x *SnapshotRecord_Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[37]
+	mi := &file_replica_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3536,7 +3612,7 @@ type SnapshotRecord_Exchange struct {
 
 func (x *SnapshotRecord_Exchange) Reset() {
 	*x = SnapshotRecord_Exchange{}
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3548,7 +3624,7 @@ func (x *SnapshotRecord_Exchange) String() string {
 func (*SnapshotRecord_Exchange) ProtoMessage() {}
 
 func (x *SnapshotRecord_Exchange) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[38]
+	mi := &file_replica_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3587,7 +3663,7 @@ type SnapshotRecord_Tasks struct {
 
 func (x *SnapshotRecord_Tasks) Reset() {
 	*x = SnapshotRecord_Tasks{}
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3599,7 +3675,7 @@ func (x *SnapshotRecord_Tasks) String() string {
 func (*SnapshotRecord_Tasks) ProtoMessage() {}
 
 func (x *SnapshotRecord_Tasks) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[39]
+	mi := &file_replica_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3643,7 +3719,7 @@ type SnapshotRecord_Task struct {
 
 func (x *SnapshotRecord_Task) Reset() {
 	*x = SnapshotRecord_Task{}
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3655,7 +3731,7 @@ func (x *SnapshotRecord_Task) String() string {
 func (*SnapshotRecord_Task) ProtoMessage() {}
 
 func (x *SnapshotRecord_Task) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[40]
+	mi := &file_replica_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3772,7 +3848,7 @@ type SnapshotRecord_Holder struct {
 
 func (x *SnapshotRecord_Holder) Reset() {
 	*x = SnapshotRecord_Holder{}
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3784,7 +3860,7 @@ func (x *SnapshotRecord_Holder) String() string {
 func (*SnapshotRecord_Holder) ProtoMessage() {}
 
 func (x *SnapshotRecord_Holder) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[41]
+	mi := &file_replica_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3824,7 +3900,7 @@ type SnapshotRecord_End struct {
 
 func (x *SnapshotRecord_End) Reset() {
 	*x = SnapshotRecord_End{}
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3836,7 +3912,7 @@ func (x *SnapshotRecord_End) String() string {
 func (*SnapshotRecord_End) ProtoMessage() {}
 
 func (x *SnapshotRecord_End) ProtoReflect() protoreflect.Message {
-	mi := &file_replica_proto_msgTypes[42]
+	mi := &file_replica_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3865,7 +3941,7 @@ const file_replica_proto_rawDesc = "" +
 	"\n" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf4\x1e\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf6\x1f\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3891,7 +3967,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x06reseal\x18\x15 \x01(\v2\x1c.fletch.v1.LogCommand.ResealH\x00R\x06reseal\x126\n" +
 	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x126\n" +
 	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x120\n" +
-	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x12\"\n" +
+	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x129\n" +
+	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12\"\n" +
 	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\x9a\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
@@ -3919,7 +3996,11 @@ const file_replica_proto_rawDesc = "" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x128\n" +
 	"\battempts\x18\x02 \x03(\v2\x1c.fletch.v1.ReplicatedAttemptR\battempts\x124\n" +
 	"\x04from\x18\x03 \x01(\v2 .fletch.v1.SnapshotRecord.HolderR\x04from\x120\n" +
-	"\x02to\x18\x04 \x01(\v2 .fletch.v1.SnapshotRecord.HolderR\x02to\x1a2\n" +
+	"\x02to\x18\x04 \x01(\v2 .fletch.v1.SnapshotRecord.HolderR\x02to\x1aE\n" +
+	"\aRecover\x12\x0e\n" +
+	"\x02id\x18\x01 \x01(\tR\x02id\x12\x16\n" +
+	"\x06backup\x18\x02 \x01(\fR\x06backup\x12\x12\n" +
+	"\x04user\x18\x03 \x01(\tR\x04user\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
 	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1ag\n" +
@@ -4187,7 +4268,7 @@ func file_replica_proto_rawDescGZIP() []byte {
 	return file_replica_proto_rawDescData
 }
 
-var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 45)
+var file_replica_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
 var file_replica_proto_goTypes = []any{
 	(*LogEntry)(nil),                   // 0: fletch.v1.LogEntry
 	(*LogCommand)(nil),                 // 1: fletch.v1.LogCommand
@@ -4201,142 +4282,144 @@ var file_replica_proto_goTypes = []any{
 	(*LogCommand_Listed)(nil),          // 9: fletch.v1.LogCommand.Listed
 	(*LogCommand_Replan)(nil),          // 10: fletch.v1.LogCommand.Replan
 	(*LogCommand_Move)(nil),            // 11: fletch.v1.LogCommand.Move
-	(*LogCommand_Reseal)(nil),          // 12: fletch.v1.LogCommand.Reseal
-	(*LogCommand_Plan)(nil),            // 13: fletch.v1.LogCommand.Plan
-	(*LogCommand_Commit)(nil),          // 14: fletch.v1.LogCommand.Commit
-	(*LogCommand_Fail)(nil),            // 15: fletch.v1.LogCommand.Fail
-	(*LogCommand_Publish)(nil),         // 16: fletch.v1.LogCommand.Publish
-	(*LogCommand_Published)(nil),       // 17: fletch.v1.LogCommand.Published
-	(*LogCommand_Abort)(nil),           // 18: fletch.v1.LogCommand.Abort
-	(*LogCommand_Cancel)(nil),          // 19: fletch.v1.LogCommand.Cancel
-	(*LogCommand_Register)(nil),        // 20: fletch.v1.LogCommand.Register
-	(*LogCommand_Lose)(nil),            // 21: fletch.v1.LogCommand.Lose
-	(*LogCommand_Ordered)(nil),         // 22: fletch.v1.LogCommand.Ordered
-	(*LogCommand_Note)(nil),            // 23: fletch.v1.LogCommand.Note
-	(*LogCommand_Expire)(nil),          // 24: fletch.v1.LogCommand.Expire
-	(*LogCommand_Audit)(nil),           // 25: fletch.v1.LogCommand.Audit
-	(*LogCommand_RevokeToken)(nil),     // 26: fletch.v1.LogCommand.RevokeToken
-	(*SnapshotRecord_Head)(nil),        // 27: fletch.v1.SnapshotRecord.Head
-	(*SnapshotRecord_Worker)(nil),      // 28: fletch.v1.SnapshotRecord.Worker
-	(*SnapshotRecord_Audit)(nil),       // 29: fletch.v1.SnapshotRecord.Audit
-	(*SnapshotRecord_Job)(nil),         // 30: fletch.v1.SnapshotRecord.Job
-	(*SnapshotRecord_Loop)(nil),        // 31: fletch.v1.SnapshotRecord.Loop
-	(*SnapshotRecord_LoopState)(nil),   // 32: fletch.v1.SnapshotRecord.LoopState
-	(*SnapshotRecord_Quarantined)(nil), // 33: fletch.v1.SnapshotRecord.Quarantined
-	(*SnapshotRecord_Event)(nil),       // 34: fletch.v1.SnapshotRecord.Event
-	(*SnapshotRecord_Output)(nil),      // 35: fletch.v1.SnapshotRecord.Output
-	(*SnapshotRecord_Failure)(nil),     // 36: fletch.v1.SnapshotRecord.Failure
-	(*SnapshotRecord_Stage)(nil),       // 37: fletch.v1.SnapshotRecord.Stage
-	(*SnapshotRecord_Exchange)(nil),    // 38: fletch.v1.SnapshotRecord.Exchange
-	(*SnapshotRecord_Tasks)(nil),       // 39: fletch.v1.SnapshotRecord.Tasks
-	(*SnapshotRecord_Task)(nil),        // 40: fletch.v1.SnapshotRecord.Task
-	(*SnapshotRecord_Holder)(nil),      // 41: fletch.v1.SnapshotRecord.Holder
-	(*SnapshotRecord_End)(nil),         // 42: fletch.v1.SnapshotRecord.End
-	nil,                                // 43: fletch.v1.SnapshotRecord.Job.CountersEntry
-	nil,                                // 44: fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	(*NodeSplits)(nil),                 // 45: fletch.v1.NodeSplits
-	(*Graph)(nil),                      // 46: fletch.v1.Graph
-	(*Listing)(nil),                    // 47: fletch.v1.Listing
-	(*Task)(nil),                       // 48: fletch.v1.Task
-	(*Result)(nil),                     // 49: fletch.v1.Result
-	(*CallCounts)(nil),                 // 50: fletch.v1.CallCounts
-	(*Part)(nil),                       // 51: fletch.v1.Part
-	(*Quarantine)(nil),                 // 52: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 53: fletch.v1.Stage
-	(*Metrics)(nil),                    // 54: fletch.v1.Metrics
-	(*Skew)(nil),                       // 55: fletch.v1.Skew
+	(*LogCommand_Recover)(nil),         // 12: fletch.v1.LogCommand.Recover
+	(*LogCommand_Reseal)(nil),          // 13: fletch.v1.LogCommand.Reseal
+	(*LogCommand_Plan)(nil),            // 14: fletch.v1.LogCommand.Plan
+	(*LogCommand_Commit)(nil),          // 15: fletch.v1.LogCommand.Commit
+	(*LogCommand_Fail)(nil),            // 16: fletch.v1.LogCommand.Fail
+	(*LogCommand_Publish)(nil),         // 17: fletch.v1.LogCommand.Publish
+	(*LogCommand_Published)(nil),       // 18: fletch.v1.LogCommand.Published
+	(*LogCommand_Abort)(nil),           // 19: fletch.v1.LogCommand.Abort
+	(*LogCommand_Cancel)(nil),          // 20: fletch.v1.LogCommand.Cancel
+	(*LogCommand_Register)(nil),        // 21: fletch.v1.LogCommand.Register
+	(*LogCommand_Lose)(nil),            // 22: fletch.v1.LogCommand.Lose
+	(*LogCommand_Ordered)(nil),         // 23: fletch.v1.LogCommand.Ordered
+	(*LogCommand_Note)(nil),            // 24: fletch.v1.LogCommand.Note
+	(*LogCommand_Expire)(nil),          // 25: fletch.v1.LogCommand.Expire
+	(*LogCommand_Audit)(nil),           // 26: fletch.v1.LogCommand.Audit
+	(*LogCommand_RevokeToken)(nil),     // 27: fletch.v1.LogCommand.RevokeToken
+	(*SnapshotRecord_Head)(nil),        // 28: fletch.v1.SnapshotRecord.Head
+	(*SnapshotRecord_Worker)(nil),      // 29: fletch.v1.SnapshotRecord.Worker
+	(*SnapshotRecord_Audit)(nil),       // 30: fletch.v1.SnapshotRecord.Audit
+	(*SnapshotRecord_Job)(nil),         // 31: fletch.v1.SnapshotRecord.Job
+	(*SnapshotRecord_Loop)(nil),        // 32: fletch.v1.SnapshotRecord.Loop
+	(*SnapshotRecord_LoopState)(nil),   // 33: fletch.v1.SnapshotRecord.LoopState
+	(*SnapshotRecord_Quarantined)(nil), // 34: fletch.v1.SnapshotRecord.Quarantined
+	(*SnapshotRecord_Event)(nil),       // 35: fletch.v1.SnapshotRecord.Event
+	(*SnapshotRecord_Output)(nil),      // 36: fletch.v1.SnapshotRecord.Output
+	(*SnapshotRecord_Failure)(nil),     // 37: fletch.v1.SnapshotRecord.Failure
+	(*SnapshotRecord_Stage)(nil),       // 38: fletch.v1.SnapshotRecord.Stage
+	(*SnapshotRecord_Exchange)(nil),    // 39: fletch.v1.SnapshotRecord.Exchange
+	(*SnapshotRecord_Tasks)(nil),       // 40: fletch.v1.SnapshotRecord.Tasks
+	(*SnapshotRecord_Task)(nil),        // 41: fletch.v1.SnapshotRecord.Task
+	(*SnapshotRecord_Holder)(nil),      // 42: fletch.v1.SnapshotRecord.Holder
+	(*SnapshotRecord_End)(nil),         // 43: fletch.v1.SnapshotRecord.End
+	nil,                                // 44: fletch.v1.SnapshotRecord.Job.CountersEntry
+	nil,                                // 45: fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	(*NodeSplits)(nil),                 // 46: fletch.v1.NodeSplits
+	(*Graph)(nil),                      // 47: fletch.v1.Graph
+	(*Listing)(nil),                    // 48: fletch.v1.Listing
+	(*Task)(nil),                       // 49: fletch.v1.Task
+	(*Result)(nil),                     // 50: fletch.v1.Result
+	(*CallCounts)(nil),                 // 51: fletch.v1.CallCounts
+	(*Part)(nil),                       // 52: fletch.v1.Part
+	(*Quarantine)(nil),                 // 53: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 54: fletch.v1.Stage
+	(*Metrics)(nil),                    // 55: fletch.v1.Metrics
+	(*Skew)(nil),                       // 56: fletch.v1.Skew
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
 	8,  // 1: fletch.v1.LogCommand.submit:type_name -> fletch.v1.LogCommand.Submit
-	13, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
-	14, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
-	15, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
-	16, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
-	17, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
-	18, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
-	19, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
-	20, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
-	21, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
-	25, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
-	23, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
-	24, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
+	14, // 2: fletch.v1.LogCommand.plan:type_name -> fletch.v1.LogCommand.Plan
+	15, // 3: fletch.v1.LogCommand.commit:type_name -> fletch.v1.LogCommand.Commit
+	16, // 4: fletch.v1.LogCommand.fail:type_name -> fletch.v1.LogCommand.Fail
+	17, // 5: fletch.v1.LogCommand.publish:type_name -> fletch.v1.LogCommand.Publish
+	18, // 6: fletch.v1.LogCommand.published:type_name -> fletch.v1.LogCommand.Published
+	19, // 7: fletch.v1.LogCommand.abort:type_name -> fletch.v1.LogCommand.Abort
+	20, // 8: fletch.v1.LogCommand.cancel:type_name -> fletch.v1.LogCommand.Cancel
+	21, // 9: fletch.v1.LogCommand.register:type_name -> fletch.v1.LogCommand.Register
+	22, // 10: fletch.v1.LogCommand.lose:type_name -> fletch.v1.LogCommand.Lose
+	26, // 11: fletch.v1.LogCommand.audit:type_name -> fletch.v1.LogCommand.Audit
+	24, // 12: fletch.v1.LogCommand.note:type_name -> fletch.v1.LogCommand.Note
+	25, // 13: fletch.v1.LogCommand.expire:type_name -> fletch.v1.LogCommand.Expire
 	8,  // 14: fletch.v1.LogCommand.submit_with_program:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 15: fletch.v1.LogCommand.submit_with_lookups:type_name -> fletch.v1.LogCommand.Submit
 	2,  // 16: fletch.v1.LogCommand.add_token:type_name -> fletch.v1.Token
-	26, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
+	27, // 17: fletch.v1.LogCommand.revoke_token:type_name -> fletch.v1.LogCommand.RevokeToken
 	8,  // 18: fletch.v1.LogCommand.submit_with_filters:type_name -> fletch.v1.LogCommand.Submit
 	8,  // 19: fletch.v1.LogCommand.submit_with_protocol:type_name -> fletch.v1.LogCommand.Submit
-	12, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
+	13, // 20: fletch.v1.LogCommand.reseal:type_name -> fletch.v1.LogCommand.Reseal
 	9,  // 21: fletch.v1.LogCommand.listed:type_name -> fletch.v1.LogCommand.Listed
 	10, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
 	11, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
-	27, // 24: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	28, // 25: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	29, // 26: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	30, // 27: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	45, // 28: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	37, // 29: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	39, // 30: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	38, // 31: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	30, // 32: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 33: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	30, // 34: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	30, // 35: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	42, // 36: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	46, // 37: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	45, // 38: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 39: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 40: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	47, // 41: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	45, // 42: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,  // 43: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	41, // 44: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	41, // 45: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	48, // 46: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 47: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	49, // 48: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 49: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 50: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	22, // 51: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	22, // 52: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	22, // 53: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 54: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	50, // 55: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	22, // 56: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	46, // 57: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 58: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	36, // 59: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	43, // 60: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	35, // 61: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	34, // 62: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	33, // 63: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 64: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	31, // 65: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	32, // 66: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	32, // 67: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	38, // 68: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 69: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	41, // 70: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	51, // 71: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	44, // 72: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	52, // 73: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 74: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	53, // 75: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	54, // 76: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	55, // 77: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	40, // 78: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	48, // 79: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	41, // 80: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 81: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	41, // 82: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	49, // 83: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	36, // 84: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	85, // [85:85] is the sub-list for method output_type
-	85, // [85:85] is the sub-list for method input_type
-	85, // [85:85] is the sub-list for extension type_name
-	85, // [85:85] is the sub-list for extension extendee
-	0,  // [0:85] is the sub-list for field type_name
+	12, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
+	28, // 25: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	29, // 26: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	30, // 27: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	31, // 28: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	46, // 29: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	38, // 30: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	40, // 31: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	39, // 32: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	31, // 33: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 34: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	31, // 35: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	31, // 36: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	43, // 37: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	47, // 38: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	46, // 39: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 40: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 41: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	48, // 42: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	46, // 43: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,  // 44: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 45: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	42, // 46: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	49, // 47: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	3,  // 48: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	50, // 49: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 50: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 51: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	23, // 52: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	23, // 53: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	23, // 54: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 55: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	51, // 56: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	23, // 57: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	47, // 58: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 59: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	37, // 60: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	44, // 61: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	36, // 62: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	35, // 63: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	34, // 64: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 65: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	32, // 66: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	33, // 67: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	33, // 68: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	39, // 69: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 70: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 71: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	52, // 72: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	45, // 73: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	53, // 74: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 75: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	54, // 76: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	55, // 77: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	56, // 78: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	41, // 79: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	49, // 80: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	42, // 81: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 82: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 83: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	50, // 84: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	37, // 85: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	86, // [86:86] is the sub-list for method output_type
+	86, // [86:86] is the sub-list for method input_type
+	86, // [86:86] is the sub-list for extension type_name
+	86, // [86:86] is the sub-list for extension extendee
+	0,  // [0:86] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -4369,6 +4452,7 @@ func file_replica_proto_init() {
 		(*LogCommand_Listed_)(nil),
 		(*LogCommand_Replan_)(nil),
 		(*LogCommand_Move_)(nil),
+		(*LogCommand_Recover_)(nil),
 	}
 	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -4391,7 +4475,7 @@ func file_replica_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_replica_proto_rawDesc), len(file_replica_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   45,
+			NumMessages:   46,
 			NumExtensions: 0,
 			NumServices:   0,
 		},
