@@ -29,9 +29,9 @@ var (
 )
 
 // do sends a request for a key, and retries transient failures.
-func (c *client) do(ctx context.Context, need right, key string, request func() error) error {
-	return retry.Do(ctx, func() error {
-		err := request()
+func (c *client) do(ctx context.Context, need right, key string, request func(context.Context) error) error {
+	return retry.Do(ctx, "az://"+c.name, func(ctx context.Context) error {
+		err := request(ctx)
 		switch {
 		case err == nil, errors.Is(err, object.ErrNotFound), errors.Is(err, object.ErrChanged):
 			return err

@@ -32,7 +32,7 @@ func (c *client) list(ctx context.Context, prefix, token string, include contain
 		options.Marker = &token
 	}
 	var found container.ListBlobsFlatResponse
-	err = c.do(ctx, toList, prefix, func() (err error) {
+	err = c.do(ctx, toList, prefix, func(ctx context.Context) (err error) {
 		found, err = c.container.NewListBlobsFlatPager(options).NextPage(ctx)
 		return err
 	})
@@ -91,7 +91,7 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 		options.AccessConditions = has(version)
 	}
 	var answer blob.DownloadStreamResponse
-	err := c.do(ctx, toRead, key, func() (err error) {
+	err := c.do(ctx, toRead, key, func(ctx context.Context) (err error) {
 		answer, err = c.container.NewBlobClient(key).DownloadStream(ctx, options)
 		if bloberror.HasCode(err, bloberror.InvalidRange) { // it begins at the end, or the blob is empty
 			answer.Body, err = io.NopCloser(bytes.NewReader(nil)), nil
@@ -103,7 +103,7 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 
 // Stat implements object.Client.
 func (c *client) Stat(ctx context.Context, key string) (found object.Object, err error) {
-	err = c.do(ctx, toRead, key, func() error {
+	err = c.do(ctx, toRead, key, func(ctx context.Context) error {
 		is, err := c.container.NewBlobClient(key).GetProperties(ctx, nil)
 		if err != nil {
 			return err
@@ -126,7 +126,7 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 	case when.Version != "":
 		options.AccessConditions = has(when.Version)
 	}
-	err = c.do(ctx, toWrite, key, func() error {
+	err = c.do(ctx, toWrite, key, func(ctx context.Context) error {
 		answer, err := c.container.NewBlockBlobClient(key).Upload(ctx, streaming.NopCloser(bytes.NewReader(content)), options)
 		is = version(answer.ETag)
 		return err
@@ -157,7 +157,7 @@ func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
 }
 
 func (c *client) delete(ctx context.Context, key string, options *blob.DeleteOptions) error {
-	err := c.do(ctx, toDelete, key, func() error {
+	err := c.do(ctx, toDelete, key, func(ctx context.Context) error {
 		_, err := c.container.NewBlobClient(key).Delete(ctx, options)
 		return err
 	})

@@ -38,7 +38,7 @@ func (c *client) Upload(ctx context.Context, key, _ string, number int, content 
 	}
 	tag := base64.StdEncoding.EncodeToString(fmt.Appendf(nil, "%05d-%016x", number, rand.Uint64())) // all have the same length, as Azure asks
 	options := &blockblob.StageBlockOptions{TransactionalValidation: blob.TransferValidationTypeComputeCRC64()}
-	return tag, c.do(ctx, toWrite, key, func() error {
+	return tag, c.do(ctx, toWrite, key, func(ctx context.Context) error {
 		_, err := c.container.NewBlockBlobClient(key).StageBlock(ctx, tag, streaming.NopCloser(bytes.NewReader(content)), options)
 		return err
 	})
@@ -51,7 +51,7 @@ func (c *client) Complete(ctx context.Context, key, _ string, tags []string) err
 		return err
 	}
 	var is blockblob.GetBlockListResponse
-	err := c.do(ctx, toRead, key, func() (err error) {
+	err := c.do(ctx, toRead, key, func(ctx context.Context) (err error) {
 		is, err = c.container.NewBlockBlobClient(key).GetBlockList(ctx, blockblob.BlockListTypeCommitted, nil)
 		return err
 	})
@@ -63,7 +63,7 @@ func (c *client) Complete(ctx context.Context, key, _ string, tags []string) err
 }
 
 func (c *client) commit(ctx context.Context, key string, blocks []string, when *blob.AccessConditions) error {
-	return c.do(ctx, toWrite, key, func() error {
+	return c.do(ctx, toWrite, key, func(ctx context.Context) error {
 		_, err := c.container.NewBlockBlobClient(key).CommitBlockList(ctx, blocks, &blockblob.CommitBlockListOptions{AccessConditions: when})
 		if bloberror.HasCode(err, bloberror.InvalidBlockList, bloberror.InvalidBlobOrBlock) {
 			return notFound("upload of " + key)

@@ -29,7 +29,7 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 		r.query.Set("ifGenerationMatch", version)
 	}
 	var answer *http.Response
-	err := retry.Do(ctx, func() (err error) {
+	err := retry.Do(ctx, "gs://"+c.bucket, func(ctx context.Context) (err error) {
 		answer, err = c.send(ctx, r) //nolint:bodyclose // the caller closes it
 		return err
 	})

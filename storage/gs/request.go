@@ -49,7 +49,7 @@ func (c *client) call(ctx context.Context, r request) (body []byte, header http.
 	if retry.IsSlow(ctx) {
 		timeout = retry.SlowTimeout
 	}
-	err = retry.Do(ctx, func() error {
+	err = retry.Do(ctx, "gs://"+c.bucket, func(ctx context.Context) error {
 		ctx, cancel := context.WithTimeout(ctx, timeout+time.Duration(len(r.body)/minBytesPerSecond)*time.Second)
 		defer cancel()
 		answer, err := c.send(ctx, r)

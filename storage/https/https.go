@@ -94,7 +94,7 @@ type parts struct{}
 
 // Get implements object.Getter.
 func (parts) Get(ctx context.Context, name, version string, offset, length int64) (body io.ReadCloser, err error) {
-	err = retry.Do(ctx, func() error {
+	err = retry.Do(ctx, serverOf(name), func(ctx context.Context) error {
 		body, err = get(ctx, name, parseVersion(version), offset, length)
 		return err
 	})

@@ -56,6 +56,15 @@ func send(ctx context.Context, name string, header http.Header, statuses ...int)
 	return nil, refused(answer)
 }
 
+// serverOf returns the scheme and the host of a URL.
+func serverOf(name string) string {
+	u, err := url.Parse(name)
+	if err != nil {
+		return "" // send reports it
+	}
+	return u.Scheme + "://" + u.Host
+}
+
 // unreachable explains why there was no answer.
 func unreachable(host string, err error) error {
 	if request, ok := errors.AsType[*url.Error](err); ok {
@@ -86,7 +95,7 @@ func refused(answer *http.Response) error {
 
 // find returns the version of a file. It asks for the first byte, because not all servers answer to HEAD as they do to GET.
 func find(ctx context.Context, name string) (v version, err error) {
-	err = retry.Do(ctx, func() error {
+	err = retry.Do(ctx, serverOf(name), func(ctx context.Context) error {
 		answer, err := send(ctx, name, http.Header{"Range": {"bytes=0-0"}}, http.StatusOK, http.StatusPartialContent, http.StatusRequestedRangeNotSatisfiable)
 		if err != nil {
 			return err

@@ -60,7 +60,7 @@ func (w *whole) download(to int64) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for w.copied < to {
-		if err := retry.Do(w.ctx, func() error { return w.more(to) }); err != nil {
+		if err := retry.Do(w.ctx, serverOf(w.name), func(ctx context.Context) error { return w.more(ctx, to) }); err != nil {
 			return err
 		}
 	}
@@ -68,12 +68,12 @@ func (w *whole) download(to int64) error {
 }
 
 // more copies what the server sends, up to an offset.
-func (w *whole) more(to int64) error {
+func (w *whole) more(ctx context.Context, to int64) error {
 	if w.body == nil {
 		if w.copied > 0 && w.version.header == "" {
 			return errors.New("the server's answer was cut off, and the server does not say whether the file has changed since")
 		}
-		body, err := get(w.ctx, w.name, w.version, w.copied, w.version.size-w.copied)
+		body, err := get(ctx, w.name, w.version, w.copied, w.version.size-w.copied)
 		if err != nil {
 			return err
 		}

@@ -23,7 +23,7 @@ type absent struct {
 }
 
 func (a *absent) reach(ctx context.Context) error {
-	return retry.Do(ctx, func() error {
+	return retry.Do(ctx, "s3://bucket", func(context.Context) error {
 		if back := a.back.Load(); back != nil && time.Now().Before(*back) {
 			return retry.Connection(retry.NeverReached(ctx, &net.DNSError{IsNotFound: true}))
 		}

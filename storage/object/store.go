@@ -63,6 +63,6 @@ func (s *store) client(ctx context.Context, n name) (Client, error) {
 
 // Traffic implements storage.Metered.
 func (s *store) Traffic() storage.Traffic {
-	requests, read, written := transport.Count(s.scheme)
-	return storage.Traffic{Requests: requests, Read: read, Written: written}
+	t := transport.Totals()[s.scheme]
+	return storage.Traffic{Requests: t.Requests, Read: t.Read, Written: t.Written}
 }

@@ -15,7 +15,7 @@ import (
 // that the request needs.
 func (c *client) call(ctx context.Context, action, key string, try func(context.Context) error) error {
 	renewed := false
-	err := retry.Do(ctx, func() error {
+	err := retry.Do(ctx, "s3://"+c.bucket, func(ctx context.Context) error {
 		region := c.region.Load().(string)
 		err := try(ctx)
 		switch {

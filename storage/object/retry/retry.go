@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"fletch/internal/backoff"
+	"fletch/internal/outage"
 )
 
 // MaxElapsed is how long Do keeps retrying. An outage of a minute must not fail a job.
@@ -75,11 +76,14 @@ func Slow(ctx context.Context) context.Context { return context.WithValue(ctx, s
 func IsSlow(ctx context.Context) bool { return ctx.Value(slowKey{}) != nil }
 
 // Do calls try until it succeeds, fails with an error that is not marked Transient, or MaxElapsed has passed. It gives up sooner on a
-// NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once.
-func Do(ctx context.Context, try func() error) error {
+// NeverReached error. It backs off exponentially with jitter, so that many tasks do not retry at once. store is the name under which
+// an outage is reported, such as s3://bucket. For that, try must send its request with the context that it gets.
+func Do(ctx context.Context, store string, try func(context.Context) error) error {
+	ctx, request := outage.Begin(ctx, store)
+	defer request.End()
 	begin, pauses := time.Now(), backoff.Backoff{First: firstPause, Max: longestPause}
 	for first := true; ; first = false {
-		err := try()
+		err := try(ctx)
 		if first && IsSlow(ctx) { // or the try could use up all the time
 			begin = time.Now()
 		}
@@ -95,6 +99,7 @@ func Do(ctx context.Context, try func() error) error {
 		if time.Since(begin)+wait > limit {
 			return fmt.Errorf("%w (tried for %s)", err, time.Since(begin).Round(time.Second))
 		}
+		request.Retry(begin)
 		if cause := backoff.Sleep(ctx, wait); cause != nil {
 			return fmt.Errorf("%w: %w", cause, err)
 		}

@@ -18,7 +18,7 @@ var errBusy = errors.New("busy")
 func TestDo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin, tries := time.Now(), 0
-		err := Do(t.Context(), func() error {
+		err := Do(t.Context(), "s3://bucket", func(context.Context) error {
 			tries++
 			return Transient(errBusy, 0)
 		})
@@ -31,7 +31,7 @@ func TestDo(t *testing.T) {
 func TestDoWaitsAsLongAsTheStoreAsks(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		begin, tries := time.Now(), 0
-		err := Do(t.Context(), func() error {
+		err := Do(t.Context(), "s3://bucket", func(context.Context) error {
 			if tries++; tries == 1 {
 				return Transient(errBusy, After(http.Header{"Retry-After": {"20"}}))
 			}
@@ -46,7 +46,7 @@ func TestDoWaitsAsLongAsTheStoreAsks(t *testing.T) {
 func TestDoEnds(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	tries := 0
-	err := Do(ctx, func() error {
+	err := Do(ctx, "s3://bucket", func(context.Context) error {
 		tries++
 		cancel()
 		return Transient(errBusy, 0)
@@ -54,7 +54,7 @@ func TestDoEnds(t *testing.T) {
 	if !errors.Is(err, context.Canceled) || tries != 1 {
 		t.Errorf("cancelled: %v after %d tries", err, tries)
 	}
-	if err := Do(t.Context(), func() error { tries++; return errBusy }); err != errBusy || tries != 2 {
+	if err := Do(t.Context(), "s3://bucket", func(context.Context) error { tries++; return errBusy }); err != errBusy || tries != 2 {
 		t.Errorf("an error that stays: %v after %d tries", err, tries-1)
 	}
 }
@@ -66,7 +66,9 @@ func TestFirstContact(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			begin := time.Now()
-			got := Do(t.Context(), func() error { return Connection(fmt.Errorf("can't reach it: %w", NeverReached(t.Context(), err))) })
+			got := Do(t.Context(), "s3://bucket", func(context.Context) error {
+				return Connection(fmt.Errorf("can't reach it: %w", NeverReached(t.Context(), err)))
+			})
 			if took := time.Since(begin); !errors.Is(got, err) || took > most || took < most/4 {
 				t.Errorf("%v after %s", got, took)
 			}

@@ -1,24 +1,39 @@
 package transport
 
 import (
+	"context"
 	"crypto/tls"
 	"errors"
+	"fmt"
 	"io"
 	"net/http"
 	"sync"
 	"sync/atomic"
 
+	"fletch/internal/outage"
 	"fletch/storage/object/retry"
 )
 
-// Count returns how many requests this process has sent to a store, such as "s3", and the bytes of the bodies that it has read from it and
-// written to it.
-func Count(store string) (requests, read, written int64) {
-	c := countsOf(store)
-	return c.requests.Load(), c.read.Load(), c.written.Load()
+// Traffic is what this process has exchanged with a store.
+type Traffic struct {
+	Requests      int64
+	Read, Written int64 // bytes of bodies
+	Failures      int64 // requests that got no complete response, or one whose status is transient
+	Retries       int64 // requests that repeat a failed one
 }
 
-type counts struct{ requests, read, written atomic.Int64 }
+// Totals returns the traffic with each store that this process has used, by a name such as "s3".
+func Totals() map[string]Traffic {
+	all := map[string]Traffic{}
+	for store, value := range stores.Range {
+		if c := value.(*counts); c.requests.Load() > 0 {
+			all[store.(string)] = Traffic{c.requests.Load(), c.read.Load(), c.written.Load(), c.failures.Load(), c.retries.Load()}
+		}
+	}
+	return all
+}
+
+type counts struct{ requests, read, written, failures, retries atomic.Int64 }
 
 var stores sync.Map // the *counts of each store that was named
 
@@ -27,7 +42,7 @@ func countsOf(store string) *counts {
 	return c.(*counts)
 }
 
-// counting counts what passes through it, and marks the errors of hosts that have never answered.
+// counting counts what passes through it, records it for package outage, and marks the errors of hosts that have never answered.
 type counting struct {
 	counts *counts
 	next   *http.Transport
@@ -44,8 +59,18 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 	if retry.IsSlow(r.Context()) {
 		pool = c.slow
 	}
+	t := try{r.Context(), outage.RequestIn(r.Context()), c.counts}
+	if t.request.IsRetry() {
+		c.counts.retries.Add(1)
+	}
+	if r.ContentLength > smallBodyBytes {
+		r = r.WithContext(r.Context()) // a copy
+		r.Body = &requestBody{r.Body, t.request}
+	}
+	t.request.Wait()
 	response, err := pool.RoundTrip(r)
 	if err != nil {
+		t.fail(answerOf(err))
 		_, answered := c.answered.Load(r.URL.Host)
 		if _, ok := errors.AsType[tls.RecordHeaderError](err); answered || ok { // http.Client explains the second one
 			return nil, err
@@ -53,7 +78,13 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, retry.NeverReached(r.Context(), err)
 	}
 	c.answered.Store(r.URL.Host, true)
-	response.Body = &body{response.Body, c.counts}
+	failed := retry.IsTransientStatus(response.StatusCode)
+	if failed {
+		t.fail(fmt.Sprint(response.StatusCode, " ", http.StatusText(response.StatusCode)))
+	} else {
+		t.request.Received()
+	}
+	response.Body = &responseBody{response.Body, t, failed}
 	return response, nil
 }
 
@@ -63,13 +94,51 @@ func (c *counting) CloseIdleConnections() {
 	c.slow.CloseIdleConnections()
 }
 
-type body struct {
-	io.ReadCloser
-	counts *counts
+// try is one HTTP request.
+type try struct {
+	ctx     context.Context //nolint:containedctx // that of the request
+	request *outage.Request
+	counts  *counts
 }
 
-func (b *body) Read(p []byte) (int, error) {
+func (t try) fail(answer string) {
+	t.request.Failed(answer)
+	if !errors.Is(t.ctx.Err(), context.Canceled) { // readers cancel what they have read ahead
+		t.counts.failures.Add(1)
+	}
+}
+
+// smallBodyBytes is the size up to which a request's body is not watched. Then net/http can send it together with the header.
+const smallBodyBytes = 64 << 10
+
+type requestBody struct {
+	io.ReadCloser
+	request *outage.Request
+}
+
+func (b *requestBody) Read(p []byte) (int, error) {
+	b.request.Sending()
+	return b.ReadCloser.Read(p)
+}
+
+type responseBody struct {
+	io.ReadCloser
+	try
+	failed bool // the try was counted as a failure
+}
+
+func (b *responseBody) Read(p []byte) (int, error) {
+	b.request.Wait()
 	n, err := b.ReadCloser.Read(p)
 	b.counts.read.Add(int64(n))
+	switch {
+	case b.failed:
+		b.request.Failed("")
+	case err == nil || errors.Is(err, io.EOF):
+		b.request.Received()
+	default:
+		b.failed = true
+		b.fail(answerOf(err))
+	}
 	return n, err
 }

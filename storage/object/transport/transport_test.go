@@ -65,8 +65,8 @@ func TestCount(t *testing.T) {
 		}
 		all.Wait()
 		n := parallel * (round + 1)
-		if requests, read, written := Count(server.URL); requests != n || read != 2*size*n || written != size*n {
-			t.Errorf("round %d: counted %d requests, %d and %d bytes", round, requests, read, written)
+		if got := Totals()[server.URL]; got != (Traffic{Requests: n, Read: 2 * size * n, Written: size * n}) {
+			t.Errorf("round %d: counted %+v", round, got)
 		}
 	}
 	// The second round reuses the connections, except those whose writer net/http did not hear from within 50 ms.

@@ -1,0 +1,90 @@
+package outage
+
+import (
+	"fmt"
+	"log/slog"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+)
+
+// forgetAfter is how long a process counts as waiting after its last report. It bridges the time between an attempt that gives up and the
+// first report of the next one.
+const forgetAfter = 2 * Threshold
+
+// Tracker follows the outages of one job. It has no clock, and the zero value is ready to use.
+type Tracker struct{ outages []*outage }
+
+type outage struct {
+	store, answer string
+	began         time.Time
+	waiting       map[string]time.Time // by process: its latest report
+	answered      time.Time            // the first answer after all these reports; zero if there was none
+	ended         time.Time            // when its end was announced; zero before
+}
+
+// Event is the beginning or the end of an outage. The advice about a job parses its text.
+type Event struct {
+	Level slog.Level
+	Text  string
+}
+
+// Observe records a status that a process has reported.
+func (t *Tracker) Observe(now time.Time, process string, s Status) []Event {
+	// An outage that has ended keeps its place for a while. That limits the rate of events, whatever a job's code reports.
+	t.outages = slices.DeleteFunc(t.outages, func(o *outage) bool { return !o.ended.IsZero() && now.Sub(o.ended) >= Threshold })
+	if i := slices.IndexFunc(t.outages, func(o *outage) bool { return o.store == s.Store }); i >= 0 {
+		t.outages[i].observe(now, process, s)
+		return t.outages[i].end(now)
+	}
+	if s.Answer == "" || len(t.outages) == MaxStores {
+		return nil
+	}
+	o := &outage{store: s.Store, answer: s.Answer, began: now.Add(-s.Waited), waiting: map[string]time.Time{process: now}}
+	t.outages = append(t.outages, o)
+	return []Event{{slog.LevelWarn, "waiting for " + o.String()}}
+}
+
+// Tick forgets the processes that have stopped reporting, because they are gone or their requests were cancelled.
+func (t *Tracker) Tick(now time.Time) (events []Event) {
+	for _, o := range t.outages {
+		maps.DeleteFunc(o.waiting, func(_ string, at time.Time) bool { return now.Sub(at) >= forgetAfter })
+		events = append(events, o.end(now)...)
+	}
+	return events
+}
+
+// Waits names the stores that the job waits for, with their answers. It returns "" if there are none.
+func (t *Tracker) Waits() string {
+	var all []string
+	for _, o := range t.outages {
+		if len(o.waiting) > 0 {
+			all = append(all, o.String())
+		}
+	}
+	return strings.Join(all, "; ")
+}
+
+func (o *outage) observe(now time.Time, process string, s Status) {
+	switch {
+	case !o.ended.IsZero():
+	case s.Answer != "":
+		o.answer, o.waiting[process], o.answered = s.Answer, now, time.Time{}
+	default:
+		if delete(o.waiting, process); o.answered.IsZero() {
+			o.answered = now
+		}
+	}
+}
+
+// end ends the outage if nobody waits and the store has answered. That all requests have given up is not enough.
+func (o *outage) end(now time.Time) []Event {
+	if !o.ended.IsZero() || len(o.waiting) > 0 || o.answered.IsZero() {
+		return nil
+	}
+	o.ended = now
+	return []Event{{slog.LevelInfo, fmt.Sprintf("store %s answers again after %v", o.store, o.answered.Sub(o.began).Round(time.Second))}}
+}
+
+func (o *outage) String() string { return "store " + o.store + ": " + o.answer }

@@ -1,0 +1,27 @@
+package transport
+
+import (
+	"errors"
+	"io"
+	"net"
+	"syscall"
+
+	"fletch/internal/outage"
+)
+
+// answerOf describes the error of a connection. It never uses the error's text, which may quote a signed URL or the password of a proxy.
+func answerOf(err error) string {
+	if _, ok := errors.AsType[*net.DNSError](err); ok {
+		return "its host name does not resolve"
+	}
+	if e, ok := errors.AsType[net.Error](err); ok && e.Timeout() {
+		return outage.NoAnswer
+	}
+	if errno, ok := errors.AsType[syscall.Errno](err); ok {
+		return errno.Error()
+	}
+	if errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+		return "connection closed"
+	}
+	return "connection failed"
+}
