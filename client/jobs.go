@@ -46,6 +46,8 @@ type Submission struct {
 	// These are as in local.Config. The workers must see the directory Checkpoints.
 	Overwrite, Adopt, Resume, KeepCheckpoints bool
 	Checkpoints                               string
+	// Waiting is called from another goroutine if Submit takes more than a few seconds, with each new reason for people. It may be nil.
+	Waiting func(reason string)
 }
 
 // Job is a job's report with the user and the time of its submission.
@@ -88,6 +90,7 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 	}
 	request.Graph.OmitEmpty = s.Graph.OmitEmpty && s.Partitions == 0 // executors see the graph, but not the settings
 	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
+		defer s.reportWaiting(ctx, master)()
 		reply, err := master.Submit(ctx, request, options...)
 		warnings = append(warnings, reply.GetWarnings()...)
 		return err

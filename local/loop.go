@@ -42,6 +42,7 @@ type loop struct {
 	ended   chan ended                       // capacity for every running attempt; never closed
 	causes  map[state.AttemptID]error        // of the failed attempts
 	journal *journalFile                     // nil if there is none
+	logged  map[string]bool                  // the texts of events that are in the log, and that the progress need not repeat
 
 	stepErr error // why a step has failed the job
 
@@ -70,6 +71,7 @@ const (
 )
 
 func (l *loop) loop(ctx context.Context) error {
+	l.storeWatch.take(ctx) // the job did not exist yet
 	err := l.apply(state.Submit{
 		ID: l.id, Graph: l.graph, Splits: l.splits, At: time.Now(), Lookups: true,
 		Settings: state.Settings{Partitions: l.config.Partitions, MaxUser: 1, MaxFailedRecords: l.config.MaxFailedRecords},
@@ -89,6 +91,7 @@ func (l *loop) loop(ctx context.Context) error {
 		case <-wake:
 		case <-l.stores:
 		case <-ticks.C:
+			err = l.noteOutages(ctx)
 			l.show()
 		case <-cancelled:
 			cancelled = nil
@@ -134,7 +137,8 @@ func (l *loop) performStep(ctx context.Context) error {
 	case state.StepCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:
-		return l.apply(l.commit(ctx, job))
+		end := l.commit(ctx, job)
+		return errors.Join(l.noteOutages(ctx), l.apply(end))
 	}
 }
 
@@ -289,6 +293,8 @@ func (l *loop) unwind() {
 
 func (l *loop) show() {
 	if l.onProgress != nil {
-		l.onProgress(l.view())
+		j := l.view()
+		j.Events = slices.DeleteFunc(j.Events, func(e report.Event) bool { return l.logged[e.Text] })
+		l.onProgress(j)
 	}
 }

@@ -23,15 +23,16 @@ import (
 
 // prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.
 type prepared struct {
-	config    Config
-	job       *engine.Job
-	id        string
-	graph     *plan.Graph
-	splits    map[int][]plan.Split // by source
-	stages    []plan.Stage
-	steps     *steps.Job
-	temporary bool     // its checkpoint directory ends with it
-	closers   []func() // release standard input, the plans of connectors, the job's resources, and that directory
+	config     Config
+	job        *engine.Job
+	id         string
+	graph      *plan.Graph
+	splits     map[int][]plan.Split // by source
+	stages     []plan.Stage
+	steps      *steps.Job
+	storeWatch *storeWatch
+	temporary  bool     // its checkpoint directory ends with it
+	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
 }
 
 func (p *prepared) close() {

@@ -54,11 +54,14 @@ func run(ctx context.Context, job *engine.Job, config Config, onProgress func(re
 	defer writeProfile()
 	ctx, stop := untilPipeCloses(ctx, job, config)
 	defer stop()
+	watch, stopWatching := watchStores(ctx, config.Log)
+	defer stopWatching()
 	p, err := prepare(ctx, job, config)
 	if err != nil {
 		return report.Job{}, err
 	}
 	defer p.close()
+	p.storeWatch = watch
 	return p.run(ctx, onProgress)
 }
 
@@ -142,6 +145,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		slots:   slots,
 		stores:  make(chan struct{}, 1),
 		journal: written,
+		logged:  map[string]bool{},
 	}
 	if written != nil {
 		written.record(l)

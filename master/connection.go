@@ -103,6 +103,7 @@ func (l *leader) receive(ctx context.Context, stream api.Workers_ConnectServer, 
 		}
 		switch m := m.GetMessage().(type) {
 		case *api.WorkerMessage_Heartbeat:
+			l.usage.record(time.Now(), first.GetHello(), m.Heartbeat)
 			err = l.do(ctx, func() { l.lead.Heartbeat(time.Now(), c.known, m.Heartbeat) })
 		case *api.WorkerMessage_Rates:
 			err = l.do(ctx, func() { l.lead.Rates(time.Now(), c.known, m.Rates) })

@@ -33,12 +33,12 @@ const (
 	maxLogLine = 1 << 20
 )
 
-// newLogClient returns a client that fetches logs from workers. It keeps no connections open, because logs are rarely read. It uses no proxy
+// newWorkerClient returns a client for the logs and stacks of workers. It keeps no connections open, because they are rarely read. It uses no proxy
 // and follows no redirect, so it connects only to the worker's address.
-func newLogClient(creds *trust.Credentials) *http.Client {
+func newWorkerClient(creds *trust.Credentials, answerTimeout time.Duration) *http.Client {
 	return &http.Client{
 		Transport: &http.Transport{
-			DialContext: creds.Dialer(logTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: logTimeout,
+			DialContext: creds.Dialer(logTimeout), DisableKeepAlives: true, ResponseHeaderTimeout: answerTimeout,
 		},
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },
 	}
@@ -221,7 +221,7 @@ func (j *jobLogs) fetch(ctx context.Context, w state.Worker) (found bool, err er
 	if err != nil {
 		return false, err
 	}
-	response, err := newLogClient(j.leader.config.Credentials).Do(request)
+	response, err := newWorkerClient(j.leader.config.Credentials, logTimeout).Do(request)
 	if err != nil {
 		return false, err
 	}

@@ -46,10 +46,12 @@ func (m *Master) httpHandler(other http.Handler) http.Handler {
 	}
 	mux.Handle("GET /api/v1/cluster", s.call(api.Cluster_Status_FullMethodName, s.cached(s.cluster)))
 	mux.Handle("GET /api/v1/demand", s.call(api.Cluster_Status_FullMethodName, s.cached(s.demand)))
+	mux.Handle("GET /api/v1/cluster/usage", s.call(api.Cluster_Status_FullMethodName, s.cached(s.clusterUsage)))
 	mux.Handle("GET /api/v1/jobs", s.call(api.Cluster_ListJobs_FullMethodName, s.cached(s.jobs)))
 	mux.Handle("GET /api/v1/jobs/{job}", s.call(api.Cluster_GetJob_FullMethodName, s.cached(s.job)))
 	mux.Handle("GET /api/v1/jobs/{job}/journal", s.call(api.Cluster_JobJournal_FullMethodName, s.journal))
 	mux.Handle("GET /api/v1/jobs/{job}/logs", s.call(api.Cluster_JobLogs_FullMethodName, s.logs))
+	mux.Handle("GET /api/v1/jobs/{job}/stack", s.call(api.Cluster_JobLogs_FullMethodName, s.stack))
 	mux.Handle("GET /api/v1/jobs/{job}/report", s.call(api.Cluster_JobJournal_FullMethodName, s.report))
 	mux.Handle("POST /api/v1/jobs/{job}/cancel", s.call(api.Cluster_CancelJob_FullMethodName, s.cancel))
 	mux.Handle("/", other)
@@ -312,7 +314,7 @@ func (s *web) job(ctx context.Context, r *http.Request) (any, error) {
 	}
 	for _, a := range attempts[:min(len(attempts), maxRunning)] {
 		start := max(a.Ordered.Sub(known.Submitted).Microseconds(), 0)
-		out.Running = append(out.Running, attemptResponse{a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes, a.Calls})
+		out.Running = append(out.Running, attemptResponse{a.Name, a.Stage, a.Task, a.Worker, start, a.Rows, a.Bytes, a.Calls})
 	}
 	return out, nil
 }

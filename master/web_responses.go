@@ -21,6 +21,7 @@ type (
 	}
 	// attemptResponse is a running attempt.
 	attemptResponse struct {
+		Name   string          `json:"attempt"`
 		Stage  int             `json:"stage"`
 		Task   int             `json:"task"`
 		Worker string          `json:"worker"`

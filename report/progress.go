@@ -15,12 +15,13 @@ import (
 type Progress struct {
 	mu struct {
 		sync.Mutex
-		w      io.Writer
-		view   view
-		line   []byte // an unfinished log line, not shown yet
-		shown  *Event // the latest event that was shown, or that existed at the first update; nil before
-		waits  waits
-		closed bool
+		w       io.Writer
+		view    view
+		line    []byte // an unfinished log line, not shown yet
+		shown   *Event // the latest event that was shown, or that existed at the first update; nil before
+		printed string // the text of the latest event that was shown
+		waits   waits
+		closed  bool
 	}
 }
 
@@ -80,6 +81,7 @@ func (p *Progress) showEventsLocked(events []Event) {
 	}
 	fresh := slices.Index(events, *shown) + 1 // all of them if the old one has been forgotten
 	for _, e := range events[fresh:] {
+		p.mu.printed = e.Text
 		p.writeLocked(p.mu.view.log([]byte(terminal.Line(e.Text) + "\n")))
 	}
 }
@@ -123,7 +125,7 @@ func (p *Progress) showWaitsLocked(now time.Time, text string) {
 	if text != w.text {
 		*w = waits{text: text, since: now}
 	}
-	if text != "" && !w.shown && now.Sub(w.since) >= waitsFor {
+	if text != "" && !w.shown && p.mu.printed != "waiting for "+text && now.Sub(w.since) >= waitsFor {
 		w.shown = true
 		p.writeLocked(p.mu.view.log([]byte("waiting: " + terminal.Line(text) + "\n")))
 	}

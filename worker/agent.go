@@ -15,6 +15,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/failpoint"
 	"fletch/plugins"
+	"fletch/shuffle/transfer"
 )
 
 // agent is the state of a running worker. The loop owns it. Only the loop calls the functions below, unless they say
@@ -28,6 +29,7 @@ type agent struct {
 	gone    chan struct{}   // closed when the loop has ended
 	link    *link
 	metrics *metrics
+	blocks  *transfer.Handler // serves them to other workers
 
 	term     uint64      // the highest that a leader has named
 	epoch    uint64      // of the latest Welcome; zero before the first
@@ -57,6 +59,7 @@ func newAgent(ctx context.Context, w *Worker, g *errgroup.Group) *agent {
 		jobs: map[string]*job{}, attempts: map[string]*attempt{}, held: map[string]*job{}, checked: map[file]bool{},
 		fetching: map[file]bool{}, children: map[*child]bool{}, staging: map[string][]string{},
 	}
+	a.blocks = transfer.NewHandler(w.outputs.registry)
 	a.link = newLink(a)
 	a.metrics = newMetrics(a)
 	return a
@@ -104,6 +107,7 @@ func (a *agent) tick(now time.Time) {
 	a.checkLoading(now)
 	a.checkLeaving(now)
 	a.checkRates()
+	a.checkOutages(now)
 	a.renewTickets()
 	a.keepSpare()
 }

@@ -148,6 +148,7 @@ func (a *agent) ended(c *child, m *api.AttemptEnded) {
 	if t == nil || t.job.child != c || !t.sent {
 		return
 	}
+	a.bill(c, m)
 	switch {
 	case t.isStep():
 		a.finish(t, m)
@@ -192,7 +193,6 @@ func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 	if !t.isStep() {
 		a.metrics.conclude(m)
 	}
-	a.metrics.bill(m)
 	a.conclude(t.epoch, m)
 }
 
@@ -222,5 +222,6 @@ func (a *agent) heartbeat(repeat time.Duration) beat {
 			m.Progress = append(m.Progress, &api.AttemptProgress{Attempt: name, Rows: t.rows, Bytes: t.bytes, Calls: api.CallCountsOf(t.calls)})
 		}
 	}
+	m.Stores, m.Usage = a.storeStatuses(), a.usageReport()
 	return beat{m, more}
 }

@@ -28,9 +28,10 @@ type child struct {
 	out       *queue.Queue[*api.AgentMessage]
 	printed   printed
 	process   process
-	connected chan struct{} // closed after its Hello
-	hungUp    chan struct{} // closed when its stream has ended
-	ending    chan struct{} // closed by end
+	hello     *api.ExecutorHello // set before connected is closed
+	connected chan struct{}      // closed after its Hello
+	hungUp    chan struct{}      // closed when its stream has ended
+	ending    chan struct{}      // closed by end
 	endOnce   sync.Once
 	outputs   atomic.Pointer[jobOutputs] // of its job; nil for a spare
 	profile   atomic.Pointer[jobLog]     // where its CPU profile goes; nil unless one is expected
@@ -54,13 +55,15 @@ type child struct {
 	killReason *killReason // why the loop has killed it; nil otherwise
 	dumping    time.Time   // since when it prints its stacks, before it is killed; zero otherwise
 	rates      childRates
+	traffic    childTraffic
+	stacks     map[string]*stackRequest // by attempt
 }
 
 func newChild(dir, data, program string) *child {
 	c := &child{
 		dir: dir, data: data, program: program, out: queue.New[*api.AgentMessage](),
 		connected: make(chan struct{}), hungUp: make(chan struct{}), ending: make(chan struct{}),
-		hiding: queue.New[[]string](), hidden: make(chan struct{}),
+		hiding: queue.New[[]string](), hidden: make(chan struct{}), stacks: map[string]*stackRequest{},
 	}
 	if data != "" {
 		c.printed.kill = c.process.kill
@@ -175,6 +178,10 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 			x.status = confine.Status(x.status)
 		}
 		return err
+	})
+	group.Go(func() error {
+		w.usage.meter(c, exited)
+		return nil
 	})
 	reason := c.supervise(ctx, w, exited)
 	server.stop()

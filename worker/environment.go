@@ -62,6 +62,12 @@ func (e *jobEnvironment) maskMessage(m *api.ExecutorMessage) {
 	if record := m.GetLog(); record != nil {
 		record.Text = e.mask.Text(record.GetText())
 	}
+	if stack := m.GetStack(); stack != nil {
+		stack.Text = e.mask.Text(stack.GetText())
+	}
+	for _, s := range m.GetTraffic().GetStores() {
+		s.Store, s.Answer = e.mask.Text(s.GetStore()), e.mask.Text(s.GetAnswer())
+	}
 	for _, failure := range []*api.Error{m.GetLoaded().GetError(), m.GetEnded().GetError()} {
 		if failure != nil {
 			failure.Message, failure.Frames = e.mask.Text(failure.GetMessage()), e.mask.Text(failure.GetFrames())

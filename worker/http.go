@@ -29,13 +29,12 @@ func (a *agent) isReady() error {
 	return a.isLive()
 }
 
-// handler serves blocks, logs and health.
+// handler serves blocks, logs, stacks and health.
 func (a *agent) handler() http.Handler {
 	mux := http.NewServeMux()
-	blocks := transfer.NewHandler(a.outputs.registry)
-	a.metrics.sends(blocks.SentBytes)
-	mux.Handle("/v1/jobs/{job}/shuffle/", a.ofJob(blocks))
+	mux.Handle("/v1/jobs/{job}/shuffle/", a.ofJob(a.blocks))
 	mux.Handle("GET /v1/jobs/{job}/logs", forMembers(http.HandlerFunc(a.serveLogs)))
+	mux.Handle("GET /v1/jobs/{job}/stack", forMembers(http.HandlerFunc(a.serveStack)))
 	mux.Handle("/", serve.Health(a.isLive, a.isReady, forRoles(trust.Reader, trust.Submitter, trust.Admin), a.metrics.registry))
 	return mux
 }

@@ -1,14 +1,11 @@
 package worker
 
 import (
-	"sync"
-
 	"github.com/prometheus/client_golang/prometheus"
 
 	"fletch/api"
 	"fletch/fault"
 	"fletch/serve"
-	"fletch/storage"
 )
 
 // metrics counts what the agent does, for /metrics.
@@ -18,11 +15,7 @@ type metrics struct {
 	ended     *prometheus.CounterVec // by outcome
 	executors prometheus.Counter
 	calls     callMetrics
-
-	traffic struct { // of the attempts that have ended, with each object store
-		sync.Mutex
-		byStore map[string]storage.Traffic
-	}
+	stores    storeMetrics
 }
 
 func newMetrics(a *agent) *metrics {
@@ -36,8 +29,16 @@ func newMetrics(a *agent) *metrics {
 		return prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help}, value)
 	}
 	m.calls = newCallMetrics(m.registry)
-	m.traffic.byStore = map[string]storage.Traffic{}
-	m.registry.MustRegister(m.started, m.ended, m.executors, serve.Stores{Traffic: m.stores},
+	m.stores = newStoreMetrics(m.registry)
+	m.registry.MustRegister(m.started, m.ended, m.executors,
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "fletch_worker_block_bytes_sent_total", Help: "Shuffle blocks that were sent to other workers."},
+			func() float64 { return float64(a.blocks.SentBytes()) }),
+		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "fletch_worker_cpu_seconds_total", Help: "CPU time of the worker, its executors and the programs that they start."},
+			func() float64 { return a.usage.cpuTime().Seconds() }),
+		gauge("fletch_worker_jobs_waiting_for_store", "Jobs on this worker whose requests to an object store have failed or been unanswered for 4 s.", func() float64 {
+			n, _ := ask(a, a.waitingForStores)
+			return float64(n)
+		}),
 		gauge("fletch_worker_connected", "1 while the worker is connected to a leader.", func() float64 {
 			if a.link.leader.Load() == nil {
 				return 0
@@ -66,30 +67,6 @@ func newMetrics(a *agent) *metrics {
 		}),
 	)
 	return m
-}
-
-// sends registers a function that returns how many bytes of blocks were sent to other workers.
-func (m *metrics) sends(bytes func() int64) {
-	m.registry.MustRegister(prometheus.NewCounterFunc(
-		prometheus.CounterOpts{Name: "fletch_worker_block_bytes_sent_total", Help: "Shuffle blocks that were sent to other workers."},
-		func() float64 { return float64(bytes()) }))
-}
-
-func (m *metrics) stores(yield func(store string, requests, read, written int64)) {
-	m.traffic.Lock()
-	defer m.traffic.Unlock()
-	for store, t := range m.traffic.byStore {
-		yield(store, t.Requests, t.Read, t.Written)
-	}
-}
-
-// conclude counts the end of an attempt.
-func (m *metrics) bill(e *api.AttemptEnded) {
-	m.traffic.Lock()
-	for store, t := range storage.Billed(e.GetResult().GetCounters()) {
-		m.traffic.byStore[store] = m.traffic.byStore[store].Plus(t)
-	}
-	m.traffic.Unlock()
 }
 
 // conclude counts the end of an attempt.

@@ -80,6 +80,10 @@ func (a *agent) received(c *child, m *api.ExecutorMessage) {
 		a.post(func() { a.ended(c, m.Ended) })
 	case *api.ExecutorMessage_Progress:
 		a.post(func() { a.progressed(c, m.Progress) })
+	case *api.ExecutorMessage_Traffic:
+		a.post(func() { a.trafficReported(c, m.Traffic) })
+	case *api.ExecutorMessage_Stack:
+		a.post(func() { c.stackReceived(m.Stack) })
 	case *api.ExecutorMessage_Rates:
 		requests := m.Rates.Plain()
 		a.post(func() { a.requested(c, requests) })

@@ -30,6 +30,7 @@ type Worker struct {
 	logs             *logs
 	profiles         *logs // a second log for each job that is profiled
 	outputs          *outputs
+	usage            usage
 	shutdownWithin   chan time.Duration // the argument of Shutdown; capacity 1, never closed
 	hidden           []string           // the paths that jobs must not see; nil if jobs are unconfined
 	unconfinedReason string             // why jobs run without a sandbox; empty if they have one

@@ -29,7 +29,7 @@ type metric struct {
 }
 
 // exporters maps a top-level directory to the processes that export the metrics declared in it.
-var exporters = map[string]string{"master": "master", "worker": "worker", "serve": "both"}
+var exporters = map[string]string{"master": "master", "worker": "worker"}
 
 func writeMetrics(t *testing.T, page *strings.Builder) {
 	page.WriteString("\n## Metrics\n\nMasters and workers serve these at `/metrics`, [with a token or on a separate address](guide/security.md#metrics),\nalong with the standard `go_*`, `process_*` and `promhttp_*` " +

@@ -71,6 +71,9 @@ Example:
 					return err
 				}
 			}
+			if !v.quiet {
+				s.Waiting = func(reason string) { fmt.Fprintf(c.App.ErrWriter, "waiting: %s\n", terminal.Line(reason)) }
+			}
 			id, err := s.submit(ctx, c, cluster)
 			switch {
 			case err != nil:

@@ -7,6 +7,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/outage"
 	"fletch/internal/ratelimit"
 	"fletch/master/state"
 )
@@ -21,7 +22,10 @@ type job struct {
 	machineFaults map[string]machineFault // by ID, workers whose machines lack something
 	staging       *api.StagingOrder       // what the workers were told; nil before
 	progress      progress
-	moved         map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
+	outages       outage.Tracker
+	// addUnlisted adds a draft to the state at once, while its list step continues. It is nil if that is not possible.
+	addUnlisted func(now time.Time, warnings ...string)
+	moved       map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
 
 	home             *worker       // where a step has last succeeded; nil if there is none
 	held             []heldFailure // the first one's source is being planned again

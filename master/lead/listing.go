@@ -26,7 +26,7 @@ const unlistedWait = 30 * time.Second
 var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this ID exists"))
 
 // Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits. So a job that can't begin leaves
-// nothing in the state. If c.Unlisted allows it, the job is added without splits when no worker is there, or when a connector plans slowly, so
+// nothing in the state. If c.Unlisted allows it, the job is added without splits when no worker is there, a store fails or a connector plans slowly, so
 // that the user can see and cancel it. then gets warnings for people. Until the worker has answered, withdraw cancels the submission, and then
 // is not called.
 func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings []string, err error)) (withdraw func(now time.Time)) {
@@ -62,16 +62,20 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 			}
 			then(warnings, err)
 		}
+		j.addUnlisted, s.slow = nil, nil
 		if c.At, withdrawable = now, false; err != nil {
 			end(now, state.Outcome{}, err)
 			return
 		}
 		l.host.Propose(c, end)
 	}
-	if c.Unlisted && c.Graph.HasConnector(plan.Source) {
-		s.slow = func(now time.Time) {
-			add(now, nil, nil)
+	if c.Unlisted {
+		j.addUnlisted = func(now time.Time, warnings ...string) {
+			add(now, warnings, nil)
 			s.then, s.idle = l.listed(j), forever
+		}
+		if c.Graph.HasConnector(plan.Source) {
+			s.slow = func(now time.Time) { j.addUnlisted(now) }
 		}
 	}
 	s.then = func(now time.Time, o outcome) {

@@ -39,6 +39,7 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 		j.expiring = true
 		l.host.Propose(state.Expire{Job: s.ID, At: now, Running: l.Unfinished(s.ID)}, func(time.Time, state.Outcome, error) { j.expiring = false })
 	}
+	l.announce(now, j, j.outages.Tick(now))
 	m := mark{next: s.NextStep}
 	for _, stage := range s.Stages {
 		m.committed += stage.EarlierTasks + stage.Committed
@@ -74,7 +75,7 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state.Status.Ended() || l.stepping(j) || l.countRunning(id) > 0 {
+	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && (l.stepping(j) || l.countRunning(id) > 0) {
 		return ""
 	}
 	return l.waits(j)
@@ -110,6 +111,8 @@ func (l *Coordinator) waits(j *job) string {
 		}
 	}
 	switch {
+	case j.outages.Waits() != "":
+		return j.outages.Waits()
 	case j.state.Decided && l.stepping(j):
 		return "its outputs are being published"
 	case l.stepping(j) || len(j.held) > 0:

@@ -14,6 +14,7 @@ import (
 
 // Attempt is a running attempt.
 type Attempt struct {
+	Name        string // empty in one process
 	Stage, Task int
 	Worker      string    // empty in one process
 	Ordered     time.Time // or when a new leader has heard of it

@@ -28,6 +28,7 @@ type Client struct {
 	job       string
 	access    atomic.Pointer[Access]
 	transport *http.Transport
+	fetched   atomic.Int64
 }
 
 var _ shuffle.Fetcher = (*Client)(nil)
@@ -86,8 +87,12 @@ func (c *Client) Fetch(ctx context.Context, worker string, q shuffle.Query) (io.
 	if response.StatusCode != http.StatusOK || response.ContentLength < 0 {
 		return nil, 0, responseError(response)
 	}
+	c.fetched.Add(response.ContentLength)
 	return response.Body, response.ContentLength, nil
 }
+
+// FetchedBytes returns the size of all that the client has fetched.
+func (c *Client) FetchedBytes() int64 { return c.fetched.Load() }
 
 // Verify implements shuffle.Fetcher.
 func (c *Client) Verify(ctx context.Context, worker string, exchange, partition int, attempt string) error {

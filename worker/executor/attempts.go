@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"runtime/pprof"
 	"time"
 
 	"fletch/api"
@@ -21,6 +22,7 @@ import (
 type running struct {
 	*attempt.Running
 	name     string
+	label    string // see stackLabel
 	log      *attemptLog
 	reported api.AttemptProgress // the progress that the agent knows
 	calls    plan.CallCounts     // likewise
@@ -105,12 +107,13 @@ func (x *executor) start(m *api.StartAttempt) error {
 		x.sendEnded(&api.AttemptEnded{Attempt: name, Error: api.ErrorOf(fault.WithClass(fault.Permanent, err))})
 		return nil
 	}
-	r := &running{name: name, log: x.newLog(name)}
+	r := &running{name: name, label: j.labelOf(name), log: x.newLog(name)}
 	spec := attempt.Spec{
 		Name: name, Task: *task, Producers: j.producers[task.Stage].of, Quarantined: omit, Log: slog.New(logtext.New(r.log.add)),
 	}
 	j.running[name] = r
-	r.Running = j.attempts.Start(x.serving, j.scheduler, j.id, spec, func(result plan.Result, err error) {
+	ctx := pprof.WithLabels(x.serving, pprof.Labels(stackLabel, r.label))
+	r.Running = j.attempts.Start(ctx, j.scheduler, j.id, spec, func(result plan.Result, err error) {
 		select {
 		case x.ended <- ended{name, result, err}:
 		case <-x.serving.Done():
@@ -167,6 +170,7 @@ func (x *executor) end(e ended) {
 }
 
 func (x *executor) sendEnded(m *api.AttemptEnded) {
+	x.reportTraffic() // the job may end with this attempt
 	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Ended{Ended: m}})
 }
 

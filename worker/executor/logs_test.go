@@ -14,6 +14,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/internal/logtext"
+	"fletch/shuffle/transfer"
 	"fletch/worker/attempt"
 )
 
@@ -86,7 +87,7 @@ func TestLogFlood(t *testing.T) {
 	}
 	// The last dropped records are reported before the attempt's end.
 	l.dropped.Store(3)
-	x := &executor{out: o, job: &job{running: map[string]*running{"a": {Running: new(attempt.Running), name: "a", log: l}}}}
+	x := &executor{out: o, job: &job{fetch: &transfer.Client{}, running: map[string]*running{"a": {Running: new(attempt.Running), name: "a", log: l}}}}
 	x.end(ended{name: "a"})
 	if rest := o.queue.Take(); len(rest) != 2 || !strings.HasPrefix(rest[0].GetLog().GetText(), "3 log records are missing") || rest[1].GetEnded() == nil {
 		t.Errorf("at the end comes %v", rest)
@@ -110,7 +111,7 @@ func TestProgress(t *testing.T) {
 	nothing := func(*coro.Coroutine) error { return nil }
 	ended := schedulers[0].Spawn(coro.Spec{}, nothing)
 	ready := schedulers[1].Spawn(coro.Spec{}, nothing) // never, because this scheduler does not run
-	x := &executor{out: newOutbox(), job: &job{running: map[string]*running{
+	x := &executor{out: newOutbox(), job: &job{fetch: &transfer.Client{}, running: map[string]*running{
 		"a": {name: "a", Running: &attempt.Running{Coroutine: ended}}, "b": {name: "b", Running: &attempt.Running{Coroutine: ended}},
 	}}}
 	x.report(time.Now())
@@ -171,7 +172,7 @@ func TestReports(t *testing.T) {
 		r := &running{name: "a", Running: &attempt.Running{}}
 		x := &executor{
 			out: newOutbox(), orders: make(chan *api.AgentMessage), ended: make(chan ended), serving: t.Context(),
-			job: &job{running: map[string]*running{"a": r}}, ticks: time.Tick(reportEvery),
+			job: &job{fetch: &transfer.Client{}, running: map[string]*running{"a": r}}, ticks: time.Tick(reportEvery),
 		}
 		go x.loop()
 		reports := 0

@@ -16,6 +16,7 @@ import (
 	"fletch/api"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/outage"
 	"fletch/internal/ratelimit"
 )
 
@@ -61,6 +62,7 @@ type executor struct {
 	job     *job             // nil until it is loaded with its stages
 	ticks   <-chan time.Time // nil until there is something to report
 	limits  limits
+	traffic traffic
 
 	stopProfile func() []byte // nil unless a profile is recorded
 }
@@ -93,7 +95,7 @@ func Serve(ctx context.Context, config Config) (err error) {
 	if err != nil {
 		return gone(err)
 	}
-	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Pid: int64(os.Getpid()), Protocol: api.BaseProtocol}}})
+	x.out.add(&api.ExecutorMessage{Message: &api.ExecutorMessage_Hello{Hello: &api.ExecutorHello{Pid: int64(os.Getpid()), Protocol: api.BaseProtocol, Stacks: true}}})
 	run := func(part func() error) {
 		g.Go(func() error {
 			err := part()
@@ -147,6 +149,7 @@ func (x *executor) receive(stream api.Executors_ConnectClient) error {
 
 // loop follows the agent's orders until the connection ends or an order is invalid.
 func (x *executor) loop() error {
+	trafficTicks := time.Tick(outage.Interval)
 	for {
 		select {
 		case m := <-x.orders:
@@ -160,6 +163,8 @@ func (x *executor) loop() error {
 		case e := <-x.performed:
 			delete(x.performing, e.GetAttempt())
 			x.sendEnded(e)
+		case <-trafficTicks:
+			x.reportTraffic()
 		case <-x.ticks:
 			x.report(time.Now())
 		case <-x.serving.Done():
@@ -211,6 +216,9 @@ func (x *executor) handle(m *api.AgentMessage) error {
 		return x.start(m.Start)
 	case *api.AgentMessage_Stop:
 		x.stop(m.Stop)
+		return nil
+	case *api.AgentMessage_Stack:
+		x.sendStack(m.Stack.GetAttempt())
 		return nil
 	default:
 		return fmt.Errorf("the message %T is unknown", m)

@@ -1,0 +1,38 @@
+package client
+
+import (
+	"context"
+	"sync"
+	"time"
+
+	"fletch/api"
+	"fletch/internal/backoff"
+)
+
+// A submission that takes longer than waitingAfter asks the leader why, every waitingInterval.
+const (
+	waitingAfter    = 6 * time.Second
+	waitingInterval = time.Second
+)
+
+// reportWaiting calls s.Waiting with each new reason why the master has not answered yet, until stop is called.
+func (s *Submission) reportWaiting(ctx context.Context, master api.ClusterClient) (stop func()) {
+	if s.Waiting == nil {
+		return func() {}
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	var asking sync.WaitGroup
+	asking.Go(func() {
+		for pause, last := waitingAfter, ""; backoff.Sleep(ctx, pause) == nil; pause = waitingInterval {
+			// Submit reports what is wrong with the master. Those before version 1.8 answer that there is no such job.
+			if j, err := master.GetJob(ctx, &api.GetJobRequest{Id: s.ID, Submission: true}); err == nil && j.GetWaits() != "" && j.GetWaits() != last {
+				last = j.GetWaits()
+				s.Waiting(last)
+			}
+		}
+	})
+	return func() {
+		cancel()
+		asking.Wait()
+	}
+}

@@ -1,0 +1,43 @@
+package lead
+
+import (
+	"cmp"
+	"context"
+	"time"
+
+	"fletch/api"
+	"fletch/internal/outage"
+	"fletch/master/state"
+)
+
+// observeStores handles what a worker reports about the object stores of its jobs.
+func (l *Coordinator) observeStores(now time.Time, w *worker, statuses []*api.StoreStatus) {
+	for _, s := range statuses {
+		if j := cmp.Or(l.jobs[s.GetJob()], l.drafts[s.GetJob()]); j != nil {
+			l.announce(now, j, j.outages.Observe(now, w.id, s.Plain()))
+		}
+	}
+}
+
+// announce logs the beginnings and ends of outages, and adds them to a job's events.
+func (l *Coordinator) announce(now time.Time, j *job, events []outage.Event) {
+	for _, e := range events {
+		l.config.Log.Log(context.Background(), e.Level, e.Text, "job", j.state.ID)
+		if j.addUnlisted != nil {
+			j.addUnlisted(now, e.Text)
+		}
+		l.note(j.state.ID, now, e.Text) // the state refuses it if the job is still a draft
+	}
+}
+
+// Submitting returns a job that is being submitted, or nil, and what it waits for.
+func (l *Coordinator) Submitting(id string) (draft *state.Job, waits string) {
+	j := l.drafts[id]
+	switch {
+	case j == nil:
+		return nil, ""
+	case !l.stepping(j):
+		return j.state, "no connected worker can list the job's inputs"
+	}
+	return j.state, cmp.Or(j.outages.Waits(), "a worker is listing the job's inputs and checking its outputs")
+}
