@@ -21,6 +21,7 @@ const access = `
 AddMaster      admin master
 AddToken       admin
 Audit          admin
+Backup         admin
 CancelJob      submit admin
 Connect        worker
 DrainWorker    admin
@@ -35,6 +36,7 @@ ListTokens     admin
 Ping           read submit admin master worker
 PutPlugin      submit admin
 RemoveMaster   admin
+Restore        admin
 RevokeToken    admin
 Status         read submit admin master worker
 StorePlugin    master

@@ -231,7 +231,7 @@ func (s *clusterServer) Status(ctx context.Context, r *api.StatusRequest) (*api.
 	if known, _ := s.replica.Leader(); err == nil || known.ID != s.config.ID {
 		leader = known
 	}
-	reply := &api.StatusReply{Cluster: s.config.Cluster, Version: s.config.Version, Leader: leader.Address}
+	reply := &api.StatusReply{Cluster: s.config.Cluster, Version: s.config.Version, Leader: leader.Address, Leads: l != nil, Forwards: true}
 	for _, m := range s.replica.Servers() {
 		reply.Masters = append(reply.Masters, &api.Master{Id: m.ID, Address: m.Address, Leader: m.ID == leader.ID})
 	}
