@@ -2,6 +2,8 @@
 // the leader changes, the Client finds the new one and repeats calls that got no answer. Every call may be sent twice,
 // because the caller chooses the IDs that name its effect.
 //
+// One address is enough, also that of a tunnel or a TCP load balancer: the master that it reaches forwards calls to the leader.
+//
 // A call looks for a leader for up to Config.Timeout, and then fails with a NoLeaderError. While a leader answers, a
 // call takes as long as its work: a Watch lasts as long as its job.
 package client
@@ -36,14 +38,16 @@ type Config struct {
 
 // Client is a connection to a cluster. It is safe for concurrent use.
 type Client struct {
-	timeout time.Duration
-	creds   *trust.Credentials // of the user
-	http    http.Transport
+	configured []string // addresses
+	timeout    time.Duration
+	creds      *trust.Credentials // of the user
+	http       http.Transport
 
 	mu struct {
 		sync.Mutex
 		addresses []string // of all known masters, those of the configuration first
-		leader    string   // the last known leader; empty if it is unknown
+		cluster   string   // its name, as a master at a configured address has said
+		leader    route    // to the last known leader; zero if it is unknown
 		conns     map[string]*grpc.ClientConn
 	}
 }
@@ -62,7 +66,7 @@ func New(config Config) (*Client, error) {
 	if err != nil {
 		return nil, err
 	}
-	c := &Client{timeout: cmp.Or(config.Timeout, 10*time.Second), creds: creds}
+	c := &Client{configured: slices.Clone(config.Masters), timeout: cmp.Or(config.Timeout, 10*time.Second), creds: creds}
 	c.http = http.Transport{DialContext: creds.Dialer(c.timeout), IdleConnTimeout: time.Minute, MaxIdleConnsPerHost: 8}
 	c.mu.addresses = slices.Clone(config.Masters)
 	c.mu.conns = make(map[string]*grpc.ClientConn)
@@ -109,4 +113,16 @@ func (c *Client) at(address string) (api.ClusterClient, error) {
 		c.mu.conns[address] = conn
 	}
 	return api.NewClusterClient(conn), nil
+}
+
+// reconnect closes the connections to the configured addresses, so that a load balancer can choose another master. Their calls are repeated.
+func (c *Client) reconnect() {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	for _, address := range c.configured {
+		if conn := c.mu.conns[address]; conn != nil && address != c.mu.leader.address {
+			conn.Close() //nolint:errcheck // it fails only if it is closed already
+			delete(c.mu.conns, address)
+		}
+	}
 }

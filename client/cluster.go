@@ -67,8 +67,8 @@ func (c *Client) Status(ctx context.Context) (s Status, err error) {
 		if err != nil {
 			return err
 		}
-		if reply.GetLeader() != address { // any master answers, but only the leader knows the workers and jobs
-			return &api.NotLeader{Leader: reply.GetLeader()}
+		if !reply.GetLeads() && reply.GetLeader() != address { // any master answers, but only the leader knows the workers and jobs
+			return &api.NotLeader{}
 		}
 		s, err = statusOf(reply)
 		return err

@@ -56,7 +56,7 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err != nil {
 			return nil, err
 		}
-		answer, err := c.http.RoundTrip(c.sendTo(leader, r))
+		answer, err := c.http.RoundTrip(c.sendTo(leader.address, r))
 		gone := err != nil || answer.StatusCode == http.StatusServiceUnavailable
 		if gone {
 			c.forget(leader)
@@ -67,7 +67,8 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 		if err == nil {
 			err = errors.Join(errors.New(answer.Status), answer.Body.Close())
 		}
-		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader, err)); end != nil {
+		c.http.CloseIdleConnections() // a load balancer may choose another master
+		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader.address, err)); end != nil {
 			return nil, end
 		}
 		if err := backoff.Sleep(r.Context(), searchInterval); err != nil {
@@ -79,7 +80,8 @@ func (c *Client) RoundTrip(r *http.Request) (*http.Response, error) {
 // sendTo returns a request as this user sends it to a master.
 func (c *Client) sendTo(master string, r *http.Request) *http.Request {
 	sent := r.Clone(r.Context())
-	sent.URL.Scheme, sent.URL.Host, sent.Host = "http", master, master // the dialer encrypts the connection
+	sent.URL.Scheme, sent.URL.Host = "http", master // the dialer encrypts the connection
+	sent.Host = "localhost"                         // a master without a secret refuses names that it does not know, such as a load balancer's
 	sent.Header.Del("Authorization")
 	if token := c.creds.Token(); token != "" {
 		sent.Header.Set("Authorization", "Bearer "+token)

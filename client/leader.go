@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"slices"
 	"strings"
-	"sync"
 	"time"
 
 	"fletch/api"
@@ -35,6 +34,7 @@ const (
 	probeTimeout      = 2 * time.Second        // the same in later rounds
 	searchInterval    = 100 * time.Millisecond // between two rounds of questions
 	watchInterval     = 500 * time.Millisecond // between two checks of the leader during a call
+	firstReconnect    = time.Second            // how long a search keeps its first connections; later ones get longer, in case they are just slow
 	// maxSilent is how many times in a row no master may say that it leads before a call is given up. The machines may
 	// be busy, or the master may win its next election.
 	maxSilent = 4
@@ -45,10 +45,11 @@ var errMoved = errors.New("the master no longer leads, or does not answer")
 
 // search is one call's search for the leader. It may take as long as the client's timeout.
 type search struct {
-	client *Client
-	began  time.Time // of the first failure; zero if there is none
-	rounds int       // of questions
-	last   error
+	client     *Client
+	began      time.Time // of the first failure; zero if there is none
+	rounds     int       // of questions
+	reconnects int
+	last       error
 }
 
 // recordFailure records an error. If the search has taken too long, it returns a NoLeaderError.
@@ -63,14 +64,21 @@ func (s *search) recordFailure(err error) error {
 		s.began = time.Now()
 	}
 	if time.Since(s.began) >= s.client.timeout {
+		if errors.Is(s.last, errUnknownToken) {
+			return fault.WithClass(fault.Permanent, s.last)
+		}
 		return &NoLeaderError{Tried: s.client.masters(), Last: s.last}
+	}
+	if time.Since(s.began) >= firstReconnect<<s.reconnects {
+		s.reconnects++
+		s.client.reconnect()
 	}
 	return nil
 }
 
 // refused returns why the masters will never answer this client, or nil if they may.
 func (c *Client) refused(err error) error {
-	if fault.ClassOf(err) == fault.Permanent {
+	if isFinal(err) {
 		return err
 	}
 	var foreign error
@@ -84,25 +92,25 @@ func (c *Client) refused(err error) error {
 	return foreign
 }
 
-// leader returns the address of the leader: the last known one, or one that is found now.
-func (s *search) leader(ctx context.Context) (string, error) {
-	if leader := s.client.known(); leader != "" {
+// leader returns a route to the leader: the last known one, or one that is found now.
+func (s *search) leader(ctx context.Context) (route, error) {
+	if leader := s.client.known(); leader.address != "" {
 		return leader, nil
 	}
 	for {
-		leader, err := s.client.ask(ctx, s.roundTimeout())
-		if leader != "" {
+		leader, err := s.client.ask(ctx, s.roundTimeout(), true)
+		if leader.address != "" {
 			s.client.learn(leader)
 			return leader, nil
 		}
 		if ctx.Err() != nil {
-			return "", context.Cause(ctx)
+			return route{}, context.Cause(ctx)
 		}
 		if err := s.recordFailure(err); err != nil {
-			return "", err
+			return route{}, err
 		}
 		if err := backoff.Sleep(ctx, searchInterval); err != nil {
-			return "", err
+			return route{}, err
 		}
 	}
 }
@@ -134,7 +142,7 @@ func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address
 		began := time.Now()
 		err = c.try(ctx, leader, f)
 		if time.Since(began) > c.timeout {
-			s.began = time.Time{} // the earlier failures were transient
+			s.began, s.reconnects = time.Time{}, 0 // the earlier failures were transient
 		}
 		switch {
 		case err == nil:
@@ -144,12 +152,12 @@ func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address
 		case !isLeaderError(err):
 			return err
 		}
-		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader, err)); end != nil {
+		c.forget(leader)
+		if end := s.recordFailure(fmt.Errorf("master %s: %w", leader.address, err)); end != nil {
 			return end
 		}
-		c.forget(leader)
-		if notLeader, ok := errors.AsType[*api.NotLeader](err); ok && notLeader.Leader != "" && notLeader.Leader != leader {
-			c.learn(notLeader.Leader)
+		if notLeader, ok := errors.AsType[*api.NotLeader](err); ok && notLeader.Leader != "" && notLeader.Leader != leader.address {
+			c.learn(route{address: notLeader.Leader})
 		}
 		if err := backoff.Sleep(ctx, searchInterval/2); err != nil {
 			return err
@@ -166,8 +174,8 @@ func isLeaderError(err error) bool {
 
 // try calls f with one master. If that master stops leading or answering during a long call, try ends the call with
 // errMoved.
-func (c *Client) try(ctx context.Context, address string, f func(context.Context, string, api.ClusterClient) error) error {
-	master, err := c.at(address)
+func (c *Client) try(ctx context.Context, to route, f func(context.Context, string, api.ClusterClient) error) error {
+	master, err := c.at(to.address)
 	if err != nil {
 		return err
 	}
@@ -175,9 +183,9 @@ func (c *Client) try(ctx context.Context, address string, f func(context.Context
 	watched := make(chan struct{}) // closed when the watch has ended
 	go func() {
 		defer close(watched)
-		c.watch(within, address, cancel)
+		c.watch(within, to, cancel)
 	}()
-	err = f(within, address, master)
+	err = f(to.context(within), to.address, master)
 	if errors.Is(context.Cause(within), errMoved) {
 		err = errMoved
 	}
@@ -186,74 +194,19 @@ func (c *Client) try(ctx context.Context, address string, f func(context.Context
 	return err
 }
 
-// watch cancels a call when its master no longer leads.
-func (c *Client) watch(ctx context.Context, address string, cancel context.CancelCauseFunc) {
+// watch cancels a call when its route no longer ends at the leader.
+func (c *Client) watch(ctx context.Context, to route, cancel context.CancelCauseFunc) {
 	for silent := 0; backoff.Sleep(ctx, watchInterval) == nil; {
-		leader, _ := c.ask(ctx, probeTimeout) //nolint:errcheck // the leader's address is enough
-		if leader == address {
+		leader := c.check(ctx, to)
+		if leader == to {
 			silent = 0
 			continue
 		}
-		if silent++; leader != "" || silent == maxSilent {
+		if silent++; leader.address != "" || silent == maxSilent {
 			cancel(errMoved)
 			return
 		}
 	}
-}
-
-// answer is one master's answer about the cluster.
-type answer struct {
-	address string
-	status  *api.StatusReply
-	err     error
-}
-
-// ask asks all masters at once who leads. It returns the one that names itself, because what others say may be
-// out of date. After the first answer the others have a quarter of the time left, because some may be paused. The error
-// is from a master that did not answer.
-func (c *Client) ask(ctx context.Context, wait time.Duration) (leader string, err error) {
-	ctx, cancel := context.WithTimeout(ctx, wait)
-	var open int
-	answers := make(chan answer) // each question sends one answer; never closed
-	defer func() {
-		cancel()
-		for ; open > 0; open-- {
-			<-answers
-		}
-	}()
-	var late sync.Once
-	asked := make(map[string]bool)
-	question := func(address string) {
-		if address == "" || asked[address] {
-			return
-		}
-		asked[address] = true
-		open++
-		go func() {
-			status, err := c.status(ctx, address, &api.StatusRequest{Masters: true})
-			answers <- answer{address, status, err}
-		}()
-	}
-	for _, address := range c.masters() {
-		question(address)
-	}
-	for open > 0 {
-		a := <-answers
-		open--
-		if a.err != nil {
-			err = fmt.Errorf("master %s: %w", a.address, a.err)
-			continue
-		}
-		if a.status.GetLeader() == a.address {
-			return a.address, nil
-		}
-		late.Do(func() { time.AfterFunc(wait/4, cancel) })
-		question(a.status.GetLeader())
-		for _, m := range a.status.GetMasters() {
-			question(m.GetAddress())
-		}
-	}
-	return "", err
 }
 
 // status asks one master about the cluster, and remembers the masters that it names.
@@ -268,6 +221,11 @@ func (c *Client) status(ctx context.Context, address string, question *api.Statu
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if slices.Contains(c.configured, address) {
+		c.mu.cluster = reply.GetCluster()
+	} else if c.mu.cluster != "" && reply.GetCluster() != c.mu.cluster { // at this end of a tunnel, an advertised address may be somebody else's
+		return nil, fmt.Errorf("it belongs to cluster %s, not to %s", reply.GetCluster(), c.mu.cluster)
+	}
 	for _, m := range reply.GetMasters() {
 		if len(c.mu.addresses) < maxMasters && m.GetAddress() != "" && !slices.Contains(c.mu.addresses, m.GetAddress()) {
 			c.mu.addresses = append(c.mu.addresses, m.GetAddress())
@@ -285,23 +243,23 @@ func (c *Client) masters() []string {
 	return slices.Clone(c.mu.addresses)
 }
 
-func (c *Client) known() string {
+func (c *Client) known() route {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	return c.mu.leader
 }
 
-func (c *Client) learn(leader string) {
+func (c *Client) learn(leader route) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.mu.leader = leader
 }
 
 // forget drops a leader that did not answer as one.
-func (c *Client) forget(leader string) {
+func (c *Client) forget(leader route) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.mu.leader == leader {
-		c.mu.leader = ""
+		c.mu.leader = route{}
 	}
 }

@@ -67,10 +67,13 @@ func (m *Master) whileValid(ctx context.Context, shown trust.Token, f func(conte
 	return f(ctx)
 }
 
-// rechecking returns an option for the token-authenticated server: a stream ends when its token becomes invalid.
+// rechecking returns an option for a server: a stream ends when its token becomes invalid.
 func (m *Master) rechecking() grpc.ServerOption {
 	return grpc.ChainStreamInterceptor(func(server any, stream grpc.ServerStream, _ *grpc.StreamServerInfo, handle grpc.StreamHandler) error {
-		shown, _ := api.TokenOf(stream.Context()) // without one, the call was refused
+		shown, ok := api.TokenOf(stream.Context())
+		if !ok || api.Caller(stream.Context()).Role == trust.Anyone {
+			return handle(server, stream)
+		}
 		return m.whileValid(stream.Context(), shown, func(ctx context.Context) error { return handle(server, contextStream{stream, ctx}) })
 	})
 }

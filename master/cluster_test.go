@@ -37,7 +37,7 @@ type member struct {
 	stop   func() // stops it and waits
 }
 
-func newCluster(t *testing.T, n int) *cluster {
+func newCluster(t *testing.T, n int, changes ...func(*Config)) *cluster {
 	t.Helper()
 	c := &cluster{t: t}
 	var peers []replica.Server
@@ -55,6 +55,9 @@ func newCluster(t *testing.T, n int) *cluster {
 		}})
 	}
 	for _, m := range c.masters {
+		for _, change := range changes {
+			change(&m.config)
+		}
 		c.start(m)
 	}
 	t.Cleanup(func() {

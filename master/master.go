@@ -188,8 +188,9 @@ func (m *Master) Address() string { return m.address }
 
 // Run serves until ctx ends or a part fails.
 func (m *Master) Run(ctx context.Context) error {
-	byCertificate := grpc.NewServer(append(api.ServerOptions(), append(api.MemberOptions(), m.metrics.counting())...)...)
-	byToken := grpc.NewServer(append(api.ServerOptions(), append(api.TokenOptions(m.identify), m.metrics.counting(), m.rechecking())...)...)
+	authorized := append(m.forwarding(ctx), m.metrics.counting(), m.rechecking())
+	byCertificate := grpc.NewServer(slices.Concat(api.ServerOptions(), m.acceptingForwarded(), api.MemberOptions(), authorized)...)
+	byToken := grpc.NewServer(slices.Concat(api.ServerOptions(), api.TokenOptions(m.identify), authorized)...)
 	for _, server := range []*grpc.Server{byCertificate, byToken} {
 		api.RegisterClusterServer(server, &clusterServer{Master: m})
 		api.RegisterWorkersServer(server, &workersServer{Master: m})

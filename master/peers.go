@@ -26,13 +26,18 @@ var errStopping = errors.New("this master is stopping")
 
 // cluster returns a client of the master at an address.
 func (p *peers) cluster(address string) (api.ClusterClient, error) {
+	c, err := p.connection(address)
+	return api.NewClusterClient(c), err
+}
+
+func (p *peers) connection(address string) (*grpc.ClientConn, error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.mu.closed {
 		return nil, errStopping
 	}
 	if c := p.mu.connections[address]; c != nil {
-		return api.NewClusterClient(c), nil
+		return c, nil
 	}
 	c, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(p.creds)...)
 	if err != nil {
@@ -42,7 +47,7 @@ func (p *peers) cluster(address string) (api.ClusterClient, error) {
 		p.mu.connections = map[string]*grpc.ClientConn{}
 	}
 	p.mu.connections[address] = c
-	return api.NewClusterClient(c), nil
+	return c, nil
 }
 
 // background runs f, which asks other masters, in the background. After close it returns an error instead.

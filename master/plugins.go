@@ -62,7 +62,7 @@ func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest
 // told.
 func sameMachine(ctx context.Context) bool {
 	p, ok := peer.FromContext(ctx)
-	if !ok {
+	if _, forwarded := api.OriginOf(ctx); !ok || forwarded {
 		return false
 	}
 	from := hostOf(p.Addr) // a connection to any loopback address comes from 127.0.0.1

@@ -49,13 +49,11 @@ func (l *link) run(ctx context.Context) error {
 	known, address := false, "" // whether a master has accepted this worker; the leader's address, if it is known
 	refusal := ""               // the latest since then
 	for {
-		if address == "" {
-			address = leaderSearch{creds: l.agent.config.Credentials, maxBackoff: waits.backoff, warn: l.warn, warnAfter: waits.search}.find(ctx, l.masters.all())
-		}
-		if address == "" {
+		var conn *grpc.ClientConn
+		if address, conn = l.connect(ctx, address); conn == nil {
 			return nil
 		}
-		welcomed, err := l.session(ctx, address, first)
+		welcomed, err := l.session(ctx, address, conn, first)
 		if ctx.Err() != nil {
 			return nil //nolint:nilerr // the end of ctx is not a failure
 		}
@@ -85,18 +83,25 @@ func (l *link) run(ctx context.Context) error {
 	}
 }
 
+// connect returns the leader's address and a connection to it, which is nil if ctx ends first. It searches unless the address is known.
+func (l *link) connect(ctx context.Context, known string) (string, *grpc.ClientConn) {
+	config := &l.agent.config
+	if known != "" {
+		if conn, err := dialMaster(known, config.Credentials); err == nil {
+			return known, conn
+		}
+	}
+	return leaderSearch{creds: config.Credentials, maxBackoff: config.waits.backoff, warn: l.warn, warnAfter: config.waits.search}.connect(ctx, l.masters.all())
+}
+
 // warn logs that no leader was found.
 func (l *link) warn(answers []string) {
 	l.agent.config.Log.Warn("no master leads yet: is --master right, and is a majority of the masters running?", "answers", answers)
 }
 
 // session runs one stream and returns after its end. welcomed says whether the master has accepted the worker. first
-// limits how long the master may take for that.
-func (l *link) session(ctx context.Context, address string, first timeouts) (welcomed bool, err error) {
-	conn, err := grpc.NewClient("passthrough:///"+address, api.DialOptions(l.agent.config.Credentials)...)
-	if err != nil {
-		return false, err
-	}
+// limits how long the master may take for that. It closes conn.
+func (l *link) session(ctx context.Context, address string, conn *grpc.ClientConn, first timeouts) (welcomed bool, err error) {
 	defer conn.Close()
 	g, ctx := errgroup.WithContext(ctx)
 	heard := make(chan timeouts, 1) // a message has arrived; the value says when the next one is due

@@ -84,8 +84,9 @@ func (m *masters) endTerm() {
 
 // leaderReply is a master's answer when it is asked for the leader.
 type leaderReply struct {
-	master, leader string // addresses; leader is empty if the master knows none
-	err            error  // why the master does not lead
+	master, leader string           // addresses; leader is empty if the master knows none
+	conn           *grpc.ClientConn // on which it was asked
+	err            error            // why the master does not lead
 }
 
 // leaderSearch configures the search for the leader.
@@ -99,10 +100,19 @@ type leaderSearch struct {
 	warnAfter time.Duration // see warn
 }
 
-// find asks the masters, and those that they name, for the leader. It returns the first one that claims to lead,
-// because what others say may be out of date. It asks each master separately and repeatedly, so none delays the others.
-// If ctx ends first, the address is empty.
+// find is connect for a caller that needs only the address.
 func (s leaderSearch) find(ctx context.Context, masters []string) string {
+	address, conn := s.connect(ctx, masters)
+	if conn != nil {
+		conn.Close() //nolint:errcheck // it fails only if it is closed already
+	}
+	return address
+}
+
+// connect asks the masters, and those that they name, for the leader. It returns the first one that claims to lead,
+// because what others say may be out of date. It asks each master separately and repeatedly, so none delays the others.
+// If ctx ends first, the address is empty. The caller closes the connection.
+func (s leaderSearch) connect(ctx context.Context, masters []string) (string, *grpc.ClientConn) {
 	ctx, cancel := context.WithCancel(ctx)
 	var asking sync.WaitGroup
 	defer asking.Wait()
@@ -112,7 +122,7 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 	ask := func(address string) {
 		if !asked[address] {
 			asked[address], answers[address] = true, "no answer"
-			asking.Go(func() { pollMaster(ctx, s.creds, address, s.maxBackoff, replies) })
+			asking.Go(func() { s.poll(ctx, address, replies) })
 		}
 	}
 	for _, address := range masters {
@@ -123,12 +133,10 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 	for {
 		select {
 		case o := <-replies:
-			if o.leader == o.master {
-				return o.leader
+			if o.err == nil {
+				return o.master, o.conn
 			}
-			if o.err != nil {
-				answers[o.master] = o.err.Error()
-			}
+			answers[o.master] = o.err.Error()
 			ask(o.leader)
 		case <-late.C:
 			if s.warn != nil {
@@ -137,7 +145,7 @@ func (s leaderSearch) find(ctx context.Context, masters []string) string {
 				late.Reset(wait)
 			}
 		case <-ctx.Done():
-			return ""
+			return "", nil
 		}
 	}
 }
@@ -150,25 +158,49 @@ func formatAnswers(answers map[string]string) (list []string) {
 	return list
 }
 
-// pollMaster asks one master for the leader, with backoff, until ctx ends.
-func pollMaster(ctx context.Context, creds *trust.Credentials, master string, maxBackoff time.Duration, replies chan<- leaderReply) {
-	conn, err := grpc.NewClient("passthrough:///"+master, api.DialOptions(creds)...)
-	if err != nil {
-		return // the address is invalid
+// firstRedial is how long a search keeps its first connection to an address. Later ones get longer, in case the master is just slow.
+const (
+	firstRedial = 2 * time.Second
+	maxRedial   = 16 * time.Second
+)
+
+// poll asks at one address for the leader, with backoff, until the master there leads or ctx ends. The address may be a load balancer's, where
+// each connection reaches another master. So poll connects again from time to time, and hands over the connection that has reached the leader.
+func (s leaderSearch) poll(ctx context.Context, master string, replies chan<- leaderReply) {
+	pauses := backoff.Backoff{First: firstBackoff, Max: s.maxBackoff}
+	for keep := firstRedial; ctx.Err() == nil; keep = min(2*keep, maxRedial) {
+		conn, err := dialMaster(master, s.creds)
+		if err != nil {
+			return // the address is invalid
+		}
+		within, cancel := context.WithTimeout(ctx, keep)
+		leads := pollConn(within, conn, master, &pauses, replies)
+		cancel()
+		if leads {
+			return
+		}
+		conn.Close() //nolint:errcheck // it fails only if it is closed already
 	}
-	defer conn.Close()
-	for pauses := (backoff.Backoff{First: firstBackoff, Max: maxBackoff}); ; {
+}
+
+// pollConn asks one master until it names a leader or ctx ends. If it returns true, the master leads, and the receiver of the reply owns conn.
+func pollConn(ctx context.Context, conn *grpc.ClientConn, master string, pauses *backoff.Backoff, replies chan<- leaderReply) bool {
+	for {
 		conn.ResetConnectBackoff() // this loop makes the pauses
 		leader, err := askLeader(ctx, conn, master)
 		select {
-		case replies <- leaderReply{master, leader, err}:
+		case replies <- leaderReply{master, leader, conn, err}:
 		case <-ctx.Done():
-			return
+			return false
 		}
-		if err := pauses.Wait(ctx); err != nil {
-			return
+		if err == nil || pauses.Wait(ctx) != nil || leader != "" {
+			return err == nil
 		}
 	}
+}
+
+func dialMaster(address string, creds *trust.Credentials) (*grpc.ClientConn, error) {
+	return grpc.NewClient("passthrough:///"+address, api.DialOptions(creds)...)
 }
 
 // askLeader asks a master for something that only the leader answers, and that costs it almost nothing. Status names the

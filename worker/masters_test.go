@@ -42,6 +42,23 @@ func TestFind(t *testing.T) {
 	}
 }
 
+// TestFindThroughBalancer has one address for all masters, and can't reach the one that the leader advertises.
+func TestFindThroughBalancer(t *testing.T) {
+	follower, leader := newFakeMaster(t), newFakeMaster(t)
+	follower.leader = loopback.Address()
+	balancer := loopback.Balancer(t, follower.address, leader.address)
+	ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
+	defer cancel()
+	found, conn := leaderSearch{maxBackoff: time.Second}.connect(ctx, []string{balancer})
+	if found != balancer {
+		t.Fatalf("found %q, want %q", found, balancer)
+	}
+	defer conn.Close()
+	if _, err := askLeader(ctx, conn, found); err != nil {
+		t.Errorf("the connection is not the leader's: %v", err)
+	}
+}
+
 // TestLearn finds a master that the worker was not told about, after the only known one has gone.
 func TestLearn(t *testing.T) {
 	first, second := newFakeMaster(t), newFakeMaster(t)
