@@ -89,6 +89,9 @@ func putJob(s *state.Job, j report.Job) *api.Job {
 // GetJob returns a job.
 func (s *clusterServer) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.Job, error) {
 	l, err := s.confirmedLeader(ctx)
+	if err == nil && r.GetSubmission() {
+		return l.submitting(ctx, r.GetId())
+	}
 	if err == nil {
 		err = s.visible(ctx, r.GetId())
 	}
@@ -96,6 +99,19 @@ func (s *clusterServer) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.
 		return nil, err
 	}
 	return l.job(ctx, r.GetId())
+}
+
+// submitting says what the submission of a job waits for.
+func (l *leader) submitting(ctx context.Context, id string) (*api.Job, error) {
+	var draft *state.Job
+	var waits string
+	if err := l.do(ctx, func() { draft, waits = l.lead.Submitting(id) }); err != nil {
+		return nil, err
+	}
+	if draft == nil || !canSee(ctx, draft) {
+		return nil, &api.NotFound{What: "submission " + id}
+	}
+	return &api.Job{Id: id, Waits: waits}, nil
 }
 
 // WatchJob sends a job whenever it changes, and returns after its end.
