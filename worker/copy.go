@@ -26,7 +26,9 @@ func (a *agent) copyOutputs(m *api.CopyOrder) {
 		for _, name := range m.GetAttempts() {
 			err := broken
 			if err == nil {
+				before := client.FetchedBytes()
 				err = a.copyOutput(j, name, path, func() error { return client.Copy(a.ctx, m.GetFrom(), name, path) })
+				a.usage.receivedBytes.Add(client.FetchedBytes() - before)
 				a.warn("remove a partial copy", os.RemoveAll(path))
 			}
 			if _, onlyThis := errors.AsType[*shuffle.GoneError](err); !onlyThis {

@@ -81,6 +81,7 @@ func (c *Client) download(ctx context.Context, worker, attempt string, to io.Wri
 		return responseError(response)
 	}
 	defer response.Body.Close()
+	c.fetched.Add(response.ContentLength)
 	for rest := response.ContentLength; rest > 0; rest -= copyStepBytes {
 		stalled.Reset(copyStepTime)
 		if _, err := io.CopyN(to, response.Body, min(rest, copyStepBytes)); err != nil {
