@@ -27,7 +27,13 @@ import (
 	_ "fletch/storage/s3"
 )
 
-func main() { os.Exit(run(os.Args, os.Stdout, os.Stderr)) }
+func main() {
+	if err := becomeInit(os.Args); err != nil {
+		fmt.Fprintln(os.Stderr, "error:", err)
+		os.Exit(local.ExitFailed)
+	}
+	os.Exit(run(os.Args, os.Stdout, os.Stderr))
+}
 
 // exitCode ends a command that has already printed everything.
 type exitCode int

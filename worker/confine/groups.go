@@ -80,7 +80,7 @@ func (g *Groups) begin(memoryBytes int64) error {
 		}
 	}
 	// A group can't have both processes and groups with limits.
-	if err := g.set("agent/cgroup.procs", "0"); err != nil {
+	if err := g.move(".", "agent"); err != nil {
 		return err
 	}
 	add := "+" + strings.ReplaceAll(controllers, " ", " +")
@@ -88,6 +88,17 @@ func (g *Groups) begin(memoryBytes int64) error {
 		return err
 	}
 	return errors.Join(g.set("agent/cpu.weight", "1000"), g.set("jobs/memory.max", strconv.FormatInt(memoryBytes, 10)), g.set("jobs/cgroup.subtree_control", add))
+}
+
+// move moves this process to another group. In a container, its init process shares the group and moves with it.
+func (g *Groups) move(from, to string) error {
+	if err := g.set(to+"/cgroup.procs", "0"); err != nil {
+		return err
+	}
+	if left, err := os.ReadFile(filepath.Join(g.dir, from, "cgroup.procs")); err == nil && string(left) == "1\n" {
+		return g.set(to+"/cgroup.procs", "1")
+	}
+	return nil
 }
 
 func (g *Groups) set(name, value string) error {
@@ -102,7 +113,7 @@ func (g *Groups) Close() error {
 	// These fail if begin did not get that far, and systemd removes what is left.
 	_ = unix.Rmdir(filepath.Join(g.dir, "jobs"))                                        //nolint:errcheck // see above
 	_ = g.set("cgroup.subtree_control", "-"+strings.ReplaceAll(controllers, " ", " -")) //nolint:errcheck // see above
-	_ = g.set("cgroup.procs", "0")                                                      //nolint:errcheck // see above
+	_ = g.move("agent", ".")                                                            //nolint:errcheck // see above
 	if err := unix.Rmdir(filepath.Join(g.dir, "agent")); !errors.Is(err, unix.ENOENT) {
 		return err
 	}

@@ -44,6 +44,12 @@ func (o *spec) run() error {
 			return err
 		}
 	}
+	return Reap(program, signals)
+}
+
+// Reap does the work of PID 1: it forwards signals to the program and reaps orphans. When the program has ended, it exits with the program's
+// status, as a shell would report it. It returns only on failure. Nothing else in this process may wait for a child.
+func Reap(program *os.Process, signals <-chan os.Signal) error {
 	go func() {
 		for s := range signals {
 			_ = program.Signal(s) //nolint:errcheck // it can only have ended
