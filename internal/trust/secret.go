@@ -177,7 +177,7 @@ func Read(path string) (*Secret, error) {
 	return s, nil
 }
 
-// readPrivate reads a file that only its owner may read.
+// readPrivate reads a file that only its owner, or only this container, may read.
 func readPrivate(path string) ([]byte, error) {
 	if err := checkPath(path); err != nil {
 		return nil, err
@@ -198,7 +198,7 @@ func readPrivate(path string) ([]byte, error) {
 	if !info.Mode().IsRegular() {
 		return nil, fmt.Errorf("%s is not a regular file: name the file with the secret or token", path)
 	}
-	if mode := info.Mode(); mode.Perm()&others != 0 {
+	if mode := info.Mode(); mode.Perm()&others != 0 && !onReadOnlyVolume(f) {
 		return nil, fmt.Errorf("the secret or token %s has mode %v: others may read it: chmod 600 %[1]s, and replace it if they may have done so", path, mode)
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
