@@ -102,8 +102,10 @@ func Address(to *string) Value {
 		if !isAddress(text) {
 			return errors.New("want an address, as host:port")
 		}
-		*to = text
-		return nil
+		// A template can't know the family of an IP address, so it writes [IP]:PORT. URLs allow the brackets only for IPv6.
+		host, port, err := net.SplitHostPort(text)
+		*to = net.JoinHostPort(host, port)
+		return err
 	})
 }
 
