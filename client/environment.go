@@ -15,6 +15,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/machine"
 	"fletch/internal/shipped"
 )
 
@@ -45,7 +46,7 @@ func (c *Client) putFiles(ctx context.Context, names []string) (sum string, err 
 	}
 	dir, err := os.MkdirTemp("", "fletch-files-") // a master that links to the file makes it readable
 	if err != nil {
-		return "", err
+		return "", machine.TempError(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	f, err := os.Create(filepath.Join(dir, "files.tar"))

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 
 	"fletch/internal/describe"
+	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/upload"
 	"fletch/plugins"
@@ -39,7 +40,7 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	}
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
-		return "", nil, err
+		return "", nil, machine.TempError(err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	config := describe.Config{Executable: filepath.Join(dir, "program"), Path: filepath.Join(dir, "job.so"), Args: s.Args}

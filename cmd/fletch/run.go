@@ -15,6 +15,7 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
+	"fletch/internal/machine"
 	"fletch/local"
 )
 
@@ -117,7 +118,7 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	if journal == "" {
 		f, err := os.CreateTemp("", "fletch-journal-")
 		if err != nil {
-			return 0, fmt.Errorf("make a file for the job's journal: %w", err)
+			return 0, machine.TempError(err)
 		}
 		journal = f.Name()
 		config.Env = append(config.Env, "FLETCH_JOURNAL="+journal)
@@ -157,7 +158,7 @@ func pluginFor(c *cli.Context, job string) (file string, remove func() error, er
 	remove = func() error { return nil }
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
-		return "", remove, err
+		return "", remove, machine.TempError(err)
 	}
 	remove = func() error { return os.RemoveAll(dir) }
 	ctx, stop := interruptible(c)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"fletch/internal/machine"
 )
 
 // Tool is the go tool.
@@ -55,6 +57,9 @@ func (t *Tool) Run(ctx context.Context, dir string, args ...string) ([]byte, err
 		return nil, context.Cause(ctx)
 	}
 	if text := strings.TrimSpace(messages.String()); err != nil && text != "" {
+		if strings.HasPrefix(text, "go: creating work dir:") {
+			return nil, machine.TempError(errors.New(text))
+		}
 		return nil, errors.New(text)
 	}
 	return out.Bytes(), err

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Explain adds the cause to an error of a confined program, if the sandbox has caused it.
+// Explain adds the cause to an error of a confined program, if its sandbox or container has caused it.
 func Explain(err error) error {
 	var path *fs.PathError
 	if !errors.As(err, &path) {
@@ -19,6 +19,8 @@ func Explain(err error) error {
 	switch {
 	case errors.Is(err, unix.EAGAIN) && path.Op == "fork/exec":
 		return fmt.Errorf("%w: a job may have %d processes and threads on a worker", err, MaxProcesses)
+	case errors.Is(err, unix.EROFS) && filepath.Dir(path.Path) == "/tmp":
+		return fmt.Errorf("%w: a job's temporary files belong in TMPDIR, which os.TempDir returns", err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
 		if dir := hiddenAbove(path.Path); dir != "" {
 			return fmt.Errorf("%w: Fletch hides %s from jobs", err, dir)

@@ -139,7 +139,11 @@ func tempDir() (string, error) {
 			return "", fmt.Errorf("programs can't run from %s, which is mounted noexec: choose another directory with TMPDIR", os.TempDir())
 		}
 	}
-	return os.MkdirTemp(parent, "fletch-job-")
+	dir, err := os.MkdirTemp(parent, "fletch-job-")
+	if err != nil {
+		return "", machine.TempError(err)
+	}
+	return dir, nil
 }
 
 func (p program) release() error {
