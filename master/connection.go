@@ -52,7 +52,7 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 		select {
 		case <-c.Ready():
 			for _, m := range c.Take() {
-				if err := stream.Send(m); err != nil {
+				if err := l.shared.send(stream, m); err != nil {
 					cancel(err)
 				}
 			}

@@ -20,8 +20,9 @@ type leader struct {
 	ctx  context.Context // ends with the term; safe for concurrent use
 	work *errgroup.Group // the loop's background work
 
-	upToDate atomic.Bool  // the cluster has the latest version; safe for concurrent use
-	usage    usageHistory // safe for concurrent use
+	upToDate atomic.Bool   // the cluster has the latest version; safe for concurrent use
+	shared   sharedMessage // safe for concurrent use
+	usage    usageHistory  // safe for concurrent use
 
 	// calls are functions for the loop to run. It is unbuffered and never closed.
 	calls           chan func()
