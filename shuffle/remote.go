@@ -83,8 +83,8 @@ func (r *remote) next(from workerEpoch) (piece, error) {
 		if err := r.over(); err != nil {
 			return piece{}, err
 		}
-		if s.call == nil && !r.tryPrefetch(s) {
-			r.request(s, minChunkBytes)
+		if s.call == nil && !r.requestRest(s) && !r.tryPrefetch(s) {
+			r.request(s, max(minChunkBytes, s.restOfBlock()))
 		}
 		r.ahead(at)
 		got, err := coro.Await(r.c, s.call)
@@ -112,9 +112,22 @@ func (r *remote) next(from workerEpoch) (piece, error) {
 	if len(s.pieces) == 0 {
 		r.store.ahead.give(s.held)
 		s.held = 0
+		if s.call == nil && !p.last {
+			r.requestRest(s)
+		}
 	}
 	r.ahead(at)
 	return p, nil
+}
+
+// requestRest requests more of the block that the Reader is in, if that is more than a chunk. With many streams, chunks are small, because
+// each may wait for long. This one is read next, so it counts towards ReadBytes, as a piece of a file does.
+func (r *remote) requestRest(s *stream) bool {
+	rest := s.restOfBlock()
+	if rest > r.chunk {
+		r.request(s, rest)
+	}
+	return rest > r.chunk
 }
 
 // ahead requests what comes after the stream at, as far as the budget allows. Streams of which nothing has arrived come first, then the

@@ -45,9 +45,10 @@ func (s *stream) open(b []byte) (int, error) {
 	if h.attempt != s.attempts[s.attempt] || h.exchange != s.query.Exchange || h.partition != s.partition {
 		return 0, fmt.Errorf("%w: it is that of attempt %s, exchange %d, partition %d", errHeader, h.attempt, h.exchange, h.partition)
 	}
-	s.block = &inBlock{header: h, cut: int64(n)}
+	s.block = &inBlock{header: h, cut: int64(n), length: int64(n)}
 	for _, e := range h.extents {
 		s.block.rows += e.Rows
+		s.block.length += e.Length()
 	}
 	return n, nil
 }
@@ -61,6 +62,14 @@ func (s *stream) close() {
 	}
 }
 
+// restOfBlock returns how much of the current block has yet to arrive, up to pieceBytes. It is zero between blocks.
+func (s *stream) restOfBlock() int64 {
+	if s.block == nil {
+		return 0
+	}
+	return min(s.block.length-s.block.cut, pieceBytes)
+}
+
 // inBlock is a block whose header has been read.
 type inBlock struct {
 	header *blockHeader
@@ -68,6 +77,7 @@ type inBlock struct {
 	frame  int // it is this frame, or the end mark
 	rows   int64
 	cut    int64 // bytes of the units so far, with the header
+	length int64 // of all units
 }
 
 // take moves the block's units from the start of b, which is at offset, into p. It returns their length in bytes.

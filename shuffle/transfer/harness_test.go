@@ -49,7 +49,7 @@ func newBench(t testing.TB, rows, bytes int, config shuffle.Config) *bench {
 	t.Helper()
 	b := &bench{t: t, dir: t.TempDir(), registry: NewRegistry(), client: NewClient("job", Access{})}
 	b.start()
-	writer := b.store(shuffle.Config{Durable: true, Dir: b.dir})
+	writer := b.store(shuffle.Config{Durable: true, Dir: b.dir, FrameBytes: config.FrameBytes})
 	config.Dir, config.Fetch = t.TempDir(), b.client
 	b.reader = b.store(config)
 	b.server = httptest.NewServer(NewHandler(b.registry))
