@@ -15,6 +15,8 @@ import (
 const (
 	// MaxMessageBytes is the maximum size of a message. The largest ones carry a graph: submissions and orders.
 	MaxMessageBytes = 64 << 20
+	// MaxCommandBytes is the maximum size of a command in the masters' log.
+	MaxCommandBytes = 48 << 20
 	// MaxProducers is the maximum number of outputs that one stage reads, over all of its exchanges.
 	MaxProducers = 2_000_000
 	// ChunkBytes is the size of the pieces in which larger data, such as a plugin, is sent.

@@ -4,8 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"google.golang.org/protobuf/proto"
-
 	"fletch/engine/plan"
 )
 
@@ -29,9 +27,6 @@ func (m *Listing) Plan() (l plan.Listing, err error) {
 	c.keep(err)
 	return l, c.err
 }
-
-// TooLarge reports whether the message would not fit into another one.
-func (m *Listing) TooLarge() bool { return proto.Size(m) > MaxMessageBytes-2<<20 }
 
 func foundOf(f plan.Found) *Found {
 	return &Found{

@@ -21,7 +21,7 @@ const (
 
 // Limits for an entry. raft-wal reads no record of more than 64 MiB.
 const (
-	maxEntryBytes = 48 << 20  // one command of this size is refused
+	maxEntryBytes = api.MaxCommandBytes
 	packBytes     = 128 << 10 // commands are packed up to about this size
 	packCommands  = 512
 )

@@ -89,11 +89,13 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	for _, warning := range warnings {
 		result.Warnings = append(result.Warnings, api.Text(warning))
 	}
-	if result.Listing = api.ListingOf(listing); result.Listing.TooLarge() {
+	listed := listing.Graph(job.Graph)
+	result.Listing = api.ListingOf(listing)
+	if err := checkSize(listed, stages, plan.Facts{Splits: listing.Splits, Partitions: partitions}, result.GetListing()); err != nil {
 		result.Listing, result.Conclusive = nil, true
-		return fault.WithClass(fault.Permanent, errors.New("the list of the job's input files is too large: read fewer, larger files"))
+		return fault.WithClass(fault.Permanent, err)
 	}
-	return job.Listed(listing.Graph(job.Graph)).CheckVacant()
+	return job.Listed(listed).CheckVacant()
 }
 
 // classify says in a result what the leader has to know about an error.
