@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"strings"
 	"testing"
 	"time"
 
@@ -114,4 +115,29 @@ func TestLeaveAlone(t *testing.T) {
 		a.checkLeaving(a.leaving.by)
 	})
 	receive(t, b.ended, "the end of a worker whose time is up")
+}
+
+// TestEphemeral checks that the end of a notice is kept for the handover, and that such a worker takes no outputs.
+func TestEphemeral(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.Ephemeral = true })
+	s := b.master.session()
+	refuses := func(attempt, why string) {
+		t.Helper()
+		s.send(&api.MasterMessage{Message: &api.MasterMessage_Copy{Copy: &api.CopyOrder{Job: "words", From: b.worker.Address(), Attempts: []string{attempt}}}})
+		if got := s.beat("an answer", func(beat *api.Heartbeat) bool { return len(beat.Copied) > 0 }).Copied[0]; !strings.Contains(got.Error, why) {
+			t.Errorf("%v, want %q", got, why)
+		}
+	}
+	refuses("words_0", "it has no output here")
+	refuses("words/../../x", "not the name of an attempt")
+	b.worker.Shutdown(time.Hour)
+	s.beat("its notice", func(beat *api.Heartbeat) bool { return beat.ForGood })
+	refuses("words_0", "it is leaving too")
+	b.inLoop(func(a *agent) {
+		if a.checkLeaving(a.leaving.by.Add(maxLastHandover - 1)); a.leaving.over || !a.leaving.ending {
+			t.Errorf("just before the end of its notice: %+v", a.leaving)
+		}
+		a.checkLeaving(time.Now().Add(time.Hour))
+	})
+	receive(t, b.ended, "the worker's end")
 }

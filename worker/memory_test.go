@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"fletch/api"
 	"fletch/fault"
 )
 
@@ -64,6 +65,19 @@ func TestMemoryShrinks(t *testing.T) {
 		t.Errorf("killed after %v", took)
 	}
 	s.running("second_0")
+}
+
+// TestExtraGivesWay is TestMemoryShrinks with a second job that has no slot.
+func TestExtraGivesWay(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, time.Millisecond })
+	s := b.master.session()
+	s.job("first", b.plugin, "ok", "hoard 330")
+	s.start("first", "first_0", 0)
+	b.logged("first", "hoarded 330")
+	s.job("second", b.plugin, "ok", "hoard 180")
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: "second_0", Job: "second", Task: &api.Task{}, Extra: true}}})
+	want(t, s.end("second_0"), fault.Interrupted, "the task waits for a slot")
+	s.running("first_0")
 }
 
 // TestMemoryWhileLoading fails a job that uses too much memory before its first attempt. Otherwise it would be loaded

@@ -152,6 +152,9 @@ type peer struct {
 	told       []string // jobs
 	let        []string // jobs that it was told to release
 	ending     bool
+	forGood    bool
+	copies     []string // ordered and not answered
+	readsFrom  []string // the addresses in the latest list of producers
 	dropped    []string
 	granted    []uint64
 	pauses     []time.Duration
@@ -217,6 +220,10 @@ func (p *peer) Send(m *api.MasterMessage) {
 		for _, pause := range m.GetRates().Plain().Pauses {
 			p.pauses = append(p.pauses, pause.For)
 		}
+	case m.GetCopy() != nil:
+		p.copies = append(p.copies, m.GetCopy().GetAttempts()...)
+	case m.GetProducers() != nil:
+		p.readsFrom = m.GetProducers().GetWorkers()
 	case m.GetReleased() != nil:
 		p.released = true
 	}
@@ -245,7 +252,8 @@ func (p *peer) report(a answer) {
 func (p *peer) say(h *api.Heartbeat) {
 	h.Leaving = h.Leaving || p.hello.Leaving
 	h.Ending = h.Ending || p.ending
-	p.hello.Leaving, p.ending = h.Leaving, h.Ending
+	h.ForGood = h.ForGood || p.forGood
+	p.hello.Leaving, p.ending, p.forGood = h.Leaving, h.Ending, h.ForGood
 	p.world.leader.Heartbeat(p.world.now, p.connection, h)
 }
 

@@ -3,8 +3,11 @@
 package cluster
 
 import (
+	"bytes"
+	"maps"
 	"os"
 	"os/exec"
+	"slices"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,14 +23,14 @@ type leaver struct {
 }
 
 // addLeaver starts a worker and waits until it is a member.
-func addLeaver(t *testing.T, c *harness.Cluster, id string) *leaver {
+func addLeaver(t *testing.T, c *harness.Cluster, id string, flags ...string) *leaver {
 	t.Helper()
 	dir := t.TempDir()
 	w := &leaver{t: t, log: dir + "/log"}
 	log, err := os.Create(w.log)
 	harness.Must(t, err)
 	defer log.Close()
-	w.cmd = c.Command(t.Context(), "worker", "--id", id, "--dir", dir+"/worker", "--slots", "2", "--memory", "512MiB")
+	w.cmd = c.Command(t.Context(), append([]string{"worker", "--id", id, "--dir", dir + "/worker", "--slots", "2", "--memory", "512MiB"}, flags...)...)
 	w.cmd.Stderr = log
 	harness.Must(t, w.cmd.Start())
 	w.says("connected to the leader")
@@ -95,4 +98,31 @@ func TestLeave(t *testing.T) {
 		}
 		harness.Eventually(t, "the leader knows: "+test.reason, func() bool { return strings.Contains(c.Logs(), test.reason) })
 	}
+}
+
+// TestHandover takes a worker away in the middle of a read from it. Neither its tasks nor the reader may run again.
+func TestHandover(t *testing.T) {
+	t.Parallel()
+	relay, dir := plugin(t, "relay"), t.TempDir()
+	c := fletch.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 4, Environment: harness.Patient}) // the reader goes to the larger worker
+	w := addLeaver(t, c, "spot", "--ephemeral", "--leave-within", "1h")
+	id := c.Detach(t, "--single-attempts", "--priority", "-2", relay, dir+"/out", dir+"/reading")
+	demands := func(text string) {
+		t.Helper()
+		harness.Eventually(t, "the demand has "+text, func() bool { return strings.Contains(ask(t, c, "demand"), text) })
+	}
+	harness.Await(t, func() error { _, err := os.Stat(dir + "/reading"); return err })
+	demands(`"holders":["spot",`)
+	w.terminate()
+	demands(`"holders":["` + c.Workers[0].ID + `"]`)
+	w.terminate()
+	w.ended()
+	harness.Eventually(t, "the leader knows", func() bool { return len(c.Status(t).Workers) == 1 })
+	harness.Must(t, os.Remove(dir+"/reading")) // a second reader would wait for ever
+	c.Run(t, 0, "job", "wait", "--quiet", id)
+	all := string(bytes.Join(slices.Collect(maps.Values(harness.Parts(t, dir+"/out"))), nil))
+	if j := c.Job(t, id); repeated(j) > 0 || !strings.Contains(all, "0,4194304\n") || !strings.Contains(all, "1,4194304\n") {
+		t.Errorf("%d tasks ran again: %v; the output is %s", repeated(j), j.Events, all)
+	}
+	harness.Eventually(t, "no worker is wanted", func() bool { return c.Masters[0].Metric(t, "fletch_master_workers_wanted") == 0 })
 }

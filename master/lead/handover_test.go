@@ -1,0 +1,147 @@
+package lead
+
+import (
+	"reflect"
+	"slices"
+	"testing"
+	"time"
+
+	"fletch/api"
+	"fletch/fault"
+	"fletch/master/state"
+)
+
+// leavingWorld returns a cluster of that version in which w1 holds the outputs of three tasks, w2 reads them, and w1 has just got notice.
+func leavingWorld(t *testing.T, version uint32) (w *world, leaver, stayer *peer) {
+	t.Helper()
+	w = newWorld(t)
+	w.Propose(state.Raise{Version: version}, func(time.Time, state.Outcome, error) {})
+	leaver = w.connect(&api.Hello{Id: "w1", Slots: 3})
+	w.submit("a", 3, state.Settings{})
+	stayer = w.connect(&api.Hello{Id: "w2", Slots: 2})
+	leaver.say(&api.Heartbeat{Leaving: true, ForGood: true})
+	leaver.finish(3, nil)
+	w.pass(TickInterval)
+	return w, leaver, stayer
+}
+
+// copied answers the orders to copy, and returns the outputs.
+func (p *peer) copied(failure string) (outputs []string) {
+	p.world.t.Helper()
+	if outputs, p.copies = p.copies, nil; len(outputs) == 0 {
+		p.world.t.Fatalf("%s has no order to copy", p.hello.GetId())
+	}
+	h := &api.Heartbeat{}
+	for _, name := range outputs {
+		h.Copied = append(h.Copied, &api.Copied{Attempt: name, Error: failure})
+	}
+	p.say(h)
+	return outputs
+}
+
+func (w *world) wantHolders(want ...string) {
+	w.t.Helper()
+	if got, lost := w.leader.Demand().Holders, w.job("a").Stages[0].Failed; !slices.Equal(got, want) || lost > 0 {
+		w.t.Fatalf("the holders are %v, want %v; %d finished tasks were lost", got, want, lost)
+	}
+}
+
+func TestHandover(t *testing.T) {
+	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	outputs := stayer.copied("")
+	w.pass(4 * TickInterval)
+	if w.wantHolders("w2"); leaver.released {
+		t.Fatal("it may end while it has time, and attempts read from it")
+	}
+	leaver.say(&api.Heartbeat{Ending: true})
+	if w.pass(TickInterval); !leaver.released || !slices.Equal(stayer.readsFrom, []string{"w2:1"}) {
+		t.Fatalf("it may end: %v; the readers know of %v", leaver.released, stayer.readsFrom)
+	}
+
+	lost := &api.Error{Class: uint32(fault.FetchFailed), Lost: outputs[:1]}
+	stayer.finish(2, lost) // old programs, which have not followed
+	w.wantHolders("w2")
+	if stayer.finish(1, lost); w.job("a").Stages[0].Failed != 1 {
+		t.Error("a reader that knew the new holder was not believed")
+	}
+	w.finishAll(stayer)
+	w.wantSucceeded("a")
+}
+
+func TestHandoverFindsAnotherReceiver(t *testing.T) {
+	for name, happens := range map[string]func(*peer){
+		"it fails":              func(p *peer) { p.copied("disk full") },
+		"it is disconnected":    (*peer).leave,
+		"it leaves with a copy": func(p *peer) { p.copied(""); p.say(&api.Heartbeat{Leaving: true, ForGood: true}) },
+		"it leaves as the holder": func(p *peer) {
+			p.copied("")
+			p.world.pass(TickInterval)
+			p.say(&api.Heartbeat{Leaving: true, ForGood: true})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w, _, stayer := leavingWorld(t, handoverVersion)
+			w.connect(&api.Hello{Id: "old", Slots: 2, Protocol: api.BaseProtocol})
+			third := w.connect(&api.Hello{Id: "w3", Slots: 2})
+			happens(stayer)
+			w.pass(TickInterval)
+			third.copied("")
+			w.pass(TickInterval)
+			w.wantHolders("w3")
+		})
+	}
+}
+
+// TestReceiverStaysForMove gives notice to an idle receiver while the move is in the log, but not applied.
+func TestReceiverStaysForMove(t *testing.T) {
+	w, _, stayer := leavingWorld(t, handoverVersion)
+	third := w.connect(&api.Hello{Id: "w3", Slots: 2})
+	stayer.copied("disk full")
+	w.pass(TickInterval)
+	third.copied("")
+	w.leader.Tick(w.now)
+	third.say(&api.Heartbeat{Leaving: true, ForGood: true})
+	w.pass(TickInterval)
+	w.wantHolders("w3")
+}
+
+func TestNoHandoverWithOldMasters(t *testing.T) {
+	if _, leaver, stayer := leavingWorld(t, 1); len(stayer.copies) > 0 || leaver.released {
+		t.Errorf("%v are copied; it may end: %v", stayer.copies, leaver.released)
+	}
+}
+
+func TestDemand(t *testing.T) {
+	w := newWorld(t)
+	want := func(d Demand, holders ...string) {
+		t.Helper()
+		if d.Holders = append([]string{}, holders...); !reflect.DeepEqual(w.leader.Demand(), d) {
+			t.Fatalf("%+v, want %+v", w.leader.Demand(), d)
+		}
+	}
+	want(Demand{})
+	w.submit("a", 9, state.Settings{})
+	want(Demand{WorkersWanted: 1})
+	one := w.connect(&api.Hello{Id: "w1", Slots: 4})
+	want(Demand{WorkersWanted: 3, Workers: 1, Slots: 4, RunningTasks: 4, PendingTasks: 5})
+	two := w.connect(&api.Hello{Id: "w2", Slots: 4})
+	one.finish(4, nil)
+	two.finish(4, nil)
+	want(Demand{WorkersWanted: 2, Workers: 2, Slots: 8, RunningTasks: 1}, "w1", "w2")
+	w.finishAll(one, two)
+	want(Demand{Workers: 2, Slots: 8})
+}
+
+func TestAdmissionByPriority(t *testing.T) {
+	w := newWorld(t)
+	p := w.connect(&api.Hello{Id: "w1", Slots: 1, MemoryBytes: jobBytes})
+	w.submit("a", 1, state.Settings{})
+	w.submit("b", 1, state.Settings{})
+	w.submit("c", 1, state.Settings{Priority: 1})
+	if p.finish(1, nil); len(p.started) != 1 {
+		t.Fatalf("%d attempts run in the memory for one job", len(p.started))
+	}
+	if w.cancel("a"); w.job("b").Status != state.Waiting || w.job("c").Status != state.Running {
+		t.Errorf("b is %s, and c is %s", w.job("b").Status, w.job("c").Status)
+	}
+}

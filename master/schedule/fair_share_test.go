@@ -1,0 +1,65 @@
+package schedule
+
+import (
+	"testing"
+
+	"fletch/master/state"
+)
+
+// TestExtraAttempts adds jobs to a cluster that a large one fills.
+func TestExtraAttempts(t *testing.T) {
+	m, s := state.New(), New()
+	s.Put(Worker{ID: "w1", Slots: 2})
+	s.Put(Worker{ID: "w2", Slots: 2})
+	round := Round{Term: 1, Excluded: map[string]map[string]bool{"c": {"w1": true}}}
+	assign := func(want string) Decision {
+		t.Helper()
+		round.Next += 100
+		d := s.Assign(m.Active(), round)
+		if wantStarts(t, d, want); len(d.Stops) > 0 {
+			t.Errorf("it stops %v", d.Stops)
+		}
+		return d
+	}
+	addJob(t, m, "a", 9)
+	large := assign("a0:w1 a1:w2 a2:w1 a3:w2")
+	addJob(t, m, "b", 9)
+	small := assign("b0:w1 b1:w2")
+	addJob(t, m, "c", 9)
+	assign("c0:w2")
+	if running, pending := s.Tasks(); running != 7 || pending != 20 {
+		t.Errorf("%d tasks run, and %d wait", running, pending)
+	}
+
+	commit(t, m, large.Starts[0].Attempt, round.Now)
+	s.End(large.Starts[0].Attempt)
+	assign("") // w1 is full, and all jobs have their share
+
+	mustApply(t, m, state.Cancel{Job: "c"})
+	s.Assign(m.Active(), round)
+	mustApply(t, m, state.Fail{Attempt: small.Starts[1].Attempt, At: round.Now})
+	s.End(small.Starts[1].Attempt)
+	round.Now = round.Now.Add(state.LongestPause)
+	assign("") // a task that has failed waits for a slot
+}
+
+func TestPriorities(t *testing.T) {
+	for _, first := range []bool{false, true} { // whether the low priority has filled the cluster before
+		m, s := state.New(), New()
+		s.Put(Worker{ID: "w1", Slots: 10})
+		submit(t, m, "low", addChain(nil), 50, state.Settings{Priority: -1})
+		if first {
+			s.Assign(m.Active(), Round{Term: 1})
+		}
+		submit(t, m, "high", addChain(nil), 50, state.Settings{Priority: 1})
+		high := 0
+		for _, start := range s.Assign(m.Active(), Round{Term: 1, Next: 100}).Starts {
+			if start.Attempt.Job == "high" && start.Extra == first {
+				high++
+			}
+		}
+		if high != 8 {
+			t.Errorf("full before: %v: the job with four times the share starts %d of 10", first, high)
+		}
+	}
+}
