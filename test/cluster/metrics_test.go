@@ -36,7 +36,7 @@ func TestGrafana(t *testing.T) {
 		for _, target := range p.Targets {
 			for _, name := range regexp.MustCompile(`fletch_\w+`).FindAllString(target.Expr, -1) {
 				found++
-				if !strings.Contains(all.String(), "\n"+name) && !strings.HasPrefix(name, "fletch_store_") { // only clusters that use a store have those
+				if !strings.Contains(all.String(), "\n"+name) {
 					t.Errorf("nothing has the metric %s", name)
 				}
 			}

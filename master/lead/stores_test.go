@@ -1,0 +1,77 @@
+package lead
+
+import (
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"fletch/api"
+	"fletch/master/state"
+)
+
+// store reports the answer of job a's store.
+func (p *peer) store(answer string) {
+	p.say(&api.Heartbeat{Stores: []*api.StoreStatus{{Job: "a", Store: "s3://b", Answer: answer, WaitedMillis: 4000}}})
+	p.world.settle()
+}
+
+func (w *world) wantOutage(waits string, events ...string) {
+	w.t.Helper()
+	w.settle()
+	var have []string
+	for _, e := range w.job("a").Events {
+		have = append(have, e.Text)
+	}
+	if w.leader.Waits("a") != waits || !slices.Equal(have, events) {
+		w.t.Errorf("the job waits for %q, and its events are %q", w.leader.Waits("a"), have)
+	}
+}
+
+func TestOutageInTasks(t *testing.T) {
+	w := newWorld(t)
+	peers := w.workers(performed, performed)
+	w.submit("a", 4, state.Settings{})
+	peers[0].store("503")
+	peers[1].store("503")
+	w.pass(time.Second)
+	peers[0].store("")
+	w.wantOutage("store s3://b: 503", "waiting for store s3://b: 503")
+	w.pass(10 * time.Second) // the other worker's request was cancelled
+	w.wantOutage("", "waiting for store s3://b: 503", "store s3://b answers again after 5s")
+}
+
+// TestOutageAtSubmission checks that the job is added, so that it can be seen and cancelled.
+func TestOutageAtSubmission(t *testing.T) {
+	w := newWorld(t)
+	one := w.workers(at(api.Step_LIST, hangs))[0]
+	result := w.offer(graphOf("a"), true)
+	if one.store("503"); *result != "<nil>" {
+		t.Fatalf("the answer is %q", *result)
+	}
+	w.wantOutage("store s3://b: 503", "waiting for store s3://b: 503")
+	one.store("")
+	one.end(performed)
+	w.wantSteps("LIST w1, BEGIN w1")
+	w.finishAll(one)
+	w.wantSucceeded("a")
+}
+
+// TestSubmitting has a job that can't be added before it is listed.
+func TestSubmitting(t *testing.T) {
+	w := newWorld(t)
+	result := w.offer(graphOf("a"), false)
+	want := func(text string) {
+		t.Helper()
+		if _, waits := w.leader.Submitting("a"); !strings.Contains(waits, text) || *result != "waiting" {
+			t.Errorf("it waits for %q, want %q; the answer is %q", waits, text, *result)
+		}
+	}
+	want("no connected worker")
+	w = newWorld(t)
+	one := w.workers(hangs)[0]
+	result = w.offer(graphOf("a"), false)
+	want("is listing")
+	one.store("503")
+	want("store s3://b: 503")
+}

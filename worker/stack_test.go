@@ -1,0 +1,39 @@
+package worker
+
+import (
+	"net/http"
+	"strings"
+	"testing"
+
+	"fletch/api"
+	"fletch/internal/mask"
+)
+
+// TestNoStack has an executor that would exit if it were asked for a stack, as those before version 1.8 do.
+func TestNoStack(t *testing.T) {
+	b := newBench(t, nil)
+	s := b.master.connected()
+	s.job("words", b.plugin, "ok", "wait")
+	s.start("words", "words_0", 0)
+	s.running("words_0")
+	for path, want := range map[string]error{
+		"words/stack?attempt=words_0": errOldEngine, "words/stack?attempt=words_1": errNoStack, "other/stack?attempt=words_0": errNoStack,
+	} {
+		if status, text := b.get("/v1/jobs/" + path); status != http.StatusConflict || text != want.Error()+"\n" {
+			t.Errorf("%s: %d %s", path, status, text)
+		}
+	}
+}
+
+func TestStacksAndStoresAreMasked(t *testing.T) {
+	const secret = "correct-horse"
+	env := jobEnvironment{mask: mask.New([]string{"KEY=" + secret})}
+	for _, m := range []*api.ExecutorMessage{
+		{Message: &api.ExecutorMessage_Stack{Stack: &api.Stack{Text: secret}}},
+		{Message: &api.ExecutorMessage_Traffic{Traffic: &api.TrafficReport{Stores: []*api.StoreStatus{{Store: "https://" + secret, Answer: secret}}}}},
+	} {
+		if env.maskMessage(m); strings.Contains(m.String(), secret) {
+			t.Errorf("the secret is in %v", m)
+		}
+	}
+}
