@@ -10,6 +10,7 @@
 //	  |  <-------------------- Loaded -----------------------    |  or the error why not
 //	  |  --- Producers, Epochs, StartAttempt, StopAttempt, ... ->|  each attempt is a coroutine
 //	  |  <-------- ProgressReport, LogRecord, AttemptEnded --    |  all records of an attempt before its end
+//	  |  <-------- TrafficReport, Stack (on request) --------    |
 //	  |  <-------- Reserve, OpenOutput (calls) --------------    |
 //	  |  --- descriptors, on socket 4, then the reply ------>    |
 //	  |  --- closes the connection ------------------------->    |  cancels what runs, ends
