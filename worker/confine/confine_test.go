@@ -418,6 +418,9 @@ func TestPossible(t *testing.T) {
 }
 
 func TestExplain(t *testing.T) {
+	if err := Explain(&fs.PathError{Op: "open", Path: "/tmp/file", Err: syscall.EROFS}); !strings.Contains(err.Error(), "TMPDIR") {
+		t.Errorf("a read-only /tmp: %v", err)
+	}
 	for _, err := range []error{errors.New("something"), &fs.PathError{Op: "open", Path: "/none/file", Err: fs.ErrNotExist}} {
 		if got := Explain(err); got.Error() != err.Error() {
 			t.Errorf("%v became %v", err, got)
