@@ -28,7 +28,7 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist fmt lint test test-integration race race-core safeguards machines kernel packages fuzz soak bench generate check
+.PHONY: help example build install uninstall dist image fmt lint test test-integration race race-core safeguards machines kernel packages kubernetes fuzz soak bench generate check
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -60,6 +60,10 @@ uninstall: ## Remove what make install has installed: PREFIX=/usr/local DESTDIR=
 
 dist: ## Make an archive, a .deb and an .rpm for machines like this one, in dist/
 	packaging/dist.sh
+
+image: export CGO_ENABLED := 1
+image: build ## Make a container image for machines like this one, as dist/fletch-image.tar; needs Debian or Ubuntu
+	packaging/image.sh fletch dist/fletch-image.tar
 
 fmt: ## Format the code
 	for module in $(MODULES); do (cd $$module && $(LINTER) fmt); done
@@ -106,6 +110,9 @@ kernel: ## Limit jobs with control groups, on an emulated machine; needs Debian
 
 packages: dist ## Make dist/, install it on fresh file systems and run jobs there; needs root
 	go test -tags=machines -count=1 -v -timeout=2h ./test/packages
+
+kubernetes: image ## Install the Helm chart on a Kubernetes node of its own, and run jobs there; needs root, Debian and micromamba
+	test/kubernetes/run.sh
 
 fuzz: ## Fuzz each decoder for FUZZTIME=10s
 	for module in $(MODULES); do (cd $$module && go test -list '^Fuzz' ./... | \

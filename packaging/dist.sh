@@ -18,16 +18,7 @@ install -D -m 644 -t etc/fletch ../../packaging/config.toml
 install -D -m 644 -t lib/systemd/system ../../packaging/*.service
 install -D -m 644 -t lib/systemd/system-preset ../../packaging/*.preset
 install -D -m 644 -t share/doc/fletch ../../packaging/grafana.json
-
-# The licences of the linked modules require their text to be included.
-{
-	printf 'Go\n\n' && cat "$(go env GOROOT)/LICENSE"
-	go list -C ../.. -deps -f '{{with .Module}}{{.Path}} {{.Dir}}{{end}}' ./cmd/fletch | sort -u | while read -r module dir; do
-		for file in "$dir"/{LICENSE,LICENCE,COPYING,NOTICE}*; do
-			[[ ! -f $file ]] || { printf '\n\n%s: %s\n\n' "$module" "${file##*/}" && cat "$file"; }
-		done
-	done
-} > share/doc/fletch/copyright
+../../packaging/licences.sh > share/doc/fletch/copyright
 
 # The oldest glibc that has what the program calls.
 GLIBC=$(readelf --version-info bin/fletch | grep -o 'GLIBC_[0-9.]*' | sort -uV | tail -n 1 | cut -d _ -f 2)

@@ -1,11 +1,20 @@
 #!/usr/bin/env bash
 # Installs the programs that make test-integration needs and this machine lacks. The tests themselves install Azurite and the Python
-# packages, in pinned versions. With the argument postgres, it installs only that.
+# packages, in pinned versions. With the argument postgres or kubernetes, it installs only what those tests need.
 set -euo pipefail
 
 missing=()
-compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || command -v initdb >/dev/null || missing+=(postgresql)
-if [[ ${1:-} != postgres ]]; then
+if [[ ${1:-} == kubernetes ]]; then
+	for program in containerd runc iptables openssl; do
+		command -v $program >/dev/null || missing+=("$program")
+	done
+	command -v ip >/dev/null || missing+=(iproute2)
+	[[ -d /usr/lib/cni ]] || missing+=(containernetworking-plugins)
+else
+	compgen -G '/usr/lib/postgresql/*/bin/initdb' >/dev/null || command -v initdb >/dev/null || missing+=(postgresql)
+fi
+if (($# == 0)); then
+	[[ -d /usr/share/zoneinfo ]] || missing+=(tzdata)
 	command -v chromium >/dev/null || missing+=(chromium)
 	command -v node >/dev/null || missing+=(nodejs)
 	command -v npm >/dev/null || missing+=(npm)
@@ -25,7 +34,7 @@ if ((${#missing[@]} > 0)); then
 	"${sudo[@]}" env DEBIAN_FRONTEND=noninteractive apt-get install -qq -y --no-install-recommends "${missing[@]}"
 fi
 
-[[ ${1:-} != postgres ]] || exit 0
+(($# == 0)) || exit 0
 
 # Installing another version beside the system's is the user's decision.
 python3 -c 'import sys; sys.exit(sys.version_info < (3, 11))' || { echo 'put Python 3.11 or later first in PATH' >&2; exit 1; }
