@@ -12,6 +12,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"fletch"
 	"fletch/cmd/fletch/config"
 )
 
@@ -114,6 +115,24 @@ func TestPackagedConfiguration(t *testing.T) {
 			case want == nil && set.Name == "insecure" && value != "false":
 				t.Errorf("%s.%s is %s by default", s.Name, set.Name, value)
 			}
+		}
+	}
+}
+
+// TestChartVersion checks that the Helm chart asks for the image of this version.
+func TestChartVersion(t *testing.T) {
+	chart, err := os.ReadFile(packaging + "helm/Chart.yaml")
+	if want := "\nversion: " + fletch.Version + "\nappVersion: " + fletch.Version + "\n"; err != nil || !strings.Contains(string(chart), want) {
+		t.Errorf("Chart.yaml lacks %q: %v", want, err)
+	}
+}
+
+// TestPodAddress checks the form in which the Helm chart passes a worker's address.
+func TestPodAddress(t *testing.T) {
+	for text, want := range map[string]string{"[10.0.0.1]:7401": "10.0.0.1:7401", "[fd00::1]:7401": "[fd00::1]:7401", ":7401": ":7401"} {
+		var got string
+		if err := config.Address(&got).Set(text); err != nil || got != want {
+			t.Errorf("%s became %s: %v", text, got, err)
 		}
 	}
 }
