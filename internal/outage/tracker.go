@@ -13,14 +13,17 @@ import (
 // first report of the next one.
 const forgetAfter = 2 * Threshold
 
+// staleAfter is how long after its last report an outage without an end can continue. A later failure is a new outage.
+const staleAfter = time.Minute
+
 // Tracker follows the outages of one job. It has no clock, and the zero value is ready to use.
 type Tracker struct{ outages []*outage }
 
 type outage struct {
 	store, answer string
-	began         time.Time
+	began, last   time.Time            // of the time in which requests have waited
 	waiting       map[string]time.Time // by process: its latest report
-	answered      time.Time            // the first answer after all these reports; zero if there was none
+	answered      time.Time            // when the store last answered any process; zero before
 	ended         time.Time            // when its end was announced; zero before
 }
 
@@ -33,7 +36,9 @@ type Event struct {
 // Observe records a status that a process has reported.
 func (t *Tracker) Observe(now time.Time, process string, s Status) []Event {
 	// An outage that has ended keeps its place for a while. That limits the rate of events, whatever a job's code reports.
-	t.outages = slices.DeleteFunc(t.outages, func(o *outage) bool { return !o.ended.IsZero() && now.Sub(o.ended) >= Threshold })
+	t.outages = slices.DeleteFunc(t.outages, func(o *outage) bool {
+		return !o.ended.IsZero() && now.Sub(o.ended) >= Threshold || s.Answer != "" && now.Sub(o.last) > staleAfter
+	})
 	if i := slices.IndexFunc(t.outages, func(o *outage) bool { return o.store == s.Store }); i >= 0 {
 		t.outages[i].observe(now, process, s)
 		return t.outages[i].end(now)
@@ -41,7 +46,7 @@ func (t *Tracker) Observe(now time.Time, process string, s Status) []Event {
 	if s.Answer == "" || len(t.outages) == MaxStores {
 		return nil
 	}
-	o := &outage{store: s.Store, answer: s.Answer, began: now.Add(-s.Waited), waiting: map[string]time.Time{process: now}}
+	o := &outage{store: s.Store, answer: s.Answer, began: now.Add(-s.Waited), last: now, waiting: map[string]time.Time{process: now}}
 	t.outages = append(t.outages, o)
 	return []Event{{slog.LevelWarn, "waiting for " + o.String()}}
 }
@@ -70,21 +75,24 @@ func (o *outage) observe(now time.Time, process string, s Status) {
 	switch {
 	case !o.ended.IsZero():
 	case s.Answer != "":
-		o.answer, o.waiting[process], o.answered = s.Answer, now, time.Time{}
+		o.answer, o.waiting[process], o.last = s.Answer, now, now
 	default:
-		if delete(o.waiting, process); o.answered.IsZero() {
-			o.answered = now
+		if _, waited := o.waiting[process]; waited {
+			o.last = now
 		}
+		delete(o.waiting, process)
+		o.answered = now
 	}
 }
 
-// end ends the outage if nobody waits and the store has answered. That all requests have given up is not enough.
+// end ends the outage if nobody waits and the store has answered. That all requests have given up is not enough. The answer may come
+// shortly before the last report, as when a second attempt wins against one that hangs.
 func (o *outage) end(now time.Time) []Event {
-	if !o.ended.IsZero() || len(o.waiting) > 0 || o.answered.IsZero() {
+	if !o.ended.IsZero() || len(o.waiting) > 0 || o.answered.Before(o.last.Add(-forgetAfter)) {
 		return nil
 	}
 	o.ended = now
-	return []Event{{slog.LevelInfo, fmt.Sprintf("store %s answers again after %v", o.store, o.answered.Sub(o.began).Round(time.Second))}}
+	return []Event{{slog.LevelInfo, fmt.Sprintf("store %s answers again after %v", o.store, o.last.Sub(o.began).Round(time.Second))}}
 }
 
 func (o *outage) String() string { return "store " + o.store + ": " + o.answer }

@@ -24,7 +24,12 @@ func TestTracker(t *testing.T) {
 		{22, "", "", "", ""}, // w2 has given up, which is not a recovery
 		{23, "w1", "503", "", "store s: 503"},
 		{25, "w3", "", "", "store s: 503"},
-		{31, "", "", "store s answers again after 15s", ""}, // w1 is gone
+		{31, "", "", "store s answers again after 13s", ""}, // w1 is gone
+		{40, "w1", "503", "waiting for store s: 503", "store s: 503"},
+		{200, "w1", "503", "waiting for store s: 503", "store s: 503"}, // nothing has waited meanwhile
+		{201, "w2", "", "", "store s: 503"},
+		{202, "w1", "503", "", "store s: 503"},
+		{210, "", "", "store s answers again after 6s", ""}, // the attempt on w2 has won
 	} {
 		now, event := time.Unix(step.second, 0), ""
 		events := tracker.Tick(now)
