@@ -121,6 +121,9 @@ func (l *leader) register(ctx context.Context, c *connection, hello *api.Hello) 
 	if err := checkHello(hello, l.config.Cluster); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
+	if err := l.checkIncarnation(ctx, hello); err != nil {
+		return err
+	}
 	hello.Build = []byte(l.builds.learn(hello.GetBuild())) // the full description stays here, the Coordinator gets only the build
 	registered := make(chan error, 1)
 	err := l.do(ctx, func() {

@@ -23,6 +23,7 @@ import (
 type link struct {
 	agent   *agent
 	masters masters
+	former  []string                        // incarnations: see rejoin
 	wakeup  chan struct{}                   // capacity 1: there are ends of attempts to report
 	leader  atomic.Pointer[string]          // the leader's address while its stream is up
 	rates   *queue.Queue[*api.RateRequests] // for the leader
@@ -63,6 +64,9 @@ func (l *link) run(ctx context.Context) error {
 			l.agent.config.Log.Warn("lost the leader, attempts continue", "master", address, "error", err)
 			pauses.Reset()
 			first, known, refusal = timeouts{waits.late, waits.welcome}, true, ""
+		case errors.Is(err, api.ErrNewMasters):
+			l.rejoin(address)
+			known = true
 		case fault.ClassOf(err) == fault.Permanent && !known:
 			return fmt.Errorf("master %s refuses this worker: %w", address, err)
 		case fault.ClassOf(err) == fault.Permanent && err.Error() != refusal:
@@ -136,6 +140,7 @@ func (l *link) greet(ctx context.Context, conn *grpc.ClientConn) (workerStream, 
 	if !ok {
 		return nil, nil, context.Canceled
 	}
+	hello.Former = l.former
 	err = stream.Send(&api.WorkerMessage{Message: &api.WorkerMessage_Hello{Hello: hello}})
 	if err != nil && !errors.Is(err, io.EOF) { // if it is EOF, Recv returns the reason
 		return nil, nil, err

@@ -1,0 +1,22 @@
+package worker
+
+// maxFormer limits how many former incarnations a worker remembers.
+const maxFormer = 16
+
+// rejoin prepares the worker for masters that do not know it. Its next Hello names the incarnation that it has given up, so that the old masters
+// refuse it if they return.
+func (l *link) rejoin(master string) {
+	l.agent.config.Log.Warn("the masters were rebuilt or restored: dropping all jobs, and joining the new cluster", "master", master)
+	if former, ok := ask(l.agent, l.agent.startOver); ok {
+		l.former = append(l.former[max(0, len(l.former)+1-maxFormer):], former)
+	}
+}
+
+// startOver drops everything that came from the old masters, and returns the incarnation that they knew. Unlike after the end of an epoch, ended
+// attempts are not reported: their epoch may be a current one in the new cluster.
+func (a *agent) startOver() (former string) {
+	a.dropJobs()
+	a.outcomes, a.term, a.epoch, a.epochs = outcomes{}, 0, 0, nil
+	former, a.incarnation = a.incarnation, lowerText()
+	return former
+}
