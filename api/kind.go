@@ -34,6 +34,9 @@ func (e *NotFound) Error() string { return "there is no " + e.What }
 // ErrNewMasters refuses a worker whose epoch comes from masters with another state.
 var ErrNewMasters = errors.New("the masters were rebuilt or restored since this worker joined, or have forgotten it")
 
+// ErrNoMembers means that a master has neither started a cluster nor joined one.
+var ErrNoMembers = errors.New("this master belongs to no cluster: start it with --peers to create one or with --join to join one, or run \"fletch master add\"")
+
 // ErrUnreachable means that a call got no answer: nothing listens at the address, or the connection broke. The request
 // may still have been carried out.
 var ErrUnreachable = errors.New("unreachable")

@@ -99,7 +99,7 @@ func (c *Client) ask(ctx context.Context, wait time.Duration, indirect bool) (le
 				return leader, nil
 			}
 		}
-		if a.err == nil {
+		if a.status != nil {
 			late.Do(func() { time.AfterFunc(wait/4, cancel) })
 		}
 		question(a.named())
@@ -124,6 +124,9 @@ func (c *Client) check(ctx context.Context, used route) route {
 // probe asks one master who leads.
 func (c *Client) probe(ctx context.Context, address string) answer {
 	status, err := c.status(ctx, address, &api.StatusRequest{Masters: true})
+	if status.GetForwards() && status.GetLeader() == "" && len(status.GetMasters()) == 0 {
+		err = api.ErrNoMembers
+	}
 	return answer{address, status, err}
 }
 

@@ -222,11 +222,11 @@ func (m *Master) Run(ctx context.Context) error {
 		}
 	})
 	g.Go(func() error {
-		return serve.HTTP(inner, m.mux.HTTP(), m.httpHandler(serve.Health(m.live, m.ready, m.requireAuth, m.metrics.registry)))
+		return serve.HTTP(inner, m.mux.HTTP(), m.httpHandler(serve.Health(m.live, m.Ready, m.requireAuth, m.metrics.registry)))
 	})
 	if m.metricsListener != nil {
 		g.Go(func() error {
-			return serve.HTTP(inner, serve.LimitUnauthenticated(m.metricsListener), serve.Health(m.live, m.ready, serve.Open, m.metrics.registry))
+			return serve.HTTP(inner, serve.LimitUnauthenticated(m.metricsListener), serve.Health(m.live, m.Ready, serve.Open, m.metrics.registry))
 		})
 	}
 	g.Go(func() error { return serve.GRPC(inner, m.mux.GRPC(), byCertificate) })
@@ -243,8 +243,11 @@ func (m *Master) Run(ctx context.Context) error {
 // live has nothing to check: if the replica can't write, the process ends.
 func (m *Master) live() error { return nil }
 
-// ready returns an error unless this master knows a leader, where it can send clients.
-func (m *Master) ready() error {
+// Ready returns an error unless this master knows a leader, where it can send clients.
+func (m *Master) Ready() error {
+	if m.replica.Replayed() && len(m.replica.Servers()) == 0 {
+		return api.ErrNoMembers
+	}
 	if _, ok := m.replica.Leader(); !ok {
 		return errors.New("no leader is known")
 	}

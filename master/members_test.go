@@ -158,7 +158,7 @@ func TestMovedMasterSaysSo(t *testing.T) {
 	if _, err := c.client().AddMaster(t.Context(), &api.AddMasterRequest{Id: moved.config.ID, Address: moved.config.Listen}); err != nil {
 		t.Fatal(err)
 	}
-	eventually(t, "it follows", func() bool { return moved.master.ready() == nil && moved.master.Joined(t.Context()) })
+	eventually(t, "it follows", func() bool { return moved.master.Ready() == nil && moved.master.Joined(t.Context()) })
 }
 
 // TestMemberOfAnotherCluster adds a master that has started another cluster, like one that was started with --peers.

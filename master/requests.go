@@ -14,7 +14,7 @@ import (
 // mutatingMethods are the calls with which users change something.
 var mutatingMethods = []string{
 	api.Cluster_Submit_FullMethodName, api.Cluster_CancelJob_FullMethodName, api.Cluster_DrainWorker_FullMethodName, api.Cluster_AddMaster_FullMethodName,
-	api.Cluster_RemoveMaster_FullMethodName, api.Cluster_AddToken_FullMethodName, api.Cluster_RevokeToken_FullMethodName,
+	api.Cluster_RemoveMaster_FullMethodName, api.Cluster_AddToken_FullMethodName, api.Cluster_RevokeToken_FullMethodName, api.Cluster_Restore_FullMethodName,
 }
 
 // counting returns an option for a server that counts what users have changed.

@@ -11,6 +11,7 @@ import (
 	"github.com/urfave/cli/v2"
 	"golang.org/x/sync/errgroup"
 
+	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/userdir"
@@ -63,7 +64,7 @@ func masterCommand() *cli.Command {
 	var s masterSettings
 	return command(&cli.Command{
 		Name: "master", Usage: "run a master, or manage the masters",
-		Subcommands: []*cli.Command{masterListCommand(), masterAddCommand(), masterRemoveCommand(), masterAuditCommand()},
+		Subcommands: []*cli.Command{masterListCommand(), masterAddCommand(), masterRemoveCommand(), masterAuditCommand(), masterBackupCommand(), masterRestoreCommand()},
 		Description: `The masters replicate the state of all jobs, and one of them leads. Start all masters of a new
 cluster with the same --peers. Start a master that joins later with --join instead.
 
@@ -106,14 +107,16 @@ func (s *masterSettings) run(c *cli.Context) (err error) {
 	return serve(c, log, func(ctx context.Context) error {
 		g, ctx := errgroup.WithContext(ctx)
 		g.Go(func() error { return m.Run(ctx) })
-		if len(s.join) > 0 {
-			g.Go(func() error {
-				if m.Joined(ctx) {
-					return nil
-				}
+		g.Go(func() error {
+			switch {
+			case m.Joined(ctx):
+			case len(s.join) > 0:
 				return joinCluster(ctx, client.Config{Masters: s.join, Secret: s.secret}, config.ID, m.Address())
-			})
-		}
+			case errors.Is(m.Ready(), api.ErrNoMembers):
+				log.Warn("waiting to be added to a cluster", "reason", api.ErrNoMembers, "alone", "--peers "+s.id+"="+m.Address())
+			}
+			return nil
+		})
 		return g.Wait()
 	}, nil)
 }

@@ -78,6 +78,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return moveMessage(&c), nil
 	case state.Reseal:
 		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Sealed}}}, nil
+	case state.Recover:
+		return recoverMessage(&c)
 	case state.Expire:
 		expire := &api.LogCommand_Expire{Job: api.Text(c.Job), Running: runningOf(c.Running)}
 		return &api.LogCommand{Command: &api.LogCommand_Expire_{Expire: expire}, AtUnixNanos: nanos(c.At)}, nil
@@ -189,6 +191,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return move(c.Move), nil
 	case *api.LogCommand_Reseal_:
 		return state.Reseal{Job: c.Reseal.GetJob(), Sealed: c.Reseal.GetSealed()}, nil
+	case *api.LogCommand_Recover_:
+		return recoverCommand(c.Recover, at)
 	case *api.LogCommand_Expire_:
 		return state.Expire{Job: c.Expire.GetJob(), At: at, Running: running(c.Expire.GetRunning())}, nil
 	case *api.LogCommand_AddToken:

@@ -25,17 +25,19 @@ const (
 // state.
 const format = 3
 
-// identity says which replica owns the directory. It is written once.
+// identity says which replica owns the directory. Only its generation ever changes.
 type identity struct {
-	Format  int    `json:"format"`
-	Cluster string `json:"cluster"`
-	ID      string `json:"id"`
+	Format     int    `json:"format"`
+	Cluster    string `json:"cluster"`
+	ID         string `json:"id"`
+	Generation uint64 `json:"generation,omitempty"`
 }
 
 // directory is a replica's directory, locked against other processes.
 type directory struct {
-	path string
-	lock *os.File
+	path     string
+	lock     *os.File
+	identity identity // when it was opened
 }
 
 // openDirectory creates the directory, or checks that it belongs to this replica.
@@ -49,7 +51,7 @@ func openDirectory(path string, want identity) (*directory, error) {
 	if err != nil {
 		return nil, err
 	}
-	d := &directory{path: path, lock: lock}
+	d := &directory{path: path, lock: lock, identity: want}
 	if err := d.identify(want); err != nil {
 		return nil, errors.Join(err, d.close())
 	}
@@ -95,6 +97,7 @@ func (d *directory) identify(want identity) error {
 	case have.ID != want.ID:
 		return fmt.Errorf("%s belongs to master %s, not to %s: use another directory, or correct the master's ID", d.path, have.ID, want.ID)
 	}
+	d.identity = have
 	return nil
 }
 
@@ -113,6 +116,12 @@ func (d *directory) claim(name string, want identity) error {
 		return fmt.Errorf("write the replica's identity: %w", err)
 	}
 	return nil
+}
+
+func (d *directory) setGeneration(number uint64) error {
+	next := d.identity
+	next.Generation = number
+	return sealed.Write(filepath.Join(d.path, identityName), next)
 }
 
 func (d *directory) close() error {

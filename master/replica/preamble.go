@@ -13,7 +13,7 @@ import (
 // PreamblePrefix starts a connection from another master's replica. The rest of the line is the version of the protocol
 // and the identity of the cluster. The other side answers with a line before raft sends anything:
 //
-//	FLETCH-RAFT/1 <cluster>\n
+//	FLETCH-RAFT/1 <cluster> <generation, unless it is zero>\n
 //	OK <ID of the answering master> <last index of its log, once that is read>\n
 //	NO <why>\n
 const PreamblePrefix = "FLETCH-RAFT/"
@@ -30,7 +30,10 @@ type refusedError struct{ why string }
 func (e *refusedError) Error() string { return "refused: " + e.why }
 
 // sendPreamble sends the preamble. It returns the ID of the answering master and the last index of its log, or -1.
-func sendPreamble(conn net.Conn, cluster string, deadline time.Time) (id string, last int64, err error) {
+func sendPreamble(conn net.Conn, cluster string, generation uint64, deadline time.Time) (id string, last int64, err error) {
+	if generation > 0 {
+		cluster += " " + strconv.FormatUint(generation, 10)
+	}
 	if err := conn.SetDeadline(deadline); err != nil {
 		return "", -1, err
 	}
@@ -58,7 +61,7 @@ func sendPreamble(conn net.Conn, cluster string, deadline time.Time) (id string,
 
 // answerPreamble reads the preamble of a connection and answers it. self is what this master says about itself. If the
 // connection is refused, the error says why.
-func answerPreamble(conn net.Conn, cluster, self string, deadline time.Time) error {
+func answerPreamble(conn net.Conn, cluster, self string, admit func(generation uint64) error, deadline time.Time) error {
 	if err := conn.SetDeadline(deadline); err != nil {
 		return err
 	}
@@ -66,7 +69,7 @@ func answerPreamble(conn net.Conn, cluster, self string, deadline time.Time) err
 	if err != nil {
 		return fmt.Errorf("read the preamble: %w", err)
 	}
-	if err := checkPreamble(line, cluster); err != nil {
+	if err := checkPreamble(line, cluster, admit); err != nil {
 		_, sent := fmt.Fprintf(conn, "NO %s\n", err)
 		return errors.Join(err, sent)
 	}
@@ -77,7 +80,7 @@ func answerPreamble(conn net.Conn, cluster, self string, deadline time.Time) err
 }
 
 // checkPreamble checks that a preamble belongs to this cluster.
-func checkPreamble(line, cluster string) error {
+func checkPreamble(line, cluster string, admit func(generation uint64) error) error {
 	rest, ok := strings.CutPrefix(line, PreamblePrefix)
 	if !ok {
 		return errors.New("it does not start like a connection from a master")
@@ -87,10 +90,18 @@ func checkPreamble(line, cluster string) error {
 		return fmt.Errorf("it uses version %.20q of the protocol between masters, and this master uses version %s: run the same version of fletch on all masters",
 			version, preambleVersion)
 	}
+	theirs, number, restored := strings.Cut(theirs, " ")
 	if theirs != cluster {
 		return fmt.Errorf("it belongs to cluster %.*q, and this master to %q", maxName, theirs, cluster)
 	}
-	return nil
+	if !restored {
+		return admit(0)
+	}
+	generation, err := strconv.ParseUint(number, 10, 63)
+	if err != nil || generation == 0 {
+		return fmt.Errorf("%.30q is not the generation of a cluster", number)
+	}
+	return admit(generation)
 }
 
 // readLine reads up to a newline, but not a byte more, because the rest belongs to raft.

@@ -36,6 +36,7 @@ type Replica struct {
 	mu struct {
 		sync.Mutex
 		raft    *raft.Raft // nil before Run has started it, and after Run has begun to stop it
+		disk    *disk      // nil before Run has verified it
 		replays uint64     // see node
 	}
 	requests sync.WaitGroup // those that raft has yet to answer; added to while mu.raft is set
@@ -56,10 +57,14 @@ func open(config Config, l limits) (*Replica, error) {
 		return nil, err
 	}
 	f := newFailure()
-	return &Replica{
+	r := &Replica{
 		config: config, directory: d, failure: f, machine: newMachine(f, l, config.Archive), committer: newCommitter(), stream: newStream(config),
 		transferTimeout: 2 * transportTimeout, started: make(chan struct{}), stopped: make(chan struct{}),
-	}, nil
+	}
+	g := &r.stream.generation
+	g.number.Store(d.identity.Generation)
+	g.blank, g.store = r.blank, d.setGeneration
+	return r, nil
 }
 
 // Close releases a replica that was never run.

@@ -42,7 +42,7 @@ func (r *Replica) runNode(ctx context.Context, open func(Config, *failure) (stor
 // serve lets others use raft until ctx ends or something fails.
 func (r *Replica) serve(ctx context.Context, n *node) error {
 	r.mu.Lock()
-	r.mu.raft, r.mu.replays = n.raft, n.replays
+	r.mu.raft, r.mu.disk, r.mu.replays = n.raft, n.disk, n.replays
 	r.mu.Unlock()
 	close(r.started)
 

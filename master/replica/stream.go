@@ -20,11 +20,12 @@ import (
 // none of raft's bytes reach a master of another cluster.
 type stream struct {
 	net.Listener
-	config  Config
-	ctx     context.Context // cancels dials
-	cancel  context.CancelFunc
-	raft    atomic.Pointer[raft.Raft] // nil until it runs
-	connect func(ctx context.Context, network, address string) (net.Conn, error)
+	config     Config
+	generation generation
+	ctx        context.Context // cancels dials
+	cancel     context.CancelFunc
+	raft       atomic.Pointer[raft.Raft] // nil until it runs
+	connect    func(ctx context.Context, network, address string) (net.Conn, error)
 
 	mu struct {
 		sync.Mutex
@@ -86,7 +87,7 @@ func (s *stream) dial(ctx context.Context, to string, timeout time.Duration) (*p
 	}
 	interrupt := context.AfterFunc(ctx, conn.interrupt)
 	defer interrupt()
-	id, last, err := sendPreamble(conn, s.config.Cluster, deadline)
+	id, last, err := sendPreamble(conn, s.config.Cluster, s.generation.number.Load(), deadline)
 	if err != nil {
 		return nil, "", errors.Join(fmt.Errorf("connect to master %s: %w", to, err), conn.Close())
 	}
@@ -171,7 +172,8 @@ type peerConn struct {
 	last     int64     // only if dialled: what sendPreamble returned
 	deadline time.Time // only if dialled: for the current message and its answer
 
-	preambleRead bool // only if accepted; used only by its reader
+	preambleRead bool   // only if accepted; used only by its reader
+	generation   uint64 // of the preamble; likewise
 	closeOnce    sync.Once
 	closeErr     error
 }
@@ -182,7 +184,7 @@ func (c *peerConn) Read(p []byte) (int, error) {
 		c.preambleRead = true
 		err := isMaster(peerOf(c.Conn))
 		if err == nil {
-			err = answerPreamble(c.Conn, c.stream.config.Cluster, c.stream.self(), time.Now().Add(preambleTimeout))
+			err = answerPreamble(c.Conn, c.stream.config.Cluster, c.stream.self(), c.admit, time.Now().Add(preambleTimeout))
 		}
 		if err != nil {
 			c.stream.refuse(c.RemoteAddr(), err)
@@ -190,10 +192,18 @@ func (c *peerConn) Read(p []byte) (int, error) {
 		}
 	}
 	n, err := c.Conn.Read(p)
+	if c.preambleRead && c.generation != c.stream.generation.number.Load() {
+		return 0, io.EOF // the other master has to introduce itself again
+	}
 	if errors.Is(err, net.ErrClosed) {
 		err = io.EOF // the end of this replica is not an error of the connection
 	}
 	return n, err
+}
+
+func (c *peerConn) admit(generation uint64) error {
+	c.generation = generation
+	return c.stream.generation.admit(generation)
 }
 
 // peerOf returns who is at the other end of an accepted connection.

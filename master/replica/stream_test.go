@@ -196,10 +196,12 @@ func (s *script) SetDeadline(time.Time) error { return nil }
 func FuzzWelcome(f *testing.F) {
 	f.Add([]byte("FLETCH-RAFT/1 test\n"))
 	f.Add([]byte("FLETCH-RAFT/1 other\nrest"))
+	f.Add([]byte("FLETCH-RAFT/1 test 17\n"))
 	f.Fuzz(func(t *testing.T, sent []byte) {
 		const good = "FLETCH-RAFT/1 test\n"
 		conn := &script{in: bytes.NewReader(sent)}
-		err := answerPreamble(conn, "test", "m1", time.Time{})
+		used := generation{blank: func() bool { return false }}
+		err := answerPreamble(conn, "test", "m1", used.admit, time.Time{})
 		if accepted := bytes.HasPrefix(sent, []byte(good)); accepted != (err == nil) {
 			t.Errorf("%q: %v", sent, err)
 		}

@@ -1,0 +1,34 @@
+package master
+
+import (
+	"errors"
+	"testing"
+
+	"fletch/api"
+	"fletch/test/harness"
+)
+
+func TestWorkersOfOtherMasters(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1)
+	introduce := func(id, incarnation string, epoch uint64, former ...string) error {
+		return c.introduce(&api.Hello{Id: id, Incarnation: incarnation, Epoch: epoch, Former: former, Slots: 1, Address: c.masters[0].config.Listen})
+	}
+	harness.Must(t, introduce("w1", "a", 0))
+	harness.Must(t, introduce("w1", "a", 1))
+	for _, id := range []string{"w1", "w2"} { // epoch 1 is a current one here
+		if err := introduce(id, "b", 1); !errors.Is(err, api.ErrNewMasters) {
+			t.Errorf("%s with an epoch of other masters: %v", id, err)
+		}
+	}
+	harness.Must(t, introduce("w2", "c", 0, "b"))
+	refused(t, introduce("w1", "d", 1, "a"), "has left these masters")
+}
+
+func TestMasterWithoutCluster(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 1, func(config *Config) { config.Peers = nil })
+	m := c.masters[0].master
+	m.Joined(t.Context())
+	refused(t, m.Ready(), "start it with --peers")
+}
