@@ -25,6 +25,10 @@ const (
 	minSplitBytes = 4 << 20
 	maxSplitBytes = 128 << 20
 	maxSplits     = 1_000_000
+	// manySplits is the number beyond which splits grow past maxSplitBytes, up to hugeSplitBytes. Each adds a block to every partition of
+	// the next shuffle.
+	manySplits     = 16 << 10
+	hugeSplitBytes = 16 << 30
 
 	// compressedRatio is the estimated ratio of uncompressed to compressed size.
 	compressedRatio = 4
@@ -234,7 +238,7 @@ func targetBytes(files []file) int64 {
 	for i := range files {
 		total = addSizes(total, files[i].plainBytes())
 	}
-	return max(minSplitBytes, min(maxSplitBytes, total/wantedSplits))
+	return max(minSplitBytes, min(maxSplitBytes, total/wantedSplits), min(total/manySplits, hugeSplitBytes))
 }
 
 // cut makes splits of files, which are in the order of their names.

@@ -228,6 +228,14 @@ func TestCutGolden(t *testing.T) {
 	}
 }
 
+func TestHugeInputHasLargerSplits(t *testing.T) {
+	files := []file{plainFile("a", 128<<40)}
+	splits, err := cut(files, targetBytes(files), maxSplits)
+	if must(t, err); len(splits) != manySplits {
+		t.Errorf("%d splits", len(splits))
+	}
+}
+
 // Every byte of every file is in exactly one split, in order, whatever the sizes are.
 func TestCutCoversEveryByte(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -247,7 +255,7 @@ func TestCutCoversEveryByte(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		target := max(minSplitBytes, min(maxSplitBytes, total/wantedSplits))
+		target := max(minSplitBytes, min(maxSplitBytes, total/wantedSplits), total/manySplits)
 		var got []plan.FileRange
 		for _, s := range splits {
 			full := slices.DeleteFunc(slices.Clone(s.Files), func(r plan.FileRange) bool { return r.Length == 0 })
