@@ -25,20 +25,13 @@ import (
 // control measures only the masters. They run a job of very many tasks that do nothing, on workers that are simulated
 // in this process, on the same machine.
 func control(ctx context.Context, c Config) (rows []report.Row, err error) {
-	err = simulated(ctx, c, func(ctx context.Context, l *localCluster, cluster *client.Client, _ func()) error {
+	err = simulated(ctx, c, instant, func(ctx context.Context, l *localCluster, cluster *client.Client, _ func()) error {
 		done, err := l.manyTasks(ctx, cluster, rep.NewID("many"))
 		if err != nil {
 			return err
 		}
-		var peak int64
-		for _, m := range l.status.Masters {
-			status, err := proc.StatusOf(m.PID)
-			if err != nil {
-				return err
-			}
-			peak = max(peak, status.Peak)
-		}
-		rate, mb := tasks/done.Seconds, float64(peak)/1e6
+		mb, err := l.peakOfMasters()
+		rate := tasks / done.Seconds
 		rows = []report.Row{{
 			Benchmark: "control plane, 100,000 tasks", Contestant: onCluster, Seconds: done.Seconds, PeakMB: mb,
 			Targets: []report.Target{
@@ -46,7 +39,7 @@ func control(ctx context.Context, c Config) (rows []report.Row, err error) {
 				report.AtMost("peak of a master", mb, 1<<30/1e6, "MB"),
 			},
 		}}
-		return nil
+		return err
 	})
 	return rows, err
 }
@@ -57,8 +50,11 @@ const (
 	simulatedWorkers = 1_000
 )
 
+// instant makes a worker end the attempts of manyTasks at once.
+func instant(w *fakeworker.Worker) { w.Attempt, w.Inline = succeed, true }
+
 // simulated calls f with a cluster of real masters and simulated workers, and with a function that stops the workers.
-func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *localCluster, cluster *client.Client, stop func()) error) (err error) {
+func simulated(ctx context.Context, c Config, setUp func(*fakeworker.Worker), f func(ctx context.Context, l *localCluster, cluster *client.Client, stop func()) error) (err error) {
 	l, err := startCluster(ctx, c, 3, 1)
 	if err != nil {
 		return err
@@ -81,9 +77,10 @@ func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *loc
 	connected := make(chan struct{}, 100*simulatedWorkers) // receives one value for each Welcome
 	for i := range simulatedWorkers {
 		w := &fakeworker.Worker{
-			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Credentials: creds, Slots: 8, Inline: true, Attempt: succeed,
+			ID: fmt.Sprintf("w%d", i), Incarnation: "one", Masters: strings.Split(l.masters(), ","), Credentials: creds, Slots: 8,
 			Connected: func(*api.Welcome) { connected <- struct{}{} },
 		}
+		setUp(w)
 		g.Go(func() error { return w.Run(working) })
 	}
 	for deadline, i := time.After(time.Minute), 0; i < simulatedWorkers; i++ {
@@ -100,20 +97,12 @@ func simulated(ctx context.Context, c Config, f func(ctx context.Context, l *loc
 		return err
 	}
 	defer func() { err = errors.Join(err, cluster.Close()) }()
-	fmt.Fprintf(c.Progress, "control plane: %d tasks on %d workers\n", tasks, simulatedWorkers)
+	fmt.Fprintf(c.Progress, "control plane: %d simulated workers\n", simulatedWorkers)
 	return f(ctx, l, cluster, end)
 }
 
-// manyTasks runs a job with very many map tasks and one reduce task. Its plugin is never opened, so any file
-// will do.
+// manyTasks runs a job with very many map tasks and one reduce task.
 func (l *localCluster) manyTasks(ctx context.Context, cluster *client.Client, id string) (client.Job, error) {
-	sha256, _, err := plugins.Sum(l.program)
-	if err == nil {
-		err = cluster.PutPlugin(ctx, l.program, sha256)
-	}
-	if err != nil {
-		return client.Job{}, err
-	}
 	graph := &plan.Graph{Job: "many"}
 	exchange := plan.Node{ID: sources, Kind: plan.Exchange, Op: "Count", Site: "bench:2", Type: "value: int64", Exchange: &plan.Shuffle{Partitions: 1}}
 	for i := range sources {
@@ -126,16 +115,9 @@ func (l *localCluster) manyTasks(ctx context.Context, cluster *client.Client, id
 		ID: sources + 1, Kind: plan.Sink, Op: "Write", Site: "bench:3", Type: "value: int64", Inputs: []int{sources},
 		Sink: &plan.Location{Path: filepath.Join(l.dir, id), Suffix: ".txt"},
 	})
-	if _, err := cluster.Submit(ctx, client.Submission{ID: id, Graph: graph, Plugin: sha256}); err != nil {
-		return client.Job{}, err
-	}
-	began := time.Now()
-	done, err := cluster.Watch(ctx, id, func(rep.Job) {})
-	switch {
-	case err != nil:
+	done, err := l.runUnopened(ctx, cluster, client.Submission{ID: id, Graph: graph})
+	if err != nil {
 		return done, err
-	case done.State != rep.Succeeded:
-		return done, fmt.Errorf("the job is %s after %v: %s", done.State, time.Since(began), done.Error)
 	}
 	completed := 0
 	for _, s := range done.Stages {
@@ -145,6 +127,42 @@ func (l *localCluster) manyTasks(ctx context.Context, cluster *client.Client, id
 		return done, fmt.Errorf("it had %d tasks, want %d", completed, tasks+1)
 	}
 	return done, nil
+}
+
+// runUnopened runs a job to its success. Its plugin is never opened, so any file will do.
+func (l *localCluster) runUnopened(ctx context.Context, cluster *client.Client, s client.Submission) (client.Job, error) {
+	sha256, _, err := plugins.Sum(l.program)
+	if err == nil {
+		err = cluster.PutPlugin(ctx, l.program, sha256)
+	}
+	if err != nil {
+		return client.Job{}, err
+	}
+	s.Plugin = sha256
+	if _, err := cluster.Submit(ctx, s); err != nil {
+		return client.Job{}, err
+	}
+	began := time.Now()
+	done, err := cluster.Watch(ctx, s.ID, func(rep.Job) {})
+	switch {
+	case err != nil:
+		return done, err
+	case done.State != rep.Succeeded:
+		return done, fmt.Errorf("the job is %s after %v: %s", done.State, time.Since(began), done.Error)
+	}
+	return done, nil
+}
+
+// peakOfMasters returns the most memory that a master has had, in MB.
+func (l *localCluster) peakOfMasters() (mb float64, err error) {
+	for _, m := range l.status.Masters {
+		status, err := proc.StatusOf(m.PID)
+		if err != nil {
+			return 0, err
+		}
+		mb = max(mb, float64(status.Peak)/1e6)
+	}
+	return mb, nil
 }
 
 // sources is the number of sources of the job, because one source has at most 10,000 tasks.

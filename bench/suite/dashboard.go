@@ -26,7 +26,7 @@ const openPages = 100
 
 // pages runs a job of very many tasks alternately with no open page and with many. Then it opens the page in a browser.
 func pages(ctx context.Context, c Config) (rows []report.Row, err error) {
-	err = simulated(ctx, c, func(ctx context.Context, l *localCluster, cluster *client.Client, stop func()) error {
+	err = simulated(ctx, c, instant, func(ctx context.Context, l *localCluster, cluster *client.Client, stop func()) error {
 		key := cluster.PageKey("bench", time.Now().Add(time.Hour))
 		var alone, watched []pageRun
 		for round := range c.Rounds {

@@ -1,0 +1,166 @@
+package suite
+
+import (
+	"bufio"
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"syscall"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"fletch/bench/report"
+	rep "fletch/report"
+)
+
+// churn sorts on a cluster that loses a worker every minute, with 30 s of notice, and gets a new one.
+func churn(ctx context.Context, c Config) (rows []report.Row, err error) {
+	l, err := startCluster(ctx, c, 3, 1)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, l.stop()) }()
+	plugin, err := l.benchPlugin(ctx, c, "paced")
+	if err == nil {
+		_, err = l.run(ctx, "node", "drain", "--master", l.masters(), l.status.Workers[0].ID) // no worker may outlast the job
+	}
+	if err != nil {
+		return nil, err
+	}
+	const records = 1 << 25
+	for _, ephemeral := range []bool{true, false} {
+		name := fmt.Sprint("ephemeral-", ephemeral)
+		var g errgroup.Group
+		churning, stop := context.WithCancel(ctx)
+		g.Go(func() error { return l.replaceWorkers(churning, name, "--ephemeral="+strconv.FormatBool(ephemeral)) })
+		output := filepath.Join(l.dir, name)
+		j, err := l.job(ctx, "submit", "--partitions=48", "--deadline=20m", plugin, fmt.Sprint("--records=", records), "--tasks=48", "--before=5s", "--after=5s", "--output", output)
+		stop()
+		if err = errors.Join(err, g.Wait()); err == nil {
+			err = checkCounting(output, records)
+		}
+		if err != nil {
+			return rows, err
+		}
+		row := report.Row{Benchmark: "sort, a worker replaced every minute", Contestant: "no handover", Seconds: j.Seconds}
+		if row.Notes = []string{fmt.Sprintf("%d tasks ran again", repeated(&j))}; ephemeral {
+			row.Contestant, row.Notes, row.Targets = "handover", nil, []report.Target{report.AtMost("tasks that ran again", float64(repeated(&j)), 0, "")}
+		}
+		rows = append(rows, row)
+	}
+	return rows, nil
+}
+
+// replaceWorkers runs three workers until ctx ends. Every minute the oldest one gets notice, is killed when that is over, and is replaced.
+func (l *localCluster) replaceWorkers(ctx context.Context, name, flag string) error {
+	const notice = 30 * time.Second
+	var workers []*exec.Cmd
+	kill := func(w *exec.Cmd) { _, _ = w.Process.Kill(), w.Wait() } //nolint:errcheck // it may have ended
+	defer func() {
+		for _, w := range workers {
+			kill(w)
+		}
+	}()
+	for n := 0; ctx.Err() == nil; n++ {
+		id := fmt.Sprint(name, "-", n)
+		w := exec.CommandContext(context.WithoutCancel(ctx), l.program, "worker", "--master", l.masters(), "--id", id, "--dir", filepath.Join(l.dir, id),
+			"--slots=1", "--memory=1GiB", "--leave-within", notice.String(), flag)
+		if err := w.Start(); err != nil {
+			return err
+		}
+		if workers = append(workers, w); len(workers) == 3 {
+			wait(ctx, time.Minute-notice)
+			signal([]int{workers[0].Process.Pid}, syscall.SIGTERM)
+			wait(ctx, notice)
+			kill(workers[0])
+			workers = workers[1:]
+		}
+	}
+	return nil
+}
+
+// checkCounting checks that the lines of an output are the numbers below n, in order.
+func checkCounting(dir string, n int) error {
+	parts, err := filepath.Glob(filepath.Join(dir, "part-*"))
+	next := 0
+	for i := 0; err == nil && i < len(parts); i++ {
+		var text []byte
+		text, err = os.ReadFile(parts[i])
+		for lines := bufio.NewScanner(bytes.NewReader(text)); lines.Scan(); next++ {
+			if lines.Text() != strconv.Itoa(next) {
+				return fmt.Errorf("%s has %q in place of %d", parts[i], lines.Text(), next)
+			}
+		}
+	}
+	if err == nil && next != n {
+		err = fmt.Errorf("%s has %d of %d numbers", dir, next, n)
+	}
+	return err
+}
+
+// fairShare times a small job on an idle cluster, and on one whose slots and cores the long tasks of another job fill.
+func fairShare(ctx context.Context, c Config) (rows []report.Row, err error) {
+	l, err := startCluster(ctx, c, 3, 2, "--slots=2")
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, l.stop()) }()
+	plugin, err := l.benchPlugin(ctx, c, "paced")
+	if err != nil {
+		return nil, err
+	}
+	small := func(name string) (row report.Row, err error) {
+		row = report.Row{Benchmark: "a small sort, the slowest of five", Contestant: name}
+		for i := 0; i < 5 && err == nil; i++ {
+			began := time.Now()
+			_, err = l.job(ctx, "submit", plugin, "--records=65536", "--tasks=4", "--output", filepath.Join(l.dir, fmt.Sprint(name, i)))
+			row.Seconds = max(row.Seconds, time.Since(began).Seconds())
+		}
+		return row, err
+	}
+	large, err := l.job(ctx, "submit", "--detach", "--single-attempts", plugin, "--records=1048576", "--tasks=8", "--before=30s", "--output", filepath.Join(l.dir, "large"))
+	for err == nil && (len(large.Stages) < 2 || large.Stages[1].Running < 4) && large.Error == "" {
+		wait(ctx, time.Second)
+		large, err = l.job(ctx, "job status", large.ID)
+	}
+	rows = make([]report.Row, 2)
+	if err == nil {
+		rows[1], err = small("beside tasks of 30 s")
+	}
+	if err == nil {
+		large, err = l.job(ctx, "job wait", large.ID)
+	}
+	if err == nil {
+		rows[0], err = small("alone")
+	}
+	if err != nil {
+		return nil, err
+	}
+	rows[1].Targets = []report.Target{report.AtMost("time", rows[1].Seconds, 2, "s"), report.AtMost("tasks of the large job that ran again", float64(repeated(&large)), 0, "")}
+	return rows, nil
+}
+
+// job runs a command that prints a job.
+func (l *localCluster) job(ctx context.Context, command string, args ...string) (j rep.Job, err error) {
+	out, err := l.run(ctx, append(append(strings.Fields(command), "--json", "--master", l.masters()), args...)...)
+	if err == nil {
+		err = json.Unmarshal([]byte(out), &j)
+	}
+	return j, err
+}
+
+// repeated returns how many attempts of a job have failed, or have lost their output.
+func repeated(j *rep.Job) (n int) {
+	for i := range j.Stages {
+		n += j.Stages[i].Attempts - j.Stages[i].Tasks
+	}
+	return n
+}
