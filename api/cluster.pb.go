@@ -1273,9 +1273,10 @@ type Job struct {
 	LeftOut            int64                  `protobuf:"varint,21,opt,name=left_out,json=leftOut,proto3" json:"left_out,omitempty"` // names that were not part of the input
 	LeftOutExample     string                 `protobuf:"bytes,22,opt,name=left_out_example,json=leftOutExample,proto3" json:"left_out_example,omitempty"`
 	// Since 1.8, as in report.Job:
-	Loops         []*JobLoop `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
-	Notes         []string   `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
-	Checkpoints   string     `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Loops         []*JobLoop   `protobuf:"bytes,23,rep,name=loops,proto3" json:"loops,omitempty"`
+	Notes         []string     `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
+	Checkpoints   string       `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
+	Advice        []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1485,6 +1486,81 @@ func (x *Job) GetCheckpoints() string {
 	return ""
 }
 
+func (x *Job) GetAdvice() []*JobAdvice {
+	if x != nil {
+		return x.Advice
+	}
+	return nil
+}
+
+type JobAdvice struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Kind          string                 `protobuf:"bytes,1,opt,name=kind,proto3" json:"kind,omitempty"`
+	Text          string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
+	Stage         int32                  `protobuf:"varint,3,opt,name=stage,proto3" json:"stage,omitempty"` // -1 if it is about the whole job
+	Seconds       float64                `protobuf:"fixed64,4,opt,name=seconds,proto3" json:"seconds,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *JobAdvice) Reset() {
+	*x = JobAdvice{}
+	mi := &file_cluster_proto_msgTypes[18]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *JobAdvice) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*JobAdvice) ProtoMessage() {}
+
+func (x *JobAdvice) ProtoReflect() protoreflect.Message {
+	mi := &file_cluster_proto_msgTypes[18]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use JobAdvice.ProtoReflect.Descriptor instead.
+func (*JobAdvice) Descriptor() ([]byte, []int) {
+	return file_cluster_proto_rawDescGZIP(), []int{18}
+}
+
+func (x *JobAdvice) GetKind() string {
+	if x != nil {
+		return x.Kind
+	}
+	return ""
+}
+
+func (x *JobAdvice) GetText() string {
+	if x != nil {
+		return x.Text
+	}
+	return ""
+}
+
+func (x *JobAdvice) GetStage() int32 {
+	if x != nil {
+		return x.Stage
+	}
+	return 0
+}
+
+func (x *JobAdvice) GetSeconds() float64 {
+	if x != nil {
+		return x.Seconds
+	}
+	return 0
+}
+
 type JobLoop struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          string                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -1499,7 +1575,7 @@ type JobLoop struct {
 
 func (x *JobLoop) Reset() {
 	*x = JobLoop{}
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1511,7 +1587,7 @@ func (x *JobLoop) String() string {
 func (*JobLoop) ProtoMessage() {}
 
 func (x *JobLoop) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[18]
+	mi := &file_cluster_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1524,7 +1600,7 @@ func (x *JobLoop) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLoop.ProtoReflect.Descriptor instead.
 func (*JobLoop) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{18}
+	return file_cluster_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *JobLoop) GetName() string {
@@ -1580,7 +1656,7 @@ type JobEvent struct {
 
 func (x *JobEvent) Reset() {
 	*x = JobEvent{}
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1592,7 +1668,7 @@ func (x *JobEvent) String() string {
 func (*JobEvent) ProtoMessage() {}
 
 func (x *JobEvent) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[19]
+	mi := &file_cluster_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1605,7 +1681,7 @@ func (x *JobEvent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobEvent.ProtoReflect.Descriptor instead.
 func (*JobEvent) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{19}
+	return file_cluster_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *JobEvent) GetTimeUnixNanos() int64 {
@@ -1645,7 +1721,7 @@ type JobStage struct {
 
 func (x *JobStage) Reset() {
 	*x = JobStage{}
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1657,7 +1733,7 @@ func (x *JobStage) String() string {
 func (*JobStage) ProtoMessage() {}
 
 func (x *JobStage) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[20]
+	mi := &file_cluster_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1670,7 +1746,7 @@ func (x *JobStage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobStage.ProtoReflect.Descriptor instead.
 func (*JobStage) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{20}
+	return file_cluster_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *JobStage) GetId() int32 {
@@ -1790,7 +1866,7 @@ type JobOutput struct {
 
 func (x *JobOutput) Reset() {
 	*x = JobOutput{}
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1802,7 +1878,7 @@ func (x *JobOutput) String() string {
 func (*JobOutput) ProtoMessage() {}
 
 func (x *JobOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[21]
+	mi := &file_cluster_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1815,7 +1891,7 @@ func (x *JobOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobOutput.ProtoReflect.Descriptor instead.
 func (*JobOutput) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{21}
+	return file_cluster_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *JobOutput) GetPath() string {
@@ -1856,7 +1932,7 @@ type CancelJobRequest struct {
 
 func (x *CancelJobRequest) Reset() {
 	*x = CancelJobRequest{}
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1868,7 +1944,7 @@ func (x *CancelJobRequest) String() string {
 func (*CancelJobRequest) ProtoMessage() {}
 
 func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[22]
+	mi := &file_cluster_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1881,7 +1957,7 @@ func (x *CancelJobRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelJobRequest.ProtoReflect.Descriptor instead.
 func (*CancelJobRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{22}
+	return file_cluster_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *CancelJobRequest) GetId() string {
@@ -1907,7 +1983,7 @@ type ExplainReply struct {
 
 func (x *ExplainReply) Reset() {
 	*x = ExplainReply{}
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1919,7 +1995,7 @@ func (x *ExplainReply) String() string {
 func (*ExplainReply) ProtoMessage() {}
 
 func (x *ExplainReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[23]
+	mi := &file_cluster_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1932,7 +2008,7 @@ func (x *ExplainReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ExplainReply.ProtoReflect.Descriptor instead.
 func (*ExplainReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{23}
+	return file_cluster_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *ExplainReply) GetText() string {
@@ -1953,7 +2029,7 @@ type JobLogsRequest struct {
 
 func (x *JobLogsRequest) Reset() {
 	*x = JobLogsRequest{}
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1965,7 +2041,7 @@ func (x *JobLogsRequest) String() string {
 func (*JobLogsRequest) ProtoMessage() {}
 
 func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[24]
+	mi := &file_cluster_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1978,7 +2054,7 @@ func (x *JobLogsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobLogsRequest.ProtoReflect.Descriptor instead.
 func (*JobLogsRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{24}
+	return file_cluster_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *JobLogsRequest) GetId() string {
@@ -2012,7 +2088,7 @@ type JobJournalRequest struct {
 
 func (x *JobJournalRequest) Reset() {
 	*x = JobJournalRequest{}
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2024,7 +2100,7 @@ func (x *JobJournalRequest) String() string {
 func (*JobJournalRequest) ProtoMessage() {}
 
 func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[25]
+	mi := &file_cluster_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2037,7 +2113,7 @@ func (x *JobJournalRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JobJournalRequest.ProtoReflect.Descriptor instead.
 func (*JobJournalRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{25}
+	return file_cluster_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *JobJournalRequest) GetId() string {
@@ -2064,7 +2140,7 @@ type JournalPiece struct {
 
 func (x *JournalPiece) Reset() {
 	*x = JournalPiece{}
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2076,7 +2152,7 @@ func (x *JournalPiece) String() string {
 func (*JournalPiece) ProtoMessage() {}
 
 func (x *JournalPiece) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[26]
+	mi := &file_cluster_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2089,7 +2165,7 @@ func (x *JournalPiece) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use JournalPiece.ProtoReflect.Descriptor instead.
 func (*JournalPiece) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{26}
+	return file_cluster_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *JournalPiece) GetData() []byte {
@@ -2112,7 +2188,7 @@ type LogLine struct {
 
 func (x *LogLine) Reset() {
 	*x = LogLine{}
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2124,7 +2200,7 @@ func (x *LogLine) String() string {
 func (*LogLine) ProtoMessage() {}
 
 func (x *LogLine) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[27]
+	mi := &file_cluster_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2137,7 +2213,7 @@ func (x *LogLine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use LogLine.ProtoReflect.Descriptor instead.
 func (*LogLine) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{27}
+	return file_cluster_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *LogLine) GetWorker() string {
@@ -2186,7 +2262,7 @@ type DrainWorkerRequest struct {
 
 func (x *DrainWorkerRequest) Reset() {
 	*x = DrainWorkerRequest{}
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2198,7 +2274,7 @@ func (x *DrainWorkerRequest) String() string {
 func (*DrainWorkerRequest) ProtoMessage() {}
 
 func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[28]
+	mi := &file_cluster_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2211,7 +2287,7 @@ func (x *DrainWorkerRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerRequest.ProtoReflect.Descriptor instead.
 func (*DrainWorkerRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{28}
+	return file_cluster_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *DrainWorkerRequest) GetId() string {
@@ -2243,7 +2319,7 @@ type DrainWorkerReply struct {
 
 func (x *DrainWorkerReply) Reset() {
 	*x = DrainWorkerReply{}
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2255,7 +2331,7 @@ func (x *DrainWorkerReply) String() string {
 func (*DrainWorkerReply) ProtoMessage() {}
 
 func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[29]
+	mi := &file_cluster_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2268,7 +2344,7 @@ func (x *DrainWorkerReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use DrainWorkerReply.ProtoReflect.Descriptor instead.
 func (*DrainWorkerReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{29}
+	return file_cluster_proto_rawDescGZIP(), []int{30}
 }
 
 type AddMasterRequest struct {
@@ -2282,7 +2358,7 @@ type AddMasterRequest struct {
 
 func (x *AddMasterRequest) Reset() {
 	*x = AddMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2294,7 +2370,7 @@ func (x *AddMasterRequest) String() string {
 func (*AddMasterRequest) ProtoMessage() {}
 
 func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[30]
+	mi := &file_cluster_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2307,7 +2383,7 @@ func (x *AddMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddMasterRequest.ProtoReflect.Descriptor instead.
 func (*AddMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{30}
+	return file_cluster_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *AddMasterRequest) GetId() string {
@@ -2341,7 +2417,7 @@ type RemoveMasterRequest struct {
 
 func (x *RemoveMasterRequest) Reset() {
 	*x = RemoveMasterRequest{}
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2353,7 +2429,7 @@ func (x *RemoveMasterRequest) String() string {
 func (*RemoveMasterRequest) ProtoMessage() {}
 
 func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[31]
+	mi := &file_cluster_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2366,7 +2442,7 @@ func (x *RemoveMasterRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RemoveMasterRequest.ProtoReflect.Descriptor instead.
 func (*RemoveMasterRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{31}
+	return file_cluster_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *RemoveMasterRequest) GetId() string {
@@ -2392,7 +2468,7 @@ type AuditRequest struct {
 
 func (x *AuditRequest) Reset() {
 	*x = AuditRequest{}
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2404,7 +2480,7 @@ func (x *AuditRequest) String() string {
 func (*AuditRequest) ProtoMessage() {}
 
 func (x *AuditRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[32]
+	mi := &file_cluster_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2417,7 +2493,7 @@ func (x *AuditRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditRequest.ProtoReflect.Descriptor instead.
 func (*AuditRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{32}
+	return file_cluster_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *AuditRequest) GetLimit() int32 {
@@ -2436,7 +2512,7 @@ type AuditReply struct {
 
 func (x *AuditReply) Reset() {
 	*x = AuditReply{}
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2448,7 +2524,7 @@ func (x *AuditReply) String() string {
 func (*AuditReply) ProtoMessage() {}
 
 func (x *AuditReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[33]
+	mi := &file_cluster_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2461,7 +2537,7 @@ func (x *AuditReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditReply.ProtoReflect.Descriptor instead.
 func (*AuditReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{33}
+	return file_cluster_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *AuditReply) GetEntries() []*AuditEntry {
@@ -2483,7 +2559,7 @@ type AuditEntry struct {
 
 func (x *AuditEntry) Reset() {
 	*x = AuditEntry{}
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2495,7 +2571,7 @@ func (x *AuditEntry) String() string {
 func (*AuditEntry) ProtoMessage() {}
 
 func (x *AuditEntry) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[34]
+	mi := &file_cluster_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2508,7 +2584,7 @@ func (x *AuditEntry) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AuditEntry.ProtoReflect.Descriptor instead.
 func (*AuditEntry) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{34}
+	return file_cluster_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *AuditEntry) GetTimeUnixNanos() int64 {
@@ -2549,7 +2625,7 @@ type AddTokenRequest struct {
 
 func (x *AddTokenRequest) Reset() {
 	*x = AddTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2561,7 +2637,7 @@ func (x *AddTokenRequest) String() string {
 func (*AddTokenRequest) ProtoMessage() {}
 
 func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[35]
+	mi := &file_cluster_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2574,7 +2650,7 @@ func (x *AddTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenRequest.ProtoReflect.Descriptor instead.
 func (*AddTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{35}
+	return file_cluster_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *AddTokenRequest) GetToken() *Token {
@@ -2599,7 +2675,7 @@ type AddTokenReply struct {
 
 func (x *AddTokenReply) Reset() {
 	*x = AddTokenReply{}
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2611,7 +2687,7 @@ func (x *AddTokenReply) String() string {
 func (*AddTokenReply) ProtoMessage() {}
 
 func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[36]
+	mi := &file_cluster_proto_msgTypes[37]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2624,7 +2700,7 @@ func (x *AddTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use AddTokenReply.ProtoReflect.Descriptor instead.
 func (*AddTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{36}
+	return file_cluster_proto_rawDescGZIP(), []int{37}
 }
 
 type RevokeTokenRequest struct {
@@ -2636,7 +2712,7 @@ type RevokeTokenRequest struct {
 
 func (x *RevokeTokenRequest) Reset() {
 	*x = RevokeTokenRequest{}
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2648,7 +2724,7 @@ func (x *RevokeTokenRequest) String() string {
 func (*RevokeTokenRequest) ProtoMessage() {}
 
 func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[37]
+	mi := &file_cluster_proto_msgTypes[38]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2661,7 +2737,7 @@ func (x *RevokeTokenRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenRequest.ProtoReflect.Descriptor instead.
 func (*RevokeTokenRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{37}
+	return file_cluster_proto_rawDescGZIP(), []int{38}
 }
 
 func (x *RevokeTokenRequest) GetId() string {
@@ -2679,7 +2755,7 @@ type RevokeTokenReply struct {
 
 func (x *RevokeTokenReply) Reset() {
 	*x = RevokeTokenReply{}
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2691,7 +2767,7 @@ func (x *RevokeTokenReply) String() string {
 func (*RevokeTokenReply) ProtoMessage() {}
 
 func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[38]
+	mi := &file_cluster_proto_msgTypes[39]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2704,7 +2780,7 @@ func (x *RevokeTokenReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RevokeTokenReply.ProtoReflect.Descriptor instead.
 func (*RevokeTokenReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{38}
+	return file_cluster_proto_rawDescGZIP(), []int{39}
 }
 
 type ListTokensRequest struct {
@@ -2715,7 +2791,7 @@ type ListTokensRequest struct {
 
 func (x *ListTokensRequest) Reset() {
 	*x = ListTokensRequest{}
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2727,7 +2803,7 @@ func (x *ListTokensRequest) String() string {
 func (*ListTokensRequest) ProtoMessage() {}
 
 func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[39]
+	mi := &file_cluster_proto_msgTypes[40]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2740,7 +2816,7 @@ func (x *ListTokensRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensRequest.ProtoReflect.Descriptor instead.
 func (*ListTokensRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{39}
+	return file_cluster_proto_rawDescGZIP(), []int{40}
 }
 
 type ListTokensReply struct {
@@ -2752,7 +2828,7 @@ type ListTokensReply struct {
 
 func (x *ListTokensReply) Reset() {
 	*x = ListTokensReply{}
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[41]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2764,7 +2840,7 @@ func (x *ListTokensReply) String() string {
 func (*ListTokensReply) ProtoMessage() {}
 
 func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[40]
+	mi := &file_cluster_proto_msgTypes[41]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2777,7 +2853,7 @@ func (x *ListTokensReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ListTokensReply.ProtoReflect.Descriptor instead.
 func (*ListTokensReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{40}
+	return file_cluster_proto_rawDescGZIP(), []int{41}
 }
 
 func (x *ListTokensReply) GetTokens() []*Token {
@@ -2797,7 +2873,7 @@ type BackupRequest struct {
 
 func (x *BackupRequest) Reset() {
 	*x = BackupRequest{}
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[42]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2809,7 +2885,7 @@ func (x *BackupRequest) String() string {
 func (*BackupRequest) ProtoMessage() {}
 
 func (x *BackupRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[41]
+	mi := &file_cluster_proto_msgTypes[42]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2822,7 +2898,7 @@ func (x *BackupRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupRequest.ProtoReflect.Descriptor instead.
 func (*BackupRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{41}
+	return file_cluster_proto_rawDescGZIP(), []int{42}
 }
 
 func (x *BackupRequest) GetStale() bool {
@@ -2848,7 +2924,7 @@ type BackupReply struct {
 
 func (x *BackupReply) Reset() {
 	*x = BackupReply{}
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[43]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2860,7 +2936,7 @@ func (x *BackupReply) String() string {
 func (*BackupReply) ProtoMessage() {}
 
 func (x *BackupReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[42]
+	mi := &file_cluster_proto_msgTypes[43]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2873,7 +2949,7 @@ func (x *BackupReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BackupReply.ProtoReflect.Descriptor instead.
 func (*BackupReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{42}
+	return file_cluster_proto_rawDescGZIP(), []int{43}
 }
 
 func (x *BackupReply) GetBackup() []byte {
@@ -2894,7 +2970,7 @@ type RestoreRequest struct {
 
 func (x *RestoreRequest) Reset() {
 	*x = RestoreRequest{}
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[44]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2906,7 +2982,7 @@ func (x *RestoreRequest) String() string {
 func (*RestoreRequest) ProtoMessage() {}
 
 func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[43]
+	mi := &file_cluster_proto_msgTypes[44]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2919,7 +2995,7 @@ func (x *RestoreRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreRequest.ProtoReflect.Descriptor instead.
 func (*RestoreRequest) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{43}
+	return file_cluster_proto_rawDescGZIP(), []int{44}
 }
 
 func (x *RestoreRequest) GetId() string {
@@ -2954,7 +3030,7 @@ type RestoreReply struct {
 
 func (x *RestoreReply) Reset() {
 	*x = RestoreReply{}
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[45]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2966,7 +3042,7 @@ func (x *RestoreReply) String() string {
 func (*RestoreReply) ProtoMessage() {}
 
 func (x *RestoreReply) ProtoReflect() protoreflect.Message {
-	mi := &file_cluster_proto_msgTypes[44]
+	mi := &file_cluster_proto_msgTypes[45]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2979,7 +3055,7 @@ func (x *RestoreReply) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use RestoreReply.ProtoReflect.Descriptor instead.
 func (*RestoreReply) Descriptor() ([]byte, []int) {
-	return file_cluster_proto_rawDescGZIP(), []int{44}
+	return file_cluster_proto_rawDescGZIP(), []int{45}
 }
 
 func (x *RestoreReply) GetJobs() int32 {
@@ -3110,7 +3186,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\x8c\a\n" +
+	"submission\"\xba\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3143,10 +3219,16 @@ const file_cluster_proto_rawDesc = "" +
 	"\x10left_out_example\x18\x16 \x01(\tR\x0eleftOutExample\x12(\n" +
 	"\x05loops\x18\x17 \x03(\v2\x12.fletch.v1.JobLoopR\x05loops\x12\x14\n" +
 	"\x05notes\x18\x18 \x03(\tR\x05notes\x12 \n" +
-	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x1a;\n" +
+	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x12,\n" +
+	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"\xa0\x01\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +
+	"\tJobAdvice\x12\x12\n" +
+	"\x04kind\x18\x01 \x01(\tR\x04kind\x12\x12\n" +
+	"\x04text\x18\x02 \x01(\tR\x04text\x12\x14\n" +
+	"\x05stage\x18\x03 \x01(\x05R\x05stage\x12\x18\n" +
+	"\aseconds\x18\x04 \x01(\x01R\aseconds\"\xa0\x01\n" +
 	"\aJobLoop\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\tR\x04name\x12\x16\n" +
 	"\x06stages\x18\x02 \x03(\x05R\x06stages\x12\x16\n" +
@@ -3291,7 +3373,7 @@ func file_cluster_proto_rawDescGZIP() []byte {
 	return file_cluster_proto_rawDescData
 }
 
-var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 46)
+var file_cluster_proto_msgTypes = make([]protoimpl.MessageInfo, 47)
 var file_cluster_proto_goTypes = []any{
 	(*PingRequest)(nil),         // 0: fletch.v1.PingRequest
 	(*PingReply)(nil),           // 1: fletch.v1.PingReply
@@ -3311,110 +3393,112 @@ var file_cluster_proto_goTypes = []any{
 	(*ListJobsReply)(nil),       // 15: fletch.v1.ListJobsReply
 	(*GetJobRequest)(nil),       // 16: fletch.v1.GetJobRequest
 	(*Job)(nil),                 // 17: fletch.v1.Job
-	(*JobLoop)(nil),             // 18: fletch.v1.JobLoop
-	(*JobEvent)(nil),            // 19: fletch.v1.JobEvent
-	(*JobStage)(nil),            // 20: fletch.v1.JobStage
-	(*JobOutput)(nil),           // 21: fletch.v1.JobOutput
-	(*CancelJobRequest)(nil),    // 22: fletch.v1.CancelJobRequest
-	(*ExplainReply)(nil),        // 23: fletch.v1.ExplainReply
-	(*JobLogsRequest)(nil),      // 24: fletch.v1.JobLogsRequest
-	(*JobJournalRequest)(nil),   // 25: fletch.v1.JobJournalRequest
-	(*JournalPiece)(nil),        // 26: fletch.v1.JournalPiece
-	(*LogLine)(nil),             // 27: fletch.v1.LogLine
-	(*DrainWorkerRequest)(nil),  // 28: fletch.v1.DrainWorkerRequest
-	(*DrainWorkerReply)(nil),    // 29: fletch.v1.DrainWorkerReply
-	(*AddMasterRequest)(nil),    // 30: fletch.v1.AddMasterRequest
-	(*RemoveMasterRequest)(nil), // 31: fletch.v1.RemoveMasterRequest
-	(*AuditRequest)(nil),        // 32: fletch.v1.AuditRequest
-	(*AuditReply)(nil),          // 33: fletch.v1.AuditReply
-	(*AuditEntry)(nil),          // 34: fletch.v1.AuditEntry
-	(*AddTokenRequest)(nil),     // 35: fletch.v1.AddTokenRequest
-	(*AddTokenReply)(nil),       // 36: fletch.v1.AddTokenReply
-	(*RevokeTokenRequest)(nil),  // 37: fletch.v1.RevokeTokenRequest
-	(*RevokeTokenReply)(nil),    // 38: fletch.v1.RevokeTokenReply
-	(*ListTokensRequest)(nil),   // 39: fletch.v1.ListTokensRequest
-	(*ListTokensReply)(nil),     // 40: fletch.v1.ListTokensReply
-	(*BackupRequest)(nil),       // 41: fletch.v1.BackupRequest
-	(*BackupReply)(nil),         // 42: fletch.v1.BackupReply
-	(*RestoreRequest)(nil),      // 43: fletch.v1.RestoreRequest
-	(*RestoreReply)(nil),        // 44: fletch.v1.RestoreReply
-	nil,                         // 45: fletch.v1.Job.CountersEntry
-	(*Graph)(nil),               // 46: fletch.v1.Graph
-	(*Environment)(nil),         // 47: fletch.v1.Environment
-	(*Metrics)(nil),             // 48: fletch.v1.Metrics
-	(*Skew)(nil),                // 49: fletch.v1.Skew
-	(*Token)(nil),               // 50: fletch.v1.Token
+	(*JobAdvice)(nil),           // 18: fletch.v1.JobAdvice
+	(*JobLoop)(nil),             // 19: fletch.v1.JobLoop
+	(*JobEvent)(nil),            // 20: fletch.v1.JobEvent
+	(*JobStage)(nil),            // 21: fletch.v1.JobStage
+	(*JobOutput)(nil),           // 22: fletch.v1.JobOutput
+	(*CancelJobRequest)(nil),    // 23: fletch.v1.CancelJobRequest
+	(*ExplainReply)(nil),        // 24: fletch.v1.ExplainReply
+	(*JobLogsRequest)(nil),      // 25: fletch.v1.JobLogsRequest
+	(*JobJournalRequest)(nil),   // 26: fletch.v1.JobJournalRequest
+	(*JournalPiece)(nil),        // 27: fletch.v1.JournalPiece
+	(*LogLine)(nil),             // 28: fletch.v1.LogLine
+	(*DrainWorkerRequest)(nil),  // 29: fletch.v1.DrainWorkerRequest
+	(*DrainWorkerReply)(nil),    // 30: fletch.v1.DrainWorkerReply
+	(*AddMasterRequest)(nil),    // 31: fletch.v1.AddMasterRequest
+	(*RemoveMasterRequest)(nil), // 32: fletch.v1.RemoveMasterRequest
+	(*AuditRequest)(nil),        // 33: fletch.v1.AuditRequest
+	(*AuditReply)(nil),          // 34: fletch.v1.AuditReply
+	(*AuditEntry)(nil),          // 35: fletch.v1.AuditEntry
+	(*AddTokenRequest)(nil),     // 36: fletch.v1.AddTokenRequest
+	(*AddTokenReply)(nil),       // 37: fletch.v1.AddTokenReply
+	(*RevokeTokenRequest)(nil),  // 38: fletch.v1.RevokeTokenRequest
+	(*RevokeTokenReply)(nil),    // 39: fletch.v1.RevokeTokenReply
+	(*ListTokensRequest)(nil),   // 40: fletch.v1.ListTokensRequest
+	(*ListTokensReply)(nil),     // 41: fletch.v1.ListTokensReply
+	(*BackupRequest)(nil),       // 42: fletch.v1.BackupRequest
+	(*BackupReply)(nil),         // 43: fletch.v1.BackupReply
+	(*RestoreRequest)(nil),      // 44: fletch.v1.RestoreRequest
+	(*RestoreReply)(nil),        // 45: fletch.v1.RestoreReply
+	nil,                         // 46: fletch.v1.Job.CountersEntry
+	(*Graph)(nil),               // 47: fletch.v1.Graph
+	(*Environment)(nil),         // 48: fletch.v1.Environment
+	(*Metrics)(nil),             // 49: fletch.v1.Metrics
+	(*Skew)(nil),                // 50: fletch.v1.Skew
+	(*Token)(nil),               // 51: fletch.v1.Token
 }
 var file_cluster_proto_depIdxs = []int32{
 	4,  // 0: fletch.v1.StatusReply.masters:type_name -> fletch.v1.Master
 	5,  // 1: fletch.v1.StatusReply.workers:type_name -> fletch.v1.Worker
 	17, // 2: fletch.v1.StatusReply.jobs:type_name -> fletch.v1.Job
-	46, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
+	47, // 3: fletch.v1.SubmitRequest.graph:type_name -> fletch.v1.Graph
 	12, // 4: fletch.v1.SubmitRequest.settings:type_name -> fletch.v1.Settings
-	47, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
+	48, // 5: fletch.v1.SubmitRequest.environment:type_name -> fletch.v1.Environment
 	17, // 6: fletch.v1.ListJobsReply.jobs:type_name -> fletch.v1.Job
-	20, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
-	21, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
-	45, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
-	19, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
-	18, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
-	48, // 12: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
-	49, // 13: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
-	34, // 14: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
-	50, // 15: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
-	50, // 16: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
-	17, // 17: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
-	2,  // 18: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
-	0,  // 19: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
-	6,  // 20: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
-	8,  // 21: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
-	10, // 22: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
-	8,  // 23: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
-	11, // 24: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
-	14, // 25: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
-	16, // 26: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
-	16, // 27: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
-	22, // 28: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
-	16, // 29: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
-	24, // 30: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
-	25, // 31: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
-	28, // 32: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
-	30, // 33: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
-	31, // 34: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
-	32, // 35: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
-	35, // 36: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
-	37, // 37: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
-	39, // 38: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
-	41, // 39: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
-	43, // 40: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
-	3,  // 41: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
-	1,  // 42: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
-	7,  // 43: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
-	9,  // 44: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
-	8,  // 45: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
-	9,  // 46: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
-	13, // 47: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
-	15, // 48: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
-	17, // 49: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
-	17, // 50: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
-	17, // 51: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
-	23, // 52: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
-	27, // 53: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
-	26, // 54: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
-	29, // 55: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
-	3,  // 56: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
-	3,  // 57: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
-	33, // 58: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
-	36, // 59: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
-	38, // 60: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
-	40, // 61: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
-	42, // 62: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
-	44, // 63: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
-	41, // [41:64] is the sub-list for method output_type
-	18, // [18:41] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	21, // 7: fletch.v1.Job.stages:type_name -> fletch.v1.JobStage
+	22, // 8: fletch.v1.Job.outputs:type_name -> fletch.v1.JobOutput
+	46, // 9: fletch.v1.Job.counters:type_name -> fletch.v1.Job.CountersEntry
+	20, // 10: fletch.v1.Job.events:type_name -> fletch.v1.JobEvent
+	19, // 11: fletch.v1.Job.loops:type_name -> fletch.v1.JobLoop
+	18, // 12: fletch.v1.Job.advice:type_name -> fletch.v1.JobAdvice
+	49, // 13: fletch.v1.JobStage.metrics:type_name -> fletch.v1.Metrics
+	50, // 14: fletch.v1.JobStage.skew:type_name -> fletch.v1.Skew
+	35, // 15: fletch.v1.AuditReply.entries:type_name -> fletch.v1.AuditEntry
+	51, // 16: fletch.v1.AddTokenRequest.token:type_name -> fletch.v1.Token
+	51, // 17: fletch.v1.ListTokensReply.tokens:type_name -> fletch.v1.Token
+	17, // 18: fletch.v1.RestoreReply.unfinished:type_name -> fletch.v1.Job
+	2,  // 19: fletch.v1.Cluster.Status:input_type -> fletch.v1.StatusRequest
+	0,  // 20: fletch.v1.Cluster.Ping:input_type -> fletch.v1.PingRequest
+	6,  // 21: fletch.v1.Cluster.HavePlugin:input_type -> fletch.v1.HavePluginRequest
+	8,  // 22: fletch.v1.Cluster.PutPlugin:input_type -> fletch.v1.PluginChunk
+	10, // 23: fletch.v1.Cluster.GetPlugin:input_type -> fletch.v1.GetPluginRequest
+	8,  // 24: fletch.v1.Cluster.StorePlugin:input_type -> fletch.v1.PluginChunk
+	11, // 25: fletch.v1.Cluster.Submit:input_type -> fletch.v1.SubmitRequest
+	14, // 26: fletch.v1.Cluster.ListJobs:input_type -> fletch.v1.ListJobsRequest
+	16, // 27: fletch.v1.Cluster.GetJob:input_type -> fletch.v1.GetJobRequest
+	16, // 28: fletch.v1.Cluster.WatchJob:input_type -> fletch.v1.GetJobRequest
+	23, // 29: fletch.v1.Cluster.CancelJob:input_type -> fletch.v1.CancelJobRequest
+	16, // 30: fletch.v1.Cluster.ExplainJob:input_type -> fletch.v1.GetJobRequest
+	25, // 31: fletch.v1.Cluster.JobLogs:input_type -> fletch.v1.JobLogsRequest
+	26, // 32: fletch.v1.Cluster.JobJournal:input_type -> fletch.v1.JobJournalRequest
+	29, // 33: fletch.v1.Cluster.DrainWorker:input_type -> fletch.v1.DrainWorkerRequest
+	31, // 34: fletch.v1.Cluster.AddMaster:input_type -> fletch.v1.AddMasterRequest
+	32, // 35: fletch.v1.Cluster.RemoveMaster:input_type -> fletch.v1.RemoveMasterRequest
+	33, // 36: fletch.v1.Cluster.Audit:input_type -> fletch.v1.AuditRequest
+	36, // 37: fletch.v1.Cluster.AddToken:input_type -> fletch.v1.AddTokenRequest
+	38, // 38: fletch.v1.Cluster.RevokeToken:input_type -> fletch.v1.RevokeTokenRequest
+	40, // 39: fletch.v1.Cluster.ListTokens:input_type -> fletch.v1.ListTokensRequest
+	42, // 40: fletch.v1.Cluster.Backup:input_type -> fletch.v1.BackupRequest
+	44, // 41: fletch.v1.Cluster.Restore:input_type -> fletch.v1.RestoreRequest
+	3,  // 42: fletch.v1.Cluster.Status:output_type -> fletch.v1.StatusReply
+	1,  // 43: fletch.v1.Cluster.Ping:output_type -> fletch.v1.PingReply
+	7,  // 44: fletch.v1.Cluster.HavePlugin:output_type -> fletch.v1.HavePluginReply
+	9,  // 45: fletch.v1.Cluster.PutPlugin:output_type -> fletch.v1.PutPluginReply
+	8,  // 46: fletch.v1.Cluster.GetPlugin:output_type -> fletch.v1.PluginChunk
+	9,  // 47: fletch.v1.Cluster.StorePlugin:output_type -> fletch.v1.PutPluginReply
+	13, // 48: fletch.v1.Cluster.Submit:output_type -> fletch.v1.SubmitReply
+	15, // 49: fletch.v1.Cluster.ListJobs:output_type -> fletch.v1.ListJobsReply
+	17, // 50: fletch.v1.Cluster.GetJob:output_type -> fletch.v1.Job
+	17, // 51: fletch.v1.Cluster.WatchJob:output_type -> fletch.v1.Job
+	17, // 52: fletch.v1.Cluster.CancelJob:output_type -> fletch.v1.Job
+	24, // 53: fletch.v1.Cluster.ExplainJob:output_type -> fletch.v1.ExplainReply
+	28, // 54: fletch.v1.Cluster.JobLogs:output_type -> fletch.v1.LogLine
+	27, // 55: fletch.v1.Cluster.JobJournal:output_type -> fletch.v1.JournalPiece
+	30, // 56: fletch.v1.Cluster.DrainWorker:output_type -> fletch.v1.DrainWorkerReply
+	3,  // 57: fletch.v1.Cluster.AddMaster:output_type -> fletch.v1.StatusReply
+	3,  // 58: fletch.v1.Cluster.RemoveMaster:output_type -> fletch.v1.StatusReply
+	34, // 59: fletch.v1.Cluster.Audit:output_type -> fletch.v1.AuditReply
+	37, // 60: fletch.v1.Cluster.AddToken:output_type -> fletch.v1.AddTokenReply
+	39, // 61: fletch.v1.Cluster.RevokeToken:output_type -> fletch.v1.RevokeTokenReply
+	41, // 62: fletch.v1.Cluster.ListTokens:output_type -> fletch.v1.ListTokensReply
+	43, // 63: fletch.v1.Cluster.Backup:output_type -> fletch.v1.BackupReply
+	45, // 64: fletch.v1.Cluster.Restore:output_type -> fletch.v1.RestoreReply
+	42, // [42:65] is the sub-list for method output_type
+	19, // [19:42] is the sub-list for method input_type
+	19, // [19:19] is the sub-list for extension type_name
+	19, // [19:19] is the sub-list for extension extendee
+	0,  // [0:19] is the sub-list for field type_name
 }
 
 func init() { file_cluster_proto_init() }
@@ -3431,7 +3515,7 @@ func file_cluster_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_cluster_proto_rawDesc), len(file_cluster_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   46,
+			NumMessages:   47,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

@@ -32,6 +32,9 @@ func JobOf(j *report.Job) *Job {
 	for _, note := range j.Notes {
 		m.Notes = append(m.Notes, Text(note))
 	}
+	for _, a := range j.Advice {
+		m.Advice = append(m.Advice, &JobAdvice{Kind: Text(a.Kind), Text: Text(a.Text), Stage: narrow(a.Stage), Seconds: a.Seconds})
+	}
 	for _, l := range j.Loops {
 		m.Loops = append(m.Loops, &JobLoop{Name: Text(l.Name), Stages: narrowAll(l.Stages), Rounds: narrow(l.Rounds), MaxRounds: narrow(l.MaxRounds), Ended: l.Ended, Converged: l.Converged})
 	}
@@ -72,6 +75,9 @@ func (m *Job) Report() (*report.Job, error) {
 		Waits:           m.GetWaits(),
 		Checkpoints:     m.GetCheckpoints(),
 		Notes:           m.GetNotes(),
+	}
+	for _, a := range m.GetAdvice() {
+		j.Advice = append(j.Advice, report.Advice{Kind: a.GetKind(), Text: a.GetText(), Stage: int(a.GetStage()), Seconds: c.seconds(a.GetSeconds())})
 	}
 	for _, l := range m.GetLoops() {
 		j.Loops = append(j.Loops, report.Loop{

@@ -6,17 +6,20 @@ import (
 	"compress/gzip"
 	"crypto/sha256"
 	"encoding/base64"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"html/template"
 	"io"
+
+	"fletch/internal/advice"
 )
 
 // place is where the journal goes into the page.
 const place = "<!-- journal -->"
 
-// Report writes a job's page as one file, which needs neither a cluster nor a network. It has the whole journal in it. If the journal can't be read at all,
-// it writes nothing.
+// Report writes a job's page as one file, which needs neither a cluster nor a network. It has the whole journal in it, and the advice.
+// If the journal can't be read at all, it writes nothing.
 func Report(w io.Writer, journal io.Reader) error {
 	lines := bufio.NewReader(journal)
 	if _, err := lines.Peek(1); err != nil && !errors.Is(err, io.EOF) {
@@ -41,13 +44,18 @@ func Report(w io.Writer, journal io.Reader) error {
 	}
 	text := base64.NewEncoder(base64.StdEncoding, out)
 	z := gzip.NewWriter(text)
-	if _, err := io.Copy(z, lines); err != nil {
+	var history advice.History
+	if _, err := io.Copy(io.MultiWriter(z, &history), lines); err != nil {
 		return fmt.Errorf("read the job's journal: %w", err)
 	}
 	if err := errors.Join(z.Close(), text.Close()); err != nil {
 		return err
 	}
-	if _, err := out.Write(after); err != nil {
+	advised, err := json.Marshal(history.Advise(nil)) // which escapes <, so no text can end the element
+	if err != nil {
+		return err
+	}
+	if _, err := fmt.Fprintf(out, `</script><script type="application/json" id="advice">%s%s`, advised, after); err != nil {
 		return err
 	}
 	return out.Flush()

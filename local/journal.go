@@ -17,8 +17,7 @@ import (
 
 // journalFile is the file of Config.Journal.
 type journalFile struct {
-	writer *journal.Writer
-	mu     struct {
+	mu struct {
 		sync.Mutex
 		file   *os.File
 		began  time.Time
@@ -36,19 +35,25 @@ func (p *prepared) openJournal() (*journalFile, error) {
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, fmt.Errorf("create the job's journal: %w", err))
 	}
-	f := &journalFile{writer: journal.NewWriter(p.id)}
+	f := &journalFile{}
 	f.mu.file, f.mu.began = file, time.Now()
 	p.config.Log = slog.New(slog.NewMultiHandler(p.config.Log.Handler(), logtext.New(f.log)))
 	return f, nil
 }
 
-// record writes the events of a loop's job.
-func (f *journalFile) record(l *loop) {
-	f.writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
+// record passes the journal of the loop's job to its history, and to a file unless that is nil.
+func (l *loop) record(f *journalFile) {
+	writer := journal.NewWriter(l.id)
+	writer.Describe = func(*state.Job, time.Time) report.Job { return l.view() }
+	var lines []byte
 	l.machine.Observe(func(c state.Command, changes []state.Change, err error) {
-		f.mu.Lock()
-		defer f.mu.Unlock()
-		f.writeLocked(f.writer.Append(nil, c, changes, err))
+		lines = writer.Append(lines[:0], c, changes, err)
+		l.history.Write(lines) //nolint:errcheck // it never fails
+		if f != nil {
+			f.mu.Lock()
+			defer f.mu.Unlock()
+			f.writeLocked(lines)
+		}
 	})
 }
 

@@ -15,6 +15,7 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/advice"
 	"fletch/internal/mask"
 	"fletch/master/schedule"
 	"fletch/master/state"
@@ -41,8 +42,8 @@ type loop struct {
 	freeing sync.WaitGroup                   // frees the space of what has been read for the last time
 	ended   chan ended                       // capacity for every running attempt; never closed
 	causes  map[state.AttemptID]error        // of the failed attempts
-	journal *journalFile                     // nil if there is none
-	logged  map[string]bool                  // the texts of events that are in the log, and that the progress need not repeat
+	history advice.History
+	logged  map[string]bool // the texts of events that are in the log, and that the progress need not repeat
 
 	stepErr error // why a step has failed the job
 
@@ -191,7 +192,7 @@ func (l *loop) start(ctx context.Context, s schedule.Start) {
 
 // end applies the outcome of an attempt.
 func (l *loop) end(ctx context.Context, e ended) error {
-	spec := l.reads[e.id]
+	spec, ordered := l.reads[e.id], l.running[e.id].Ordered
 	delete(l.running, e.id)
 	delete(l.reads, e.id)
 	l.taskScheduler.End(e.id)
@@ -204,7 +205,7 @@ func (l *loop) end(ctx context.Context, e ended) error {
 		if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
 			l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
 		}
-		return ignoreStale(l.apply(l.failure(e)))
+		return ignoreStale(l.apply(l.failure(e, ordered)))
 	}
 	err := l.apply(state.Commit{Attempt: e.id, Result: masked(e.result), At: time.Now()})
 	if err == nil {
@@ -250,8 +251,8 @@ func ignoreStale(err error) error {
 }
 
 // failure describes a failed attempt, with the producers whose blocks it could not read.
-func (l *loop) failure(e ended) state.Fail {
-	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: mask.Own().Text(e.err.Error()), Damaged: errors.Is(e.err, plan.ErrDamaged), At: time.Now()}
+func (l *loop) failure(e ended, ordered time.Time) state.Fail {
+	f := state.Fail{Attempt: e.id, Class: fault.ClassOf(e.err), Message: mask.Own().Text(e.err.Error()), Damaged: errors.Is(e.err, plan.ErrDamaged), At: time.Now(), Ordered: ordered}
 	if lost, ok := errors.AsType[*shuffle.LostError](e.err); ok {
 		for _, attempt := range lost.Attempts {
 			if id, err := state.ParseAttemptID(attempt); err == nil {

@@ -144,12 +144,9 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		ended:   make(chan ended, slots+maxStoring+p.callTasks()),
 		slots:   slots,
 		stores:  make(chan struct{}, 1),
-		journal: written,
 		logged:  map[string]bool{},
 	}
-	if written != nil {
-		written.record(l)
-	}
+	l.record(written)
 	return l.run(ctx)
 }
 
@@ -194,6 +191,7 @@ func (l *loop) run(ctx context.Context) (report.Job, error) {
 		l.config.Log.Warn("functions did not return and are left behind", "attempts", slices.Compact(s.Names))
 	}
 	out := l.view()
+	out.Advice = l.history.Advise(nil)
 	if bill := storage.Bill(); len(bill) > 0 && out.Counters != nil { // for publishing
 		out.Counters = maps.Clone(out.Counters)
 		for name, n := range bill {

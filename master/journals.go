@@ -90,7 +90,7 @@ const (
 	// journalSearchInterval is the pause before other masters are asked again for a journal.
 	journalSearchInterval = time.Minute
 	// journalPollInterval is the pause between two looks at a journal that lags behind its job.
-	journalPollInterval = 20 * time.Millisecond
+	journalPollInterval = 5 * time.Millisecond
 )
 
 // journal returns a job's journal. If this master lacks some of what happened to a job that has ended, it looks for a complete journal on the other
@@ -138,6 +138,7 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece
 		if err := closed(p); err != nil {
 			return nil, err
 		}
+		m.archive.Hurry()
 		backoff.Sleep(ctx, journalPollInterval) //nolint:errcheck // the next round checks ctx
 	}
 }

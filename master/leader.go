@@ -22,6 +22,7 @@ type leader struct {
 
 	upToDate atomic.Bool   // the cluster has the latest version; safe for concurrent use
 	shared   sharedMessage // safe for concurrent use
+	advisers advisers      // safe for concurrent use
 	usage    usageHistory  // safe for concurrent use
 
 	// calls are functions for the loop to run. It is unbuffered and never closed.

@@ -40,8 +40,8 @@ func (l *leader) inspectJob(ctx context.Context, id string) (s *state.Job, runni
 }
 
 // job describes a job as the leader knows it. It does so outside the loop, because many clients may watch a job with
-// many attempts.
-func (l *leader) job(ctx context.Context, id string) (*api.Job, error) {
+// many attempts. Progress bars show no advice, so a watched job has it only at its end.
+func (l *leader) job(ctx context.Context, id string, watched bool) (*api.Job, error) {
 	s, running, waits, err := l.inspectJob(ctx, id)
 	if err != nil {
 		return nil, err
@@ -49,7 +49,11 @@ func (l *leader) job(ctx context.Context, id string) (*api.Job, error) {
 	if s.Leftovers {
 		l.awaitCleanup(ctx, id)
 	}
-	return describe(s, running, waits), nil
+	j := view.Job(s, running, time.Now())
+	if j.Waits = waits; !watched || s.Status.Ended() {
+		j.Advice = l.advise(ctx, s, &j, running)
+	}
+	return putJob(s, j), nil
 }
 
 // cleanupWait is how long the answer about an ended job waits for its clean-up. So a script usually finds nothing staged once it knows of the end.
@@ -68,12 +72,6 @@ func (l *leader) awaitCleanup(ctx context.Context, id string) {
 		case <-time.After(watchInterval):
 		}
 	}
-}
-
-func describe(s *state.Job, running []view.Attempt, waits string) *api.Job {
-	j := view.Job(s, running, time.Now())
-	j.Waits = waits
-	return putJob(s, j)
 }
 
 // putJob adds to a report what only the state knows.
@@ -98,7 +96,7 @@ func (s *clusterServer) GetJob(ctx context.Context, r *api.GetJobRequest) (*api.
 	if err != nil {
 		return nil, err
 	}
-	return l.job(ctx, r.GetId())
+	return l.job(ctx, r.GetId(), false)
 }
 
 // submitting says what the submission of a job waits for.
@@ -128,7 +126,7 @@ func (s *clusterServer) WatchJob(r *api.GetJobRequest, stream grpc.ServerStreami
 	defer ticks.Stop()
 	var ended bool
 	for {
-		j, err := l.job(ctx, r.GetId())
+		j, err := l.job(ctx, r.GetId(), true)
 		if err == nil {
 			err = stream.Send(j)
 		}
@@ -221,7 +219,7 @@ func (s *clusterServer) CancelJob(ctx context.Context, r *api.CancelJobRequest) 
 	if err != nil {
 		return nil, err
 	}
-	return l.job(ctx, r.GetId())
+	return l.job(ctx, r.GetId(), false)
 }
 
 // ExplainJob returns a job's plan as text.

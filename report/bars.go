@@ -111,7 +111,7 @@ func (b *bars) frame() []*line {
 	shown, left := b.visible(rows)
 	if len(shown)+left == 0 {
 		l := b.style.line(columns)
-		l.add(plainText, fmt.Sprintf("%s  %s  %s", b.style.text(b.job.Name), b.job.State, duration(b.job.Seconds)))
+		l.add(plainText, fmt.Sprintf("%s  %s  %s", b.style.text(b.job.Name), b.job.State, Duration(b.job.Seconds)))
 		return []*line{l}
 	}
 	layout := b.style.layout(columns, b.job.Stages)

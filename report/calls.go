@@ -60,7 +60,7 @@ func callProgress(s *Stage, rate float64) string {
 	text := fmt.Sprintf("%d%%", int(100*s.done()))
 	if left := s.requests() - float64(s.answered()); left > 0 && rate > 0 {
 		const longest = 100_000 * time.Hour // well within a time.Duration
-		text += ", " + duration(min(left/rate, longest.Seconds())) + " left"
+		text += ", " + Duration(min(left/rate, longest.Seconds())) + " left"
 	}
 	return text
 }
@@ -82,7 +82,7 @@ func callCounts(s *Stage) string {
 	}
 	add(c.Retried, "retried")
 	if wait := time.Duration(c.LimitWaitNanos / max(c.Started, 1)); wait >= time.Millisecond {
-		words = append(words, "mean limit wait "+duration(wait.Seconds()))
+		words = append(words, "mean limit wait "+Duration(wait.Seconds()))
 	}
 	return strings.Join(words, ", ")
 }

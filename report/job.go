@@ -53,6 +53,7 @@ type Job struct {
 	Loops           []Loop           `json:"loops,omitempty"`
 	Notes           []string         `json:"notes,omitempty"`       // what it has taken from earlier jobs, and what not
 	Checkpoints     string           `json:"checkpoints,omitempty"` // the directory from which it can be resumed
+	Advice          []Advice         `json:"advice"`                // what has made it slow
 }
 
 // Event is something that happened to a job, such as the loss of a worker.
@@ -111,6 +112,9 @@ func (j Job) WithLists() Job {
 	}
 	if j.Counters == nil {
 		j.Counters = map[string]int64{}
+	}
+	if j.Advice == nil {
+		j.Advice = []Advice{}
 	}
 	if j.Events == nil {
 		j.Events = []Event{}

@@ -30,7 +30,7 @@ var facts = []fact{
 		return units.Bytes(s.Metrics.BytesIn)
 	}},
 	{len("99.9 MB/s"), func(_ *Stage, speed string) string { return speed }},
-	{len("59m59s"), func(s *Stage, _ string) string { return duration(s.Seconds) }},
+	{len("59m59s"), func(s *Stage, _ string) string { return Duration(s.Seconds) }},
 }
 
 const gap = "  " // between two cells

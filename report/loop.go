@@ -41,7 +41,7 @@ func (l *Loop) describe(j *Job) string {
 		text = "ended at its maximum of " + units.Plural(l.Rounds, "round")
 	}
 	if l.Rounds > 0 {
-		text += ", " + duration(seconds/float64(l.Rounds)) + " a round"
+		text += ", " + Duration(seconds/float64(l.Rounds)) + " a round"
 	}
 	return fmt.Sprintf("loop of %s, %s: %s", stageList(l.Stages), l.Name, text)
 }

@@ -88,7 +88,7 @@ func (p *plain) facts(s *Stage, known *stageState) string {
 		words[0] = ofTasks(s.Completed, s.Tasks) + " tasks"
 	}
 	if s.makesCalls() {
-		words = append(words, units.Plural(exact(s.Metrics.RowsIn), "request"), known.meter.speed(s), duration(s.Seconds))
+		words = append(words, units.Plural(exact(s.Metrics.RowsIn), "request"), known.meter.speed(s), Duration(s.Seconds))
 		if !s.ended() {
 			words = append(words, callProgress(s, known.meter.requestRate(s)))
 		}
@@ -102,7 +102,7 @@ func (p *plain) facts(s *Stage, known *stageState) string {
 		}
 		words = append(words, bytes, known.meter.speed(s))
 	}
-	return strings.Join(append(words, duration(s.Seconds)), ", ")
+	return strings.Join(append(words, Duration(s.Seconds)), ", ")
 }
 
 // wait prints from time to time that nothing has started.
@@ -112,6 +112,6 @@ func (p *plain) wait(b *bytes.Buffer, now time.Time, j *Job) {
 	}
 	if now.Sub(p.waiting) >= quiet {
 		p.waiting = now
-		fmt.Fprintf(b, "%s: %s, %s\n", p.style.text(j.Name), j.State, duration(j.Seconds))
+		fmt.Fprintf(b, "%s: %s, %s\n", p.style.text(j.Name), j.State, Duration(j.Seconds))
 	}
 }

@@ -23,7 +23,7 @@ const (
 const minWait = 100 * time.Millisecond
 
 // Summary writes the result of a job: a table of its stages, a line about the whole job, the user's counters, the
-// outputs, and the warnings.
+// outputs, the advice, and the warnings.
 func Summary(w io.Writer, j Job) {
 	fmt.Fprintf(w, "%s\n", terminal.Line(strings.TrimSpace(j.Name+"  "+j.ID)))
 	if len(j.Stages) > 0 {
@@ -72,6 +72,7 @@ func Summary(w io.Writer, j Job) {
 		fmt.Fprint(w, "\noutputs\n")
 		writeTable(w, "  ", outputTable(j.Outputs))
 	}
+	writeAdvice(w, j.Advice)
 	if len(j.Warnings) > 0 {
 		fmt.Fprint(w, "\n")
 		Warnings(w, j)
@@ -120,9 +121,9 @@ var stageColumns = []struct {
 		if wait < minWait {
 			return ""
 		}
-		return duration(wait.Seconds())
+		return Duration(wait.Seconds())
 	}},
-	{"TIME", func(s *Stage) string { return duration(s.Seconds) }},
+	{"TIME", func(s *Stage) string { return Duration(s.Seconds) }},
 }
 
 func sizeIfAny(bytes int64) string {
@@ -174,14 +175,13 @@ func tasks(s *Stage) string {
 	return ofTasks(s.Completed, s.Tasks)
 }
 
-// skew returns the lines about a stage with a partition that is much larger than the others.
+// skew returns the line about a stage with a partition that is much larger than the others.
 func skew(s *Stage) string {
 	if s.Skew == nil {
 		return ""
 	}
 	operator, _, _ := strings.Cut(s.Name, " ")
-	return fmt.Sprintf("\nstage %d is skewed: partition %d of %s has %s, %.1f times the mean, and a single task reads all of it\n"+
-		"  use more partitions (--partitions); if one key has most of the data, split that key and combine the parts later\n",
+	return fmt.Sprintf("\nstage %d is skewed: partition %d of %s has %s, %.1f times the mean, and a single task reads all of it\n",
 		s.ID, s.Skew.Partition, terminal.Line(operator), units.Bytes(s.Skew.Bytes), float64(s.Skew.Bytes)/float64(max(s.Skew.MeanBytes, 1)))
 }
 
@@ -190,11 +190,11 @@ func totals(j *Job) string {
 	var words []string
 	switch j.State {
 	case Waiting, Running:
-		words = append(words, fmt.Sprintf("%s for %s", j.State, duration(j.Seconds)))
+		words = append(words, fmt.Sprintf("%s for %s", j.State, Duration(j.Seconds)))
 	case Succeeded:
-		words = append(words, "succeeded in "+duration(j.Seconds))
+		words = append(words, "succeeded in "+Duration(j.Seconds))
 	default:
-		words = append(words, fmt.Sprintf("%s after %s", j.State, duration(j.Seconds)))
+		words = append(words, fmt.Sprintf("%s after %s", j.State, Duration(j.Seconds)))
 	}
 	read := j.bytesRead()
 	if j.InputBytes > 0 {
@@ -207,7 +207,7 @@ func totals(j *Job) string {
 		}
 	}
 	if j.CPUSeconds > 0 {
-		words = append(words, "CPU time "+duration(j.CPUSeconds))
+		words = append(words, "CPU time "+Duration(j.CPUSeconds))
 	}
 	if j.PeakMemoryBytes > 0 {
 		words = append(words, "peak memory "+units.Bytes(j.PeakMemoryBytes))

@@ -17,8 +17,8 @@ func speed(bytes int64, seconds float64) string {
 	return units.Number(float64(bytes)/seconds/1e6) + " MB/s"
 }
 
-// duration returns a time: 340 ms, 12.4 s, 1m12s, 2h05m.
-func duration(seconds float64) string {
+// Duration returns a time: 340 ms, 12.4 s, 1m12s, 2h05m.
+func Duration(seconds float64) string {
 	d := time.Duration(seconds * float64(time.Second))
 	switch {
 	case d <= 0:

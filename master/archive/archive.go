@@ -16,7 +16,6 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/backoff"
 	"fletch/internal/queue"
 	"fletch/master/journal"
 	"fletch/master/state"
@@ -49,6 +48,7 @@ func (c Config) withDefaults() Config {
 
 // Archive holds the journals of one master.
 type Archive struct {
+	hurry    chan struct{} // holds one request; never closed
 	config   Config
 	observed *queue.Queue[observed]
 	logs     *queue.Queue[string] // jobs whose logs are to be fetched
@@ -79,7 +79,7 @@ const maxObserved = 100_000
 
 // Open opens the archive in a directory, and makes it if necessary.
 func Open(config Config) (*Archive, error) {
-	a := &Archive{config: config.withDefaults(), observed: queue.New[observed](), logs: queue.New[string]()}
+	a := &Archive{hurry: make(chan struct{}, 1), config: config.withDefaults(), observed: queue.New[observed](), logs: queue.New[string]()}
 	a.mu.jobs = map[string]*entry{}
 	if err := os.MkdirAll(config.Dir, 0o700); err != nil {
 		return nil, fmt.Errorf("open the jobs' journals: %w", err)
@@ -163,7 +163,19 @@ func (a *Archive) Run(ctx context.Context) error {
 			a.write(a.observed.Take())
 			return nil
 		}
-		backoff.Sleep(ctx, batchDelay) //nolint:errcheck // lets entries accumulate; the next round checks ctx
+		select {
+		case <-time.After(batchDelay): // lets entries accumulate
+		case <-a.hurry:
+		case <-ctx.Done():
+		}
+	}
+}
+
+// Hurry has the current batch written at once, because a reader waits for it.
+func (a *Archive) Hurry() {
+	select {
+	case a.hurry <- struct{}{}:
+	default:
 	}
 }
 

@@ -1,7 +1,6 @@
 package journal
 
 import (
-	"encoding/json"
 	"fmt"
 	"strconv"
 	"strings"
@@ -151,13 +150,4 @@ func (a *Attempt) append(dst []byte, outcome, message string) []byte {
 		dst = appendJSON(append(dst, ','), a.Calls)
 	}
 	return append(dst, "]\n"...)
-}
-
-// parseAttempt reads the line of an attempt. Later versions may append values.
-func parseAttempt(line []byte) (a Attempt, err error) {
-	values := []any{
-		&a.Stage, &a.Task, &a.Run, &a.Worker, &a.Start, &a.Time, &a.Outcome, &a.Wait, &a.Read, &a.Spill, &a.Write,
-		&a.RowsIn, &a.BytesIn, &a.RowsOut, &a.BytesOut, &a.ShuffledBytes, &a.SpilledBytes, &a.PeakBytes, &a.Error, &a.Calls,
-	}
-	return a, json.Unmarshal(line, &values)
 }

@@ -113,7 +113,7 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 		}
 	}
 	for _, e := range newEvents(c) {
-		dst = line(dst, note{"note", w.at(e.At), e.Text})
+		dst = line(dst, Note{"note", w.at(e.At), e.Text})
 	}
 	if c.After.Status.Ended() {
 		end := End{Event: "end", At: w.at(c.After.Finished), Job: w.Describe(c.After, c.After.Finished).WithLists()}
@@ -203,7 +203,8 @@ type (
 		After     []int `json:"after,omitempty"`
 		Loop      int   `json:"loop,omitempty"` // the operator that is its head
 	}
-	planned struct {
+	// Planned says that a stage was planned or skipped.
+	Planned struct {
 		Event      string     `json:"event"` // stage
 		At         int64      `json:"at"`
 		Stage      int        `json:"stage"`
@@ -225,19 +226,22 @@ type (
 		Ended     bool   `json:"ended,omitempty"`
 		Converged bool   `json:"converged,omitempty"`
 	}
-	again struct {
+	// Again says that finished tasks must run again.
+	Again struct {
 		Event string `json:"event"` // again
 		At    int64  `json:"at"`
 		Stage int    `json:"stage"`
 		Tasks []int  `json:"tasks"`
 	}
-	key struct {
+	// Key is the most frequent key of an exchange.
+	Key struct {
 		Event    string  `json:"event"` // key
 		Exchange int     `json:"exchange"`
 		Key      string  `json:"key"`
 		Share    float64 `json:"share"`
 	}
-	note struct {
+	// Note is an event of the job.
+	Note struct {
 		Event string `json:"event"` // note
 		At    int64  `json:"at"`
 		Text  string `json:"text"`
@@ -292,12 +296,12 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 }
 
 // stage returns the line about a stage that was planned or skipped.
-func (w *Writer) stage(j *state.Job, s *state.Stage) planned {
+func (w *Writer) stage(j *state.Job, s *state.Stage) Planned {
 	at := s.Started
 	if at.IsZero() {
 		at = j.Submitted
 	}
-	p := planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), Earlier: s.EarlierTasks, InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
+	p := Planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), Earlier: s.EarlierTasks, InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
 	for t := range s.Tasks() {
 		if t.Split == nil {
 			break // all tasks of a stage read the same kind of input
@@ -316,7 +320,7 @@ const maxAgain = 10_000
 
 // again appends a line with the finished tasks that must run again.
 func (w *Writer) again(dst []byte, j *state.Job, s, before *state.Stage) []byte {
-	a := again{Event: "again", At: w.at(latest(j)), Stage: s.ID}
+	a := Again{Event: "again", At: w.at(latest(j)), Stage: s.ID}
 	for t := range s.Changed(before) {
 		if before.Task(t.Index).Committed && !t.Committed && len(a.Tasks) < maxAgain {
 			a.Tasks = append(a.Tasks, t.Index)

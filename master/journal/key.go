@@ -57,7 +57,7 @@ func (w *Writer) keys(dst []byte, j *state.Job, s *state.Stage) []byte {
 		}
 		most := slices.MaxFunc(names, func(a, b string) int { return cmp.Compare(t.keys[a], t.keys[b]) })
 		if share := t.keys[most] / t.rows; share >= leastShare {
-			dst = line(dst, key{"key", x, most, float64(int(share*1000)) / 1000})
+			dst = line(dst, Key{"key", x, most, float64(int(share*1000)) / 1000})
 		}
 	}
 	return dst

@@ -2,8 +2,6 @@ package journal
 
 import (
 	"bufio"
-	"bytes"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -21,14 +19,14 @@ type Record struct {
 // Span is when the first attempt of a stage began and the last one ended.
 type Span struct{ From, To int64 }
 
-// maxLine is the longest line that is read. The first and the last line have a graph with many operators.
-const maxLine = 64 << 20
+// MaxLine is the longest line that is read. The first and the last line have a graph with many operators.
+const MaxLine = 64 << 20
 
 // Read reads a journal. If it has more than so many attempts, it leaves out the later ones.
 func Read(from io.Reader, attempts int) (*Record, error) {
 	r := &Record{Spans: map[int]Span{}}
 	lines := bufio.NewScanner(from)
-	lines.Buffer(nil, maxLine)
+	lines.Buffer(nil, MaxLine)
 	for n := 1; lines.Scan(); n++ {
 		if err := r.take(lines.Bytes(), attempts); err != nil {
 			return nil, fmt.Errorf("read line %d of a journal: %w", n, err)
@@ -43,41 +41,30 @@ func Read(from io.Reader, attempts int) (*Record, error) {
 	return r, nil
 }
 
-func (r *Record) take(line []byte, attempts int) error {
-	if bytes.HasPrefix(line, []byte("[")) {
-		a, err := parseAttempt(line)
-		s, known := r.Spans[a.Stage]
+func (r *Record) take(text []byte, attempts int) error {
+	line, err := Parse(text)
+	switch l := line.(type) {
+	case *Attempt:
+		s, known := r.Spans[l.Stage]
 		if !known {
-			s.From = a.Start
+			s.From = l.Start
 		}
-		r.Spans[a.Stage] = Span{min(s.From, a.Start), max(s.To, a.Start+a.Time)}
+		r.Spans[l.Stage] = Span{min(s.From, l.Start), max(s.To, l.Start+l.Time)}
 		if len(r.Attempts) < attempts {
-			r.Attempts = append(r.Attempts, a)
+			r.Attempts = append(r.Attempts, *l)
 		}
-		return err
+	case *Begin:
+		r.Begin = *l
+	case *End:
+		r.End = *l
+	case *Again:
+		r.undo(l)
 	}
-	var is struct {
-		Event string `json:"event"`
-	}
-	if err := json.Unmarshal(line, &is); err != nil {
-		return err
-	}
-	switch is.Event {
-	case "job":
-		return json.Unmarshal(line, &r.Begin)
-	case "end":
-		return json.Unmarshal(line, &r.End)
-	case "again":
-		var a again
-		err := json.Unmarshal(line, &a)
-		r.undo(&a)
-		return err
-	}
-	return nil
+	return err
 }
 
 // undo marks the attempts whose output was lost.
-func (r *Record) undo(lost *again) {
+func (r *Record) undo(lost *Again) {
 	for i := range slices.Backward(r.Attempts) {
 		if a := &r.Attempts[i]; a.Stage == lost.Stage && a.Outcome == OK && slices.Contains(lost.Tasks, a.Task) {
 			a.Undone = true

@@ -1,0 +1,61 @@
+package advice
+
+import (
+	"fletch/internal/units"
+	"fletch/report"
+)
+
+// dataFlow finds data that need not have gone to the disk, or through a shuffle.
+func (a *analysis) dataFlow() []*report.Advice {
+	list, taskTime := []*report.Advice{a.spilled()}, 0.0
+	for _, f := range a.stages {
+		taskTime += f.sum.time
+	}
+	for _, f := range a.computing() {
+		if a.oneKey(f) == nil { // that advice says the same
+			list = append(list, a.grouped(f, taskTime))
+		}
+	}
+	return list
+}
+
+// spilled names the stage that has spilled the most.
+func (a *analysis) spilled() *report.Advice {
+	var worst *figures
+	var most int64
+	for _, f := range a.computing() {
+		own := f.sum.spilled - f.sum.shuffled*21/20 // blocks may go to the disk too, which costs little
+		if f.elapsed >= matters*a.total && own > max(most, f.sum.bytesIn/5) {
+			worst, most = f, own
+		}
+	}
+	if worst == nil {
+		return nil
+	}
+	remedy := "Give the job more memory (--memory)"
+	if worst.done[0].worker != "" {
+		remedy = "Give the workers more memory (their --memory), or run fewer jobs at a time"
+	}
+	return say("memory", worst.ID, 0, "The tasks of stage %d had too little memory, at most %s each: they wrote %s to the disk, and waited for it %s of their time. %s.",
+		worst.ID, units.Bytes(worst.sum.peak), units.Bytes(most), percent(worst.sum.spill/max(worst.sum.busy(), 1)), remedy)
+}
+
+// grouped finds a GroupByKey from which little comes out. taskTime is that of the whole job.
+func (a *analysis) grouped(f *figures, taskTime float64) *report.Advice {
+	own := f.sum.time
+	for _, id := range f.After {
+		if a.stage(id) != nil {
+			own += a.stages[id].sum.time
+		}
+	}
+	if f.sum.rowsIn < max(20*f.sum.rowsOut, 1e5) || own < 2*matters*taskTime {
+		return nil
+	}
+	for _, id := range f.inputs() {
+		if group := a.operators[id]; group.Op == "GroupByKey" {
+			return say("fold", f.ID, 0, "%s sends %s records through the shuffle, and %s come out. If its function adds them up, counts them or keeps a few, "+
+				"use Reduce, Aggregate or Count, which fold most of them before the shuffle.", named(&group), units.Count(f.sum.rowsIn), units.Count(f.sum.rowsOut))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,151 @@
+package advice
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+
+	"fletch/internal/units"
+	"fletch/master/journal"
+	"fletch/report"
+)
+
+// stragglers explains why stages wait for a few tasks. After a store's outage, a long time alone is no evidence against a task or a worker.
+func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
+	var worker *report.Advice
+	var done []*attempt
+	for _, f := range a.computing() {
+		done = append(done, f.done...)
+		if w := a.slowWorker(f); w != nil && !outage && (worker == nil || w.Seconds > worker.Seconds) {
+			worker = w
+		}
+	}
+	cores := atOnce(done, func(t *attempt) float64 { return t.start + t.wait })
+	if a.end != nil {
+		cores = max(cores, a.end.Job.Parallelism)
+	}
+	for _, f := range a.computing() {
+		cause := cmp.Or(a.oneFile(f), a.oneKey(f), unevenInput(f))
+		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
+			cause = slowTask(f)
+		}
+		if list = append(list, cause); !outage {
+			list = append(list, a.fewTasks(f, cores))
+		}
+	}
+	return append(list, worker)
+}
+
+// oneFile finds a file that one task reads from its beginning to its end.
+func (a *analysis) oneFile(f *figures) *report.Advice {
+	whole := f.plan.Whole
+	if whole == nil || f.most < 2*matters*a.total || f.size() > 1 && !f.lags {
+		return nil
+	}
+	return say("file", f.ID, f.lag(), "One task reads %s (%s) alone, and %s. A compressed file can't be divided, nor can a JSON wrapper: "+
+		"store it as several files, or as Parquet.", whole.File, units.Bytes(whole.Bytes), f.took())
+}
+
+// oneKey finds a key with many of the records.
+func (a *analysis) oneKey(f *figures) *report.Advice {
+	for _, id := range f.inputs() {
+		key, exchange := a.keys[id], a.operators[id]
+		if key == nil || exchange.Combines {
+			continue
+		}
+		slow := ""
+		if f.lags {
+			slow = fmt.Sprintf(", and %s; the median of stage %d is %s", f.took(), f.ID, duration(f.medianTime))
+		}
+		if f.lags || f.size() == 1 && f.elapsed > 2*matters*a.total && key.Share > 0.4 {
+			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. One task gets all of them%s. If they can be folded, use Reduce, "+
+				"Aggregate or Count in place of %s: they fold before the shuffle. Otherwise add something to the key that divides its records.",
+				percent(key.Share), key.Key, slow, named(&exchange))
+		}
+	}
+	return nil
+}
+
+// unevenInput finds a task that has much more to read than the others.
+func unevenInput(f *figures) *report.Advice {
+	if !f.lags || f.root.Kind == "source" || float64(f.slowest.bytesIn) <= 2*f.medianBytes {
+		return nil
+	}
+	return say("skew", f.ID, f.lag(), "Task %d of stage %d reads %s, %s times as much as the median, and the job waits for it. Some keys have many "+
+		"more records than others: use more partitions (--partitions), or a key with more parts.",
+		f.slowest.task, f.ID, units.Bytes(f.slowest.bytesIn), units.Number(float64(f.slowest.bytesIn)/max(f.medianBytes, 1)))
+}
+
+// slowTask finds a task that takes much longer than the others for the same input.
+func slowTask(f *figures) *report.Advice {
+	if !f.lags || f.lag() < noise || float64(f.slowest.bytesIn) > 2*f.medianBytes {
+		return nil
+	}
+	place, machine := "", ""
+	if f.slowest.worker != "" {
+		place, machine = " on worker "+f.slowest.worker, ", and at what else ran on that machine"
+	}
+	return say("task", f.ID, f.lag(), "Task %d of stage %d%s %s, though it has not read much more than the others, whose median is %s. "+
+		"Look at what your functions do with its records%s.", f.slowest.task, f.ID, place, f.took(), duration(f.medianTime), machine)
+}
+
+// fewTasks finds a stage that leaves cores idle.
+func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
+	tasks := f.plan.Tasks
+	if f.root.Kind == "source" || tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
+		return nil
+	}
+	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. Make more partitions: --partitions %d.", f.ID, units.Plural(tasks, "task"), cores, 2*cores)
+}
+
+// slowWorker finds a worker that takes much longer than the others for the same work.
+func (a *analysis) slowWorker(f *figures) *report.Advice {
+	times := map[string][]float64{}
+	for _, t := range f.attempts {
+		if t.worker != "" && (t.outcome == journal.OK || t.outcome == journal.Stopped) {
+			times[t.worker] = append(times[t.worker], t.busy()/f.relativeInput(t))
+		}
+	}
+	if len(times) < 2 {
+		return nil
+	}
+	slow, own := "", 0.0
+	for _, worker := range slices.Sorted(maps.Keys(times)) {
+		if m := lowerMedian(times[worker]); m > own {
+			slow, own = worker, m
+		}
+	}
+	if len(times[slow]) < 2 { // it may be the task
+		return nil
+	}
+	most := slices.Max(times[slow])
+	delete(times, slow)
+	others := lowerMedian(slices.Concat(slices.Collect(maps.Values(times))...))
+	if own <= 2*others || most-others <= max(matters*a.total, noise) {
+		return nil
+	}
+	return say("worker", f.ID, most-others, "Worker %s is slow: a task of stage %d takes %s there, and %s on the other workers. "+
+		"Look at what else runs on its machine, and at its disk.", slow, f.ID, duration(own), duration(others))
+}
+
+// relativeInput returns how many times the usual input an attempt had, and at least 1.
+func (f *figures) relativeInput(t *attempt) float64 {
+	if t.outcome == journal.Stopped { // it has no figures, but the winner has
+		t = cmp.Or(f.tasks[t.task], t)
+	}
+	factor := 1.0
+	if f.medianRows > 0 {
+		factor = max(factor, float64(t.rowsIn)/f.medianRows)
+	}
+	if f.medianBytes > 0 {
+		factor = max(factor, float64(t.bytesIn)/f.medianBytes)
+	}
+	return factor
+}
+
+// lowerMedian sorts values, and returns the lower of the two in the middle, so that one slow task of two proves nothing.
+func lowerMedian(values []float64) float64 {
+	slices.Sort(values)
+	return values[(len(values)-1)/2]
+}

@@ -1,0 +1,110 @@
+package master
+
+import (
+	"context"
+	"errors"
+	"io"
+	"sync"
+	"time"
+
+	"fletch/internal/advice"
+	"fletch/master/archive"
+	"fletch/master/journal"
+	"fletch/master/state"
+	"fletch/master/view"
+	"fletch/report"
+)
+
+const (
+	// adviceWait is how long an answer waits for a journal that lags behind its job.
+	adviceWait = 2 * time.Second
+	// adviceRest is how many times as long as it took to compute advice is reused. So a running job's advice takes 1% of a core at most,
+	// unless that would make it older than maxAdviceAge.
+	adviceRest   = 100
+	maxAdviceAge = 30 * time.Second
+	// adviserIdle is how long an adviser is kept after the last request.
+	adviserIdle = time.Minute
+)
+
+// advise returns the advice for a job. It returns none if the journal can't be read: the job's status must not depend on that.
+func (l *leader) advise(ctx context.Context, s *state.Job, job *report.Job, running []view.Attempt) []report.Advice {
+	if job.Seconds < advice.MinSeconds {
+		return nil
+	}
+	live, now := &advice.Live{Job: job}, time.Now()
+	for _, r := range running {
+		live.Running = append(live.Running, journal.Attempt{
+			Stage: r.Stage, Task: r.Task, Worker: r.Worker, RowsIn: r.Rows, BytesIn: r.Bytes,
+			Start: r.Ordered.Sub(s.Submitted).Microseconds(), Time: now.Sub(r.Ordered).Microseconds(),
+		})
+	}
+	ctx, cancel := context.WithTimeout(ctx, adviceWait)
+	defer cancel()
+	var list []report.Advice
+	p, err := l.currentJournal(ctx, s.ID)
+	if err == nil {
+		list, err = l.advisers.of(s.ID).advise(p, live)
+		err = errors.Join(err, p.Close())
+	}
+	if err != nil && !errors.Is(err, archive.ErrUnknown) {
+		l.config.Log.Warn("can't read the journal of a job", "job", s.ID, "error", err)
+	}
+	return list
+}
+
+// advisers has an adviser for each job that somebody looks at. The zero value is ready.
+type advisers struct {
+	mu   sync.Mutex
+	jobs map[string]*adviser
+}
+
+func (all *advisers) of(job string) *adviser {
+	all.mu.Lock()
+	defer all.mu.Unlock()
+	if a := all.jobs[job]; a != nil {
+		a.idle.Reset(adviserIdle)
+		return a
+	}
+	if all.jobs == nil {
+		all.jobs = map[string]*adviser{}
+	}
+	all.jobs[job] = &adviser{idle: time.AfterFunc(adviserIdle, func() {
+		all.mu.Lock()
+		defer all.mu.Unlock()
+		delete(all.jobs, job)
+	})}
+	return all.jobs[job]
+}
+
+// adviser reads each line of a job's journal once, and shares the advice among all who ask.
+type adviser struct {
+	idle *time.Timer
+
+	mu      sync.Mutex
+	journal string          // the ID of the one that was read
+	read    int64           // bytes of it
+	history *advice.History // nil once list is final
+	list    []report.Advice
+	until   time.Time // when list is stale
+}
+
+func (a *adviser) advise(p *archive.Piece, live *advice.Live) ([]report.Advice, error) {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if p.ID != a.journal {
+		a.journal, a.read, a.history = p.ID, 0, &advice.History{}
+	} else if a.history == nil || !p.Ended && time.Now().Before(a.until) {
+		return a.list, nil
+	}
+	n, err := io.Copy(a.history, io.NewSectionReader(p, a.read, max(p.Size()-a.read, 0))) // a later request may have read further
+	if a.read += n; err != nil {
+		return nil, err
+	}
+	began := time.Now()
+	a.list = a.history.Advise(live)
+	a.until = time.Now().Add(min(adviceRest*time.Since(began), maxAdviceAge))
+	if p.Ended {
+		a.history = nil
+	}
+	return a.list, nil
+}
