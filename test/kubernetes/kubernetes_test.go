@@ -1,0 +1,106 @@
+//go:build machines
+
+// Package kubernetes installs the image and the Helm chart on a real node, and operates the release as the guide describes. make kubernetes runs
+// the tests: isolate.sh shields the machine, and node.sh starts Kubernetes. go test leaves them out, because they need root.
+package kubernetes
+
+import (
+	"fmt"
+	"os"
+	"strings"
+	"testing"
+
+	"fletch/test/harness"
+)
+
+func TestRelease(t *testing.T) {
+	r := newRelease(t)
+	for _, step := range []struct {
+		name string
+		run  func(*testing.T)
+	}{
+		{"forward", r.portForward},
+		{"leader", r.deleteLeader},
+		{"worker", r.deleteWorker},
+		{"upgrade", r.replaceAllPods},
+		{"values", wrongValues},
+		{"autoscale", r.autoscale},
+		{"reinstall", r.reinstall},
+	} {
+		if !t.Run(step.name, step.run) {
+			break
+		}
+	}
+}
+
+func (r *release) portForward(t *testing.T) {
+	for i, target := range []string{"svc/fletch", "fletch-master-0", "fletch-master-1", "fletch-master-2"} {
+		t.Run(fmt.Sprint(i), func(t *testing.T) {
+			forward(t, target)
+			r.submit(t).finish(t, false)
+		})
+	}
+	harness.Eventually(t, "the jobs have left no zombies", func() bool { return !strings.Contains(run(t, "ps -u 65532 -o state="), "Z") })
+}
+
+func (r *release) deleteLeader(t *testing.T) {
+	j := r.hold(t)
+	leader, _, _ := strings.Cut(status(t).Leader, ".")
+	run(t, "kubectl delete pod %s", leader)
+	j.finish(t, false)
+	run(t, "kubectl rollout status statefulset/fletch-master --timeout 5m")
+	run(t, "kubectl wait pdb/fletch-master pdb/fletch-worker --for jsonpath={.status.disruptionsAllowed}=1 --timeout 5m")
+}
+
+// deleteWorker scales down to one worker, which therefore has the blocks, scales up, and deletes that worker's pod.
+func (r *release) deleteWorker(t *testing.T) {
+	upgrade(t, "worker.replicas=1")
+	awaitWorkers(t, 1)
+	holder := run(t, "kubectl get pods --selector app.kubernetes.io/component=worker -o name")
+	j := r.hold(t)
+	upgrade(t, "worker.replicas=3")
+	awaitWorkers(t, 3)
+	run(t, "kubectl delete %s", holder)
+	j.finish(t, false)
+	awaitWorkers(t, 3)
+}
+
+// replaceAllPods upgrades the release to another image while a job runs.
+func (r *release) replaceAllPods(t *testing.T) {
+	const getSecret = "kubectl get secret/fletch -o jsonpath={.data.secret}"
+	secret, j := run(t, getSecret), r.hold(t)
+	run(t, "ctr --namespace k8s.io images tag %s localhost/fletch:next", run(t, "kubectl get statefulset -o jsonpath={..image}"))
+	upgrade(t, "image.tag=next,metrics.enabled=true")
+	j.finish(t, false)
+	if run(t, getSecret) != secret {
+		t.Error("the secret has changed")
+	}
+	for pod := range strings.Lines(run(t, "kubectl get pods --no-headers -o custom-columns=:.spec..image,:.status..restartCount")) {
+		if strings.Join(strings.Fields(pod), " ") != "localhost/fletch:next 0" {
+			t.Errorf("a pod has this image and number of restarts: %s", pod)
+		}
+	}
+}
+
+func wrongValues(t *testing.T) {
+	for values, want := range map[string]string{
+		"master.replicas=5":        "must stay 3",
+		"worker.replica=5":         "'replica' not allowed",
+		"image.repository=":        "set image.repository",
+		"autoscaling.enabled=true": "set autoscaling.prometheus",
+	} {
+		if _, err := try("helm upgrade fletch %s --reuse-values --set %s", chart, values); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", values, err, want)
+		}
+	}
+}
+
+// reinstall starts all masters at once, with their volumes and new IP addresses. The token works only if state and secret have survived. Then
+// it gives the workers a seccomp profile that permits the sandbox.
+func (r *release) reinstall(t *testing.T) {
+	run(t, "helm uninstall fletch --cascade foreground --wait")
+	install(t)
+	harness.Must(t, os.WriteFile("/var/lib/kubelet/seccomp/fletch.json", []byte(`{"defaultAction": "SCMP_ACT_ALLOW"}`), 0o600))
+	upgrade(t, "worker.podSecurityContext.seccompProfile.type=Localhost,worker.podSecurityContext.seccompProfile.localhostProfile=fletch.json")
+	r.submit(t).finish(t, true)
+}
