@@ -58,12 +58,13 @@ func (*PingRequest) Descriptor() ([]byte, []int) {
 }
 
 type PingReply struct {
-	state   protoimpl.MessageState `protogen:"open.v1"`
-	Id      string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
-	Cluster string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
-	Pid     int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
-	Term    uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`        // the latest that this master knows
-	Version uint32                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"` // the latest version of the cluster that it supports; zero before release 1.8
+	state      protoimpl.MessageState `protogen:"open.v1"`
+	Id         string                 `protobuf:"bytes,1,opt,name=id,proto3" json:"id,omitempty"`
+	Cluster    string                 `protobuf:"bytes,2,opt,name=cluster,proto3" json:"cluster,omitempty"`
+	Pid        int64                  `protobuf:"varint,3,opt,name=pid,proto3" json:"pid,omitempty"`
+	Term       uint64                 `protobuf:"varint,4,opt,name=term,proto3" json:"term,omitempty"`              // the latest that this master knows
+	Version    uint32                 `protobuf:"varint,10,opt,name=version,proto3" json:"version,omitempty"`       // the latest version of the cluster that it supports; zero before release 1.8
+	Generation uint64                 `protobuf:"varint,11,opt,name=generation,proto3" json:"generation,omitempty"` // zero unless the cluster was restored
 	// For leaders of release 1.7, which ask for each feature:
 	Protocol      uint32 `protobuf:"varint,5,opt,name=protocol,proto3" json:"protocol,omitempty"`
 	Lookups       bool   `protobuf:"varint,6,opt,name=lookups,proto3" json:"lookups,omitempty"`
@@ -134,6 +135,13 @@ func (x *PingReply) GetTerm() uint64 {
 func (x *PingReply) GetVersion() uint32 {
 	if x != nil {
 		return x.Version
+	}
+	return 0
+}
+
+func (x *PingReply) GetGeneration() uint64 {
+	if x != nil {
+		return x.Generation
 	}
 	return 0
 }
@@ -3084,14 +3092,17 @@ var File_cluster_proto protoreflect.FileDescriptor
 const file_cluster_proto_rawDesc = "" +
 	"\n" +
 	"\rcluster.proto\x12\tfletch.v1\x1a\x11environment.proto\x1a\rreplica.proto\x1a\vgraph.proto\"\r\n" +
-	"\vPingRequest\"\xe3\x01\n" +
+	"\vPingRequest\"\x83\x02\n" +
 	"\tPingReply\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\acluster\x18\x02 \x01(\tR\acluster\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x12\n" +
 	"\x04term\x18\x04 \x01(\x04R\x04term\x12\x18\n" +
 	"\aversion\x18\n" +
-	" \x01(\rR\aversion\x12\x1a\n" +
+	" \x01(\rR\aversion\x12\x1e\n" +
+	"\n" +
+	"generation\x18\v \x01(\x04R\n" +
+	"generation\x12\x1a\n" +
 	"\bprotocol\x18\x05 \x01(\rR\bprotocol\x12\x18\n" +
 	"\alookups\x18\x06 \x01(\bR\alookups\x12\x18\n" +
 	"\aoutputs\x18\a \x01(\bR\aoutputs\x12\x16\n" +

@@ -104,20 +104,23 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 	wait.Wait()
 }
 
-// ping returns another master's reply, or nil.
+// ping returns another master's reply, or nil. A master of another generation counts as absent.
 func (m *Master) ping(ctx context.Context, address string) *api.PingReply {
 	peer, err := m.peers.cluster(address)
 	if err != nil {
 		return nil
 	}
 	reply, _ := peer.Ping(ctx, &api.PingRequest{}) //nolint:errcheck // there is no reply then
+	if reply.GetGeneration() != m.replica.Generation() {
+		return nil
+	}
 	return reply
 }
 
 // Ping returns this master's identity, term and version.
 func (s *clusterServer) Ping(context.Context, *api.PingRequest) (*api.PingReply, error) {
 	return &api.PingReply{
-		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Version: latestVersion,
+		Id: s.config.ID, Cluster: s.config.Cluster, Pid: s.pid, Term: s.replica.Term(), Version: latestVersion, Generation: s.replica.Generation(),
 		Protocol: api.Protocol, Lookups: true, Outputs: true, Tokens: true,
 	}, nil
 }

@@ -3,6 +3,7 @@ package master
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"fletch/api"
 	"fletch/test/harness"
@@ -23,6 +24,19 @@ func TestWorkersOfOtherMasters(t *testing.T) {
 	}
 	harness.Must(t, introduce("w2", "c", 0, "b"))
 	refused(t, introduce("w1", "d", 1, "a"), "has left these masters")
+}
+
+// TestPingOtherGeneration checks that a master from before a restore can neither confirm a leader nor pass for a follower.
+func TestPingOtherGeneration(t *testing.T) {
+	t.Parallel()
+	old, restored := newCluster(t, 1).leader().master, newCluster(t, 1).leader().master
+	if restored.ping(t.Context(), old.address) == nil {
+		t.Fatal("no reply within one generation")
+	}
+	harness.Must(t, restored.replica.Renew(t.Context(), time.Now()))
+	if reply := restored.ping(t.Context(), old.address); reply != nil {
+		t.Errorf("the reply counts: %v", reply)
+	}
 }
 
 func TestMasterWithoutCluster(t *testing.T) {

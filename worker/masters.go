@@ -168,13 +168,16 @@ const (
 // each connection reaches another master. So poll connects again from time to time, and hands over the connection that has reached the leader.
 func (s leaderSearch) poll(ctx context.Context, master string, replies chan<- leaderReply) {
 	pauses := backoff.Backoff{First: firstBackoff, Max: s.maxBackoff}
-	for keep := firstRedial; ctx.Err() == nil; keep = min(2*keep, maxRedial) {
+	for keep := firstRedial; ctx.Err() == nil; {
 		conn, err := dialMaster(master, s.creds)
 		if err != nil {
 			return // the address is invalid
 		}
 		within, cancel := context.WithTimeout(ctx, keep)
 		leads := pollConn(within, conn, master, &pauses, replies)
+		if within.Err() != nil {
+			keep = min(2*keep, maxRedial)
+		}
 		cancel()
 		if leads {
 			return

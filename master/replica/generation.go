@@ -49,6 +49,9 @@ func (r *Replica) blank() (blank bool) {
 	return blank
 }
 
+// Generation returns the generation of this master; zero unless its cluster was restored.
+func (r *Replica) Generation() uint64 { return r.stream.generation.number.Load() }
+
 // Renew moves all members to a new generation. They must all be running: one that is down may return with the old cluster's directory.
 func (r *Replica) Renew(ctx context.Context, now time.Time) error {
 	if err := r.checkAllReachable(ctx); err != nil {
