@@ -7,7 +7,6 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
-	"fletch/internal/units"
 )
 
 // maxBlocks limits the blocks that one stage writes: its tasks times its partitions. The size of each block goes through the masters' log, and
@@ -32,8 +31,8 @@ func checkSize(g *plan.Graph, stages []plan.Stage, facts plan.Facts, listing *ap
 		tasks := len(facts.Splits[s.Root]) // small partitions share tasks, so the number is known only for sources
 		for k, out := range s.Outputs {
 			if n := s.OutputPartitions[k]; tasks*n > maxBlocks && g.Nodes[out].Checkpoint == nil {
-				return fmt.Errorf("%s: %s times %s make more than %d blocks, the limit: use at most %d partitions",
-					&g.Nodes[out], units.Plural(tasks, "task"), units.Plural(n, "partition"), maxBlocks, maxBlocks/tasks)
+				return fmt.Errorf("%s: %d tasks times %d partitions make more than %d blocks, the limit: use at most %d partitions",
+					&g.Nodes[out], tasks, n, maxBlocks, maxBlocks/tasks)
 			}
 		}
 	}
