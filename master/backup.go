@@ -8,6 +8,7 @@ import (
 	"fletch/fault"
 	"fletch/master/replica"
 	"fletch/master/state"
+	"fletch/master/view"
 )
 
 // Backup returns a backup of the leader's state, or of what this master has on its disk.
@@ -42,7 +43,7 @@ func (s *clusterServer) Restore(ctx context.Context, r *api.RestoreRequest) (*ap
 	}
 	reply := &api.RestoreReply{Jobs: int32(len(backup.Jobs)), Tokens: int32(len(backup.Tokens))}
 	for _, j := range backup.Unfinished() {
-		job := describe(j, nil, "")
+		job := putJob(j, view.Job(j, nil, time.Now()))
 		job.Stages = nil
 		reply.Unfinished = append(reply.Unfinished, job)
 	}
