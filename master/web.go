@@ -13,6 +13,7 @@ import (
 	"net/http/httputil"
 	"net/url"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -255,6 +256,10 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		return nil, err
 	}
 	all, total := s.latest(ctx, math.MaxInt, false)
+	waits, err := s.waits(ctx, all)
+	if err != nil {
+		return nil, err
+	}
 	latest, older := []jobResponse{}, []jobResponse{}
 	for i, j := range all {
 		list := &latest
@@ -264,7 +269,7 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 			}
 			list = &older
 		}
-		answer := jobResponseOf(j, s.calling(ctx, j), "")
+		answer := jobResponseOf(j, s.calling(ctx, j), waits[j.ID])
 		answer.Stages = []report.Stage{} // each job has them in its own answer
 		*list = append(*list, answer)
 	}
@@ -273,6 +278,25 @@ func (s *web) jobs(ctx context.Context, r *http.Request) (any, error) {
 		Older []jobResponse `json:"older"`
 		Total int           `json:"total"`
 	}{latest, older, total}, nil
+}
+
+// maxWaits is for how many active jobs the list says what they wait for. Each costs the leader's loop a look at all attempts.
+const maxWaits = 20
+
+// waits returns what the oldest active jobs wait for, by ID.
+func (s *web) waits(ctx context.Context, latestFirst []*state.Job) (map[string]string, error) {
+	l, err := s.leader()
+	if err != nil {
+		return nil, err
+	}
+	waits := map[string]string{}
+	return waits, l.do(ctx, func() {
+		for _, j := range slices.Backward(latestFirst) {
+			if !j.Status.Ended() && len(waits) < maxWaits {
+				waits[j.ID] = l.lead.Waits(j.ID)
+			}
+		}
+	})
 }
 
 // calling returns the running attempts of a job that makes calls, because its progress is in their counts. It returns none for other
