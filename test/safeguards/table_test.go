@@ -198,6 +198,15 @@ var quick = []file{
 	{"master/replica/node.go", []safeguard{
 		{"a log whose snapshot is gone", `if «first > covered+1» {`, "false", "TestMissingSnapshot"},
 	}},
+	{"master/replica/generation.go", []safeguard{
+		{"an old directory in a restored cluster", `case «!g.blank()»:`, "false", "TestRecover"},
+	}},
+	{"master/forward.go", []safeguard{
+		{"a forwarded call that is not from a master", `case «sender.Role != trust.Master && sender.Role != trust.Anyone»:`, "false", "TestForwardIdentity"},
+	}},
+	{"master/rejoin.go", []safeguard{
+		{"an epoch of rebuilt masters", `|| «known.Incarnation == hello.GetIncarnation()» {`, "true", "TestWorkersOfOtherMasters"},
+	}},
 	{"plugins/store.go", []safeguard{
 		{"a damaged plugin", `if got := hex.EncodeToString(h.Sum(nil)); «got != sum» {`, "false", "TestStoreRefuses"},
 		{"fsync of a plugin", `return «f.Sync()»`, "nil", "TestStoreIsSynced"},
