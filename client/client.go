@@ -106,7 +106,7 @@ func (c *Client) at(address string) (api.ClusterClient, error) {
 	conn := c.mu.conns[address]
 	if conn == nil {
 		var err error
-		conn, err = grpc.NewClient("passthrough:///"+address, api.DialOptions(c.creds)...)
+		conn, err = grpc.NewClient("passthrough:///"+address, append(api.DialOptions(c.creds), grpc.WithContextDialer(dial))...)
 		if err != nil {
 			return nil, fmt.Errorf("connect to master %s: %w", address, err)
 		}
