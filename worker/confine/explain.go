@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"golang.org/x/sys/unix"
 )
@@ -19,7 +20,7 @@ func Explain(err error) error {
 	switch {
 	case errors.Is(err, unix.EAGAIN) && path.Op == "fork/exec":
 		return fmt.Errorf("%w: a job may have %d processes and threads on a worker", err, MaxProcesses)
-	case errors.Is(err, unix.EROFS) && filepath.Dir(path.Path) == "/tmp":
+	case errors.Is(err, unix.EROFS) && filepath.Dir(path.Path) == "/tmp" && !strings.Contains(path.Path, ".fletch-"): // not a staged output
 		return fmt.Errorf("%w: a job's temporary files belong in TMPDIR, which os.TempDir returns", err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
 		if dir := hiddenAbove(path.Path); dir != "" {
