@@ -85,6 +85,7 @@ terminationMessagePolicy: FallbackToLogsOnError
 {{/* These settings are variables, so that the commands of kubectl exec have them too. */}}
 {{- define "fletch.env" -}}
 - {name: FLETCH_ID, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: TMPDIR, value: /var/lib/fletch}
 - {name: FLETCH_SECRET, value: /etc/fletch/secret}
 - {name: FLETCH_MASTER, value: {{ regexReplaceAll "[^,]+=" (include "fletch.peers" .) "" | quote }}}
 {{- end }}
