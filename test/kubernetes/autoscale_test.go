@@ -31,7 +31,7 @@ func (r *release) autoscale(t *testing.T) {
 	j := r.submit(t)
 	follow(1)
 	harness.Await(t, func() error { return answers("sum(up)", 3+1) }) // the worker is scraped too
-	j.finish(t, false)
+	j.finish(t)
 	follow(0)
 }
 

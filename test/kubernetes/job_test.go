@@ -22,6 +22,7 @@ import (
 // job is a run of testdata/job. Its last stage waits at a gate, so that a test can disturb the cluster while the first one's blocks are needed.
 type job struct {
 	id, output string
+	sandbox    bool
 	atGate     atomic.Bool
 	open       func()
 }
@@ -29,7 +30,7 @@ type job struct {
 func (r *release) submit(t *testing.T) *job {
 	t.Helper()
 	opened := make(chan struct{})
-	j := &job{output: filepath.Join(r.store.Dir, t.Name()), open: sync.OnceFunc(func() { close(opened) })}
+	j := &job{sandbox: r.sandbox, output: filepath.Join(r.store.Dir, t.Name()), open: sync.OnceFunc(func() { close(opened) })}
 	listener, err := net.Listen("tcp", nodeAddress+":0")
 	harness.Must(t, err)
 	gate := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
@@ -58,7 +59,7 @@ func (r *release) hold(t *testing.T) *job {
 }
 
 // finish opens the gate. It checks the result, and that no finished task has run again.
-func (j *job) finish(t *testing.T, sandbox bool) {
+func (j *job) finish(t *testing.T) {
 	t.Helper()
 	j.open()
 	var ended report.Job
@@ -71,7 +72,7 @@ func (j *job) finish(t *testing.T, sandbox bool) {
 		lines = slices.AppendSeq(lines, strings.Lines(string(part)))
 	}
 	slices.Sort(lines)
-	if got, want := strings.Join(lines, ""), fmt.Sprintf("a 2000 sandbox=%t\nb 1000 sandbox=%[1]t\n", sandbox); got != want {
+	if got, want := strings.Join(lines, ""), fmt.Sprintf("a 2000 sandbox=%t\nb 1000 sandbox=%[1]t\n", j.sandbox); got != want {
 		t.Errorf("the output is %q, want %q", got, want)
 	}
 }

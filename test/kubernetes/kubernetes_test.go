@@ -5,13 +5,17 @@
 package kubernetes
 
 import (
+	"encoding/base64"
 	"fmt"
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
 	"fletch/test/harness"
 )
+
+const getSecret = "kubectl get secret/fletch -o jsonpath={.data.secret}"
 
 func TestRelease(t *testing.T) {
 	r := newRelease(t)
@@ -26,6 +30,7 @@ func TestRelease(t *testing.T) {
 		{"values", wrongValues},
 		{"autoscale", r.autoscale},
 		{"reinstall", r.reinstall},
+		{"restore", r.restore},
 	} {
 		if !t.Run(step.name, step.run) {
 			break
@@ -37,7 +42,7 @@ func (r *release) portForward(t *testing.T) {
 	for i, target := range []string{"svc/fletch", "fletch-master-0", "fletch-master-1", "fletch-master-2"} {
 		t.Run(fmt.Sprint(i), func(t *testing.T) {
 			forward(t, target)
-			r.submit(t).finish(t, false)
+			r.submit(t).finish(t)
 		})
 	}
 	harness.Eventually(t, "the jobs have left no zombies", func() bool { return !strings.Contains(run(t, "ps -u 65532 -o state="), "Z") })
@@ -47,7 +52,7 @@ func (r *release) deleteLeader(t *testing.T) {
 	j := r.hold(t)
 	leader, _, _ := strings.Cut(status(t).Leader, ".")
 	run(t, "kubectl delete pod %s", leader)
-	j.finish(t, false)
+	j.finish(t)
 	run(t, "kubectl rollout status statefulset/fletch-master --timeout 5m")
 	run(t, "kubectl wait pdb/fletch-master pdb/fletch-worker --for jsonpath={.status.disruptionsAllowed}=1 --timeout 5m")
 }
@@ -61,17 +66,16 @@ func (r *release) deleteWorker(t *testing.T) {
 	upgrade(t, "worker.replicas=3")
 	awaitWorkers(t, 3)
 	run(t, "kubectl delete %s", holder)
-	j.finish(t, false)
+	j.finish(t)
 	awaitWorkers(t, 3)
 }
 
 // replaceAllPods upgrades the release to another image while a job runs.
 func (r *release) replaceAllPods(t *testing.T) {
-	const getSecret = "kubectl get secret/fletch -o jsonpath={.data.secret}"
 	secret, j := run(t, getSecret), r.hold(t)
 	run(t, "ctr --namespace k8s.io images tag %s localhost/fletch:next", run(t, "kubectl get statefulset -o jsonpath={..image}"))
 	upgrade(t, "image.tag=next,metrics.enabled=true")
-	j.finish(t, false)
+	j.finish(t)
 	if run(t, getSecret) != secret {
 		t.Error("the secret has changed")
 	}
@@ -102,5 +106,29 @@ func (r *release) reinstall(t *testing.T) {
 	install(t)
 	harness.Must(t, os.WriteFile("/var/lib/kubelet/seccomp/fletch.json", []byte(`{"defaultAction": "SCMP_ACT_ALLOW"}`), 0o600))
 	upgrade(t, "worker.podSecurityContext.seccompProfile.type=Localhost,worker.podSecurityContext.seccompProfile.localhostProfile=fletch.json")
-	r.submit(t).finish(t, true)
+	r.sandbox = true
+	r.submit(t).finish(t)
+}
+
+// restore replaces the volumes of all masters, as docs/guide/recover.md describes.
+func (r *release) restore(t *testing.T) {
+	dir := t.TempDir()
+	secret, err := base64.StdEncoding.DecodeString(run(t, getSecret))
+	harness.Must(t, err)
+	harness.Must(t, os.WriteFile(filepath.Join(dir, "secret"), secret, 0o600))
+	t.Setenv("FLETCH_SECRET", filepath.Join(dir, "secret"))
+
+	forward(t, "pod/fletch-master-0")
+	jobs := len(status(t).Jobs)
+	run(t, "fletch master backup --stale %s/backup", dir)
+	run(t, "kubectl scale statefulset fletch-master --replicas 0")
+	run(t, "kubectl delete pvc data-fletch-master-0 data-fletch-master-1 data-fletch-master-2")
+	run(t, "kubectl scale statefulset fletch-master --replicas 3")
+	run(t, "kubectl rollout status statefulset fletch-master --timeout 5m")
+	forward(t, "service/fletch")
+	run(t, "fletch master restore %s/backup", dir)
+	if restored := len(status(t).Jobs); restored != jobs {
+		t.Errorf("%d of %d jobs are restored", restored, jobs)
+	}
+	r.submit(t).finish(t)
 }

@@ -60,7 +60,7 @@ await kubectl wait --for condition=Ready node/node
 await kubectl get serviceaccount default
 
 # Local volumes belong to root, like new disks, until the kubelet applies a pod's fsGroup.
-for volume in disk-{0..2}; do
+for volume in disk-{0..5}; do
 	mkdir -p "$dir/$volume/lost+found"
 	sed "s/NAME/$volume/" "$config/volume.yaml" | kubectl create -f - > /dev/null
 done

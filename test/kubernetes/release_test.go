@@ -60,8 +60,9 @@ func background(t *testing.T, name string, args ...string) *bufio.Reader {
 
 // release is the installed chart, with what its user has.
 type release struct {
-	plugin string
-	store  servers.S3Server
+	plugin  string
+	store   servers.S3Server
+	sandbox bool // the workers' seccomp profile permits it
 }
 
 // newRelease follows the guide, in a namespace that enforces the level restricted. The commands then use the Service's address.
