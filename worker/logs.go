@@ -243,13 +243,10 @@ func (j *jobLog) copyTo(ctx context.Context, w io.Writer, follow bool, flush fun
 			_, err := io.Copy(w, f)
 			return errors.Join(err, flush())
 		}
-		if size > sent {
-			n, err := io.CopyN(w, f, size-sent)
-			sent += n
-			if err := errors.Join(err, flush()); err != nil {
-				return err
-			}
-			continue
+		n, err := io.CopyN(w, f, size-sent)
+		sent += n
+		if err := errors.Join(err, flush()); err != nil { // even of an empty log: the reader waits only briefly for the headers
+			return err
 		}
 		select {
 		case <-changed:

@@ -25,6 +25,12 @@ func TestLogs(t *testing.T) {
 	s.job("words", b.plugin, "ok", "log counting <words>", "print to standard output", "panic in the house")
 	s.start("words", "words_0", 0)
 	s.end("words_0")
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	r, err := client.Get("http://" + b.worker.Address() + "/v1/jobs/words/logs?follow=1") // it is still empty
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
 	s.start("words", "words_1", 1)
 	s.end("words_1")
 	line := b.logged("words", "counting <words>")
@@ -34,12 +40,6 @@ func TestLogs(t *testing.T) {
 	if line := b.logged("words", "to standard output"); line.Level != "stdout" || line.Attempt != "" || line.Time.IsZero() {
 		t.Errorf("%v", line)
 	}
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	r, err := client.Get("http://" + b.worker.Address() + "/v1/jobs/words/logs?follow=1")
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Body.Close()
 	s.start("words", "words_2", 2)
 	s.end("words_2")
 	s.endJob("words")
