@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"time"
 
 	"fletch/internal/units"
 	"fletch/master/journal"
@@ -12,10 +13,10 @@ import (
 )
 
 // delays names the time that went to lost work, to retries, and to waiting for the cluster.
-func (a *analysis) delays(outages []*outage) []*report.Advice {
+func (a *analysis) delays(outages []*downtime) []*report.Advice {
 	cost := a.costs(outages)
 	// Work that is done twice delays the job once. The second time may not be over yet, or take longer on fewer workers.
-	return []*report.Advice{a.lostWork(cost[lost] + max(cost[undone], cost[repeated])), a.retries(cost[failed]), a.noSlots(cost[slots]), a.lateStart(outages)}
+	return []*report.Advice{a.lostWork(cost[lost] + max(cost[undone], cost[repeated])), a.retries(cost[failed]), a.noSlots(), a.lateStart(outages)}
 }
 
 // notable reports whether the cost of a fault is worth a word. The bar is lower than for other advice, because a fault is certain.
@@ -48,10 +49,18 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 	if len(found) == 0 || !a.notable(cost) {
 		return nil
 	}
-	finished := 0
+	finished, workers := 0, map[string]bool{}
+	for _, n := range a.notes { // an output may have moved since its attempt, so only the events know who has lost it
+		if _, rest, ok := strings.Cut(n.Text, " again: worker "); ok {
+			name, _, _ := strings.Cut(rest, " ")
+			workers[name] = true
+		}
+	}
 	for _, t := range found {
 		if t.undone {
 			finished++
+		} else {
+			workers[t.worker] = true
 		}
 	}
 	var what []string
@@ -61,8 +70,8 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 	if running := len(found) - finished; running > 0 {
 		what = append(what, units.Plural(running, "running task"))
 	}
-	return say("lost", stage, cost, "Lost work cost %s: %s%s had to run again. The job's events say why. Before a machine goes away, "+
-		"drain its worker, or run it with --ephemeral, so that it hands its work over.", a.part(cost), strings.Join(what, " and "), onWorkers(found))
+	return say("lost", stage, cost, "Lost work cost %s: %s had to run again%s. The job's events say why. Before a machine goes away, "+
+		"drain its worker, or run it with --ephemeral, so that it hands its work over.", a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers))
 }
 
 func (a *analysis) retries(cost float64) *report.Advice {
@@ -70,51 +79,64 @@ func (a *analysis) retries(cost float64) *report.Advice {
 	if len(found) == 0 || !a.notable(cost) || a.end != nil && a.end.Job.State == report.Failed { // then its error says it
 		return nil
 	}
+	workers := map[string]bool{}
+	for _, t := range found {
+		workers[t.worker] = true
+	}
 	return say("failures", stage, cost, "Retries cost %s: %s failed%s. A task starts over after each failure, so fix the cause. The last error was “%.200s”.",
-		a.part(cost), units.Plural(len(found), "attempt"), onWorkers(found), found[len(found)-1].failure)
+		a.part(cost), units.Plural(len(found), "attempt"), workerNames("on", workers), found[len(found)-1].failure)
 }
 
-// onWorkers says where attempts ran, or nothing in one process.
-func onWorkers(attempts []*attempt) string {
-	seen := map[string]bool{}
-	for _, t := range attempts {
-		seen[t.worker] = true
-	}
-	switch names := slices.Sorted(maps.Keys(seen)); {
-	case seen[""]:
+// workerNames names some workers after a preposition. It returns "" if there are none, as in one process.
+func workerNames(preposition string, workers map[string]bool) string {
+	switch names := slices.Sorted(maps.Keys(workers)); {
+	case len(names) == 0 || workers[""]:
 		return ""
 	case len(names) == 1:
-		return " on worker " + names[0]
+		return fmt.Sprintf(" %s worker %s", preposition, names[0])
 	case len(names) <= 3:
-		return " on workers " + strings.Join(names, ", ")
+		return fmt.Sprintf(" %s workers %s", preposition, strings.Join(names, ", "))
 	default:
-		return fmt.Sprintf(" on %d workers", len(names))
+		return fmt.Sprintf(" %s %d workers", preposition, len(names))
 	}
 }
 
-func (a *analysis) noSlots(cost float64) *report.Advice {
-	if cost < max(matters*a.total, 2*noise) {
-		return nil
-	}
-	return say("slots", report.WholeJob, cost, "Waiting for slots cost %s: tasks were ready, but other jobs had the slots, or workers were missing. "+
-		"Add workers, or submit the job with a higher --priority.", a.part(cost))
-}
-
-// lateStart finds a long time before the first stage was planned. A cluster without workers can't even list the input.
-func (a *analysis) lateStart(outages []*outage) *report.Advice {
-	first := a.total
-	for _, f := range a.stages {
-		if len(f.queues) > 0 {
-			first = min(first, f.queues[0].from)
+// slotWait adds up the leader's events about slots, and returns the reason for the longest wait.
+func (a *analysis) slotWait() (cost float64, why string) {
+	var longest time.Duration
+	for _, n := range a.notes {
+		text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
+		if waited, err := time.ParseDuration(text); err == nil {
+			if cost += float64(waited.Microseconds()); waited > longest {
+				longest, why = waited, reason
+			}
 		}
 	}
-	cost := first
-	for _, o := range outages {
-		cost -= max(min(o.to, first)-o.from, 0)
-	}
-	if a.partial || first == a.total || cost < max(2*matters*a.total, 6*noise) {
+	return cost, why
+}
+
+func (a *analysis) noSlots() *report.Advice {
+	cost, why := a.slotWait()
+	if cost < matters*a.total {
 		return nil
 	}
-	return say("start", report.WholeJob, cost, "Starting cost %s: before its first task, the job waited for a worker or for other jobs, "+
-		"or its input took that long to list. Keep a worker running, or read fewer files.", a.part(cost))
+	remedy := "Add workers, or submit the job with a higher --priority"
+	if strings.HasPrefix(why, "no worker") {
+		remedy = "Keep a worker running, or start workers sooner"
+	}
+	return say("slots", report.WholeJob, cost, "Waiting for slots cost %s: %s. %s.", a.part(cost), why, remedy)
+}
+
+// lateStart finds a long time before the first stage was planned that no wait explains.
+func (a *analysis) lateStart(outages []*downtime) *report.Advice {
+	waited, _ := a.slotWait()
+	for _, o := range outages {
+		waited += max(min(o.to, a.started)-o.from, 0)
+	}
+	cost := a.started - waited
+	if a.partial || cost < max(2*matters*a.total, 10*noise) {
+		return nil
+	}
+	return say("start", report.WholeJob, cost, "Starting cost %s: it took that long to find a worker, list the input and prepare the outputs. "+
+		"If the input has many files, name fewer directories, or store it in larger files.", a.part(cost))
 }

@@ -102,11 +102,11 @@ func (f *figures) inputs() []int {
 	return nil
 }
 
-// atOnce returns how many of the attempts overlapped at most, each from begin to its end.
-func atOnce(attempts []*attempt, begin func(*attempt) float64) (most int) {
+// atOnce returns how many of the attempts overlapped at most, without their waiting.
+func atOnce(attempts []*attempt) (most int) {
 	begins, ends := make([]float64, len(attempts)), make([]float64, len(attempts))
 	for i, a := range attempts {
-		begins[i], ends[i] = begin(a), a.end()
+		begins[i], ends[i] = a.start+a.wait, a.end()
 	}
 	slices.Sort(begins)
 	slices.Sort(ends)

@@ -16,6 +16,7 @@ type History struct {
 	stages    []*stage             // by ID
 	notes     []*journal.Note
 	end       *journal.End
+	started   float64 // when the first stage was planned; zero before
 	latest    float64 // the end of the last attempt
 	attempts  int
 	partial   bool     // lines are missing, so a time without attempts proves nothing
@@ -29,14 +30,10 @@ type stage struct {
 	journal.Stage
 	root     journal.Operator // its first one
 	plan     journal.Planned  // the latest
-	queues   []queue          // one for each time that it was planned
 	attempts []*attempt
-	tasks    map[int]*attempt // of the latest plan: the last winner of each task, or else its first attempt
+	tasks    map[int]*attempt // of the latest plan: the last winner of each task
 	calls    plan.CallCounts
 }
-
-// queue is a time in which a stage had tasks that had not begun.
-type queue struct{ from, to float64 }
 
 type attempt struct {
 	task                                              int
@@ -83,8 +80,8 @@ func (h *History) take(line any) {
 	case *journal.Planned:
 		if s := h.stage(l.Stage); s != nil {
 			s.plan, s.tasks = *l, map[int]*attempt{}
-			if l.Tasks > 0 {
-				s.queues = append(s.queues, queue{float64(l.At), float64(l.At)})
+			if l.Tasks > 0 && h.started == 0 {
+				h.started = float64(max(l.At, 1))
 			}
 		}
 	case *journal.Attempt:
@@ -136,11 +133,7 @@ func (h *History) add(line *journal.Attempt) {
 	}
 	a := s.attemptOf(line)
 	s.attempts, h.previous, h.latest = append(s.attempts, a), a, max(h.latest, a.end())
-	first := s.tasks[a.task] == nil
-	if n := len(s.queues); first && n > 0 {
-		s.queues[n-1].to = max(s.queues[n-1].to, a.start)
-	}
-	if first || a.outcome == journal.OK {
+	if a.outcome == journal.OK {
 		s.tasks[a.task] = a
 	}
 	switch a.outcome {

@@ -6,23 +6,24 @@ import (
 	"strings"
 	"time"
 
+	"fletch/internal/outage"
 	"fletch/master/journal"
 	"fletch/report"
 )
 
-// outage is a time in which the job has waited for a store.
-type outage struct {
+// downtime is a time in which the job has waited for a store.
+type downtime struct {
 	store, answer string
 	from, to      float64
 }
 
 // outages reads the events of package outage.
-func (a *analysis) outages() (all []*outage) {
-	open := map[string]*outage{}
+func (a *analysis) outages() (all []*downtime) {
+	open := map[string]*downtime{}
 	for _, n := range a.notes {
 		if rest, ok := strings.CutPrefix(n.Text, "waiting for store "); ok {
 			if store, answer, _ := strings.Cut(rest, ": "); open[store] == nil { // a new leader says it again
-				open[store] = &outage{store, answer, float64(n.At), a.total}
+				open[store] = &downtime{store, answer, float64(max(n.At-outage.Threshold.Microseconds(), 0)), float64(n.At)}
 				all = append(all, open[store])
 			}
 		}
@@ -35,7 +36,9 @@ func (a *analysis) outages() (all []*outage) {
 	}
 	for store, o := range open {
 		if a.job == nil || !strings.Contains(a.job.Waits, store) { // its end may have been lost with a leader or a worker
-			o.to = a.nextSuccess(o.from)
+			o.to = a.nextSuccess(o.to)
+		} else {
+			o.to = a.total
 		}
 	}
 	return all
@@ -55,7 +58,7 @@ func (a *analysis) nextSuccess(after float64) float64 {
 }
 
 // stores names the stores that the job has waited for.
-func (a *analysis) stores(outages []*outage) (list []*report.Advice) {
+func (a *analysis) stores(outages []*downtime) (list []*report.Advice) {
 	waited, answers := map[string]float64{}, map[string]string{}
 	for _, o := range outages {
 		waited[o.store] += o.to - o.from

@@ -21,7 +21,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 			worker = w
 		}
 	}
-	cores := atOnce(done, func(t *attempt) float64 { return t.start + t.wait })
+	cores := atOnce(done)
 	if a.end != nil {
 		cores = max(cores, a.end.Job.Parallelism)
 	}

@@ -201,4 +201,5 @@ func (l *Coordinator) Tick(now time.Time) {
 	for _, id := range sorted(l.jobs) {
 		l.watchJob(now, l.jobs[id])
 	}
+	l.watchSlots(now)
 }

@@ -22,6 +22,7 @@ type job struct {
 	machineFaults map[string]machineFault // by ID, workers whose machines lack something
 	staging       *api.StagingOrder       // what the workers were told; nil before
 	progress      progress
+	slotWait      slotWait
 	outages       outage.Tracker
 	// addUnlisted adds a draft to the state at once, while its list step continues. It is nil if that is not possible.
 	addUnlisted func(now time.Time, warnings ...string)

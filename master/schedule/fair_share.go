@@ -97,3 +97,11 @@ func (s *Scheduler) Tasks() (running, pending int) {
 	}
 	return running, pending
 }
+
+// TasksOf is Tasks for one job.
+func (s *Scheduler) TasksOf(job string) (running, pending int) {
+	if q := s.queues[job]; q != nil && q.job != nil {
+		return q.running, q.pending()
+	}
+	return 0, 0
+}
