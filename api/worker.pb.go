@@ -1457,7 +1457,7 @@ func (x *EndJob) GetJob() string {
 	return ""
 }
 
-// CopyOrder asks a worker to copy outputs from one that leaves. It answers with a Copied for each, unless the stream or the job ends first.
+// CopyOrder asks a worker to copy outputs from one that leaves. It answers with a Copied for each, unless the stream ends first.
 type CopyOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
@@ -1522,6 +1522,7 @@ type Copied struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Attempt       string                 `protobuf:"bytes,1,opt,name=attempt,proto3" json:"attempt,omitempty"`
 	Error         string                 `protobuf:"bytes,2,opt,name=error,proto3" json:"error,omitempty"` // empty if the worker holds a verified copy
+	Gone          bool                   `protobuf:"varint,3,opt,name=gone,proto3" json:"gone,omitempty"`  // the output is missing or damaged, so the error is not this worker's
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1568,6 +1569,13 @@ func (x *Copied) GetError() string {
 		return x.Error
 	}
 	return ""
+}
+
+func (x *Copied) GetGone() bool {
+	if x != nil {
+		return x.Gone
+	}
+	return false
 }
 
 var File_worker_proto protoreflect.FileDescriptor
@@ -1700,10 +1708,11 @@ const file_worker_proto_rawDesc = "" +
 	"\tCopyOrder\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04from\x18\x02 \x01(\tR\x04from\x12\x1a\n" +
-	"\battempts\x18\x03 \x03(\tR\battempts\"8\n" +
+	"\battempts\x18\x03 \x03(\tR\battempts\"L\n" +
 	"\x06Copied\x12\x18\n" +
 	"\aattempt\x18\x01 \x01(\tR\aattempt\x12\x14\n" +
-	"\x05error\x18\x02 \x01(\tR\x05error2L\n" +
+	"\x05error\x18\x02 \x01(\tR\x05error\x12\x12\n" +
+	"\x04gone\x18\x03 \x01(\bR\x04gone2L\n" +
 	"\aWorkers\x12A\n" +
 	"\aConnect\x12\x18.fletch.v1.WorkerMessage\x1a\x18.fletch.v1.MasterMessage(\x010\x01B\fZ\n" +
 	"fletch/apib\x06proto3"

@@ -73,6 +73,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 func (l *leader) loop() error {
 	ticks := time.NewTicker(lead.TickInterval)
 	defer ticks.Stop()
+	demand := time.Tick(time.Second) // less often, because it looks at every task
 	for {
 		changed := l.replica.Changed()
 		wake := l.step()
@@ -86,6 +87,7 @@ func (l *leader) loop() error {
 			l.lead.Tick(time.Now())
 			l.resealSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
+		case <-demand:
 			l.metrics.setDemand(l.lead.Demand())
 		case <-l.ctx.Done():
 			return context.Cause(l.ctx)

@@ -53,7 +53,9 @@ func (a *agent) start(m *api.StartOrder) {
 		a.refuse(name, errNoJob)
 		return
 	}
-	j.hadSlot = j.hadSlot || step == nil && !m.GetExtra()
+	if step == nil {
+		j.noteExtra(m.GetExtra())
+	}
 	a.expire(j, m.GetTask().GetOrders())
 	t := &attempt{name: name, epoch: a.epoch, order: m, job: j}
 	a.attempts[name], j.attempts[name] = t, t

@@ -31,11 +31,12 @@ func (a *agent) copyOutputs(m *api.CopyOrder) {
 				a.usage.receivedBytes.Add(client.FetchedBytes() - before)
 				a.warn("remove a partial copy", os.RemoveAll(path))
 			}
-			if _, onlyThis := errors.AsType[*shuffle.GoneError](err); !onlyThis {
+			_, gone := errors.AsType[*shuffle.GoneError](err)
+			if !gone {
 				broken = err // the others would wait for the same timeout
 			}
 			if err != nil {
-				a.post(func() { a.reportCopy(&api.Copied{Attempt: name, Error: api.Text(err.Error())}) })
+				a.post(func() { a.reportCopy(&api.Copied{Attempt: name, Error: api.Text(err.Error()), Gone: gone}) })
 			}
 		}
 		return nil

@@ -14,18 +14,18 @@ import (
 
 // job is a job that has attempts, an executor or outputs on this worker.
 type job struct {
-	order     *api.JobOrder
-	dir       string // for intermediate data
-	log       *jobLog
-	outputs   *jobOutputs
-	child     *child                   // its executor; nil if there is none
-	producers map[int32]*api.Producers // the latest list, by stage
-	expired   map[int32]int32          // by the first stage of a loop, the latest Orders.blocks_from
-	attempts  map[string]*attempt
-	waiting   []*attempt // those that were not sent to an executor yet, in the order of their orders
-	hadSlot   bool       // it has had an attempt here that was not an extra one
-	ended     bool       // it is no longer in agent.jobs
-	sweeping  bool       // files of its last executor are being deleted, and a new one must wait
+	order      *api.JobOrder
+	dir        string // for intermediate data
+	log        *jobLog
+	outputs    *jobOutputs
+	child      *child                   // its executor; nil if there is none
+	producers  map[int32]*api.Producers // the latest list, by stage
+	expired    map[int32]int32          // by the first stage of a loop, the latest Orders.blocks_from
+	attempts   map[string]*attempt
+	waiting    []*attempt // those that were not sent to an executor yet, in the order of their orders
+	extraSince time.Time  // since when all its attempts here have been extra ones; zero otherwise
+	ended      bool       // it is no longer in agent.jobs
+	sweeping   bool       // files of its last executor are being deleted, and a new one must wait
 }
 
 // order handles the description of a job.

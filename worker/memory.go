@@ -103,13 +103,10 @@ func (a *agent) checkMemory(now time.Time) {
 
 // evictExtra makes room for an executor that had enough memory until other jobs got extra attempts beside it. It reports whether those give way.
 func (a *agent) evictExtra(now time.Time, crowded *child) (evicting bool) {
-	if crowded.isExtra() {
-		return false
-	}
 	var extra []*child
 	others := int64(0)
 	for c := range a.children {
-		if c.isExtra() {
+		if c.stages && c.job.extraSince.After(crowded.job.extraSince) {
 			extra = append(extra, c)
 		} else if c.stages && c.hasShare() {
 			others++
@@ -126,5 +123,14 @@ func (a *agent) evictExtra(now time.Time, crowded *child) (evicting bool) {
 	return len(extra) > 0
 }
 
-// isExtra reports whether an executor runs tasks, but has never had a slot.
-func (c *child) isExtra() bool { return c.stages && !c.job.hadSlot }
+// noteExtra updates extraSince for a new attempt.
+func (j *job) noteExtra(extra bool) {
+	for _, t := range j.attempts {
+		extra = extra && (t.order.GetExtra() || t.isStep())
+	}
+	if !extra {
+		j.extraSince = time.Time{}
+	} else if j.extraSince.IsZero() {
+		j.extraSince = time.Now()
+	}
+}

@@ -67,17 +67,26 @@ func TestMemoryShrinks(t *testing.T) {
 	s.running("second_0")
 }
 
-// TestExtraGivesWay is TestMemoryShrinks with a second job that has no slot.
+// TestExtraGivesWay is TestMemoryShrinks with a second job that has no slot any more.
 func TestExtraGivesWay(t *testing.T) {
-	b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, time.Millisecond })
-	s := b.master.session()
-	s.job("first", b.plugin, "ok", "hoard 330")
-	s.start("first", "first_0", 0)
-	b.logged("first", "hoarded 330")
-	s.job("second", b.plugin, "ok", "hoard 180")
-	s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: "second_0", Job: "second", Task: &api.Task{}, Extra: true}}})
-	want(t, s.end("second_0"), fault.Interrupted, "the task waits for a slot")
-	s.running("first_0")
+	for name, extra := range map[string]bool{"to a slot": false, "to an earlier extra attempt": true} {
+		t.Run(name, func(t *testing.T) {
+			b := newBench(t, func(c *Config) { c.MemoryBytes, c.waits.shrink = 512<<20, time.Millisecond })
+			s := b.master.session()
+			start := func(job string, extra bool) {
+				s.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: job + "_0", Job: job, Task: &api.Task{}, Extra: extra}}})
+			}
+			s.job("first", b.plugin, "ok", "hoard 330")
+			start("first", extra)
+			b.logged("first", "hoarded 330")
+			s.job("second", b.plugin, "ok", "hoard 180", "ok")
+			s.start("second", "second_1", 1)
+			succeeded(t, s.end("second_1"))
+			start("second", true)
+			want(t, s.end("second_0"), fault.Interrupted, "the task waits for a slot")
+			s.running("first_0")
+		})
+	}
 }
 
 // TestMemoryWhileLoading fails a job that uses too much memory before its first attempt. Otherwise it would be loaded

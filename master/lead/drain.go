@@ -61,7 +61,7 @@ func (l *Coordinator) watchLeaving(now time.Time) {
 		outputs := held[w.holder()]
 		idle := len(w.running)+len(w.tries)+len(outputs) == 0
 		switch {
-		case l.handOver(now, w, outputs): // a worker whose time is up does not wait for long
+		case l.handOver(now, w, outputs):
 		case idle && (w.ending || !l.isRead(w)):
 			l.lose(now, w, hasLeft)
 		case w.ending:

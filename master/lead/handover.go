@@ -21,8 +21,9 @@ import (
 // Only the moves are replicated. If the leader, a receiver or a connection changes, what has not moved is ordered again.
 type handover struct {
 	copies  map[state.AttemptID]*copying
-	refused map[string]refusal // by receiver
-	moved   map[string]moved   // by job
+	gone    map[state.AttemptID]int // how often a receiver has found an output missing or damaged
+	refused map[string]refusal      // by receiver
+	moved   map[string]moved        // by job
 }
 
 // copying is an output that a receiver was ordered to copy.
@@ -30,8 +31,9 @@ type copying struct {
 	output   state.AttemptID
 	from     *handover
 	to       *Connection
-	arrived  bool // the receiver has it
-	proposed bool // so is its move
+	due      time.Time // after that another receiver is asked as well
+	arrived  bool      // the receiver has it
+	proposed bool      // so is its move
 }
 
 // refusal keeps a receiver that has failed from being asked for a while.
@@ -53,6 +55,11 @@ const (
 	maxReceivers = 4
 	// maxCopies limits the outputs that are under way from one worker, and so the size of orders and commands.
 	maxCopies = 4096
+	// maxGone is how often an output is tried that seems missing or damaged. Once may be the network's fault.
+	maxGone = 2
+	// A receiver is slow if it takes longer than copyTime, plus its outputs at copyBytesPerSecond.
+	copyTime           = 5 * time.Second
+	copyBytesPerSecond = 10 << 20
 )
 
 func (w *worker) holder() state.Holder { return state.Holder{Worker: w.id, Epoch: w.epoch} }
@@ -71,43 +78,69 @@ func (l *Coordinator) hearHandover(now time.Time, c *Connection, s *api.Heartbea
 	} else if w.handover == nil {
 		l.host.Read(func(m *state.Machine) {
 			if m.Version() >= handoverVersion {
-				w.handover = &handover{copies: map[state.AttemptID]*copying{}, refused: map[string]refusal{}, moved: map[string]moved{}}
+				w.handover = &handover{copies: map[state.AttemptID]*copying{}, gone: map[state.AttemptID]int{}, refused: map[string]refusal{}, moved: map[string]moved{}}
 			}
 		})
 	}
 	for _, report := range s.GetCopied() {
 		x := c.copies[report.GetAttempt()]
 		delete(c.copies, report.GetAttempt())
-		if x == nil || x.from.copies[x.output] != x {
-			continue
-		}
-		if x.arrived = report.GetError() == ""; x.arrived {
-			continue
-		}
-		delete(x.from.copies, x.output)
-		if r := x.from.refused[w.id]; !now.Before(r.until) {
-			x.from.refused[w.id] = refusal{until: now.Add(TickInterval << min(r.times, 5)), times: r.times + 1}
+		if x != nil && x.answered(now, report) {
 			l.config.Log.Warn("a worker could not take over an output", "worker", w.id, "attempt", report.GetAttempt(), "error", firstLine(report.GetError()))
 		}
 	}
 }
 
-// handOver advances the handover of the outputs that a leaving worker still holds, which are grouped by job. It reports whether outputs are on
-// their way from or to the worker.
+// answered handles the receiver's report. The first copy counts, even from a receiver that was slow. It reports whether there is a new failure.
+func (x *copying) answered(now time.Time, report *api.Copied) bool {
+	h := x.from
+	switch current := h.copies[x.output]; {
+	case report.GetError() == "" && (current == nil || !current.arrived):
+		x.arrived, h.copies[x.output] = true, x
+		return false
+	case current != x:
+		return false
+	}
+	delete(h.copies, x.output)
+	if report.GetGone() {
+		h.gone[x.output]++
+		return true
+	}
+	return h.refuse(now, x.to.worker)
+}
+
+// refuse puts a receiver behind the others. Failures in a row count once, and it reports whether this one has counted.
+func (h *handover) refuse(now time.Time, w *worker) bool {
+	r := h.refused[w.id]
+	if now.Before(r.until) {
+		return false
+	}
+	h.refused[w.id] = refusal{until: now.Add(TickInterval << min(r.times, 3)), times: r.times + 1}
+	return true
+}
+
+// handOver advances the handover of the outputs that a leaving worker still holds, which are grouped by job. It reports whether outputs may yet
+// move from or to the worker. A receiver may arrive at any time, and the worker ends by itself with its notice.
 func (l *Coordinator) handOver(now time.Time, w *worker, outputs []state.AttemptID) (busy bool) {
 	h := w.handover
 	if h == nil {
 		return w.moving > 0 && !w.ending
 	}
+	outputs = slices.DeleteFunc(outputs, func(id state.AttemptID) bool { return h.gone[id] >= maxGone })
 	var idle []state.AttemptID
 	var arrived []*copying
 	current := map[state.AttemptID]*copying{}
 	for _, id := range outputs[:min(len(outputs), maxCopies)] {
-		x := h.copies[id]
-		if x == nil || !x.proposed && !x.to.receives() {
+		switch x := h.copies[id]; {
+		case x == nil || !x.proposed && !x.to.receives():
 			idle = append(idle, id)
-		} else if current[id] = x; x.arrived && !x.proposed {
-			arrived = append(arrived, x)
+		case !x.arrived && now.After(x.due):
+			h.refuse(now, x.to.worker)
+			idle = append(idle, id)
+		case x.arrived && !x.proposed:
+			current[id], arrived = x, append(arrived, x)
+		default:
+			current[id] = x
 		}
 	}
 	h.copies = current
@@ -120,7 +153,7 @@ func (l *Coordinator) handOver(now time.Time, w *worker, outputs []state.Attempt
 	for _, a := range w.running {
 		busy = busy || a.deciding
 	}
-	return busy || w.moving > 0 || len(outputs) > 0 && l.hasConnected(func(o *worker) bool { return o.connection.receives() })
+	return busy || w.moving > 0 || len(outputs) > 0
 }
 
 // runs cuts a list between neighbours that are not alike.
@@ -136,17 +169,18 @@ func runs[T any](list []T, alike func(a, b T) bool) (all [][]T) {
 // orderCopies divides outputs of one job among the receivers that have failed and received the least. Neighbours stay together, so that a
 // redirected reader needs few requests.
 func (l *Coordinator) orderCopies(now time.Time, w *worker, outputs []state.AttemptID) {
-	h, job := w.handover, outputs[0].Job
+	h, j := w.handover, l.jobs[outputs[0].Job]
 	var receivers []*worker
 	for _, o := range l.workers {
-		if o.connection == nil || !o.connection.receives() || now.Before(h.refused[o.id].until) {
-			continue
+		c, r := o.connection, h.refused[o.id]
+		if c == nil || !c.receives() || now.Before(r.until) || r.times > 0 && len(c.copies) > 0 {
+			continue // a slow one has to answer its earlier orders first
 		}
 		if loopback, _ := l.config.Machine(o.address); !loopback || !l.mixedAddresses {
 			receivers = append(receivers, o)
 		}
 	}
-	if len(receivers) == 0 {
+	if j == nil || len(receivers) == 0 {
 		return
 	}
 	slices.SortFunc(receivers, func(a, b *worker) int {
@@ -157,15 +191,26 @@ func (l *Coordinator) orderCopies(now time.Time, w *worker, outputs []state.Atte
 		n++
 	}
 	for i, share := range slices.Collect(slices.Chunk(outputs, (len(outputs)+n-1)/n)) {
-		c, order := receivers[i].connection, &api.CopyOrder{Job: job, From: w.address}
-		for _, id := range share {
-			x := &copying{output: id, from: h, to: c}
-			h.copies[id], c.copies[id.String()] = x, x
-			order.Attempts = append(order.Attempts, id.String())
-		}
-		c.worker.received += len(share)
-		c.send(&api.MasterMessage{Message: &api.MasterMessage_Copy{Copy: order}})
+		receivers[i].connection.orderCopies(now, w, j, share)
 	}
+}
+
+func (c *Connection) orderCopies(now time.Time, from *worker, j *job, outputs []state.AttemptID) {
+	order, due := &api.CopyOrder{Job: j.state.ID, From: from.address}, now.Add(copyTime)
+	if sent := c.jobs[j.state.ID]; sent != nil && sent.filesOnly { // its first task would end the job there, and drop the copies
+		c.worker.endJob(j.state.ID)
+		c.sendStaging(j)
+	}
+	for _, id := range outputs {
+		s := j.state.Stages[id.Stage]
+		meanBytes := float64(s.Metrics.ShuffleBytes) / float64(max(s.EarlierTasks+s.Committed, 1))
+		due = due.Add(time.Duration(meanBytes / copyBytesPerSecond * float64(time.Second)))
+		x := &copying{output: id, from: from.handover, to: c, due: due}
+		from.handover.copies[id], c.copies[id.String()] = x, x
+		order.Attempts = append(order.Attempts, id.String())
+	}
+	c.worker.received += len(outputs)
+	c.send(&api.MasterMessage{Message: &api.MasterMessage_Copy{Copy: order}})
 }
 
 // move proposes the move of outputs of one job that one receiver has copied.

@@ -33,7 +33,7 @@ func (p *peer) copied(failure string) (outputs []string) {
 	}
 	h := &api.Heartbeat{}
 	for _, name := range outputs {
-		h.Copied = append(h.Copied, &api.Copied{Attempt: name, Error: failure})
+		h.Copied = append(h.Copied, &api.Copied{Attempt: name, Error: failure, Gone: failure == "gone"})
 	}
 	p.say(h)
 	return outputs
@@ -71,6 +71,7 @@ func TestHandover(t *testing.T) {
 func TestHandoverFindsAnotherReceiver(t *testing.T) {
 	for name, happens := range map[string]func(*peer){
 		"it fails":              func(p *peer) { p.copied("disk full") },
+		"it hangs":              func(p *peer) { p.world.pass(copyTime) },
 		"it is disconnected":    (*peer).leave,
 		"it leaves with a copy": func(p *peer) { p.copied(""); p.say(&api.Heartbeat{Leaving: true, ForGood: true}) },
 		"it leaves as the holder": func(p *peer) {
@@ -103,6 +104,46 @@ func TestReceiverStaysForMove(t *testing.T) {
 	third.say(&api.Heartbeat{Leaving: true, ForGood: true})
 	w.pass(TickInterval)
 	w.wantHolders("w3")
+}
+
+func TestSlowReceiverStillCounts(t *testing.T) {
+	w, _, stayer := leavingWorld(t, handoverVersion)
+	w.pass(3 * copyTime)
+	if n := len(stayer.copied("")); n != 3 {
+		t.Errorf("%d copies of 3 outputs were ordered", n)
+	}
+	w.pass(TickInterval)
+	w.wantHolders("w2")
+}
+
+func TestDamagedOutputsAreGivenUp(t *testing.T) {
+	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	for range maxGone {
+		stayer.copied("gone")
+		w.pass(TickInterval)
+	}
+	leaver.say(&api.Heartbeat{Ending: true})
+	if w.pass(TickInterval); len(stayer.copies) > 0 || !leaver.released {
+		t.Errorf("%v are copied; it may end: %v", stayer.copies, leaver.released)
+	}
+}
+
+// TestLateReceiver has the only receiver arrive when the time is up. It has performed a step with files, which its first task must not follow
+// with the end of the job.
+func TestLateReceiver(t *testing.T) {
+	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	stayer.leave()
+	leaver.say(&api.Heartbeat{Ending: true})
+	w.pass(2 * TickInterval)
+	late := w.connect(&api.Hello{Id: "w3", Slots: 2})
+	late.connection.jobs["a"] = &sentJob{filesOnly: true}
+	w.pass(TickInterval)
+	late.copied("")
+	late.let = nil
+	w.pass(lostAfter)
+	if w.wantHolders("w3"); len(late.started) == 0 || len(late.let) > 0 {
+		t.Errorf("it runs %d attempts, and has dropped %v", len(late.started), late.let)
+	}
 }
 
 func TestNoHandoverWithOldMasters(t *testing.T) {

@@ -66,6 +66,7 @@ func (w *worker) slots() int {
 // started elsewhere.
 func (w *worker) view() schedule.Worker {
 	v := schedule.Worker{ID: w.id, Running: make([]state.AttemptID, 0, len(w.running)), Slots: w.slots()}
+	v.NoExtra = w.connection == nil || w.connection.hello.GetProtocol() <= api.BaseProtocol
 	for id := range w.running {
 		v.Running = append(v.Running, id)
 	}

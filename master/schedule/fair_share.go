@@ -5,6 +5,7 @@ import (
 	"container/heap"
 	"slices"
 
+	"fletch/fault"
 	"fletch/master/state"
 )
 
@@ -54,7 +55,7 @@ func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
 	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < Overcommit*w.slots && own[w] < w.slots }
 	var hosts []*worker
 	for _, w := range s.workers {
-		if hasRoom(w) && !round.Excluded[q.job.ID][w.id] {
+		if hasRoom(w) && !w.noExtra && !round.Excluded[q.job.ID][w.id] {
 			hosts = append(hosts, w)
 		}
 	}
@@ -64,7 +65,7 @@ func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
 		if t == nil {
 			return
 		}
-		if len(t.Failures)+len(t.CutOff) > 0 { // perhaps it had to give way for lack of memory, as would the tasks after it
+		if hosts = s.suitable(hosts, t, round.Excluded[q.job.ID]); len(hosts) == 0 {
 			q.offer(t.Stage, t.Index)
 			return
 		}
@@ -76,6 +77,17 @@ func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
 			hosts = append(hosts, w)
 		}
 	}
+}
+
+// suitable removes the hosts that a task should not get. Where it was interrupted, it may have had to give way, as would the tasks after it.
+func (s *Scheduler) suitable(hosts []*worker, t *state.Task, excluded map[string]bool) []*worker {
+	if len(t.Failures)+len(t.CutOff) == 0 {
+		return hosts
+	}
+	choosy := s.hasUnavoided(t, excluded)
+	return slices.DeleteFunc(hosts, func(w *worker) bool {
+		return choosy && t.Avoids(w.id) || slices.ContainsFunc(t.Failures, func(f state.Failure) bool { return f.Worker == w.id && f.Class == fault.Interrupted })
+	})
 }
 
 // pending returns about how many more slots the job could fill now.

@@ -2,7 +2,9 @@ package schedule
 
 import (
 	"testing"
+	"time"
 
+	"fletch/fault"
 	"fletch/master/state"
 )
 
@@ -24,7 +26,7 @@ func TestExtraAttempts(t *testing.T) {
 	addJob(t, m, "a", 9)
 	large := assign("a0:w1 a1:w2 a2:w1 a3:w2")
 	addJob(t, m, "b", 9)
-	small := assign("b0:w1 b1:w2")
+	assign("b0:w1 b1:w2")
 	addJob(t, m, "c", 9)
 	assign("c0:w2")
 	if running, pending := s.Tasks(); running != 7 || pending != 20 {
@@ -34,13 +36,21 @@ func TestExtraAttempts(t *testing.T) {
 	commit(t, m, large.Starts[0].Attempt, round.Now)
 	s.End(large.Starts[0].Attempt)
 	assign("") // w1 is full, and all jobs have their share
+}
 
-	mustApply(t, m, state.Cancel{Job: "c"})
-	s.Assign(m.Active(), round)
-	mustApply(t, m, state.Fail{Attempt: small.Starts[1].Attempt, At: round.Now})
-	s.End(small.Starts[1].Attempt)
-	round.Now = round.Now.Add(state.LongestPause)
-	assign("") // a task that has failed waits for a slot
+// TestExtraAfterFailure checks that only a task that may have had to give way waits for a slot.
+func TestExtraAfterFailure(t *testing.T) {
+	for class, want := range map[fault.Class]string{fault.Retryable: "b0:w1", fault.Interrupted: ""} {
+		m, s, now := state.New(), New(), time.Unix(1000, 0)
+		s.Put(Worker{ID: "w1", Slots: 1})
+		addJob(t, m, "a", 9)
+		addJob(t, m, "b", 9)
+		extra := s.Assign(m.Active(), Round{Now: now, Term: 1}).Starts[1].Attempt
+		mustApply(t, m, state.Fail{Attempt: extra, Class: class, Worker: "w1", Epoch: epochOf(m, "w1"), At: now})
+		s.End(extra)
+		wantStarts(t, s.Assign(m.Active(), Round{Now: now.Add(time.Second), Term: 1, Next: 10}), want)
+		wantStarts(t, Assign(m.Active(), []Worker{{ID: "w2", Slots: 1, NoExtra: true}}, Round{Term: 2}), "a0:w2")
+	}
 }
 
 func TestPriorities(t *testing.T) {

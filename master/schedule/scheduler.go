@@ -48,7 +48,7 @@ func New() *Scheduler {
 // Put replaces all that is known about a worker. A worker that can't take orders for a while has no slots.
 func (s *Scheduler) Put(w Worker) {
 	s.Remove(w.ID)
-	known := &worker{id: w.ID, slots: w.Slots, index: notInHeap}
+	known := &worker{id: w.ID, slots: w.Slots, noExtra: w.NoExtra, index: notInHeap}
 	s.workers[w.ID] = known
 	s.slots += w.Slots
 	for _, id := range w.Running {
@@ -200,12 +200,20 @@ func (s *Scheduler) pick(t *state.Task, excluded map[string]bool) *worker {
 	if w := s.free.first(func(w *worker) bool { return !excluded[w.id] && !t.Avoids(w.id) }); w != nil {
 		return w
 	}
-	for _, w := range s.workers {
-		if w.slots > 0 && !excluded[w.id] && !t.Avoids(w.id) {
-			return nil
-		}
+	if s.hasUnavoided(t, excluded) {
+		return nil
 	}
 	return s.free.first(func(w *worker) bool { return !excluded[w.id] })
+}
+
+// hasUnavoided reports whether a task could run, now or later, on a worker that it does not avoid.
+func (s *Scheduler) hasUnavoided(t *state.Task, excluded map[string]bool) bool {
+	for _, w := range s.workers {
+		if w.slots > 0 && !excluded[w.id] && !t.Avoids(w.id) {
+			return true
+		}
+	}
+	return false
 }
 
 // start starts a task on a worker.

@@ -9,6 +9,7 @@ import (
 type worker struct {
 	id      string
 	slots   int
+	noExtra bool
 	running int // attempts that fill a slot
 	calling int // attempts that make calls
 	index   int // among the free workers, or notInHeap

@@ -119,7 +119,7 @@ func (t *attempt) begin() {
 			t.reads[int(x.GetExchange())] = append(t.reads[int(x.GetExchange())], t.agent.world.written[p.GetAttempts()[i]])
 		}
 	}
-	if t.readPieces() {
+	if t.readPieces() && !t.outlastsHolder() {
 		t.fetch()
 	}
 }

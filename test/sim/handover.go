@@ -3,6 +3,7 @@ package sim
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"fletch/api"
@@ -71,6 +72,18 @@ func (a *agent) copyOutputs(m *api.CopyOrder) {
 			})
 		})
 	}
+}
+
+// outlastsHolder sometimes gives notice to a worker that the attempt reads from, and reads only a while later. It reports whether it did.
+func (t *attempt) outlastsHolder() bool {
+	w := t.agent.world
+	if !w.churn || w.now >= w.luck.until || len(t.holders) == 0 || w.scale == large || !w.chance(1, 10) {
+		return false
+	}
+	id, _, _ := strings.Cut(pick(w, t.holders).address, ":")
+	w.after(0, func() { w.reclaim(w.byName[id]) })
+	t.agent.process.after(w.between(0, 10*time.Second), t.fetch)
+	return true
 }
 
 // follow redirects an attempt to the holders in a new list. Programs before version 1.8, which know no steps, can't do that.

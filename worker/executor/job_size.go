@@ -28,7 +28,10 @@ func checkSize(g *plan.Graph, stages []plan.Stage, facts plan.Facts, listing *ap
 	}
 	for i := range stages {
 		s := &stages[i]
-		tasks := len(facts.Splits[s.Root]) // small partitions share tasks, so the number is known only for sources
+		tasks := len(facts.Splits[s.Root])
+		if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning == plan.ByRow { // of other exchanges, small partitions share tasks
+			tasks = s.Partitions
+		}
 		for k, out := range s.Outputs {
 			if n := s.OutputPartitions[k]; tasks*n > maxBlocks && g.Nodes[out].Checkpoint == nil {
 				return fmt.Errorf("%s: %d tasks times %d partitions make more than %d blocks, the limit: use at most %d partitions",
