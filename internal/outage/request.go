@@ -9,6 +9,7 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"unicode"
 )
 
 const (
@@ -119,6 +120,9 @@ type Status struct {
 	Answer string        // to the request that has waited longest; empty if the store answers
 	Waited time.Duration // by that request
 }
+
+// HasHTTPStatus reports whether the answer is the store's own, as opposed to silence or the error of a connection.
+func (s Status) HasHTTPStatus() bool { return s.Answer != "" && unicode.IsDigit(rune(s.Answer[0])) }
 
 // Statuses returns the stores that this process waits for, and then the others that have answered since a time.
 func Statuses(since time.Time) []Status {

@@ -14,18 +14,29 @@ import (
 func (l *Coordinator) observeStores(now time.Time, w *worker, statuses []*api.StoreStatus) {
 	for _, s := range statuses {
 		if j := cmp.Or(l.jobs[s.GetJob()], l.drafts[s.GetJob()]); j != nil {
-			l.announce(now, j, j.outages.Observe(now, w.id, s.Plain()))
+			l.observeStore(now, w, j, s.Plain())
 		}
 	}
+}
+
+// observeStore adds a draft to the state once its store responds with errors. A store that can't be reached may be a wrong endpoint, which has to
+// fail the submission.
+func (l *Coordinator) observeStore(now time.Time, w *worker, j *job, s outage.Status) {
+	events := j.outages.Observe(now, w.id, s)
+	if j.addUnlisted != nil && s.HasHTTPStatus() && j.outages.Waits() != "" {
+		text := "waiting for " + j.outages.Waits()
+		j.addUnlisted(now, text)
+		if len(events) == 0 { // the outage began earlier, and a draft has no events
+			l.note(j.state.ID, now, text)
+		}
+	}
+	l.announce(now, j, events)
 }
 
 // announce logs the beginnings and ends of outages, and adds them to a job's events.
 func (l *Coordinator) announce(now time.Time, j *job, events []outage.Event) {
 	for _, e := range events {
 		l.config.Log.Log(context.Background(), e.Level, e.Text, "job", j.state.ID)
-		if j.addUnlisted != nil {
-			j.addUnlisted(now, e.Text)
-		}
 		l.note(j.state.ID, now, e.Text) // the state refuses it if the job is still a draft
 	}
 }

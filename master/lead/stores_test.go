@@ -57,6 +57,19 @@ func TestOutageAtSubmission(t *testing.T) {
 	w.wantSucceeded("a")
 }
 
+// TestUnreachableAtSubmission checks that what may be a wrong endpoint can still fail the submission.
+func TestUnreachableAtSubmission(t *testing.T) {
+	w := newWorld(t)
+	one := w.workers(at(api.Step_LIST, hangs))[0]
+	result := w.offer(graphOf("a"), true)
+	one.store("connection refused")
+	if _, waits := w.leader.Submitting("a"); *result != "waiting" || waits != "store s3://b: connection refused" {
+		t.Fatalf("the answer is %q, and it waits for %q", *result, waits)
+	}
+	one.store("503")
+	w.wantOutage("store s3://b: 503", "waiting for store s3://b: 503")
+}
+
 // TestSubmitting has a job that can't be added before it is listed.
 func TestSubmitting(t *testing.T) {
 	w := newWorld(t)
