@@ -185,7 +185,7 @@ func (a *agent) hello() *api.Hello {
 // welcome adopts the epoch that a leader names. Everything of an older epoch is dropped.
 func (a *agent) welcome(m *api.Welcome) error {
 	if m.GetTerm() < a.term {
-		return fmt.Errorf("it leads term %d, but there was already a leader of term %d", m.GetTerm(), a.term)
+		return fmt.Errorf("%w: %d after %d", errEarlierTerm, m.GetTerm(), a.term)
 	}
 	if want := a.config.Cluster; want != "" && want != m.GetCluster() {
 		return fault.WithClass(fault.Permanent, fmt.Errorf("it is a master of cluster %s, but this worker belongs to %s: correct --cluster or --master", m.GetCluster(), want))

@@ -87,6 +87,7 @@ type waits struct {
 	shrink  time.Duration // for an executor to adapt to a smaller share
 	send    time.Duration // for the reader of a log to take a piece
 	search  time.Duration // for a leader to be found before a warning is logged
+	deposed time.Duration // for a leader to notice that it has a successor
 	backoff time.Duration // the longest pause between two questions to a master
 	release time.Duration // for the leader to release a worker whose time to leave is up
 	late    time.Duration // for a master to welcome the worker before other masters are asked whether they lead
@@ -109,6 +110,7 @@ var defaultWaits = waits{
 	shrink:  5 * time.Second,
 	send:    30 * time.Second,
 	search:  5 * time.Second,
+	deposed: 10 * time.Second,
 	backoff: 250 * time.Millisecond,
 	release: 2 * time.Second,
 	late:    500 * time.Millisecond,

@@ -24,6 +24,7 @@ type link struct {
 	agent   *agent
 	masters masters
 	former  []string                        // incarnations: see rejoin
+	behind  time.Time                       // since when only leaders of earlier terms have answered, or zero
 	wakeup  chan struct{}                   // capacity 1: there are ends of attempts to report
 	leader  atomic.Pointer[string]          // the leader's address while its stream is up
 	rates   *queue.Queue[*api.RateRequests] // for the leader
@@ -64,6 +65,9 @@ func (l *link) run(ctx context.Context) error {
 			l.agent.config.Log.Warn("lost the leader, attempts continue", "master", address, "error", err)
 			pauses.Reset()
 			first, known, refusal = timeouts{waits.late, waits.welcome}, true, ""
+			l.behind = time.Time{}
+		case errors.Is(err, errEarlierTerm):
+			l.refuseEarlierTerm(address, err)
 		case errors.Is(err, api.ErrNewMasters):
 			l.rejoin(address)
 			known = true

@@ -1,5 +1,10 @@
 package worker
 
+import (
+	"errors"
+	"time"
+)
+
 // maxFormer limits how many former incarnations a worker remembers.
 const maxFormer = 16
 
@@ -9,6 +14,21 @@ func (l *link) rejoin(master string) {
 	l.agent.config.Log.Warn("the masters were rebuilt or restored: dropping all jobs, and joining the new cluster", "master", master)
 	if former, ok := ask(l.agent, l.agent.startOver); ok {
 		l.former = append(l.former[max(0, len(l.former)+1-maxFormer):], former)
+	}
+}
+
+var errEarlierTerm = errors.New("it leads an earlier term")
+
+// refuseEarlierTerm handles a leader whose term is over. A deposed leader soon steps down. If it does not, the masters' directories were rolled
+// back, or masters before version 1.8 were rebuilt. Starting over is safe either way, because only a real leader can register a new incarnation.
+func (l *link) refuseEarlierTerm(master string, why error) {
+	config := &l.agent.config
+	if l.behind.IsZero() {
+		l.behind = time.Now()
+		config.Log.Warn("refused a leader", "master", master, "error", why)
+	} else if time.Since(l.behind) >= config.waits.deposed {
+		config.Log.Warn("the masters have returned to an earlier state: dropping all jobs, and joining them again", "master", master)
+		ask(l.agent, l.agent.startOver) // not a former incarnation: these masters know it, and would refuse the worker
 	}
 }
 

@@ -36,3 +36,22 @@ func TestRejoin(t *testing.T) {
 		t.Errorf("it reports attempts of the old cluster: %v", beat)
 	}
 }
+
+// TestRolledBack has masters that know the worker, but stay in an earlier term.
+func TestRolledBack(t *testing.T) {
+	b := newBench(t, func(c *Config) { c.waits.deposed = 0 })
+	s := b.master.connected()
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(5, 1) })
+	s.cut()
+	s = b.master.connected()
+	b.master.set(func(m *fakeMaster) { m.welcome = welcomeOf(4, 1) })
+	s.cut()
+	for range 2 {
+		if b.master.session().accepted() {
+			t.Fatal("the worker follows the leader of an earlier term")
+		}
+	}
+	if h := b.master.connected().hello; h.Epoch != 0 || h.Incarnation == s.hello.Incarnation || len(h.Former) > 0 {
+		t.Errorf("Hello: %v", h)
+	}
+}
