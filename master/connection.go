@@ -17,6 +17,7 @@ import (
 type workersServer struct {
 	api.UnimplementedWorkersServer
 	*Master
+	refusals refusals
 }
 
 // helloTimeout is how long a worker may take to introduce itself.
@@ -67,7 +68,7 @@ func (s *workersServer) Connect(stream api.Workers_ConnectServer) error {
 			if errors.Is(why, io.EOF) {
 				return nil
 			}
-			if fault.ClassOf(why) == fault.Permanent {
+			if fault.ClassOf(why) == fault.Permanent && s.refusals.isNew(time.Now(), why.Error()) {
 				l.config.Log.Warn("refused a worker", "reason", why)
 			}
 			return why
