@@ -37,6 +37,12 @@ type answer struct {
 	err     error
 }
 
+// leads reports whether the leader has answered at its advertised address. A tunnel from that address may end at a follower, which masters before
+// version 1.8 don't reveal.
+func (a answer) leads() bool {
+	return a.status.GetLeader() == a.address && (a.status.GetLeads() || !a.status.GetForwards())
+}
+
 // forwards reports whether calls to the address would reach a leader.
 func (a answer) forwards() bool { return a.status.GetForwards() && a.status.GetLeader() != "" }
 
@@ -92,7 +98,7 @@ func (c *Client) ask(ctx context.Context, wait time.Duration, indirect bool) (le
 		switch {
 		case a.err != nil && (err == nil || configured || isFinal(a.err)) && !isFinal(err):
 			err = a.failure()
-		case a.status.GetLeader() == a.address:
+		case a.leads():
 			return route{address: a.address}, nil
 		case indirect && configured && a.forwards():
 			if leader = (route{a.address, true}); !slices.Contains(a.named(), a.address) {

@@ -18,11 +18,12 @@ type follower struct {
 	api.UnimplementedClusterServer
 	leader, cluster string
 	others          []*api.Master
+	leads           bool
 	refusal         error
 }
 
 func (f *follower) Status(context.Context, *api.StatusRequest) (*api.StatusReply, error) {
-	return &api.StatusReply{Cluster: f.cluster, Leader: f.leader, Masters: f.others, Forwards: true}, f.refusal
+	return &api.StatusReply{Cluster: f.cluster, Leader: f.leader, Masters: f.others, Leads: f.leads, Forwards: true}, f.refusal
 }
 
 func (f *follower) ListJobs(ctx context.Context, _ *api.ListJobsRequest) (*api.ListJobsReply, error) {
@@ -50,14 +51,15 @@ func (f *follower) serve(t *testing.T, address string) string {
 
 // TestOneAddress gives the client no other way to the leader than a follower.
 func TestOneAddress(t *testing.T) {
-	good, foreign := loopback.Address(), loopback.Address()
+	good, foreign, shadowed := loopback.Address(), loopback.Address(), loopback.Address()
 	(&follower{cluster: "ours", leader: loopback.Address(), others: []*api.Master{{Address: good}}}).serve(t, good)
-	(&follower{cluster: "theirs", leader: foreign}).serve(t, foreign)
+	(&follower{cluster: "theirs", leader: foreign, leads: true}).serve(t, foreign)
 	cutOff := (&follower{cluster: "ours", others: []*api.Master{{Address: foreign}}}).serve(t, loopback.Address())
 	for name, address := range map[string]string{
-		"advertised": good,
-		"tunnel":     loopback.Balancer(t, good),
-		"balancer":   loopback.Balancer(t, cutOff, good),
+		"advertised":       good,
+		"tunnel":           loopback.Balancer(t, good),
+		"balancer":         loopback.Balancer(t, cutOff, good),
+		"leader's address": (&follower{cluster: "ours", leader: shadowed}).serve(t, shadowed),
 	} {
 		c, err := New(Config{Masters: []string{address}, Timeout: time.Minute})
 		if err != nil {
