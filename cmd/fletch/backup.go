@@ -9,6 +9,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/internal/sealed"
@@ -39,6 +40,9 @@ replaces FILE once it is complete and verified.`,
 		if err != nil {
 			return err
 		}
+		if len(backup.Jobs) == 0 && hasJobs(path) { // a scheduled backup may run between the loss of the masters and their restore
+			return fmt.Errorf("the backup in %s has jobs, and these masters have none: restore it, or name another file", path)
+		}
 		if err := replaceDurably(path, file); err != nil {
 			return fmt.Errorf("write %s: %w", path, err)
 		}
@@ -47,6 +51,19 @@ replaces FILE once it is complete and verified.`,
 	}, config.Section{Settings: []config.Setting{
 		{Name: "stale", Usage: "save what the one master of --master has on its disk, which needs no leader", Value: config.Switch(&stale), FlagOnly: true},
 	}})
+}
+
+// hasJobs reports whether a file is a readable backup with jobs.
+func hasJobs(path string) bool {
+	if info, err := os.Stat(path); err != nil || info.Size() > api.MaxBackupBytes {
+		return false
+	}
+	file, err := os.ReadFile(path)
+	if err != nil {
+		return false
+	}
+	backup, err := replica.DecodeBackup(file)
+	return err == nil && len(backup.Jobs) > 0
 }
 
 // replaceDurably writes a file that only this user can read. After a failure or a crash, an earlier file is intact.

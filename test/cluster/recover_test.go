@@ -73,6 +73,7 @@ func TestRecover(t *testing.T) {
 		t.Errorf("the workers are %v, and were %v", c.Workers, workers)
 	}
 	wantText(t, c.Logs(), "joining the new cluster")
+	c.Complains(t, 1, "these masters have none", "master", "backup", dir+"/backup")
 	c.Complains(t, 1, "not a backup", "master", "restore", dir+"/done/_SUCCESS")
 	wantText(t, throughFollower(t, c).Run(t, 0, "master", "restore", dir+"/backup").Stdout, unfinished+": ")
 
