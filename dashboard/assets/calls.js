@@ -30,7 +30,7 @@ export function callsOf(journal, stage, status) {
 }
 
 // callRate says how many requests a stage's calls have answered in a unit of time.
-export function callRate({ done, failed, time }) {
+function callRate({ done, failed, time }) {
   const rate = (done + failed) / Math.max(time / 1e6, 0.001);
   return rate > 0 && rate < 10 ? `${count(60 * rate)}/min` : `${count(rate)}/s`;
 }

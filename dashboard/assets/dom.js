@@ -3,6 +3,9 @@
 
 const svg = 'http://www.w3.org/2000/svg';
 
+// inert replaces the characters that would reorder the text after them, such as U+202E, by a visible mark.
+export const inert = (text) => String(text).replace(/[\u202a-\u202e\u2066-\u2069]/g, '\ufffd');
+
 // h describes an element. Children that are null or false are left out. The attribute key tells siblings apart whose order changes. ref is called with
 // the element after each update.
 export function h(name, attributes, ...children) {
@@ -50,7 +53,7 @@ function make(parent, w) {
 
 function update(node, w) {
   if (w.name === undefined) {
-    const text = String(w);
+    const text = inert(w);
     if (node.data !== text) node.data = text;
     return;
   }
@@ -83,6 +86,6 @@ function set(node, name, value) {
   } else if (value === null || value === undefined || value === false) {
     node.removeAttribute(name);
   } else {
-    node.setAttribute(name, value === true ? '' : value);
+    node.setAttribute(name, value === true ? '' : inert(value));
   }
 }

@@ -12,16 +12,16 @@ function layersOf(stages) {
   return layers;
 }
 
-// graph shows the stages. selected is the one whose tasks are shown, and picked the same, or null unless the user has chosen it.
+// graph shows the stages. selected is the one whose tasks are shown, and picked the same, or null unless the user or the advice has chosen it.
 export function graph({ journal, status, selected, picked, select }) {
   const stages = journal.stages.filter((s) => !s.skipped);
   const layers = layersOf(stages);
   const rows = new Map();
-  const total = status ? status.seconds * 1e6 : journal.ended?.at ?? journal.latest;
+  const shares = sharesOf(journal, stages);
   const cards = stages.map((s) => {
     const layer = layers.get(s.id);
     rows.set(layer, (rows.get(layer) ?? 0) + 1);
-    return card({ journal, stage: s, calls: concurrencyOf(s) > 0 && callsOf(journal, s, status), live: status?.stages?.find((l) => l.id === s.id), took: elapsed(journal, s, status), total, layer, row: rows.get(layer), chosen: s.id === selected, select });
+    return card({ journal, stage: s, calls: concurrencyOf(s) > 0 && callsOf(journal, s, status), live: status?.stages?.find((l) => l.id === s.id), took: elapsed(journal, s, status), part: shares.get(s.id), layer, row: rows.get(layer), chosen: s.id === selected, select });
   });
   const edges = stages.flatMap((s) => s.after.filter((id) => layers.has(id)).map((id) => ({ from: id, to: s.id, bytes: moved(journal, journal.stages[id]) })));
   const arrange = (node) => {
@@ -32,10 +32,20 @@ export function graph({ journal, status, selected, picked, select }) {
   return h('div', { class: 'graph', ref: arrange }, h('svg', { class: 'edges', 'aria-hidden': 'true', own: true }), cards);
 }
 
+// sharesOf divides 100 percent among the stages, by the time of their attempts: their own times overlap. Only a job that has succeeded has
+// shares, so that none looks like progress.
+function sharesOf(journal, stages) {
+  const total = stages.reduce((n, s) => n + figures(journal, s).spent, 0);
+  if (journal.ended?.job.state !== 'succeeded' || stages.length < 2 || total <= 0) return new Map();
+  const exact = stages.map((s) => [s.id, (100 * figures(journal, s).spent) / total]).sort(([, a], [, b]) => (b % 1) - (a % 1));
+  const roundedUp = exact.reduce((left, [, x]) => left - Math.floor(x), 100);
+  return new Map(exact.map(([id, x], i) => [id, Math.floor(x) + (i < roundedUp ? 1 : 0)]));
+}
+
 // moved returns what a stage has sent to the next one, or nothing if it writes several exchanges.
 const moved = (journal, stage) => (stage.writes.filter((id) => journal.operators.get(id).kind === 'exchange').length === 1 ? figures(journal, stage).shuffled : 0);
 
-function card({ journal, stage, calls, live, took, total, layer, row, chosen, select }) {
+function card({ journal, stage, calls, live, took, part, layer, row, chosen, select }) {
   const sum = figures(journal, stage);
   const done = live?.completed ?? sum.done;
   const began = stage.planned !== null;
@@ -43,13 +53,14 @@ function card({ journal, stage, calls, live, took, total, layer, row, chosen, se
   const rowsIn = Math.max(live?.metrics.rows_in ?? 0, sum.rowsIn);
   const bytesIn = Math.max(live?.metrics.bytes_in ?? 0, sum.bytesIn);
   return h('button', { key: stage.id, type: 'button', class: `stage ${state}${stage.loop ? ' looped' : ''}`, 'aria-pressed': String(chosen), 'data-stage': stage.id, onclick: () => select(stage.id), style: { '--layer': layer, '--row': row } },
-    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`, stage.loop > 0 && ' ↻'), h('span', null, began ? `${duration(took)} · ${percent(total > 0 ? took / total : 0)}` : 'not begun')),
+    h('span', { class: 'head' }, h('strong', null, `Stage ${stage.id}`, stage.loop > 0 && ' ↻'), h('span', null, { waiting: 'not begun', running: `running for ${duration(took)}`, unfinished: `stopped after ${duration(took)}`, done: duration(took) }[state])),
     h('span', { class: 'operators' }, stage.operators.map((o) => h('span', null, h('b', null, o.op), ' ', h('code', null, o.site ?? '')))),
     began && h('span', { class: 'figures' },
       h('span', null, `${count(done)} of ${several(stage.tasks, 'task')}`),
       h('span', null, `${several(rowsIn, 'row')} in${sum.rowsOut ? `, ${count(sum.rowsOut)} out` : ''}`),
       calls && h('span', null, `${count(calls.answered)} answered`),
       bytesIn > 0 && h('span', null, `${bytes(bytesIn)} read`),
+      part !== undefined && h('span', null, `${part || '<1'}% of the job's task time`),
       sum.spilled > 0 && h('span', { class: 'warn' }, `${bytes(sum.spilled)} spilled`)),
     state === 'running' && !stage.loop && h('progress', { max: '1', value: String(calls ? Math.min(0.99, calls.share) : share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
     sum.time > 0 && phases(sum, stage));

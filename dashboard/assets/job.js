@@ -1,21 +1,23 @@
 // The page of one job. It shows what the journal says, and what the master knows of a job that is still running.
 
-import { advise, inputsOf } from './advice.js';
 import { callsTable, concurrencyOf } from './calls.js';
 import { h, inPlaces } from './dom.js';
+import { eventList } from './events.js';
 import { graph, parts } from './graph.js';
 import { elapsed, figures, runningAttempts } from './journal.js';
 import { LogsView } from './logs.js';
 import { loops } from './loops.js';
-import { outcome, tasks, where } from './spread.js';
-import { ago, bytes, count, day, duration, moment, percent, several } from './text.js';
+import { outcome, spreadTable, where } from './spread.js';
+import { StackView } from './stack.js';
+import { TaskList } from './tasks.js';
+import { ago, bytes, count, day, duration, percent, several } from './text.js';
 import { Timeline } from './timeline.js';
 
-const adviceShare = 0.01; // of the time
-const advicePause = 10000; // milliseconds, at most
+const listedRunning = 2000; // attempts that a master lists at most
+const listedUnfinished = 1000; // and that a journal does
 
 export class JobView {
-  constructor(journal, redraw) {
+  constructor(journal, redraw, fetchStack) {
     this.journal = journal;
     this.redraw = redraw;
     this.status = null; // the master's latest answer; null in a report
@@ -24,29 +26,23 @@ export class JobView {
     this.stage = null; // that the user has chosen
     this.pointed = null; // the attempt under the pointer
     this.actions = []; // buttons
-    this.advised = { of: null, seen: '', ended: false, list: null, until: 0 };
-    this.advising = false;
+    this.advice = null; // null if it is unknown: a leader before version 1.8 gives none
     this.partial = false; // some of what happened is missing
+    this.stack = new StackView(redraw, fetchStack);
+    this.taskList = new TaskList(redraw, (name, title) => this.stack.show(name, title));
+    this.shownEvents = { of: null, length: 0, content: null };
+    this.drawn = false;
   }
 
-  // advice returns the latest advice; null before the first one. It is computed after what has changed was drawn. For a large job that takes a while, so
-  // it is done seldom.
-  advice() {
-    const { journal, status, advised } = this;
-    const seen = `${journal.attempts.length} ${status?.seconds}`;
-    const stale = advised.of !== journal || Boolean(journal.ended) !== advised.ended || (seen !== advised.seen && performance.now() > advised.until);
-    if (stale && !this.advising) {
-      this.advising = true;
-      const running = this.running();
+  // settled tells whether the first frame is drawn. Long lists take a while, so they follow it.
+  settled() {
+    if (!this.drawn) {
       requestAnimationFrame(() => setTimeout(() => {
-        const began = performance.now();
-        const list = advise(journal, running, status);
-        this.advising = false;
-        this.advised = { of: journal, seen, ended: Boolean(journal.ended), list, until: began + Math.min((performance.now() - began) / adviceShare, advicePause) };
+        this.drawn = true;
         this.redraw();
       }));
     }
-    return advised.list;
+    return this.drawn;
   }
 
   render() {
@@ -60,25 +56,25 @@ export class JobView {
     const logs = journal.logs.length > 0 ? journal.logs : this.logs.lines;
     return inPlaces([
       h('header', { class: 'title' },
-        h('h1', null, begin?.name ?? job.name, ' ', h('span', { class: `state ${state}` }, state)),
-        h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && ` by ${begin?.user ?? job.user}`, ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), `, ${{ running: 'running for', waiting: 'waiting for' }[state] ?? 'took'} ${duration(took)}`),
+        h('h1', null, h('bdi', null, begin?.name ?? job.name), ' ', h('span', { class: `state ${state}` }, state)),
+        h('p', null, h('code', null, begin?.id ?? job.id), (begin?.user ?? job?.user) && [' by ', h('bdi', null, begin?.user ?? job.user)], ', submitted ', h('time', { datetime: submitted.toISOString(), title: day(submitted) }, status ? ago(submitted) : day(submitted)), `, ${{ running: 'running for', waiting: 'waiting for' }[state] ?? 'took'} ${duration(took)}`),
         h('p', { class: 'actions' }, this.actions)),
-      (this.partial || begin?.partial) && h('p', { class: 'notice' }, 'Some of what happened is missing here: this master was away, or the journal is full.'),
+      job?.waits && h('p', { class: 'notice waits', role: 'status' }, h('b', null, 'Waiting:'), ' ', job.waits),
+      this.hasGaps() && h('p', { class: 'notice' }, 'Some of what happened is missing here: this master was away, or the journal is full.'),
       !begin && this.stagesOf(job),
-      job?.waits && h('p', { class: 'notice' }, `Waiting: ${job.waits}`),
       job?.warnings?.length > 0 && h('section', { 'aria-label': 'warnings' }, job.warnings.map((text) => h('p', { class: 'notice' }, `Warning: ${text}`))),
       job?.notes?.length > 0 && h('section', { 'aria-label': 'earlier jobs' }, job.notes.map((text) => h('p', { class: 'hint' }, text))),
       job?.error && h('section', { class: 'failure', 'aria-label': 'error' }, h('h2', null, state === 'cancelled' ? 'Why it was cancelled' : 'Why it failed'), h('pre', null, job.error)),
       begin && this.renderAdvice(state),
       this.summary(job),
       begin && callsTable(journal, status),
-      begin && h('section', null, h('h2', null, 'Stages'), loops(journal), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
+      begin && h('section', null, h('h2', null, 'Stages'), loops(journal), graph({ journal, status, selected: this.chosen()?.id, picked: this.stage ?? this.advised() ?? null, select: (id) => this.select(this.stage === id ? null : id) }), h('p', { class: 'hint' }, 'Choose a stage to see its tasks below.')),
       begin && this.renderTimeline(),
       begin && this.chosen() && this.renderTasks(this.chosen()),
       this.results(job),
       this.events(),
-      // Many lines take long to lay out, so they follow the first frame, like the advice.
-      (begin ? this.advised.list : logs.length > 0) && this.logsView.render(logs, submitted, this.logs.dropped),
+      this.settled() && (Boolean(begin) || logs.length > 0) && this.logsView.render(logs, submitted, this.logs.dropped),
+      this.stack.render(),
     ]);
   }
 
@@ -95,18 +91,32 @@ export class JobView {
     this.redraw();
   }
 
-  // chosen returns the stage that the user has chosen, or else the one that took the longest.
+  // chosen returns the stage that the user has chosen, or else that of the advice, or else the one that took the longest.
   chosen() {
     const { journal, status } = this;
     const stages = journal.stages.filter((s) => !s.skipped);
-    return stages.find((s) => s.id === this.stage) ?? stages.reduce((most, s) => (!most || elapsed(journal, s, status) > elapsed(journal, most, status) ? s : most), null);
+    return stages.find((s) => s.id === (this.stage ?? this.advised())) ?? stages.reduce((most, s) => (!most || elapsed(journal, s, status) > elapsed(journal, most, status) ? s : most), null);
+  }
+
+  // advised returns the ID of the stage that the first advice about a stage names.
+  advised() {
+    return this.advice?.find((a) => a.stage >= 0)?.stage;
   }
 
   renderAdvice(state) {
-    const list = this.advice();
-    if (!list) return null;
-    if (list.length === 0) return state === 'succeeded' ? h('p', { class: 'hint' }, 'Nothing stands out: no stage waits for one task, a slow worker, or memory.') : null;
-    return h('section', { class: 'advice' }, h('h2', null, 'What to do'), h('ul', null, list.map((a) => h('li', { 'data-kind': a.kind }, a.text, ' ', h('button', { type: 'button', class: 'link', onclick: () => this.select(a.stage) }, `stage ${a.stage}`)))));
+    const { advice } = this;
+    if (!advice) return null;
+    if (advice.length === 0) return state === 'succeeded' && !this.hasGaps() && h('p', { class: 'hint' }, 'Nothing stands out: little or no time went to lost work, retries, waiting or stragglers.');
+    const visit = (id) => {
+      this.select(id);
+      document.getElementById('tasks').scrollIntoView();
+    };
+    return h('section', { class: 'advice' }, h('h2', null, 'What to do'), h('ul', null, advice.map((a) => h('li', { 'data-kind': a.kind }, a.text, ' ',
+      a.stage >= 0 && h('button', { type: 'button', class: 'link', onclick: () => visit(a.stage) }, `Tasks of stage ${a.stage}`)))));
+  }
+
+  hasGaps() {
+    return Boolean(this.partial || this.journal.partial);
   }
 
   summary(job) {
@@ -134,16 +144,19 @@ export class JobView {
   }
 
   renderTasks(stage) {
-    const running = this.running().filter((a) => a[this.journal.column.stage] === stage.id);
-    const any = stage.attempts.length + running.length > 0;
-    return h('section', { id: 'tasks' }, h('h2', null, `Tasks of stage ${stage.id}`), this.keys(stage), this.unfinished(stage), any ? tasks(this.journal, stage, running) : !this.journal.ended && h('p', { class: 'hint' }, 'None has begun yet.'));
+    const { journal } = this;
+    const running = this.running();
+    const complete = Boolean(this.status ?? journal.ended) && !this.hasGaps() && running.length < listedRunning && journal.unfinished.length < listedUnfinished;
+    return h('section', { id: 'tasks' }, h('h2', null, `Tasks of stage ${stage.id}`),
+      h('div', null, this.keys(stage), this.unfinished(stage), spreadTable(journal, stage)),
+      this.drawn && this.taskList.render(journal, stage, running, complete));
   }
 
   // unfinished names the tasks that a job which has ended did not finish.
   unfinished(stage) {
     const { journal } = this;
     const left = stage.tasks - figures(journal, stage).done;
-    if (!journal.ended || journal.ended.job.state === 'succeeded' || left <= 0 || stage.loop || this.partial || journal.job.partial) return null;
+    if (!journal.ended || journal.ended.job.state === 'succeeded' || left <= 0 || stage.loop || this.hasGaps()) return null;
     const named = [];
     for (let task = 0; task < stage.tasks && named.length < 10; task++) {
       if (!stage.winners[task] || !journal.counts(stage.winners[task])) named.push(task);
@@ -154,7 +167,8 @@ export class JobView {
   // keys names the most frequent key of what a stage reads or sends on, also if that does no harm.
   keys(stage) {
     const { keys, operators } = this.journal;
-    const exchanges = new Set([...inputsOf(this.journal, stage).map(({ operator }) => operator.id), ...stage.writes]);
+    const [root] = stage.operators;
+    const exchanges = new Set([...(root?.kind === 'join' ? root.inputs : [root?.id]), ...stage.writes]);
     return [...exchanges].filter((id) => keys.has(id)).map((id) => h('p', null,
       `${percent(keys.get(id).share)} of the records that ${operators.get(id).op} takes have the key “${keys.get(id).key}”.`,
       operators.get(id).combines && ' They are folded before the shuffle, so that costs nothing.'));
@@ -162,7 +176,7 @@ export class JobView {
 
   renderTimeline() {
     const { journal } = this;
-    const label = `Timeline: ${several(journal.attempts.length, 'attempt')} on ${several(journal.workers.size, 'worker')}. The slowest ones are in the table below. The arrow keys choose an attempt; plus, minus and 0 zoom.`;
+    const label = `Timeline: ${several(journal.attempts.length, 'attempt')} on ${several(journal.workers.size, 'worker')}. They are in the table below. The arrow keys choose an attempt; plus, minus and 0 zoom.`;
     const calls = journal.stages.some(concurrencyOf);
     const legend = [...parts.map(([part, name]) => [part, calls && part === 'work' ? 'working or calling' : name]), ['failed', 'failed'], ['lost', 'lost or repeated'], ...(this.status?.state === 'running' ? [['running', 'still running']] : journal.unfinished.length > 0 ? [['running', 'not finished']] : [])];
     return h('section', null,
@@ -208,7 +222,10 @@ export class JobView {
   events() {
     const { notes, job } = this.journal;
     if (notes.length === 0) return null;
-    const time = (at) => moment(new Date(new Date(job.submitted).getTime() + at / 1000));
-    return h('section', null, h('h2', null, 'Events'), h('ol', { class: 'events' }, notes.map((n) => h('li', null, h('time', null, time(n.at)), ' ', n.text))));
+    if (this.shownEvents.of !== notes || this.shownEvents.length !== notes.length) {
+      const content = eventList(notes.map(({ at, text }) => ({ date: new Date(Date.parse(job.submitted) + at / 1000), level: 'info', text })));
+      this.shownEvents = { of: notes, length: notes.length, content };
+    }
+    return h('section', null, h('h2', null, 'Events'), this.shownEvents.content);
   }
 }

@@ -55,7 +55,7 @@ export class JobsView {
     return h('tr', { key: j.id },
       h('td', { 'data-title': 'job' }, h('a', { href: `#/jobs/${encodeURIComponent(j.id)}` }, j.name), ' ', h('code', null, j.id)),
       h('td', { 'data-title': 'state' }, h('span', { class: `state ${j.state}` }, j.state)),
-      h('td', { 'data-title': active ? 'progress' : 'why' }, active ? [h('progress', { max: '1', value: String(j.progress), 'aria-label': `progress of ${j.id}` }), ' ', percent(j.progress)] : j.error ? h('span', { class: 'short', title: j.error }, j.error.split('\n')[0]) : ''),
+      h('td', { 'data-title': active ? 'progress' : 'why' }, active ? [h('progress', { max: '1', value: String(j.progress), 'aria-label': `progress of ${j.id}` }), ' ', percent(j.progress), j.waits && h('span', { class: 'short warn', title: j.waits }, `Waiting: ${j.waits}`)] : j.error ? h('span', { class: 'short', title: j.error }, j.error.split('\n')[0]) : ''),
       h('td', { 'data-title': 'time' }, duration(j.seconds * 1e6)),
       h('td', { 'data-title': 'input' }, j.input_bytes > 0 && bytes(j.input_bytes)),
       h('td', { 'data-title': 'submitted' }, h('time', { datetime: j.submitted, title: day(submitted) }, ago(submitted))),

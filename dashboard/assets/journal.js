@@ -20,6 +20,7 @@ export class Journal {
     this.notes = [];
     this.logs = [];
     this.ended = null; // the last line
+    this.partial = false; // lines are missing
     this.latest = 0; // the latest time of any line
     this.bytes = 0; // that were read
     this.decoder = new TextDecoder();
@@ -50,7 +51,7 @@ export class Journal {
       case 'job':
         return this.begin(line);
       case 'stage':
-        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: (line.earlier ?? 0) + line.tasks, together: line.tasks, skipped: line.skipped ?? false, input: line.input_bytes ?? 0, skew: line.skew, whole: line.whole });
+        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: (line.earlier ?? 0) + line.tasks, together: line.tasks, skipped: line.skipped ?? false, input: line.input_bytes ?? 0 });
       case 'again':
         return this.again(this.stage(line.stage), line.tasks);
       case 'round':
@@ -61,6 +62,8 @@ export class Journal {
         return this.notes.push(line);
       case 'log':
         return this.logs.push(line);
+      case 'written':
+        return (this.partial ||= Boolean(line.partial));
       case 'end':
         this.ended = line;
     }
@@ -69,6 +72,7 @@ export class Journal {
 
   begin(line) {
     this.job = line;
+    this.partial ||= Boolean(line.partial);
     line.attempt.forEach((name, i) => {
       this.column[name] = i;
     });
@@ -128,13 +132,14 @@ function once(stage, name, compute) {
   return stage.facts.get(name);
 }
 
-// figures adds up what a stage's attempts did whose results count.
+// figures adds up what a stage's attempts did whose results count. spent, first and last include the other attempts.
 export const figures = (journal, stage) => once(stage, 'figures', () => {
   const c = journal.column;
-  const sum = { rowsIn: 0, rowsOut: 0, bytesIn: 0, bytesOut: 0, shuffled: 0, spilled: 0, peak: 0, time: 0, wait: 0, read: 0, spill: 0, write: 0, done: 0, first: Infinity, last: 0 };
+  const sum = { rowsIn: 0, rowsOut: 0, bytesIn: 0, bytesOut: 0, shuffled: 0, spilled: 0, peak: 0, time: 0, wait: 0, read: 0, spill: 0, write: 0, done: 0, spent: 0, first: Infinity, last: 0 };
   for (const a of stage.attempts) {
     sum.first = Math.min(sum.first, a[c.start]);
     sum.last = Math.max(sum.last, a[c.start] + a[c.time]);
+    sum.spent += busy(journal, a);
     if (!journal.counts(a)) continue;
     sum.done++;
     sum.rowsIn += a[c.rows_in];
@@ -153,14 +158,13 @@ export const figures = (journal, stage) => once(stage, 'figures', () => {
   return sum;
 });
 
-// runningAttempts returns the attempts that run now, as a master lists them, with the columns of those in the journal.
+// runningAttempts returns the attempts that run now, as a master lists them, with the columns of those in the journal. Their run is their whole name.
 export function runningAttempts(journal, status) {
   const now = status.seconds * 1e6;
-  return status.running.map((r) => {
-    const values = { ...r, time: Math.max(0, now - r.start), outcome: 'running', rows_in: r.rows, bytes_in: r.bytes };
-    return journal.job.attempt.map((name) => values[name] ?? 0);
-  });
+  return status.running.map((r) => attemptOf(journal, { ...r, run: r.attempt, time: Math.max(0, now - r.start), outcome: 'running', rows_in: r.rows, bytes_in: r.bytes }));
 }
+
+export const attemptOf = (journal, values) => journal.job.attempt.map((name) => values[name] ?? 0);
 
 // elapsed returns for how long a stage had attempts, or has had until now.
 export function elapsed(journal, stage, status) {
@@ -171,7 +175,7 @@ export function elapsed(journal, stage, status) {
 }
 
 // busy returns how long an attempt took once it had a process, memory and a core.
-export const busy = (journal, a) => a[journal.column.time] - a[journal.column.wait];
+const busy = (journal, a) => a[journal.column.time] - a[journal.column.wait];
 
 // spread returns the least, median and largest value of a column, or of busy, over the attempts that count, and all values in order.
 export const spread = (journal, stage, column) => once(stage, column, () => {

@@ -1,6 +1,7 @@
 // What a job has logged, in the order of time. The view stays at the latest line unless the user scrolls away.
 
 import { h, inPlaces } from './dom.js';
+import { groupRepeats, repeats } from './events.js';
 import { count, moment, several } from './text.js';
 
 const shownLogs = 1000;
@@ -10,6 +11,7 @@ export class LogsView {
   constructor(redraw) {
     this.redraw = redraw;
     this.text = ''; // that the user looks for
+    this.grouped = true;
     this.made = { of: null, length: 0, text: '', content: null };
   }
 
@@ -29,20 +31,37 @@ export class LogsView {
       .map((l, i) => ({ ...l, key: dropped + i, time: l.time ? Date.parse(l.time) : submitted.getTime() + l.at / 1000, place: placeOf(l) }))
       .filter((l) => `${l.place} ${l.level} ${l.text}`.toLowerCase().includes(wanted))
       .sort((a, b) => a.time - b.time);
-    const shown = found.slice(-shownLogs);
+    const groups = groupRepeats(found.toReversed(), (l) => `${l.level} ${l.text}`).reverse(); // each at its latest line, where the view is
+    const entries = this.grouped ? groups : found.map((l) => [l]);
+    const shown = entries.slice(-shownLogs);
+    const regroup = (e) => {
+      this.grouped = e.target.checked;
+      this.made.of = null;
+      this.redraw();
+    };
     const search = (e) => {
       this.text = e.target.value;
       this.redraw();
     };
     return inPlaces([
-      lines.length > searchFrom && h('p', { class: 'filter' }, h('label', null, 'Only lines with ', h('input', { type: 'search', value: this.text, oninput: search }))),
-      found.length > shown.length && h('p', { class: 'hint' }, `The latest ${count(shown.length)} of ${several(found.length, 'line')}.`),
+      (lines.length > searchFrom || groups.length < lines.length || this.text !== '') && h('p', { class: 'filter' }, h('label', null, 'Only lines with ', h('input', { type: 'search', value: this.text, oninput: search })),
+        h('label', null, h('input', { type: 'checkbox', name: 'group', checked: this.grouped, onchange: regroup }), ' Group repeated lines')),
+      entries.length > shown.length && h('p', { class: 'hint' }, `The latest ${count(shown.length)} of ${several(entries.length, 'line')}.`),
       dropped > 0 && h('p', { class: 'hint' }, `${several(dropped, 'earlier line')} are left out. `, h('code', null, 'fletch job logs'), ' has them.'),
       h('div', { class: 'logs', tabindex: '0', role: 'log', 'aria-live': 'off', 'aria-label': 'logs', onscroll: noteScroll, ref: stayAtEnd },
         shown.length === 0 && h('p', { class: 'hint' }, 'No line matches.'),
-        shown.map((l) => h('p', { key: l.key, class: `level-${l.level.toLowerCase()}` }, h('span', null, `${moment(new Date(l.time))} ${l.place}`.trim()), ' ', h('b', null, l.level), ' ', l.text))),
+        shown.map(logLine)),
     ]);
   }
+}
+
+// logLine shows the latest of some equal lines.
+function logLine(group) {
+  const [l] = group;
+  const others = new Set(group.map(({ place }) => place)).size - 1;
+  return h('p', { key: l.key, class: `level-${l.level.toLowerCase()}` },
+    h('span', null, `${moment(new Date(l.time))} ${l.place}`.trim(), others > 0 && ` and ${several(others, 'other')}`), ' ', h('b', null, l.level), ' ', h('bdi', null, l.text),
+    group.length > 1 && [' ', repeats(group)]);
 }
 
 // placeOf says who has logged a line. The name of an attempt ends with _STAGE.A_TASK_B.C.

@@ -1,11 +1,12 @@
 // The pages, and what they ask the master for.
 
 import { cluster } from './cluster.js';
-import { h, patch } from './dom.js';
+import { curvesOf } from './curves.js';
+import { h, inert, patch } from './dom.js';
 import { JobView } from './job.js';
 import { JobsView } from './jobs.js';
 import { Journal } from './journal.js';
-import { json, lines, Missing, Refused, remember, request, takeKey } from './session.js';
+import { ifFound, json, lines, Missing, Refused, remember, request, takeKey } from './session.js';
 
 const pause = 1000; // milliseconds between two looks at what changes
 const keptLogs = 50000; // lines
@@ -14,7 +15,7 @@ const root = document.getElementById('page');
 let end = new AbortController(); // of the page that is shown
 
 function show(title, content) {
-  document.title = title ? `${title} – Fletch` : 'Fletch';
+  document.title = title ? `${inert(title)} – Fletch` : 'Fletch';
   patch(root, content);
 }
 
@@ -102,7 +103,8 @@ function jobs(signal) {
 function job(signal, id) {
   const path = `jobs/${encodeURIComponent(id)}`;
   let of = ''; // the name of the journal that is shown
-  const view = new JobView(new Journal(), () => show(view.journal.job?.name ?? id, view.render()));
+  const stack = async (name) => (await json(`${path}/stack?attempt=${encodeURIComponent(name)}`, { signal })).stack;
+  const view = new JobView(new Journal(), () => signal.aborted || show(view.journal.job?.name ?? id, view.render()), stack);
   const logs = async (until) => {
     const all = { lines: [], dropped: 0 };
     await lines(`${path}/logs`, until, (some) => {
@@ -131,16 +133,9 @@ function job(signal, id) {
     }
   };
   follow();
-  const journal = async (from) => {
-    try {
-      return await request(from, { signal });
-    } catch (e) {
-      if (e instanceof Missing) return null;
-      throw e;
-    }
-  };
   every(signal, async () => {
-    const [status, answer] = await Promise.all([json(path, { signal }), journal(`${path}/journal?from=${view.journal.bytes}&of=${of}`)]);
+    const hadEnd = view.journal.ended; // only then is the advice sure to be of the whole journal
+    const [status, answer] = await Promise.all([json(path, { signal }), ifFound(request(`${path}/journal?from=${view.journal.bytes}&of=${of}`, { signal }))]);
     if (answer) {
       const into = answer.headers.get('Fletch-From') === '0' ? new Journal() : view.journal; // another master may lead, with a journal of its own
       await into.read(answer.body);
@@ -149,13 +144,13 @@ function job(signal, id) {
       view.partial = answer.headers.has('Fletch-Partial');
     }
     const active = status.state === 'running' || status.state === 'waiting';
-    view.status = status;
+    Object.assign(view, { status, advice: status.advice ?? null });
     view.actions = [
       active && h('button', { type: 'button', onclick: () => cancel(id) }, 'Cancel'),
       h('button', { type: 'button', onclick: () => attempt(() => save(path, id)) }, 'Save as a file'),
     ];
     view.redraw();
-    return !active && (view.journal.ended || !answer);
+    return !active && (hadEnd || !answer);
   });
 }
 
@@ -170,7 +165,16 @@ async function save(path, id) {
 
 function clusterPage(signal) {
   show('Cluster', cluster(null));
-  every(signal, async () => show('Cluster', cluster(await json('cluster', { signal }))));
+  let curves = new Map();
+  let due = 0;
+  every(signal, async () => {
+    const [status, usage] = await Promise.all([json('cluster', { signal }), performance.now() >= due && ifFound(json('cluster/usage', { signal }))]);
+    if (usage) {
+      curves = curvesOf(usage);
+      due = performance.now() + Math.min(1500 + 100 * curves.size, 15000); // the answer grows with the workers
+    }
+    show('Cluster', cluster(status, curves));
+  });
 }
 
 function route() {
@@ -196,6 +200,7 @@ async function report(data) {
   const journal = new Journal();
   await journal.read(new Blob([packed]).stream().pipeThrough(new DecompressionStream('gzip')));
   const view = new JobView(journal, () => show(journal.job?.name, view.render()));
+  view.advice = JSON.parse(document.getElementById('advice').textContent);
   view.redraw();
 }
 

@@ -32,6 +32,9 @@ export async function request(path, { method = 'GET', signal } = {}) {
 
 export const json = async (path, options) => (await request(path, options)).json();
 
+// ifFound returns an answer, or null if the master does not have what was asked for.
+export const ifFound = (answer) => answer.catch((e) => (e instanceof Missing ? null : Promise.reject(e)));
+
 // lines passes on each line of a long answer as it comes.
 export async function lines(path, signal, take) {
   const reader = (await request(path, { signal })).body.pipeThrough(new TextDecoderStream()).getReader();

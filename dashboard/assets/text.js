@@ -20,6 +20,8 @@ export const percent = (share) => (share > 0 && share < 0.01 ? '<1%' : `${Math.r
 
 export const several = (n, noun) => `${count(n)} ${noun}${n === 1 ? '' : 's'}`;
 
+export const naturally = new Intl.Collator('en', { numeric: true }).compare;
+
 // duration takes microseconds.
 export function duration(us) {
   const seconds = us / 1e6;

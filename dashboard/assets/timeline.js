@@ -1,13 +1,12 @@
 // When each attempt ran, and on which worker. Attempts that ran at the same time are in lanes of their own.
 
 import { parts, workOf } from './graph.js';
-import { duration } from './text.js';
+import { duration, naturally } from './text.js';
 
 const gutters = [76, 150]; // the least and the most pixels for the workers' names
 const axis = 22; // pixels for the times
 const mostHeight = 420;
 const openAlpha = 0.55; // of attempts that have not finished
-const byName = new Intl.Collator('en', { numeric: true }).compare;
 const mostRows = 200; // if there are more, the workers with the slowest attempts are shown
 
 export class Timeline {
@@ -78,7 +77,7 @@ export class Timeline {
     let room = mostRows;
     const shown = names.filter((worker) => (room -= Math.max(1, this.workers.get(worker)?.length ?? 1)) >= 0);
     this.left = names.length - shown.length;
-    return shown.sort(byName).flatMap((worker) => {
+    return shown.sort(naturally).flatMap((worker) => {
       const lanes = (this.workers.get(worker) ?? []).map((done) => ({ worker, done, now: null, until: done[done.length - 1][c.start] + done[done.length - 1][c.time] }));
       for (const r of this.running.filter((x) => x[c.worker] === worker)) {
         let free = lanes.find((l) => !l.now && l.until <= r[c.start] + 1000);

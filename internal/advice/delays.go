@@ -20,7 +20,7 @@ func (a *analysis) delays(outages []*downtime) []*report.Advice {
 }
 
 // notable reports whether the cost of a fault is worth a word. The bar is lower than for other advice, because a fault is certain.
-func (a *analysis) notable(cost float64) bool { return cost >= max(matters/5*a.total, noise) }
+func (a *analysis) notable(cost float64) bool { return cost >= matters/5*a.total }
 
 // part relates a cost to the job's time.
 func (a *analysis) part(cost float64) string {

@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
+	"strings"
 	"testing"
 
 	"fletch/test/harness"
@@ -21,17 +23,20 @@ func TestCauses(t *testing.T) {
 		wants []string
 	}{
 		{"key", []string{"--half", "--splits", "64"}, []string{`\d\d% of the records have the key “the”. One task gets all of them`, `GroupByKey \(causes/main.go:\d+\)`}},
-		{"memory", []string{"--splits", "96"}, []string{`The tasks of stage \d had too little memory.*--memory`}},
+		{"memory", []string{"--splits", "96", "--pause"}, []string{`The tasks of stage \d had too little memory.*--memory`}},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			report, memory := filepath.Join(t.TempDir(), "job.html"), "1GiB"
 			if test.name == "memory" {
 				memory = "64MiB"
 			}
-			c.Run(t, 0, append([]string{"run", "--quiet", "--memory", memory, "--report", report, fletch.Plugin(t, causes), "--output", filepath.Join(t.TempDir(), "out")}, test.flags...)...)
+			r := c.Run(t, 0, append([]string{"run", "--memory", memory, "--report", report, fletch.Plugin(t, causes), "--output", filepath.Join(t.TempDir(), "out")}, test.flags...)...)
 			b := open(t, "file://"+report)
 			b.sees("What to do")
 			b.sees(test.wants...)
+			if !regexp.MustCompile(test.wants[0]).MatchString(strings.Join(strings.Fields(r.Stderr), " ")) {
+				t.Errorf("the summary lacks the advice:\n%s", r.Stderr)
+			}
 		})
 	}
 }

@@ -26,11 +26,16 @@ func TestRunning(t *testing.T) {
 	b.sees("No job matches")
 	b.do(chromedp.SendKeys(chromedp.CSS("select"), kb.Home)) // all
 	b.follow("<b>slow</b> job")
-	b.sees(id, "Stage 0", `Process\s+unruly/main.go:\d+`, "4 of 8 tasks", `· (100|\d\d)%`, "Timeline", "still running", `INFO\s+split [^\n]*number=0`)
-	b.sees(`Counters\s+Of the tasks that have finished.\s+splits\s+4`, `What to do\s+Task [4-7] on worker w\d has not finished after`)
+	b.sees(id, "Stage 0", `Process\s+unruly/main.go:\d+`, "4 of 8 tasks", `Stage 0\s+running for`, "Timeline", "still running", `INFO\s+split [^\n]*number=0`)
+	b.sees(`Counters\s+Of the tasks that have finished.\s+splits\s+4`, `What to do.*Task [4-7] of stage 0 on worker w\d has not finished after`)
+	b.holds("!document.querySelector('.graph').innerText.includes('%')")
+	b.click(".attempts td button")
+	b.sees(`Stack of stage 0, task [4-7] on w\d.*unruly/main.go:\d+`)
+	b.click("dialog button:last-child")
+	b.holds("!document.querySelector('dialog')")
 	b.do(chromedp.Focus(chromedp.CSS(`[data-stage="1"]`)))
 	harness.Must(t, os.WriteFile(release, nil, 0o600))
-	b.sees("succeeded", "8 of 8 tasks", "Nothing stands out|What to do", "Outputs", "Tasks of stage 0")
+	b.sees("succeeded", "8 of 8 tasks", "Nothing stands out|What to do", "Outputs")
 	if focused, err := chromedp.Run(b.ctx, chromedp.Evaluate[string]("document.activeElement.dataset.stage ?? document.activeElement.outerHTML")); focused != "1" {
 		t.Errorf("the focus has moved from stage 1 to %s (%v)", focused, err)
 	}
@@ -69,7 +74,7 @@ func TestFailing(t *testing.T) {
 	b.sees(`failed\s+.*I do not like this`)
 	b.follow("failing")
 	b.sees("Why it failed", `Process \(unruly/main.go:\d+\).*I do not like this`, "Events", "an attempt of stage 0, task 7 failed")
-	b.sees(`Its slowest attempts.*failed:`)
+	b.sees(`\d failed or lost.*outcome.*failed:`)
 }
 
 // TestKilledWorker shows what was lost with a worker, and that it ran again.
@@ -87,9 +92,22 @@ func TestKilledWorker(t *testing.T) {
 	b.sees("which was lost")
 	harness.Must(t, os.WriteFile(release, nil, 0o600))
 	c.Run(t, 0, "job", "wait", "--quiet", id)
-	b.sees("succeeded", "lost with its worker")
+	b.sees("succeeded", "lost with its worker", "Lost work cost about .* after the loss of worker "+victim.ID)
+	advice := c.Job(t, id).Advice
+	status := strings.Join(strings.Fields(c.Run(t, 0, "job", "status", id).Stdout), " ")
+	if len(advice) == 0 || !strings.Contains(status, advice[0].Text) || !strings.Contains(b.text(), advice[0].Text) {
+		t.Errorf("the page or the terminal lacks the advice %v: %s", advice, status)
+	}
 	b.follow("Cluster")
-	b.sees("Workers", "Masters", "What the leader decided lately", "a worker is lost")
+	b.sees("Workers", "Masters", "What the leader decided lately", "a worker is lost", `processor\s+[\d.]+ of \d+ core.*memory.*network\s+in `)
+	b.holds("[...document.querySelectorAll('.curves polyline')].filter((line) => line.points.length > 0).length === 4")
+	for _, w := range c.Workers {
+		if w.ID != victim.ID {
+			c.Run(t, 0, "node", "drain", w.ID)
+			b.sees("a worker has left worker=" + w.ID)
+			b.holds("![...document.querySelectorAll('.level-warn, .level-error')].some((e) => /(lost|left|disconnected).*worker=" + w.ID + "/.test(e.textContent))")
+		}
+	}
 }
 
 // TestHistory looks at a job after everything has started again and the workers have lost what they knew.
@@ -111,5 +129,5 @@ func TestHistory(t *testing.T) {
 	harness.Must(t, c.Up())
 	b := open(t, page(t, c))
 	b.follow("unruly")
-	b.sees("succeeded", "8 of 8 tasks", "Timeline", "Its slowest attempts", `INFO\s+split [^\n]*number=7`)
+	b.sees("succeeded", "8 of 8 tasks", "Timeline", `1–\d+ of \d+`, `INFO\s+split [^\n]*number=7`)
 }

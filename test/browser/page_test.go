@@ -24,7 +24,7 @@ func manyJobs(t *testing.T) (address string) {
 			"user": "ann from 192.0.2.1", "submitted": "2020-12-24T03:00:00Z", "seconds": 4000, "input_bytes": 123e9, "progress": 0.5,
 		})
 	}
-	jobs[300]["state"] = "running"
+	jobs[300]["state"], jobs[300]["waits"] = "running", "store s3://b: 503"
 	mux := http.NewServeMux()
 	mux.Handle("/", dashboard.Page())
 	mux.HandleFunc("/api/v1/jobs", func(w http.ResponseWriter, r *http.Request) {
@@ -43,6 +43,10 @@ func manyJobs(t *testing.T) (address string) {
 		fmt.Fprint(w, `{"id":"old","name":"old","state":"succeeded","submitted":"2020-12-24T12:00:00Z","seconds":1,"running":[],"warnings":["no <b>field</b>"],
 			"stages":[{"id":0,"name":"Read → Write","tasks":2,"completed":2,"seconds":1,"metrics":{"rows_in":5,"rows_out":5,"shuffle_bytes":9000000,"spilled_bytes":7000000}}]}`)
 	})
+	mux.HandleFunc("/api/v1/jobs/stalled", func(w http.ResponseWriter, _ *http.Request) {
+		fmt.Fprint(w, `{"id":"stalled","name":"a\u202eb","user":"\u2067c","state":"running","submitted":"2020-12-24T12:00:00Z","seconds":9,"waits":"store s3://b: 503",
+			"stages":[],"running":[{"stage":0,"task":0,"worker":"w1","start":0,"attempt":"x"}]}`)
+	})
 	s := httptest.NewServer(mux)
 	t.Cleanup(s.Close)
 	return s.URL
@@ -52,7 +56,7 @@ func manyJobs(t *testing.T) (address string) {
 func TestManyJobs(t *testing.T) {
 	address := manyJobs(t)
 	b := open(t, address)
-	b.sees(`night 0\..*night 300\.`, "201 of 301 jobs")
+	b.sees(`night 0\..*Waiting: store s3://b: 503.*night 300\.`, "201 of 301 jobs")
 	b.do(chromedp.SendKeys(chromedp.CSS("input[type=search]"), "night 17."))
 	b.sees(`night 17\.`)
 	b.do(chromedp.Navigate(address + "/?again"))
@@ -72,6 +76,27 @@ func TestSummary(t *testing.T) {
 	b := open(t, manyJobs(t)+"/#/jobs/old")
 	b.sees("Only the summary is left", "Warning: no <b>field</b>", `Read → Write\s+2 of 2`, `shuffled\s+9.0 MB\s+spilled\s+7.0 MB`)
 	b.holds("!/Nothing stands out|logged nothing/.test(document.body.innerText)")
+}
+
+// TestStalled shows what a job waits for while an attempt runs. Its name can't reorder the text beside it.
+func TestStalled(t *testing.T) {
+	b := open(t, manyJobs(t)+"/#/jobs/stalled")
+	b.sees("a\ufffdb running", "by \ufffdc", "Waiting: store s3://b: 503")
+}
+
+// TestRepeats groups events and log lines, and shows them on request.
+func TestRepeats(t *testing.T) {
+	lines := []string{begin, `{"event":"note","at":0,"text":"something else"}`}
+	for i := range 40 {
+		lines = append(lines, fmt.Sprintf(`{"event":"note","at":%d,"text":"task %[1]d failed on pod-%c: reset"}`, i, 'a'+i%26),
+			fmt.Sprintf(`{"event":"log","at":%d,"worker":"w%d","level":"WARN","text":"no currency"}`, i, i%2))
+	}
+	b := openReport(t, lines)
+	b.sees(`something else.*task 0 failed on pod-a: reset 40 times\s+Logs`, "w1 and 1 other WARN no currency 40 times")
+	b.click("summary")
+	b.sees("task 39 failed")
+	b.click("[name=group]")
+	b.holds("document.querySelectorAll('.logs p').length === 40")
 }
 
 // fits says that nothing is wider than the window.

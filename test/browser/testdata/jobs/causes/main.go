@@ -33,6 +33,7 @@ func Job(args []string) (*engine.Job, error) {
 	input := flags.String("input", "", "text files whose words are counted in place of the numbers")
 	splits := flags.Int64("splits", 32, "how many splits the numbers have")
 	half := flags.Bool("half", false, "half of the numbers have the same key")
+	pause := flags.Bool("pause", false, "one key takes a second, because shorter jobs get no advice")
 	worker := flags.String("worker", "", "a worker on which each split takes longer")
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
@@ -56,7 +57,12 @@ func Job(args []string) (*engine.Job, error) {
 		}
 		return strconv.FormatInt(n*2654435761%100_003, 36)
 	})
-	csvio.Write(engine.GroupByKey(keys, count[int64]), *output)
+	csvio.Write(engine.GroupByKey(keys, func(key string, all iter.Seq[int64]) iter.Seq[Number] {
+		if *pause && key == "0" {
+			time.Sleep(time.Second)
+		}
+		return count(key, all)
+	}), *output)
 	return job, nil
 }
 
