@@ -39,7 +39,7 @@ func TestCopy(t *testing.T) {
 
 // TestReaderFollowsMoves scatters the outputs over new workers again and again while they are read. Each time, the previous workers are gone.
 func TestReaderFollowsMoves(t *testing.T) {
-	b := newBench(t, 3000, 1000, shuffle.Config{AheadBytes: 1}) // so a block takes many requests
+	b := newBench(t, 9000, 1000, shuffle.Config{AheadBytes: 1, FrameBytes: 64 << 10}) // so a block takes several requests
 	at, servers := producers(b.address()), []*httptest.Server{b.server}
 	latest := uint64(1)
 	for i := range at {
