@@ -6,6 +6,7 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"fmt"
 	"io"
 	"maps"
 	"os"
@@ -15,7 +16,6 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/internal/machine"
 	"fletch/internal/shipped"
 )
 
@@ -46,7 +46,7 @@ func (c *Client) putFiles(ctx context.Context, names []string) (sum string, err 
 	}
 	dir, err := os.MkdirTemp("", "fletch-files-") // a master that links to the file makes it readable
 	if err != nil {
-		return "", machine.TempError(err)
+		return "", fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	f, err := os.Create(filepath.Join(dir, "files.tar"))

@@ -9,7 +9,6 @@ import (
 	"path/filepath"
 
 	"fletch/internal/describe"
-	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/upload"
 	"fletch/plugins"
@@ -40,7 +39,7 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	}
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
-		return "", nil, machine.TempError(err)
+		return "", nil, fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 	}
 	defer func() { err = errors.Join(err, os.RemoveAll(dir)) }()
 	config := describe.Config{Executable: filepath.Join(dir, "program"), Path: filepath.Join(dir, "job.so"), Args: s.Args}

@@ -15,7 +15,6 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/launch"
-	"fletch/internal/machine"
 	"fletch/local"
 )
 
@@ -118,7 +117,7 @@ func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	if journal == "" {
 		f, err := os.CreateTemp("", "fletch-journal-")
 		if err != nil {
-			return 0, machine.TempError(err)
+			return 0, fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 		}
 		journal = f.Name()
 		config.Env = append(config.Env, "FLETCH_JOURNAL="+journal)
@@ -158,7 +157,7 @@ func pluginFor(c *cli.Context, job string) (file string, remove func() error, er
 	remove = func() error { return nil }
 	dir, err := os.MkdirTemp("", "fletch-job-")
 	if err != nil {
-		return "", remove, machine.TempError(err)
+		return "", remove, fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 	}
 	remove = func() error { return os.RemoveAll(dir) }
 	ctx, stop := interruptible(c)

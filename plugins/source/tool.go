@@ -10,8 +10,6 @@ import (
 	"strings"
 	"syscall"
 	"time"
-
-	"fletch/internal/machine"
 )
 
 // Tool is the go tool.
@@ -58,7 +56,7 @@ func (t *Tool) Run(ctx context.Context, dir string, args ...string) ([]byte, err
 	}
 	if text := strings.TrimSpace(messages.String()); err != nil && text != "" {
 		if strings.HasPrefix(text, "go: creating work dir:") {
-			return nil, machine.TempError(errors.New(text))
+			text += ": set TMPDIR to a writable directory"
 		}
 		return nil, errors.New(text)
 	}

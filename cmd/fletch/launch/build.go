@@ -141,7 +141,7 @@ func tempDir() (string, error) {
 	}
 	dir, err := os.MkdirTemp(parent, "fletch-job-")
 	if err != nil {
-		return "", machine.TempError(err)
+		return "", fmt.Errorf("%w: set TMPDIR to a writable directory", err)
 	}
 	return dir, nil
 }
