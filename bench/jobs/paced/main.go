@@ -26,7 +26,7 @@ func Job(args []string) (*engine.Job, error) {
 	work := func(n int64, task time.Duration) {
 		const every = 1021
 		if n%every == 0 {
-			for until := time.Now().Add(task * every * time.Duration(*tasks) / time.Duration(*records)); time.Now().Before(until); { //nolint:revive // it spins
+			for until := time.Now().Add(task * every * time.Duration(*tasks) / time.Duration(*records)); time.Now().Before(until); {
 			}
 		}
 	}
