@@ -25,12 +25,6 @@ func TestLogs(t *testing.T) {
 	s.job("words", b.plugin, "ok", "log counting <words>", "print to standard output", "panic in the house")
 	s.start("words", "words_0", 0)
 	s.end("words_0")
-	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
-	r, err := client.Get("http://" + b.worker.Address() + "/v1/jobs/words/logs?follow=1") // it is still empty
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer r.Body.Close()
 	s.start("words", "words_1", 1)
 	s.end("words_1")
 	line := b.logged("words", "counting <words>")
@@ -40,6 +34,12 @@ func TestLogs(t *testing.T) {
 	if line := b.logged("words", "to standard output"); line.Level != "stdout" || line.Attempt != "" || line.Time.IsZero() {
 		t.Errorf("%v", line)
 	}
+	client := &http.Client{Transport: &http.Transport{DisableKeepAlives: true}}
+	r, err := client.Get("http://" + b.worker.Address() + "/v1/jobs/words/logs?follow=1")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer r.Body.Close()
 	s.start("words", "words_2", 2)
 	s.end("words_2")
 	s.endJob("words")
@@ -54,6 +54,25 @@ func TestLogs(t *testing.T) {
 	}
 	if _, again := b.get("/v1/jobs/words/logs"); again != text.String() {
 		t.Errorf("the log of the ended job differs from the one that was followed")
+	}
+}
+
+// TestEmptyLogIsFlushed sees that a follower gets its headers before the first line.
+func TestEmptyLogIsFlushed(t *testing.T) {
+	l, err := openLogs(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	j, err := l.open("words")
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer j.end()
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	flushed := false
+	if err := j.copyTo(ctx, &bytes.Buffer{}, true, func() error { flushed = true; return nil }); !flushed {
+		t.Errorf("nothing was flushed before the wait, which ended with %v", err)
 	}
 }
 
