@@ -18,9 +18,7 @@ export function groupRepeats(items, keyOf) {
   return items.flatMap((item, i) => (own[i].length < leastRepeats ? [[item]] : own[i][0] === item ? [own[i]] : []));
 }
 
-export const repeats = (group) => h('span', { class: 'repeats' }, `${count(group.length)} times`);
-
-const patternOf = ({ level, text }) => `${level} ${text.replace(/(worker[ =]| on )[\w-]+|\d[\d.hms]*/g, '0')}`;
+const patternOf = ({ level, text }) => `${level} ${text.replace(/(worker=|worker (?=\S+(,| was| has| can))| on )[\w-]+|\d[\d.hms]*/g, '0')}`;
 
 // eventList shows events, each with a date, a level and a text.
 export function eventList(events) {
@@ -29,7 +27,7 @@ export function eventList(events) {
     const level = `level-${group[0].level.toLowerCase()}`;
     if (group.length === 1) return h('li', { class: level }, entry(group[0]));
     return h('li', { key: patternOf(group[0]), class: level }, h('details', null,
-      h('summary', null, entry(group[0]), ' ', repeats(group)),
+      h('summary', null, entry(group[0]), ' ', h('span', { class: 'repeats' }, `and ${count(group.length - 1)} similar`)),
       h('ol', { class: 'events' }, group.slice(1, shownRepeats).map((e) => h('li', null, entry(e))),
         group.length > shownRepeats && h('li', { class: 'hint' }, `and ${count(group.length - shownRepeats)} more, to ${moment(group.at(-1).date)}`))));
   }));

@@ -63,7 +63,7 @@ function card({ journal, stage, calls, live, took, part, layer, row, chosen, sel
       part !== undefined && h('span', null, `${part || '<1'}% of the job's task time`),
       sum.spilled > 0 && h('span', { class: 'warn' }, `${bytes(sum.spilled)} spilled`)),
     state === 'running' && !stage.loop && h('progress', { max: '1', value: String(calls ? Math.min(0.99, calls.share) : share(live, stage)), 'aria-label': `progress of stage ${stage.id}` }),
-    sum.time > 0 && phases(sum, stage));
+    state === 'done' && sum.time > 0 && phases(sum, stage)); // the bar is always full, so earlier it would read as progress
 }
 
 function share(live, stage) {

@@ -1,7 +1,7 @@
 // What a job has logged, in the order of time. The view stays at the latest line unless the user scrolls away.
 
 import { h, inPlaces } from './dom.js';
-import { groupRepeats, repeats } from './events.js';
+import { groupRepeats } from './events.js';
 import { count, moment, several } from './text.js';
 
 const shownLogs = 1000;
@@ -61,7 +61,7 @@ function logLine(group) {
   const others = new Set(group.map(({ place }) => place)).size - 1;
   return h('p', { key: l.key, class: `level-${l.level.toLowerCase()}` },
     h('span', null, `${moment(new Date(l.time))} ${l.place}`.trim(), others > 0 && ` and ${several(others, 'other')}`), ' ', h('b', null, l.level), ' ', h('bdi', null, l.text),
-    group.length > 1 && [' ', repeats(group)]);
+    group.length > 1 && [' ', h('span', { class: 'repeats' }, `${count(group.length)} times`)]);
 }
 
 // placeOf says who has logged a line. The name of an attempt ends with _STAGE.A_TASK_B.C.

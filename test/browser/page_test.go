@@ -92,7 +92,7 @@ func TestRepeats(t *testing.T) {
 			fmt.Sprintf(`{"event":"log","at":%d,"worker":"w%d","level":"WARN","text":"no currency"}`, i, i%2))
 	}
 	b := openReport(t, lines)
-	b.sees(`something else.*task 0 failed on pod-a: reset 40 times\s+Logs`, "w1 and 1 other WARN no currency 40 times")
+	b.sees(`something else.*task 0 failed on pod-a: reset and 39 similar\s+Logs`, "w1 and 1 other WARN no currency 40 times")
 	b.click("summary")
 	b.sees("task 39 failed")
 	b.click("[name=group]")
