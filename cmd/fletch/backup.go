@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 
@@ -21,11 +22,15 @@ func masterBackupCommand() *cli.Command {
 	var stale bool
 	return clientCommand(&cli.Command{Name: "backup", Usage: "save the masters' state in a file", ArgsUsage: "FILE",
 		Description: `The backup has the history of jobs, the audit log and the list of tokens, but no secrets. It
-replaces FILE once it is complete and verified.`,
+replaces an earlier backup in FILE once it is complete and verified.`,
 	}, func(ctx context.Context, c *cli.Context, cluster *client.Client) error {
 		path, take := c.Args().First(), cluster.Backup
 		if info, err := os.Lstat(path); path == "-" || err == nil && !info.Mode().IsRegular() {
 			return usagef("%s is not a regular file: name a new file, or an earlier backup", path)
+		}
+		earlier, err := jobsIn(path)
+		if err != nil {
+			return fmt.Errorf("%s exists, and is not a readable backup: remove it, or name another file: %w", path, err)
 		}
 		if stale {
 			take = cluster.StaleBackup
@@ -40,7 +45,7 @@ replaces FILE once it is complete and verified.`,
 		if err != nil {
 			return err
 		}
-		if len(backup.Jobs) == 0 && hasJobs(path) { // a scheduled backup may run between the loss of the masters and their restore
+		if len(backup.Jobs) == 0 && earlier > 0 { // a scheduled backup may run between the loss of the masters and their restore
 			return fmt.Errorf("the backup in %s has jobs, and these masters have none: restore it, or name another file", path)
 		}
 		if err := replaceDurably(path, file); err != nil {
@@ -53,17 +58,24 @@ replaces FILE once it is complete and verified.`,
 	}})
 }
 
-// hasJobs reports whether a file is a readable backup with jobs.
-func hasJobs(path string) bool {
-	if info, err := os.Stat(path); err != nil || info.Size() > api.MaxBackupBytes {
-		return false
+// jobsIn returns the number of jobs in an earlier backup. A missing or empty file has none.
+func jobsIn(path string) (int, error) {
+	f, err := os.Open(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return 0, nil
+	} else if err != nil {
+		return 0, err
 	}
-	file, err := os.ReadFile(path)
-	if err != nil {
-		return false
+	defer f.Close()
+	file, err := io.ReadAll(io.LimitReader(f, api.MaxBackupBytes+1))
+	if err != nil || len(file) == 0 {
+		return 0, err
 	}
 	backup, err := replica.DecodeBackup(file)
-	return err == nil && len(backup.Jobs) > 0
+	if err != nil {
+		return 0, err
+	}
+	return len(backup.Jobs), nil
 }
 
 // replaceDurably writes a file that only this user can read. After a failure or a crash, an earlier file is intact.

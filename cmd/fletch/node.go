@@ -35,8 +35,8 @@ func nodeDrainCommand() *cli.Command {
 	var within time.Duration
 	return clientCommand(&cli.Command{
 		Name: "drain", Usage: "remove a worker from the cluster without failing its tasks", ArgsUsage: "WORKER",
-		Description: `The worker takes no new attempts and finishes the running ones. It serves its results as long as
-they are needed, and then ends. No task fails because of it. What has not finished in time runs
+		Description: `The worker takes no new attempts and finishes the running ones. It hands their results to other
+workers, and then ends. No task fails because of it. What has not finished in time runs
 elsewhere. fletch node list shows the worker as leaving until it has ended.`,
 	},
 		func(ctx context.Context, c *cli.Context, cluster *client.Client) error {

@@ -74,6 +74,8 @@ func TestRecover(t *testing.T) {
 	}
 	wantText(t, c.Logs(), "joining the new cluster")
 	c.Complains(t, 1, "these masters have none", "master", "backup", dir+"/backup")
+	harness.Must(t, os.WriteFile(dir+"/precious", []byte("a,b"), 0o600))
+	c.Complains(t, 1, "is not a readable backup", "master", "backup", dir+"/precious")
 	c.Complains(t, 1, "not a backup", "master", "restore", dir+"/done/_SUCCESS")
 	wantText(t, throughFollower(t, c).Run(t, 0, "master", "restore", dir+"/backup").Stdout, unfinished+": ")
 

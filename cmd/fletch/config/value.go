@@ -89,7 +89,7 @@ func Duration(to *time.Duration, least time.Duration) Value {
 	return valueFunc(func(text string) error {
 		d, err := time.ParseDuration(text)
 		if err != nil || d < least {
-			return fmt.Errorf("want a duration of at least %v, such as 500ms, 10s or 2m", least)
+			return fmt.Errorf("want a duration of at least %v, such as 10s or 2m", least)
 		}
 		*to = d
 		return nil
