@@ -1285,6 +1285,7 @@ type Job struct {
 	Notes         []string     `protobuf:"bytes,24,rep,name=notes,proto3" json:"notes,omitempty"`
 	Checkpoints   string       `protobuf:"bytes,25,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
 	Advice        []*JobAdvice `protobuf:"bytes,26,rep,name=advice,proto3" json:"advice,omitempty"` // from GetJob, and from WatchJob once the job has ended
+	Priority      int32        `protobuf:"zigzag32,27,opt,name=priority,proto3" json:"priority,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1499,6 +1500,13 @@ func (x *Job) GetAdvice() []*JobAdvice {
 		return x.Advice
 	}
 	return nil
+}
+
+func (x *Job) GetPriority() int32 {
+	if x != nil {
+		return x.Priority
+	}
+	return 0
 }
 
 type JobAdvice struct {
@@ -3197,7 +3205,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x1e\n" +
 	"\n" +
 	"submission\x18\x14 \x01(\bR\n" +
-	"submission\"\xba\a\n" +
+	"submission\"\xd6\a\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x12\n" +
 	"\x04name\x18\x02 \x01(\tR\x04name\x12\x14\n" +
@@ -3231,7 +3239,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x05loops\x18\x17 \x03(\v2\x12.fletch.v1.JobLoopR\x05loops\x12\x14\n" +
 	"\x05notes\x18\x18 \x03(\tR\x05notes\x12 \n" +
 	"\vcheckpoints\x18\x19 \x01(\tR\vcheckpoints\x12,\n" +
-	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x1a;\n" +
+	"\x06advice\x18\x1a \x03(\v2\x14.fletch.v1.JobAdviceR\x06advice\x12\x1a\n" +
+	"\bpriority\x18\x1b \x01(\x11R\bpriority\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"c\n" +

@@ -28,6 +28,7 @@ func JobOf(j *report.Job) *Job {
 		Quarantine:      Text(j.Quarantine),
 		Waits:           Text(j.Waits),
 		Checkpoints:     Text(j.Checkpoints),
+		Priority:        int32(j.Priority),
 	}
 	for _, note := range j.Notes {
 		m.Notes = append(m.Notes, Text(note))
@@ -74,6 +75,7 @@ func (m *Job) Report() (*report.Job, error) {
 		Quarantine:      m.GetQuarantine(),
 		Waits:           m.GetWaits(),
 		Checkpoints:     m.GetCheckpoints(),
+		Priority:        int(m.GetPriority()),
 		Notes:           m.GetNotes(),
 	}
 	for _, a := range m.GetAdvice() {

@@ -53,7 +53,8 @@ type Job struct {
 	Loops           []Loop           `json:"loops,omitempty"`
 	Notes           []string         `json:"notes,omitempty"`       // what it has taken from earlier jobs, and what not
 	Checkpoints     string           `json:"checkpoints,omitempty"` // the directory from which it can be resumed
-	Advice          []Advice         `json:"advice"`                // what has made it slow
+	Priority        int              `json:"priority,omitempty"`
+	Advice          []Advice         `json:"advice"` // what has made it slow
 }
 
 // Event is something that happened to a job, such as the loss of a worker.

@@ -46,6 +46,9 @@ func Summary(w io.Writer, j Job) {
 	if j.Checkpoints != "" && j.State != Waiting && j.State != Running {
 		fmt.Fprintf(w, "its checkpoints are in %s\n", terminal.Line(j.Checkpoints))
 	}
+	if j.Priority != 0 {
+		fmt.Fprintf(w, "priority %d\n", j.Priority)
+	}
 	if j.LeftOut > 0 {
 		fmt.Fprintf(w, "left out %s beside the input, such as %s\n", units.Plural(exact(int64(j.LeftOut)), "name"), terminal.Line(j.LeftOutExample))
 	}

@@ -36,6 +36,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 			out.FailedRecords += j.FailedRecords(s.ID)
 		}
 	}
+	out.Priority = j.Settings.Priority
 	out.NameInputs(j.Graph, j.Plan())
 	out.Loops = loops(j, &out)
 	if !j.Unlisted {
