@@ -21,6 +21,7 @@ type leader struct {
 	work *errgroup.Group // the loop's background work
 
 	upToDate atomic.Bool   // the cluster has the latest version; safe for concurrent use
+	kept     keptLogs      // safe for concurrent use
 	shared   sharedMessage // safe for concurrent use
 	advisers advisers      // safe for concurrent use
 	usage    usageHistory  // safe for concurrent use
@@ -48,6 +49,7 @@ func (m *Master) run(ctx context.Context, term uint64) error {
 		Master: m.config.ID, Cluster: m.config.Cluster, Term: term, LostAfter: m.config.LostAfter, Log: m.config.Log,
 		Ended:           func(outcome string) { m.metrics.ended.WithLabelValues(outcome).Inc() },
 		JobEnded:        func(s state.Status) { m.metrics.jobsEnded.WithLabelValues(s.String()).Inc() },
+		KeepLogs:        l.keepLogs,
 		Incompatibility: l.incompatibility, Machine: machineOf(), Secrets: l.secretsOf, Program: ownProgram, Hidden: m.config.hidden(),
 	}, l, time.Now())
 	m.leading.Store(l)

@@ -178,7 +178,7 @@ func (j *jobLogs) send(line *api.LogLine) error {
 	return j.receiver(line)
 }
 
-var errGone = errors.New("the worker is gone; if tasks of this job logged there, the lines are back when it is")
+var errGone = errors.New("the worker is gone, with any lines that this job logged there")
 
 // pass sends the log of one worker. If the log can't be read, it sends a line that says so.
 func (j *jobLogs) pass(ctx context.Context, w state.Worker) error {
@@ -187,6 +187,8 @@ func (j *jobLogs) pass(ctx context.Context, w state.Worker) error {
 		found, err := false, errGone
 		if !w.Lost {
 			found, err = j.fetch(ctx, w)
+		} else if !j.request.GetProfile() {
+			found, err = true, j.sendKept(w)
 		}
 		switch {
 		case ctx.Err() != nil:
@@ -203,6 +205,17 @@ func (j *jobLogs) pass(ctx context.Context, w state.Worker) error {
 			return err
 		}
 	}
+}
+
+// sendKept sends the lines of a worker that has left.
+func (j *jobLogs) sendKept(w state.Worker) error {
+	lines, missing := j.leader.kept.get(j.request.GetId(), w)
+	for _, line := range lines {
+		if err := j.send(line); err != nil {
+			return err
+		}
+	}
+	return missing
 }
 
 // fetch sends a worker's current lines, and with follow also the later ones. found says whether the worker has a log of

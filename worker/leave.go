@@ -36,7 +36,7 @@ func (a *agent) leave(within time.Duration) {
 	if a.leaving.begun() && a.leaving.by.Before(by) {
 		return
 	}
-	a.config.Log.Info("leaving the cluster", "within", within, "attempts", len(a.attempts), "outputs", len(a.held))
+	a.config.Log.Info("leaving the cluster", "finishing_attempts_for", within, "attempts", len(a.attempts), "outputs", len(a.held))
 	a.leaving.by, a.leaving.exitBy = by, by.Add(a.config.waits.release)
 	if !a.leaving.shutdown {
 		for _, j := range a.jobs {
@@ -68,6 +68,9 @@ func (a *agent) checkLeaving(now time.Time) {
 	switch {
 	case !l.begun():
 	case alone && (a.empty() || !now.Before(l.by) && len(a.held) == 0), !now.Before(l.exitBy):
+		if !a.empty() {
+			a.config.Log.Warn("the time to leave is up: what was not handed over is computed again", "attempts", len(a.attempts), "outputs", len(a.held))
+		}
 		l.over = true
 	case !now.Before(l.by) && !l.ending:
 		l.ending = true
@@ -81,4 +84,8 @@ func (a *agent) empty() bool {
 }
 
 // released handles the leader's message that the worker is not needed any more.
-func (a *agent) released() { a.leaving.over = a.leaving.begun() }
+func (a *agent) released() {
+	if a.leaving.over = a.leaving.begun(); a.leaving.over && !a.leaving.shutdown {
+		a.config.Log.Info("the leader has released this worker", "unfinished_attempts", len(a.attempts))
+	}
+}

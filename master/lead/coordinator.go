@@ -59,6 +59,8 @@ type Config struct {
 	Machine func(address string) (loopback, remote bool)
 	// Program returns the SHA-256 of this master's program, in which workers of version 1.7 perform steps. It must not block for long.
 	Program func() string
+	// KeepLogs saves the logs of a worker that is about to leave for good. It calls then as a Host would, within seconds. It may be nil.
+	KeepLogs func(worker string, then func())
 	// Hidden are paths that no output may replace or extend.
 	Hidden [][]byte
 	// Secrets unseals the secrets of a job that has some, each as NAME=value. It must not block.

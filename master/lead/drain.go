@@ -33,8 +33,11 @@ func (l *Coordinator) Drain(id string, within time.Duration) (leaving bool, err 
 // Knows reports whether a worker belongs to the cluster, connected or not.
 func (l *Coordinator) Knows(id string) bool { return l.workers[id] != nil }
 
-// hasLeft is the reason for the loss of a worker that takes no work with it.
-const hasLeft = "it has left"
+// The reasons for the loss of a worker that had notice.
+const (
+	hasLeft   = "it has left"
+	leftEarly = "it has left before its work was done"
+)
 
 // watchLeaving has the outputs of leaving workers copied, and lets each go once it is not needed any more or its time is up.
 func (l *Coordinator) watchLeaving(now time.Time) {
@@ -60,12 +63,17 @@ func (l *Coordinator) watchLeaving(now time.Time) {
 	for _, w := range leaving {
 		outputs := held[w.holder()]
 		idle := len(w.running)+len(w.tries)+len(outputs) == 0
+		if w.ending {
+			l.keepsLogs(w) // the handover may take the rest of its time
+		}
 		switch {
 		case l.handOver(now, w, outputs):
-		case idle && (w.ending || !l.isRead(w)):
+		case !w.ending && (!idle || l.isRead(w)):
+		case l.keepsLogs(w):
+		case idle:
 			l.lose(now, w, hasLeft)
-		case w.ending:
-			l.lose(now, w, "it has left before its work was done")
+		default:
+			l.lose(now, w, leftEarly)
 		}
 	}
 }

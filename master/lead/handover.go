@@ -16,7 +16,7 @@ import (
 //
 //  1. The leader orders receivers to copy them.
 //  2. A receiver reports a verified copy, and state.Move makes it the holder. Attempts that are ordered later read from there.
-//  3. Earlier attempts keep reading from the leaving worker, which stays for them until its time is up. Then they are redirected.
+//  3. Earlier attempts keep reading from the leaving worker until it is released. Then they are redirected.
 //
 // Only the moves are replicated. If the leader, a receiver or a connection changes, what has not moved is ordered again.
 type handover struct {
@@ -24,6 +24,8 @@ type handover struct {
 	gone    map[state.AttemptID]int // how often a receiver has found an output missing or damaged
 	refused map[string]refusal      // by receiver
 	moved   map[string]moved        // by job
+
+	logsAsked, logsKept bool
 }
 
 // copying is an output that a receiver was ordered to copy.
@@ -127,6 +129,12 @@ func (l *Coordinator) handOver(now time.Time, w *worker, outputs []state.Attempt
 		return w.moving > 0 && !w.ending
 	}
 	outputs = slices.DeleteFunc(outputs, func(id state.AttemptID) bool { return h.gone[id] >= maxGone })
+	unanswered := map[*Connection]bool{}
+	for _, x := range h.copies {
+		if !x.arrived {
+			unanswered[x.to] = true
+		}
+	}
 	var idle []state.AttemptID
 	var arrived []*copying
 	current := map[state.AttemptID]*copying{}
@@ -134,7 +142,7 @@ func (l *Coordinator) handOver(now time.Time, w *worker, outputs []state.Attempt
 		switch x := h.copies[id]; {
 		case x == nil || !x.proposed && !x.to.receives():
 			idle = append(idle, id)
-		case !x.arrived && now.After(x.due):
+		case !x.arrived && now.After(x.due) && len(unanswered) == 1: // if several are slow, so is the sender's link
 			h.refuse(now, x.to.worker)
 			idle = append(idle, id)
 		case x.arrived && !x.proposed:
@@ -241,6 +249,19 @@ func (l *Coordinator) move(w *worker, copies []*copying) {
 			h.moved[c.Job] = moved{outputs: h.moved[c.Job].outputs + len(c.Attempts), moves: moves}
 		}
 	})
+}
+
+// keepsLogs has the logs of a worker saved, once, if it leaves for good. It reports whether that is still under way.
+func (l *Coordinator) keepsLogs(w *worker) bool {
+	h := w.handover
+	if h == nil || l.config.KeepLogs == nil {
+		return false
+	}
+	if !h.logsAsked {
+		h.logsAsked = true
+		l.config.KeepLogs(w.id, func() { h.logsKept = true })
+	}
+	return !h.logsKept
 }
 
 // noteHandover adds an event to each job whose outputs a worker has handed over.

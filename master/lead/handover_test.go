@@ -48,6 +48,7 @@ func (w *world) wantHolders(want ...string) {
 
 func TestHandover(t *testing.T) {
 	w, leaver, stayer := leavingWorld(t, handoverVersion)
+	w.job("a").Graph.Steps = false // an old program
 	outputs := stayer.copied("")
 	w.pass(4 * TickInterval)
 	if w.wantHolders("w2"); leaver.released {
@@ -59,7 +60,7 @@ func TestHandover(t *testing.T) {
 	}
 
 	lost := &api.Error{Class: uint32(fault.FetchFailed), Lost: outputs[:1]}
-	stayer.finish(2, lost) // old programs, which have not followed
+	stayer.finish(2, lost)
 	w.wantHolders("w2")
 	if stayer.finish(1, lost); w.job("a").Stages[0].Failed != 1 {
 		t.Error("a reader that knew the new holder was not believed")
@@ -104,6 +105,15 @@ func TestReceiverStaysForMove(t *testing.T) {
 	third.say(&api.Heartbeat{Leaving: true, ForGood: true})
 	w.pass(TickInterval)
 	w.wantHolders("w3")
+}
+
+func TestSlowSenderIsNotAskedTwice(t *testing.T) {
+	w, _, stayer := leavingWorld(t, handoverVersion)
+	one, two := w.connect(&api.Hello{Id: "w3", Slots: 1}), w.connect(&api.Hello{Id: "w4", Slots: 1})
+	stayer.copied("disk full")
+	if w.pass(3 * copyTime); len(one.copies)+len(two.copies)+len(stayer.copies) != 3 {
+		t.Errorf("the orders are %v, %v and %v", one.copies, two.copies, stayer.copies)
+	}
 }
 
 func TestSlowReceiverStillCounts(t *testing.T) {

@@ -53,7 +53,9 @@ func (l *Coordinator) watch(now time.Time, w *worker) {
 
 // lose declares a worker lost: its attempts, and the tasks whose blocks only it held, run elsewhere.
 func (l *Coordinator) lose(now time.Time, w *worker, reason string) {
-	w.losing = true
+	if w.losing = true; w.ending && w.connection == nil { // its notice has ended during the handover
+		reason = leftEarly
+	}
 	if reason == hasLeft {
 		l.config.Log.Info("a worker has left", "worker", w.id)
 	} else {

@@ -18,13 +18,14 @@ func (l *Coordinator) readsBefore(a *attempt, moves int) bool {
 	return a.moves < moves && j != nil && j.state.Fence(a.id) == nil && len(j.state.Stages[a.id.Stage].Parents) > 0
 }
 
-// isRead reports whether attempts may still be reading from a worker what it has handed over. Programs before version 1.8 can't be redirected.
+// isRead reports whether attempts that can't be redirected may still be reading from a worker what it has handed over. These are the
+// attempts of programs before version 1.8.
 func (l *Coordinator) isRead(w *worker) bool {
 	if w.handover == nil || len(w.handover.moved) == 0 {
 		return false
 	}
 	for _, a := range l.running {
-		if l.readsBefore(a, w.handover.moved[a.id.Job].moves) {
+		if l.readsBefore(a, w.handover.moved[a.id.Job].moves) && !l.jobs[a.id.Job].state.Graph.Steps {
 			return true
 		}
 	}

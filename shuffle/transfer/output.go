@@ -44,11 +44,8 @@ func sizeOf(f *shuffle.File) (int64, error) {
 	return open.Seek(0, io.SeekEnd)
 }
 
-// A copy is given up if copyStepBytes take longer than copyStepTime. That is short, because another receiver has to fit into the same notice.
-const (
-	copyStepBytes = 1 << 20
-	copyStepTime  = 5 * time.Second
-)
+// stallTime is how long a copy may get no byte. It is short, because another receiver has to fit into the same notice.
+const stallTime = 5 * time.Second
 
 var errStalled = errors.New("the transfer has stalled")
 
@@ -71,7 +68,7 @@ func (c *Client) Copy(ctx context.Context, worker, attempt, path string) error {
 func (c *Client) download(ctx context.Context, worker, attempt string, to io.Writer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	stalled := time.AfterFunc(copyStepTime, func() { cancel(errStalled) })
+	stalled := time.AfterFunc(stallTime, func() { cancel(errStalled) })
 	defer stalled.Stop()
 	response, err := c.get(ctx, fmt.Sprintf("http://%s/v1/jobs/%s/shuffle/outputs/%s", worker, url.PathEscape(c.job), url.PathEscape(attempt)))
 	if err != nil {
@@ -82,11 +79,17 @@ func (c *Client) download(ctx context.Context, worker, attempt string, to io.Wri
 	}
 	defer response.Body.Close()
 	c.fetched.Add(response.ContentLength)
-	for rest := response.ContentLength; rest > 0; rest -= copyStepBytes {
-		stalled.Reset(copyStepTime)
-		if _, err := io.CopyN(to, response.Body, min(rest, copyStepBytes)); err != nil {
+	for buffer := make([]byte, 1<<20); ; {
+		stalled.Reset(stallTime)
+		n, err := response.Body.Read(buffer)
+		stalled.Stop() // this machine's disk may be busy
+		if _, err := to.Write(buffer[:n]); err != nil {
+			return err
+		}
+		if err == io.EOF {
+			return nil
+		} else if err != nil {
 			return err
 		}
 	}
-	return nil
 }

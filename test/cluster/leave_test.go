@@ -115,14 +115,17 @@ func TestHandover(t *testing.T) {
 	demands(`"holders":["spot",`)
 	w.terminate()
 	demands(`"holders":["` + c.Workers[0].ID + `"]`)
-	w.terminate()
+	w.says("the leader has released this worker")
 	w.ended()
 	harness.Eventually(t, "the leader knows", func() bool { return len(c.Status(t).Workers) == 1 })
 	harness.Must(t, os.Remove(dir+"/reading")) // a second reader would wait for ever
 	c.Run(t, 0, "job", "wait", "--quiet", id)
 	all := string(bytes.Join(slices.Collect(maps.Values(harness.Parts(t, dir+"/out"))), nil))
-	if j := c.Job(t, id); repeated(j) > 0 || !strings.Contains(all, "0,4194304\n") || !strings.Contains(all, "1,4194304\n") {
+	if j := c.Job(t, id); repeated(j) > 0 || j.Priority != -2 || !strings.Contains(all, "0,4194304\n") || !strings.Contains(all, "1,4194304\n") {
 		t.Errorf("%d tasks ran again: %v; the output is %s", repeated(j), j.Events, all)
+	}
+	if logs := c.Run(t, 0, "job", "logs", id).Stdout; strings.Count(logs, "mapped") != 64 {
+		t.Errorf("lines of the log are missing:\n%s", logs)
 	}
 	harness.Eventually(t, "no worker is wanted", func() bool { return c.Masters[0].Metric(t, "fletch_master_workers_wanted") == 0 })
 }

@@ -13,7 +13,13 @@ import (
 // Job counts numbers by parity. Its arguments are the output, and the file that the reader creates and that releases it when it is removed.
 func Job(args []string) (*engine.Job, error) {
 	job := engine.NewJob("relay")
-	parities := engine.Process(engine.Repartition(engine.Range(job, 0, 1<<23), 1), func(t *engine.Task, n int64, emit func(int64)) error {
+	numbers := engine.Process(engine.Range(job, 0, 1<<23), func(t *engine.Task, n int64, emit func(int64)) error {
+		if emit(n); n%(1<<17) == 0 {
+			t.Logger().Info("mapped", "number", n)
+		}
+		return nil
+	})
+	parities := engine.Process(engine.Repartition(numbers, 1), func(t *engine.Task, n int64, emit func(int64)) error {
 		if emit(n % 2); n > 0 {
 			return nil
 		}

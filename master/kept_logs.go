@@ -1,0 +1,91 @@
+package master
+
+import (
+	"context"
+	"errors"
+	"sync"
+	"time"
+
+	"fletch/api"
+	"fletch/master/journal"
+	"fletch/master/state"
+)
+
+// keptLogs are the logs of workers that have left for good in this term. Masters store the log of a job only after its end.
+type keptLogs struct {
+	mu struct {
+		sync.Mutex
+		logs  []keptLog // the oldest first
+		bytes int
+	}
+}
+
+// keptLog is what one job has logged on one worker.
+type keptLog struct {
+	job, incarnation string
+	lines            []*api.LogLine
+	bytes            int
+	err              error // why lines are missing
+}
+
+const (
+	maxKeptBytes  = 64 << 20
+	keptOverhead  = 200         // bytes of a line or a log, besides its text
+	logStoredTime = time.Minute // after a job's end, by which the masters have stored its log
+)
+
+var errLongLog = errors.New("it has left, and only the beginning of its log was kept")
+
+// keepLogs implements lead.Config.KeepLogs.
+func (l *leader) keepLogs(worker string, then func()) {
+	var w state.Worker
+	var jobs []*state.Job
+	l.Read(func(s *state.Machine) {
+		w, _ = s.Worker(worker)
+		jobs = s.Jobs()
+	})
+	l.work.Go(func() error {
+		ctx, cancel := context.WithTimeout(l.ctx, logTimeout)
+		defer cancel()
+		for _, j := range jobs {
+			if j.Status.Ended() && time.Since(j.Finished) > logStoredTime {
+				continue
+			}
+			log := keptLog{job: j.ID, incarnation: w.Incarnation, bytes: keptOverhead}
+			_, log.err = (&jobLogs{leader: l, request: &api.JobLogsRequest{Id: j.ID}, receiver: log.add}).fetch(ctx, w)
+			l.kept.add(log)
+		}
+		l.post(then)
+		return nil
+	})
+}
+
+func (k *keptLog) add(line *api.LogLine) error {
+	if k.bytes += len(line.GetText()) + len(line.GetAttempt()) + keptOverhead; k.bytes > journal.MaxLogBytes {
+		return errLongLog
+	}
+	k.lines = append(k.lines, line)
+	return nil
+}
+
+func (k *keptLogs) add(log keptLog) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	k.mu.logs, k.mu.bytes = append(k.mu.logs, log), k.mu.bytes+log.bytes
+	for k.mu.bytes > maxKeptBytes {
+		k.mu.bytes -= k.mu.logs[0].bytes
+		k.mu.logs[0], k.mu.logs = keptLog{}, k.mu.logs[1:]
+	}
+}
+
+// get returns what is kept of a lost worker's log.
+func (k *keptLogs) get(job string, w state.Worker) ([]*api.LogLine, error) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	for _, log := range k.mu.logs {
+		if log.job == job && log.incarnation == w.Incarnation {
+			return log.lines, log.err
+		}
+	}
+	return nil, errGone
+}
