@@ -67,7 +67,8 @@ args:
   - --metrics-listen=:7402
   {{- end }}
   {{- range $name, $value := $own.settings }}
-  - {{ printf "--%s=%s" $name (join "," $value) | quote }}
+  {{- /* Helm would print a large number as 4e+09. */}}
+  - {{ printf "--%s=%s" $name (ternary (toJson $value) (join "," $value) (kindIs "float64" $value)) | quote }}
   {{- end }}
 ports:
   - {name: fletch, containerPort: {{ $port }}}
