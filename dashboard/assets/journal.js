@@ -51,7 +51,7 @@ export class Journal {
       case 'job':
         return this.begin(line);
       case 'stage':
-        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: (line.earlier ?? 0) + line.tasks, together: line.tasks, skipped: line.skipped ?? false, input: line.input_bytes ?? 0 });
+        return Object.assign(this.stage(line.stage), { planned: line.at, tasks: (line.earlier ?? 0) + line.tasks, together: line.tasks, earlierAttempts: this.stage(line.stage).attempts.length, skipped: line.skipped ?? false, input: line.input_bytes ?? 0 });
       case 'again':
         return this.again(this.stage(line.stage), line.tasks);
       case 'round':
@@ -82,7 +82,7 @@ export class Journal {
   }
 
   stage(id) {
-    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, loop: 0, skipped: false, input: 0, winners: [], attempts: [], facts: new Map() };
+    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, earlierAttempts: 0, loop: 0, skipped: false, input: 0, winners: [], attempts: [], facts: new Map() };
     return this.stages[id];
   }
 

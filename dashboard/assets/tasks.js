@@ -99,13 +99,13 @@ export class TaskList {
   }
 }
 
-// rowsOf returns the attempts of a stage, and a placeholder for each task that has none.
+// rowsOf returns the attempts of a stage, and a placeholder for each task that has none in the current round.
 function rowsOf(journal, stage, running, complete) {
   const c = journal.column;
   const rows = stage.attempts.concat(running.filter((a) => a[c.stage] === stage.id));
   if (!complete || stage.skipped) return rows;
   const begun = new Uint8Array(stage.together);
-  for (const a of rows) begun[a[c.task]] = 1;
+  for (const a of rows.slice(stage.earlierAttempts)) begun[a[c.task]] = 1;
   const pending = attemptOf(journal, { stage: stage.id, worker: '', outcome: 'pending' });
   begun.forEach((is, task) => is || rows.push(pending.with(c.task, task)));
   return rows;

@@ -30,3 +30,11 @@ func TestTaskList(t *testing.T) {
 	b.do(chromedp.SendKeys(chromedp.CSS("#tasks select"), "not"))
 	b.sees("1–3 of 3")
 }
+
+// TestTasksOfARound lists a task as not begun although an earlier round had a task with its number.
+func TestTasksOfARound(t *testing.T) {
+	openReport(t, []string{
+		begin, `{"event":"stage","stage":0,"tasks":1}`, attempt{time: 5}.line(), `{"event":"stage","stage":0,"tasks":1,"earlier":1}`,
+		`{"event":"end","at":9000,"job":{"state":"cancelled","stages":[],"seconds":1}}`,
+	}).sees(`1–2 of 2.*not begun`)
+}
