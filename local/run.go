@@ -15,6 +15,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/fault"
+	"fletch/internal/advice"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
 	"fletch/internal/ratelimit"
@@ -144,6 +145,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		ended:   make(chan ended, slots+maxStoring+p.callTasks()),
 		slots:   slots,
 		stores:  make(chan struct{}, 1),
+		history: advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // a loop may have any number of attempts
 		logged:  map[string]bool{},
 	}
 	l.record(written)

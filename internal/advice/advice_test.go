@@ -87,6 +87,17 @@ func expand(script string) (string, *Live) {
 	return text.String(), live
 }
 
+// TestMemoryBytes leaves out the attempts beyond the limit, but not the events after them.
+func TestMemoryBytes(t *testing.T) {
+	text, live := expand(fmt.Sprintf(begin, "SortBy", 0) + `ok tasks=100 for=9
+{"event":"note","text":"waited 5s for slots: other jobs used them"}`)
+	h := History{MemoryBytes: 10 * attemptBytes}
+	io.WriteString(&h, text)
+	if kept, list := len(h.stages[0].attempts), h.Advise(live); kept != 10 || len(list) != 1 {
+		t.Errorf("%d attempts, and the advice %v", kept, list)
+	}
+}
+
 // FuzzAdvise reads damaged journals, which fletch job report may be given.
 func FuzzAdvise(f *testing.F) {
 	text, _ := expand(fmt.Sprintf(begin, "GroupByKey", 0) + `plan tasks=3

@@ -1,8 +1,10 @@
 package advice
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -49,13 +51,8 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 	if len(found) == 0 || !a.notable(cost) {
 		return nil
 	}
-	finished, workers := 0, map[string]bool{}
-	for _, n := range a.notes { // an output may have moved since its attempt, so only the events know who has lost it
-		if _, rest, ok := strings.Cut(n.Text, " again: worker "); ok {
-			name, _, _ := strings.Cut(rest, " ")
-			workers[name] = true
-		}
-	}
+	finished := 0
+	workers, drained := a.lostWorkers()
 	for _, t := range found {
 		if t.undone {
 			finished++
@@ -70,8 +67,30 @@ func (a *analysis) lostWork(cost float64) *report.Advice {
 	if running := len(found) - finished; running > 0 {
 		what = append(what, units.Plural(running, "running task"))
 	}
-	return say("lost", stage, cost, "Lost work cost %s: %s had to run again%s. The job's events say why. Before a machine goes away, "+
-		"drain its worker, or run it with --ephemeral, so that it hands its work over.", a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers))
+	remedy := " Before a machine goes away, drain its worker, or run it with --ephemeral, so that it hands its work over."
+	if found[0].worker == "" {
+		remedy = ""
+	} else if drained {
+		remedy = " Give workers more time to leave (--leave-within, or node drain --for), and keep others running that can take their blocks."
+	}
+	return say("lost", stage, cost, "Lost work cost %s: %s had to run again%s. The job's events say why.%s",
+		a.part(cost), strings.Join(what, " and "), workerNames("after the loss of", workers), remedy)
+}
+
+// lossEvent matches the events about work that was lost with a worker.
+var lossEvent = regexp.MustCompile(`(?: runs? again:| to round \d+:| ended with) worker ([^ ,]+)(?:, which)? (?:was lost|has started again)`)
+
+// lostWorkers returns the workers with which work was lost, and whether all of them had notice. An output may have moved since its attempt,
+// so only the events know which worker has lost it.
+func (a *analysis) lostWorkers() (workers map[string]bool, drained bool) {
+	workers, drained = map[string]bool{}, true
+	for _, n := range a.notes {
+		if match := lossEvent.FindStringSubmatch(n.Text); match != nil {
+			workers[match[1]] = true
+			drained = drained && strings.HasSuffix(n.Text, ": it has left")
+		}
+	}
+	return workers, drained && len(workers) > 0
 }
 
 func (a *analysis) retries(cost float64) *report.Advice {
@@ -83,8 +102,9 @@ func (a *analysis) retries(cost float64) *report.Advice {
 	for _, t := range found {
 		workers[t.worker] = true
 	}
+	last := slices.MaxFunc(found, func(x, y *attempt) int { return cmp.Compare(x.end(), y.end()) })
 	return say("failures", stage, cost, "Retries cost %s: %s failed%s. A task starts over after each failure, so fix the cause. The last error was “%.200s”.",
-		a.part(cost), units.Plural(len(found), "attempt"), workerNames("on", workers), found[len(found)-1].failure)
+		a.part(cost), units.Plural(len(found), "attempt"), workerNames("on", workers), last.failure)
 }
 
 // workerNames names some workers after a preposition. It returns "" if there are none, as in one process.

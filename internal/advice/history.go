@@ -2,6 +2,8 @@ package advice
 
 import (
 	"bytes"
+	"cmp"
+	"slices"
 	"strings"
 
 	"fletch/engine/plan"
@@ -10,21 +12,27 @@ import (
 
 // History is what the advice needs of a journal. The zero value is ready for the first line. It is not safe for concurrent use.
 type History struct {
+	// MemoryBytes limits the memory for attempts. Later attempts are left out. The default, and the maximum, is 100 MB.
+	MemoryBytes int64
+
 	rest      []byte // an unfinished line
 	operators map[int]journal.Operator
 	keys      map[int]*journal.Key // by exchange
+	rounds    map[int]int          // by loop: the current round, from zero
 	stages    []*stage             // by ID
 	notes     []*journal.Note
 	end       *journal.End
 	started   float64 // when the first stage was planned; zero before
 	latest    float64 // the end of the last attempt
-	attempts  int
+	attempts  int64
 	partial   bool     // lines are missing, so a time without attempts proves nothing
-	previous  *attempt // of the line before, if that was one
+	previous  *attempt // of the line before, if that was one; stages and rounds don't count
 }
 
-// maxAttempts limits the memory of a History to about 100 MB. Later attempts are left out.
-const maxAttempts = 500_000
+const (
+	maxMemoryBytes = 100e6
+	attemptBytes   = 200 // with the references to it
+)
 
 type stage struct {
 	journal.Stage
@@ -33,10 +41,11 @@ type stage struct {
 	attempts []*attempt
 	tasks    map[int]*attempt // of the latest plan: the last winner of each task
 	calls    plan.CallCounts
+	owed     int // attempts that a rollback has undone, and that have not been repeated yet
 }
 
 type attempt struct {
-	task                                              int
+	task, round                                       int
 	worker, outcome                                   string
 	start, time, wait, spill                          float64
 	rowsIn, bytesIn, rowsOut, shuffled, spilled, peak int64
@@ -63,12 +72,21 @@ func (h *History) Write(p []byte) (int, error) {
 			h.rest = append(h.rest, text...)
 		}
 		if whole && len(h.rest) > 0 {
-			line, err := journal.Parse(h.rest)
-			h.rest, h.partial = h.rest[:0], h.partial || err != nil
-			h.take(line)
+			h.parse(h.rest)
+			h.rest = h.rest[:0]
 		}
 	}
 	return len(p), nil
+}
+
+func (h *History) parse(text []byte) {
+	if text[0] == '[' && h.attempts*attemptBytes >= min(cmp.Or(h.MemoryBytes, maxMemoryBytes), maxMemoryBytes) {
+		h.partial, h.previous = true, nil
+		return
+	}
+	line, err := journal.Parse(text)
+	h.partial = h.partial || err != nil
+	h.take(line)
 }
 
 func (h *History) take(line any) {
@@ -78,21 +96,25 @@ func (h *History) take(line any) {
 	case *journal.Begin:
 		h.begin(l)
 	case *journal.Planned:
-		if s := h.stage(l.Stage); s != nil {
-			s.plan, s.tasks = *l, map[int]*attempt{}
-			if l.Tasks > 0 && h.started == 0 {
-				h.started = float64(max(l.At, 1))
-			}
+		h.previous = previous
+		h.planned(l)
+	case *journal.Round:
+		if h.previous = previous; h.rounds != nil {
+			h.rounds[l.Loop] = l.Rounds
 		}
 	case *journal.Attempt:
 		h.add(l)
 	case *journal.Again:
-		h.undo(l, previous)
+		previous.excuse()
+		h.undo(l)
 	case *journal.Key:
 		if h.keys != nil {
 			h.keys[l.Exchange] = l
 		}
 	case *journal.Note:
+		if strings.Contains(l.Text, " goes back from round ") {
+			previous.excuse()
+		}
 		if !strings.HasPrefix(l.Text, "an attempt ") { // there may be very many, and the attempts say the same
 			h.notes = append(h.notes, l)
 		}
@@ -105,6 +127,7 @@ func (h *History) take(line any) {
 
 func (h *History) begin(b *journal.Begin) {
 	h.operators, h.keys, h.stages, h.partial = map[int]journal.Operator{}, map[int]*journal.Key{}, nil, h.partial || b.Partial
+	h.rounds = map[int]int{}
 	for i := range b.Operators {
 		h.operators[b.Operators[i].ID] = b.Operators[i]
 	}
@@ -125,16 +148,30 @@ func (h *History) stage(id int) *stage {
 	return h.stages[id]
 }
 
+func (h *History) planned(l *journal.Planned) {
+	if s := h.stage(l.Stage); s != nil {
+		s.plan, s.tasks = *l, map[int]*attempt{}
+		if l.Tasks > 0 && h.started == 0 {
+			h.started = float64(max(l.At, 1))
+		}
+	}
+}
+
 func (h *History) add(line *journal.Attempt) {
 	s := h.stage(line.Stage)
-	if h.attempts++; s == nil || h.attempts > maxAttempts {
+	if h.attempts++; s == nil {
 		h.partial = true
 		return
 	}
+	round := h.rounds[s.Loop]
+	if s.Loop != 0 && line.Outcome == journal.OK && len(s.tasks) == 0 && !h.partial {
+		s.undoFrom(round)
+	}
 	a := s.attemptOf(line)
+	a.round = round
 	s.attempts, h.previous, h.latest = append(s.attempts, a), a, max(h.latest, a.end())
 	if a.outcome == journal.OK {
-		s.tasks[a.task] = a
+		s.tasks[a.task], s.owed = a, max(s.owed-1, 0)
 	}
 	switch a.outcome {
 	case journal.OK, journal.Unfinished:
@@ -147,17 +184,35 @@ func (h *History) add(line *journal.Attempt) {
 func (s *stage) attemptOf(l *journal.Attempt) *attempt {
 	before := s.tasks[l.Task]
 	return &attempt{
-		task: l.Task, worker: l.Worker, outcome: l.Outcome, repeats: before != nil && before.undone,
+		task: l.Task, worker: l.Worker, outcome: l.Outcome, repeats: s.owed > 0 || before != nil && before.undone,
 		start: float64(l.Start), time: float64(max(l.Time, 0)), wait: float64(l.Wait), spill: float64(l.Spill),
 		rowsIn: l.RowsIn, bytesIn: l.BytesIn, rowsOut: l.RowsOut, shuffled: l.ShuffledBytes, spilled: l.SpilledBytes, peak: l.PeakBytes,
 	}
 }
 
-// undo marks the attempts whose output was lost. If a reader has noticed the loss, its failure is the previous line.
-func (h *History) undo(lost *journal.Again, previous *attempt) {
-	if previous != nil && previous.outcome == journal.Failed {
-		previous.lostInput = true
+// undoFrom is called before the first winner of a round is added. If that round or later ones have winners already, the loop has gone back.
+func (s *stage) undoFrom(round int) {
+	for _, a := range slices.Backward(s.attempts) {
+		if !a.counts() {
+			continue
+		}
+		if a.round < round {
+			return
+		}
+		a.undone = true
+		s.owed++
 	}
+}
+
+// excuse is called on the attempt, if any, whose line precedes a loss. If it has failed, it is the reader that noticed the loss.
+func (a *attempt) excuse() {
+	if a != nil && a.outcome == journal.Failed {
+		a.lostInput = true
+	}
+}
+
+// undo marks the attempts whose output was lost.
+func (h *History) undo(lost *journal.Again) {
 	if s := h.stage(lost.Stage); s != nil {
 		for _, task := range lost.Tasks {
 			if a := s.tasks[task]; a.counts() {

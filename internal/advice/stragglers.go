@@ -96,7 +96,11 @@ func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	if f.root.Kind == "source" || tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
 		return nil
 	}
-	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. Make more partitions: --partitions %d.", f.ID, units.Plural(tasks, "task"), cores, 2*cores)
+	remedy := fmt.Sprintf("Make more partitions: --partitions %d", 2*cores)
+	if f.root.Partitions > 0 {
+		remedy = named(&f.root) + " fixes that number, so --partitions will not help. Raise it there if you can, or do the slow work before that operator"
+	}
+	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. %s.", f.ID, units.Plural(tasks, "task"), cores, remedy)
 }
 
 // slowWorker finds a worker that takes much longer than the others for the same work.

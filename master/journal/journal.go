@@ -126,8 +126,8 @@ func (w *Writer) changed(dst []byte, c state.Change) []byte {
 }
 
 // roundOf returns the line about how far a loop is.
-func roundOf(j *state.Job, l *state.Loop) round {
-	r := round{Event: "round", Loop: l.Head, Rounds: l.Current.Round, Ended: j.Ended(l)}
+func roundOf(j *state.Job, l *state.Loop) Round {
+	r := Round{Event: "round", Loop: l.Head, Rounds: l.Current.Round, Ended: j.Ended(l)}
 	if r.Ended {
 		r.Rounds, r.Converged = r.Rounds+1, l.Converged
 	}
@@ -192,6 +192,7 @@ type (
 		Writes string   `json:"writes,omitempty"`
 		// Of exchanges:
 		Combines    bool `json:"combines,omitempty"`
+		Partitions  int  `json:"partitions,omitempty"`  // if the operator fixes their number
 		Concurrency int  `json:"concurrency,omitempty"` // if its readers make calls
 		MaxRounds   int  `json:"max_rounds,omitempty"`  // if it is the head of a loop
 	}
@@ -219,7 +220,8 @@ type (
 		File  string `json:"file"`
 		Bytes int64  `json:"bytes"`
 	}
-	round struct {
+	// Round says how far a loop is.
+	Round struct {
 		Event     string `json:"event"` // round
 		Loop      int    `json:"loop"`
 		Rounds    int    `json:"rounds"`
@@ -280,7 +282,9 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 		if n.Sink != nil {
 			o.Writes = n.Sink.Path
 		}
-		o.Combines = n.Exchange != nil && n.Exchange.Combine
+		if x := n.Exchange; x != nil {
+			o.Combines, o.Partitions = x.Combine, x.Partitions
+		}
 		if n.Calls != nil {
 			o.Concurrency = n.Calls.Concurrency
 		}

@@ -11,7 +11,7 @@ type Written struct {
 	Partial bool `json:"partial"` // lines are missing before it
 }
 
-// Parse returns a line as a pointer to an Attempt, Begin, Planned, Again, Key, Note, Written or End. It returns nil for other events, and
+// Parse returns a line as a pointer to an Attempt, Begin, Planned, Round, Again, Key, Note, Written or End. It returns nil for other events, and
 // with an error.
 func Parse(text []byte) (line any, err error) {
 	var is struct {
@@ -34,6 +34,8 @@ func Parse(text []byte) (line any, err error) {
 		line = &Begin{}
 	case "stage":
 		line = &Planned{}
+	case "round":
+		line = &Round{}
 	case "again":
 		line = &Again{}
 	case "key":
