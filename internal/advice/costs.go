@@ -3,6 +3,7 @@ package advice
 import (
 	"cmp"
 	"slices"
+	"strings"
 
 	"fletch/master/journal"
 )
@@ -16,7 +17,7 @@ const (
 	repeated       // attempts that replace those
 	lost           // attempts that ended with their worker, or for lack of their input
 	failed         // other failed attempts
-	store          // an outage
+	stalled        // an outage, or a time without workers
 	causes
 )
 
@@ -41,15 +42,15 @@ type edge struct {
 	by    int
 }
 
-// costs divides the job's time among the causes. A moment in an outage belongs to the store. Otherwise the running attempts share it
-// equally. If none runs, it belongs to the loss or the failure that has left the job idle, if there is one.
+// costs divides the job's time among the causes. A moment in which it is stalled has advice of its own. Otherwise the running attempts
+// share it equally. If none runs, it belongs to the loss or the failure that has left the job idle, if there is one.
 func (a *analysis) costs(outages []*downtime) (cost [causes]float64) {
 	var now [causes]int
 	at, last := 0.0, useful
 	for _, e := range a.edges(outages) {
 		span, running := e.at-at, now[useful]+now[undone]+now[repeated]+now[lost]+now[failed]
 		switch {
-		case now[store] > 0:
+		case now[stalled] > 0:
 		case running > 0:
 			for c, n := range now {
 				cost[c] += span * float64(n) / float64(running)
@@ -67,13 +68,18 @@ func (a *analysis) costs(outages []*downtime) (cost [causes]float64) {
 	return cost
 }
 
-// edges returns the beginnings and ends of all attempts and outages, in order. It returns none if all attempts were useful.
+// edges returns the beginnings and ends of all attempts and stalls, in order. It returns none if all attempts were useful.
 func (a *analysis) edges(outages []*downtime) (edges []edge) {
 	if wasted, _ := a.find(func(t *attempt) bool { return t.cause() != useful }); len(wasted) == 0 {
 		return nil
 	}
 	for _, o := range outages {
-		edges = append(edges, edge{o.from, store, 1}, edge{o.to, store, -1})
+		edges = append(edges, edge{o.from, stalled, 1}, edge{o.to, stalled, -1})
+	}
+	for _, n := range a.notes {
+		if waited, reason := slotWaitOf(n); strings.HasPrefix(reason, noWorker) {
+			edges = append(edges, edge{float64(n.At) - waited, stalled, 1}, edge{float64(n.At), stalled, -1})
+		}
 	}
 	for _, f := range a.stages {
 		for _, t := range f.all {

@@ -87,7 +87,7 @@ func (a *analysis) lostWorkers() (workers map[string]bool, drained bool) {
 	for _, n := range a.notes {
 		if match := lossEvent.FindStringSubmatch(n.Text); match != nil {
 			workers[match[1]] = true
-			drained = drained && strings.HasSuffix(n.Text, ": it has left")
+			drained = drained && strings.Contains(n.Text, "was lost: it has left")
 		}
 	}
 	return workers, drained && len(workers) > 0
@@ -121,15 +121,26 @@ func workerNames(preposition string, workers map[string]bool) string {
 	}
 }
 
+// noWorker begins the reason for a wait in which the cluster had no slots at all.
+const noWorker = "no worker"
+
+// slotWaitOf reads an event about a wait for slots. It returns zero for other events.
+func slotWaitOf(n *journal.Note) (waited float64, reason string) {
+	text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
+	d, err := time.ParseDuration(text)
+	if err != nil {
+		return 0, ""
+	}
+	return float64(d.Microseconds()), reason
+}
+
 // slotWait adds up the leader's events about slots, and returns the reason for the longest wait.
 func (a *analysis) slotWait() (cost float64, why string) {
-	var longest time.Duration
+	longest := 0.0
 	for _, n := range a.notes {
-		text, reason, _ := strings.Cut(strings.TrimPrefix(n.Text, "waited "), " for slots: ")
-		if waited, err := time.ParseDuration(text); err == nil {
-			if cost += float64(waited.Microseconds()); waited > longest {
-				longest, why = waited, reason
-			}
+		waited, reason := slotWaitOf(n)
+		if cost += waited; waited > longest {
+			longest, why = waited, reason
 		}
 	}
 	return cost, why
@@ -141,7 +152,7 @@ func (a *analysis) noSlots() *report.Advice {
 		return nil
 	}
 	remedy := "Add workers, or submit the job with a higher --priority"
-	if strings.HasPrefix(why, "no worker") {
+	if strings.HasPrefix(why, noWorker) {
 		remedy = "Keep a worker running, or start workers sooner"
 	}
 	return say("slots", report.WholeJob, cost, "Waiting for slots cost %s: %s. %s.", a.part(cost), why, remedy)
