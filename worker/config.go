@@ -87,6 +87,7 @@ type waits struct {
 	shrink  time.Duration // for an executor to adapt to a smaller share
 	send    time.Duration // for the reader of a log to take a piece
 	search  time.Duration // for a leader to be found before a warning is logged
+	refused time.Duration // for its own masters to return while another one refuses the worker
 	deposed time.Duration // for a leader to notice that it has a successor
 	backoff time.Duration // the longest pause between two questions to a master
 	release time.Duration // for the leader to release a worker whose time to leave is up
@@ -110,6 +111,7 @@ var defaultWaits = waits{
 	shrink:  5 * time.Second,
 	send:    30 * time.Second,
 	search:  5 * time.Second,
+	refused: time.Minute,
 	deposed: 10 * time.Second,
 	backoff: 250 * time.Millisecond,
 	release: 2 * time.Second,

@@ -50,6 +50,7 @@ func (l *link) run(ctx context.Context) error {
 	pauses, first := backoff.Backoff{First: firstBackoff, Max: waits.backoff}, timeouts{waits.late, waits.welcome}
 	known, address := false, "" // whether a master has accepted this worker; the leader's address, if it is known
 	refusal := ""               // the latest since then
+	var refusedAt time.Time     // when it first came
 	for {
 		var conn *grpc.ClientConn
 		if address, conn = l.connect(ctx, address); conn == nil {
@@ -71,10 +72,10 @@ func (l *link) run(ctx context.Context) error {
 		case errors.Is(err, api.ErrNewMasters):
 			l.rejoin(address)
 			known = true
-		case fault.ClassOf(err) == fault.Permanent && !known:
+		case fault.ClassOf(err) == fault.Permanent && (!known || err.Error() == refusal && time.Since(refusedAt) >= waits.refused):
 			return fmt.Errorf("master %s refuses this worker: %w", address, err)
 		case fault.ClassOf(err) == fault.Permanent && err.Error() != refusal:
-			refusal = err.Error()
+			refusal, refusedAt = err.Error(), time.Now()
 			l.agent.config.Log.Warn("a master refuses this worker, trying again", "master", address, "error", err)
 		case errors.Is(err, errSilent):
 			first.silent *= 2

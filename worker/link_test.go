@@ -296,6 +296,24 @@ func TestRefusedLater(t *testing.T) {
 	}
 }
 
+// TestRefusedForGood replaces the masters by those of another cluster.
+func TestRefusedForGood(t *testing.T) {
+	m, waits := newFakeMaster(t), testWaits()
+	waits.refused = 0
+	w, err := New(Config{Dir: t.TempDir(), Masters: []string{m.address}, waits: waits})
+	if err != nil {
+		t.Fatal(err)
+	}
+	ended := make(chan error, 1)
+	go func() { ended <- w.Run(t.Context()) }()
+	s := m.connected()
+	m.set(func(m *fakeMaster) { m.refuse = fault.WithClass(fault.Permanent, errors.New("this is cluster other")) })
+	s.cut()
+	if err := receive(t, ended, "the worker's end"); err == nil || !strings.Contains(err.Error(), "this is cluster other") {
+		t.Errorf("Run returned %v", err)
+	}
+}
+
 // TestOtherCluster ends a worker that was configured for another cluster than the masters'. That may be a mistake, so
 // its directory can still be used with either.
 func TestOtherCluster(t *testing.T) {
