@@ -63,8 +63,11 @@ var quick = []file{
 		{"another block than was asked for", `if «h.attempt != s.attempts[s.attempt] || h.exchange != s.query.Exchange || h.partition != s.partition» {`, "false", "TestForeignBlocks"},
 	}},
 	{"shuffle/stream.go", []safeguard{
-		{"the worker looks at its copy", `err := «s.store.fetcher().Verify(ctx, s.worker, s.exchange, partition, attempt)»`, "nil",
+		{"the worker looks at its copy", `err := «s.store.fetcher().Verify(ctx, worker, s.exchange, partition, attempt)»`, "nil",
 			"TestEveryByteFlippedOnDiskIsALoss shuffle/transfer.TestLostOnTheWorker/frame"},
+	}},
+	{"shuffle/transfer/output.go", []safeguard{
+		{"a damaged copy", `if err := shuffle.FileAt(attempt, path).Verify(ctx); «err != nil» {`, "false", "TestCopy"},
 	}},
 	{"shuffle/spill/reader.go", []safeguard{
 		{"a run that lacks rows", `if «r.rows != r.run.rows» {`, "false", "TestLostRows"},
