@@ -3,6 +3,7 @@ package suite
 import (
 	"bufio"
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -35,28 +36,42 @@ func churn(ctx context.Context, c Config) (rows []report.Row, err error) {
 	if err != nil {
 		return nil, err
 	}
-	const records = 1 << 25
-	for _, ephemeral := range []bool{true, false} {
-		name := fmt.Sprint("ephemeral-", ephemeral)
-		var g errgroup.Group
-		churning, stop := context.WithCancel(ctx)
-		g.Go(func() error { return l.replaceWorkers(churning, name, "--ephemeral="+strconv.FormatBool(ephemeral)) })
-		output := filepath.Join(l.dir, name)
-		j, err := l.job(ctx, "submit", "--partitions=48", "--deadline=20m", plugin, fmt.Sprint("--records=", records), "--tasks=48", "--before=5s", "--after=5s", "--output", output)
-		stop()
-		if err = errors.Join(err, g.Wait()); err == nil {
-			err = checkCounting(output, records)
-		}
-		if err != nil {
-			return rows, err
-		}
-		row := report.Row{Benchmark: "sort, a worker replaced every minute", Contestant: "no handover", Seconds: j.Seconds}
-		if row.Notes = []string{fmt.Sprintf("%d tasks ran again", repeated(&j))}; ephemeral {
-			row.Contestant, row.Notes, row.Targets = "handover", nil, []report.Target{report.AtMost("tasks that ran again", float64(repeated(&j)), 0, "")}
-		}
-		rows = append(rows, row)
+	with, err := l.sortUnderChurn(ctx, plugin, true, c.Timeout)
+	if err == nil && with.State != rep.Succeeded {
+		err = errors.New(with.Error)
 	}
-	return rows, nil
+	if err != nil {
+		return nil, err
+	}
+	const name = "sort, a worker replaced every minute"
+	rows = []report.Row{{Benchmark: name, Contestant: "handover", Seconds: with.Seconds, Targets: []report.Target{report.AtMost("tasks that ran again", float64(repeated(&with)), 0, "")}}}
+	without, err := l.sortUnderChurn(ctx, plugin, false, 2*time.Duration(with.Seconds)*time.Second) // it may never end
+	if err != nil {
+		return rows, err
+	}
+	note := fmt.Sprintf("%d tasks ran again; %s", repeated(&without), cmp.Or(without.Error, "it succeeded"))
+	return append(rows, report.Row{Benchmark: name, Contestant: "no handover", Seconds: without.Seconds, Notes: []string{note}}), nil
+}
+
+// sortUnderChurn returns the ended job, also if it has failed.
+func (l *localCluster) sortUnderChurn(ctx context.Context, plugin string, ephemeral bool, deadline time.Duration) (rep.Job, error) {
+	const records = 1 << 25
+	name := fmt.Sprint("ephemeral-", ephemeral)
+	var g errgroup.Group
+	churning, stop := context.WithCancel(ctx)
+	g.Go(func() error { return l.replaceWorkers(churning, name, fmt.Sprint("--ephemeral=", ephemeral)) })
+	output := filepath.Join(l.dir, name)
+	j, err := l.job(ctx, "submit", "--detach", "--partitions=48", "--deadline", deadline.String(), plugin,
+		fmt.Sprint("--records=", records), "--tasks=48", "--before=5s", "--after=5s", "--output", output)
+	if err == nil {
+		_, _ = l.job(ctx, "job wait", j.ID) //nolint:errcheck // the status says how it has ended
+		j, err = l.job(ctx, "job status", j.ID)
+	}
+	stop()
+	if err = errors.Join(err, g.Wait()); err == nil && j.State == rep.Succeeded {
+		err = checkCounting(output, records)
+	}
+	return j, err
 }
 
 // replaceWorkers runs three workers until ctx ends. Every minute the oldest one gets notice, is killed when that is over, and is replaced.
