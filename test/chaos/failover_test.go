@@ -28,7 +28,7 @@ func (j *job) replaceLeader(m moment) {
 	j.t.Helper()
 	leader := j.Leader(j.t).PID
 	others := slices.DeleteFunc(slices.Clone(j.Masters), func(m harness.Process) bool { return m.PID == leader })
-	began := time.Now()
+	before, began := j.started(), time.Now()
 	if j.random.IntN(3) == 0 {
 		harness.Must(j.t, syscall.Kill(leader, syscall.SIGSTOP))
 		defer goOn(leader)
@@ -38,23 +38,23 @@ func (j *job) replaceLeader(m moment) {
 		j.figures.faults["leaders killed"]++
 	}
 	j.pass(m)
-	j.awaitStart(others)
+	j.awaitStart(others, before)
 	j.figures.resumed = append(j.figures.resumed, time.Since(began))
 }
 
-// awaitStart waits until one of the given masters leads and the workers have been ordered an attempt since. Orders that came while none of
-// them led are from the previous leader.
-func (j *job) awaitStart(masters []harness.Process) {
+// awaitStart waits until one of the given masters leads and the workers have been ordered more attempts than before. Orders that came
+// while none of them led are from the previous leader. A new leader may finish the whole job between two polls.
+func (j *job) awaitStart(masters []harness.Process, before float64) {
 	j.t.Helper()
-	leads, before := false, 0.0
+	leads := false
 	harness.Await(j.t, func() error {
 		n := j.started() // read this first: a leader may appear before the next line
+		leads = leads || slices.ContainsFunc(masters, func(m harness.Process) bool { return m.Metric(j.t, "fletch_master_leads") > 0 })
 		if leads && n > before {
 			return nil
 		}
 		if !leads {
 			before = n
-			leads = slices.ContainsFunc(masters, func(m harness.Process) bool { return m.Metric(j.t, "fletch_master_leads") > 0 })
 		}
 		return fmt.Errorf("no attempt is started; another master leads: %t", leads)
 	})
