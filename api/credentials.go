@@ -82,6 +82,12 @@ func TokenOf(ctx context.Context) (t trust.Token, ok bool) {
 	return t, false
 }
 
+// Encrypted reports whether a connection to a master is encrypted.
+func Encrypted(connection grpccredentials.AuthInfo) bool {
+	info, _ := connection.(authInfo)
+	return info.peer.Role == trust.Master
+}
+
 // Confidential is an option for a call whose request must not be sent over a connection without encryption. The call then fails with the text of
 // trust.ErrOpen.
 func Confidential() grpc.CallOption { return grpc.PerRPCCredentials(confidential{}) }
@@ -91,7 +97,7 @@ type confidential struct{}
 
 func (confidential) GetRequestMetadata(ctx context.Context, _ ...string) (map[string]string, error) {
 	request, _ := grpccredentials.RequestInfoFromContext(ctx)
-	if info, _ := request.AuthInfo.(authInfo); info.peer.Role != trust.Master {
+	if !Encrypted(request.AuthInfo) {
 		return nil, ErrorOf(fault.WithClass(fault.Permanent, trust.ErrOpen)).status(codes.PermissionDenied).Err()
 	}
 	return nil, nil

@@ -83,14 +83,18 @@ func (m *Master) forwardCall(ctx, running context.Context, send func(context.Con
 		cancel()
 	})
 	conn, err := m.peers.connection(leader.Address)
-	switch reply := m.ping(ctx, leader.Address); {
+	confidential := api.Caller(ctx).Role != trust.Anyone // what has arrived encrypted may hold a token or a job's secrets
+	var link peer.Peer
+	switch reply := m.ping(ctx, leader.Address, grpc.Peer(&link)); {
 	case err != nil || reply.GetId() != leader.ID || reply.GetCluster() != m.config.Cluster:
 		return &api.NotLeader{}
 	case versionOf(reply) <= minVersion: // it would take the call for this master's own
 		return &api.NotLeader{Leader: leader.Address}
+	case confidential && !api.Encrypted(link.AuthInfo): // the cluster is being closed; only the caller can consent to plaintext
+		return &api.NotLeader{Leader: leader.Address}
 	}
 	var options []grpc.CallOption
-	if api.Caller(ctx).Role != trust.Anyone { // what has arrived encrypted may hold a token or a job's secrets
+	if confidential {
 		options = append(options, api.Confidential())
 	}
 	err = send(api.Forward(ctx), conn, options)

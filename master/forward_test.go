@@ -133,3 +133,30 @@ func TestForwardFailover(t *testing.T) {
 	}
 	eventually(t, "the next leader answers", func() bool { _, err := follower.GetJob(ctx, job); return err == nil })
 }
+
+// TestForwardToOpenLeader has a follower that has been given a secret before the leader. What arrives encrypted must not go on in plaintext.
+func TestForwardToOpenLeader(t *testing.T) {
+	t.Parallel()
+	secret, err := trust.New()
+	harness.Must(t, err)
+	credentials := func(role trust.Role, name string) *trust.Credentials {
+		return trust.NewCredentials(trust.Identity{Role: role, Name: name}, func() *trust.Secret { return secret })
+	}
+	c := newCluster(t, 3)
+	follower := c.follower()
+	follower.stop()
+	follower.config.Credentials = credentials(trust.Master, follower.config.ID).AllowPlaintext()
+	follower.config.ElectionTimeout = time.Hour // it must remain a follower
+	c.start(follower)
+	conn, err := grpc.NewClient("passthrough:///"+follower.config.Listen, api.DialOptions(credentials(trust.Owner, "ann"))...)
+	harness.Must(t, err)
+	defer conn.Close()
+	eventually(t, "the follower names the leader", func() bool {
+		_, err := api.NewClusterClient(conn).ListJobs(api.AllowForwarding(t.Context()), &api.ListJobsRequest{}, grpc.WaitForReady(true))
+		notLeader, ok := errors.AsType[*api.NotLeader](err)
+		if !ok {
+			t.Fatalf("the call ends with %v, want the client to be sent to the leader", err)
+		}
+		return notLeader.Leader == c.leader().config.Listen
+	})
+}

@@ -105,12 +105,12 @@ func (m *Master) ask(ctx context.Context, masters []*api.Master) {
 }
 
 // ping returns another master's reply, or nil. A master of another generation counts as absent.
-func (m *Master) ping(ctx context.Context, address string) *api.PingReply {
+func (m *Master) ping(ctx context.Context, address string, options ...grpc.CallOption) *api.PingReply {
 	peer, err := m.peers.cluster(address)
 	if err != nil {
 		return nil
 	}
-	reply, _ := peer.Ping(ctx, &api.PingRequest{}) //nolint:errcheck // there is no reply then
+	reply, _ := peer.Ping(ctx, &api.PingRequest{}, options...) //nolint:errcheck // there is no reply then
 	if reply.GetGeneration() != m.replica.Generation() {
 		return nil
 	}
