@@ -10,7 +10,7 @@ VERSION=$(sed -n 's/^const Version = "\(.*\)"$/\1/p' version.go)
 ARCH=$(go env GOARCH)
 name=fletch-$VERSION-linux-$ARCH
 
-rm -rf dist
+rm -rf dist/fletch[-_][0-9]* # but not the image
 make install DESTDIR=dist/ PREFIX="$name"
 cd "dist/$name"
 gzip -9n share/man/man1/*
