@@ -47,7 +47,7 @@ const moved = (journal, stage) => (stage.writes.filter((id) => journal.operators
 
 function card({ journal, stage, calls, live, took, part, layer, row, chosen, select }) {
   const sum = figures(journal, stage);
-  const done = live?.completed ?? sum.done;
+  const done = live?.completed ?? sum.done + stage.rolledBack; // the masters count the tasks of a repeated round twice
   const began = stage.planned !== null;
   const state = !began ? 'waiting' : done >= stage.tasks && (!stage.loop || journal.loops.get(stage.loop)?.ended) ? 'done' : journal.ended ? 'unfinished' : 'running';
   const rowsIn = Math.max(live?.metrics.rows_in ?? 0, sum.rowsIn);

@@ -82,7 +82,7 @@ export class Journal {
   }
 
   stage(id) {
-    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, earlierAttempts: 0, loop: 0, skipped: false, input: 0, winners: [], attempts: [], facts: new Map() };
+    this.stages[id] ??= { id, operators: [], writes: [], after: [], planned: null, tasks: 0, together: 0, earlierAttempts: 0, loop: 0, skipped: false, input: 0, winners: [], rounds: [], rolledBack: 0, attempts: [], facts: new Map() };
     return this.stages[id];
   }
 
@@ -91,11 +91,24 @@ export class Journal {
     this.attempts.push(a);
     this.workers.add(a[c.worker]);
     const stage = this.stage(a[c.stage]);
+    if (stage.loop && a[c.outcome] === 'ok' && !this.partial) this.noteRound(stage);
     stage.attempts.push(a);
     if (stage.facts.size > 0) stage.facts.clear();
     if (a[c.outcome] === 'ok') stage.winners[a[c.task]] = a;
     else if (a[c.outcome] === 'unfinished') this.unfinished.push(a);
     this.latest = Math.max(this.latest, a[c.start] + a[c.time]);
+  }
+
+  // noteRound is called before a winner is added to a stage of a loop. If an earlier plan had winners in this round or later ones, the loop has gone back.
+  noteRound(stage) {
+    if (stage.rounds.at(-1)?.from === stage.earlierAttempts) return;
+    const round = this.loops.get(stage.loop)?.rounds ?? 0;
+    let from = stage.attempts.length;
+    while (stage.rounds.at(-1)?.round >= round) ({ from } = stage.rounds.pop());
+    const lost = stage.attempts.slice(from).filter((a) => this.counts(a));
+    for (const a of lost) this.undone.add(a);
+    stage.rolledBack += lost.length;
+    stage.rounds.push({ round, from: stage.earlierAttempts });
   }
 
   // again notes that the output of tasks was lost, so that they run again.
