@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"cmp"
 	"errors"
 	"os"
 	"time"
@@ -15,7 +16,7 @@ type Config struct {
 	// MemoryBytes limits the encoded frames in memory, for all outputs and writers together. If it is zero, all frames go to Dir.
 	MemoryBytes int64
 	// BufferBytes limits the memory in which one writer collects rows before it encodes them. A second limit is an eighth of the minimum
-	// that its share guarantees, but at least 256 KiB. Default: 8 MiB.
+	// that its share guarantees, but at least 256 KiB. Default: 32 KiB for each partition, and at least 8 MiB.
 	BufferBytes int64
 	// FrameBytes is the size at which a partition's rows become a frame. By default, the frames of an exchange's partitions fill a quarter
 	// of the writer's buffers together, but each has between 64 KiB and 1 MiB. Larger ones don't pay: the builders should stay in the
@@ -43,6 +44,7 @@ type Config struct {
 
 const (
 	defaultBufferBytes  = 8 << 20
+	partitionBytes      = 32 << 10 // with less, frames are so small that their fixed costs and their index dominate
 	minBufferBytes      = 256 << 10
 	bufferShare         = 8 // of the minimum that a Writer's share guarantees
 	minFrameBytes       = 64 << 10
@@ -53,9 +55,6 @@ const (
 )
 
 func (c *Config) setDefaults() {
-	if c.BufferBytes == 0 {
-		c.BufferBytes = defaultBufferBytes
-	}
 	if c.AheadBytes == 0 {
 		c.AheadBytes = defaultAheadBytes
 	}
@@ -79,6 +78,12 @@ func (c *Config) validate() error {
 		errs = append(errs, errors.New("shuffle: Place and Find are for Durable outputs"))
 	}
 	return errors.Join(errs...)
+}
+
+// bufferBytes returns the size of a Writer's buffers for that many partitions, if its share guarantees sureBytes.
+func (c *Config) bufferBytes(partitions int, sureBytes int64) int64 {
+	wanted := cmp.Or(c.BufferBytes, max(defaultBufferBytes, int64(partitions)*partitionBytes))
+	return min(wanted, max(sureBytes/bufferShare, minBufferBytes))
 }
 
 // frameBytes returns the size of a frame for an exchange whose partitions share that many bytes of buffers.

@@ -61,7 +61,7 @@ func appendString(dst []byte, s string) []byte {
 }
 
 // index says where in a file each block is. It contains the attempt's name, so that a file under a wrong name is detected. It keeps the
-// bytes of the file, about ten for each block. Parsed, a block would take ten times as much, and a worker holds the indexes of all outputs
+// bytes of the file, about ten for each extent. Parsed, an extent would take ten times as much, and a worker holds the indexes of all outputs
 // that it serves.
 type index struct {
 	attempt   string

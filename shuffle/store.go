@@ -82,7 +82,6 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 		attempt: attempt,
 		file:    pendingFile{files: &s.files, temporary: final + ".tmp", final: final},
 	}
-	w.bufferBytes = min(max(share.Sure()/bufferShare, minBufferBytes), s.config.BufferBytes)
 	s.mu.writers[attempt] = w
 	return w, nil
 }

@@ -66,6 +66,7 @@ func (w *Writer) Port(exchange int, schema *arrow.Schema, partitions int) (*Port
 	if err != nil {
 		return nil, fmt.Errorf("shuffle: exchange %d: %w", exchange, err)
 	}
+	w.bufferBytes = max(w.bufferBytes, w.store.config.bufferBytes(partitions, w.share.Sure()))
 	p := &Port{
 		writer:     w,
 		exchange:   exchange,

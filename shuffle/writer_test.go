@@ -256,8 +256,8 @@ func TestShareOfTheMemory(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if w.bufferBytes != want || share.Used() != 0 {
-				t.Errorf("of %d bytes, %d are for buffers, want %d; used are %d", sure, w.bufferBytes, want, share.Used())
+			if share.Used() != 0 {
+				t.Errorf("a writer without ports holds %d bytes", share.Used())
 			}
 			port, err := w.Port(1, pairs, 1)
 			if err != nil {
@@ -351,4 +351,43 @@ func TestBudgetIsGivenBack(t *testing.T) {
 		t.Fatal(err)
 	}
 	closeStore(t, s)
+}
+
+// With many partitions the buffers grow, but only within the attempt's share.
+func TestBuffersFollowPartitions(t *testing.T) {
+	sched := startScheduler(t)
+	for _, test := range []struct {
+		partitions        []int // of each port
+		shareMiB, wantMiB int64
+	}{
+		{[]int{256}, 1024, 8},
+		{[]int{1024, 1}, 1024, 32},
+		{[]int{1, 8000}, 1024, 128},
+		{[]int{1024}, 32, 4},
+	} {
+		s := newStore(t, Config{})
+		err := sched.run(func(c *coro.Coroutine) error {
+			share, err := budget.NewPool(test.shareMiB<<20, 1, 1).Join(c)
+			if err != nil {
+				return err
+			}
+			w, err := s.NewWriter(c, share, "a")
+			if err != nil {
+				return err
+			}
+			for exchange, n := range test.partitions {
+				if _, err := w.Port(exchange, pairs, n); err != nil {
+					return err
+				}
+			}
+			if w.bufferBytes != test.wantMiB<<20 || share.Used() < w.bufferBytes {
+				t.Errorf("%+v: the buffers have %d bytes, and the share counts %d", test, w.bufferBytes, share.Used())
+			}
+			return w.Discard()
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+		closeStore(t, s)
+	}
 }

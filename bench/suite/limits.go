@@ -19,7 +19,7 @@ import (
 )
 
 // limits has real masters plan, schedule and publish sorts of up to 100 TB. The input is a set of sparse files, and the simulated workers
-// only report what they would have written.
+// only report what they would have written. One map task's output is then written and fetched for real.
 func limits(ctx context.Context, c Config) (rows []report.Row, err error) {
 	turns := make(chan struct{}, 2) // thousands of attempts at once would starve the heartbeats of this process
 	sorting := func(w *fakeworker.Worker) {
@@ -47,7 +47,8 @@ func limits(ctx context.Context, c Config) (rows []report.Row, err error) {
 		}
 		rows = append(rows, row)
 	}
-	return rows, nil
+	shuffled, err := largeOutput(ctx, c)
+	return append(rows, shuffled...), err
 }
 
 const sparseFileBytes = 10e9

@@ -67,7 +67,7 @@ func BenchmarkFetch(b *testing.B) {
 			start := cpu(b)
 			bench.run(func(c *coro.Coroutine) error {
 				for range b.N {
-					if err := bench.drain(c); err != nil {
+					if _, err := drain(bench.reader.NewReader(c, producers(bench.address()), 1, lines, 0, benchPartitions)); err != nil {
 						return err
 					}
 				}
@@ -78,18 +78,18 @@ func BenchmarkFetch(b *testing.B) {
 	}
 }
 
-// drain reads everything and keeps nothing.
-func (b *bench) drain(c *coro.Coroutine) error {
-	r := b.reader.NewReader(c, producers(b.address()), 1, lines, 0, benchPartitions)
+// drain counts the rows of a Reader, and closes it.
+func drain(r *shuffle.Reader) (rows int64, _ error) {
 	defer r.Close()
 	for {
 		rec, err := r.Next()
 		if err == io.EOF {
-			return nil
+			return rows, nil
 		}
 		if err != nil {
-			return err
+			return rows, err
 		}
+		rows += rec.NumRows()
 		rec.Release()
 	}
 }
