@@ -157,7 +157,7 @@ func (c *Client) callAt(ctx context.Context, f func(ctx context.Context, address
 			return end
 		}
 		if notLeader, ok := errors.AsType[*api.NotLeader](err); ok && notLeader.Leader != "" && notLeader.Leader != leader.address {
-			c.learn(route{address: notLeader.Leader})
+			c.follow(ctx, leader, notLeader.Leader)
 		}
 		if err := backoff.Sleep(ctx, searchInterval/2); err != nil {
 			return err

@@ -127,6 +127,15 @@ func (c *Client) check(ctx context.Context, used route) route {
 	return route{}
 }
 
+// follow follows a redirect to the leader. At this end of a tunnel the address may belong to another cluster, so it is probed first.
+func (c *Client) follow(ctx context.Context, from route, address string) {
+	ctx, cancel := context.WithTimeout(ctx, probeTimeout)
+	defer cancel()
+	if !from.indirect || c.probe(ctx, address).leads() {
+		c.learn(route{address: address})
+	}
+}
+
 // probe asks one master who leads.
 func (c *Client) probe(ctx context.Context, address string) answer {
 	status, err := c.status(ctx, address, &api.StatusRequest{Masters: true})

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -20,6 +21,8 @@ type follower struct {
 	others          []*api.Master
 	leads           bool
 	refusal         error
+	redirects       int32 // how many calls it declines to forward
+	calls           atomic.Int32
 }
 
 func (f *follower) Status(context.Context, *api.StatusRequest) (*api.StatusReply, error) {
@@ -30,7 +33,7 @@ func (f *follower) ListJobs(ctx context.Context, _ *api.ListJobsRequest) (*api.L
 	if f.cluster != "ours" {
 		return nil, errors.New("another cluster was asked")
 	}
-	if !api.MayForward(ctx) || f.leader == "" {
+	if !api.MayForward(ctx) || f.leader == "" || f.calls.Add(1) <= f.redirects {
 		return nil, &api.NotLeader{Leader: f.leader}
 	}
 	return &api.ListJobsReply{}, nil
@@ -59,6 +62,7 @@ func TestOneAddress(t *testing.T) {
 		"advertised":       good,
 		"tunnel":           loopback.Balancer(t, good),
 		"balancer":         loopback.Balancer(t, cutOff, good),
+		"foreign redirect": (&follower{cluster: "ours", leader: foreign, redirects: 1}).serve(t, loopback.Address()),
 		"leader's address": (&follower{cluster: "ours", leader: shadowed}).serve(t, shadowed),
 	} {
 		c, err := New(Config{Masters: []string{address}, Timeout: time.Minute})
