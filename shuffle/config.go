@@ -16,7 +16,7 @@ type Config struct {
 	// MemoryBytes limits the encoded frames in memory, for all outputs and writers together. If it is zero, all frames go to Dir.
 	MemoryBytes int64
 	// BufferBytes limits the memory in which one writer collects rows before it encodes them. A second limit is an eighth of the minimum
-	// that its share guarantees, but at least 256 KiB. Default: 32 KiB for each partition, and at least 8 MiB.
+	// that its share guarantees, but at least 256 KiB. Default: 32 KiB for each partition of its largest exchange, and at least 8 MiB.
 	BufferBytes int64
 	// FrameBytes is the size at which a partition's rows become a frame. By default, the frames of an exchange's partitions fill a quarter
 	// of the writer's buffers together, but each has between 64 KiB and 1 MiB. Larger ones don't pay: the builders should stay in the

@@ -90,7 +90,7 @@ var benchmarks = map[string]benchmark{
 	"dashboard":        {"the same job while 100 pages show it, and how long its page takes to open; needs Chromium", pages},
 	"churn":            {"a sort on a cluster that replaces a worker every minute, with and without handover", churn},
 	"fair":             {"a small job beside one whose long tasks fill the cluster", fairShare},
-	"limits":           {"the masters' part of sorts of 1 to 100 TB, on 1,000 simulated workers", limits},
+	"limits":           {"the masters' part of sorts of 1 to 100 TB, on 1,000 simulated workers; the shuffle of one map task", limits},
 	"shuffle":          {"blocks from one worker to another", transfer},
 	"micro":            {"Go benchmarks that have a target", micro},
 }
