@@ -69,6 +69,7 @@ func TestOneAddress(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
+		c.creds = nil // or the first call to each address fails, because it does not encrypt
 		_, _, err = c.Jobs(t.Context(), 0)
 		if err = errors.Join(err, c.Close()); err != nil {
 			t.Errorf("%s: %v", name, err)
