@@ -132,14 +132,22 @@ function job(signal, id) {
       await wait(signal);
     }
   };
+  const readJournal = async () => {
+    const answer = await ifFound(request(`${path}/journal?from=${view.journal.bytes}&of=${of}`, { signal }));
+    if (!answer) return null;
+    const journal = answer.headers.get('Fletch-From') === '0' ? new Journal() : view.journal; // another master may lead, with a journal of its own
+    await journal.read(answer.body);
+    return { journal, headers: answer.headers };
+  };
   follow();
   every(signal, async () => {
     const hadEnd = view.journal.ended; // only then is the advice sure to be of the whole journal
-    const [status, answer] = await Promise.all([json(path, { signal }), ifFound(request(`${path}/journal?from=${view.journal.bytes}&of=${of}`, { signal }))]);
+    // The status waits until the leader has read the journal for its advice. The page reads it meanwhile.
+    const both = [json(path, { signal }), readJournal()];
+    await Promise.allSettled(both); // after an error, the next round must not read the same lines beside this one
+    const [status, answer] = await Promise.all(both);
     if (answer) {
-      const into = answer.headers.get('Fletch-From') === '0' ? new Journal() : view.journal; // another master may lead, with a journal of its own
-      await into.read(answer.body);
-      view.journal = into;
+      view.journal = answer.journal;
       of = answer.headers.get('Fletch-Journal');
       view.partial = answer.headers.has('Fletch-Partial');
     }
