@@ -107,6 +107,22 @@ func tryBegin(ctx context.Context, config *pgx.ConnConfig, statements string) (s
 	return s, nil
 }
 
+// transact calls f in a transaction, and commits that durably. It is READ COMMITTED, so a statement after a lock sees what the previous owner
+// of the lock has done. The server ends it if this process stops, or the lock would block all later tries.
+func (s *sink) transact(ctx context.Context, patience time.Duration, f func(session) error) error {
+	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE;
+		SET LOCAL idle_in_transaction_session_timeout = '1min';
+		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`)
+	if err != nil {
+		return err
+	}
+	defer tx.close()
+	if err = f(tx); err == nil {
+		_, err = tx.Exec(ctx, "COMMIT")
+	}
+	return classify(err)
+}
+
 // version returns the server's major version, or 0 if it does not say.
 func (s session) version() (major int) {
 	if _, err := fmt.Sscanf(s.PgConn().ParameterStatus("server_version"), "%d", &major); err != nil {

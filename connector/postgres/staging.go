@@ -122,40 +122,6 @@ func (s staging) bind(ctx context.Context, tx session, fields []field) ([]column
 	return h.bind(ctx, tx, fields, writing)
 }
 
-// claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
-// only with the transaction. The lock excludes commits and DROP TABLE, but not the COPY of an attempt that has lost.
-func (s staging) claim(ctx context.Context, tx session) (first bool, err error) {
-	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); err != nil {
-		return false, err
-	}
-	var comment string
-	err = tx.QueryRow(ctx, "SELECT coalesce(obj_description(oid, 'pg_class'), '') FROM pg_class WHERE oid = $1", s.oid).Scan(&comment)
-	switch {
-	case errors.Is(err, pgx.ErrNoRows): // the lock is on another table of that name
-		return false, errNoStaging
-	case err != nil || comment == committed:
-		return false, err
-	}
-	_, err = tx.Exec(ctx, "COMMENT ON TABLE "+s.name+" IS '"+committed+"'")
-	return true, err
-}
-
-// verify checks that all records of the receipts are staged, and returns their tags.
-func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (tags []int64, err error) {
-	var got, want int64
-	for _, r := range receipts {
-		tags, want = append(tags, r.Tag), want+r.Rows
-	}
-	count := "count(*)"
-	if s.packed {
-		count = "coalesce(sum(" + countColumn + "), 0)"
-	}
-	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
-		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", s.name, got, want)
-	}
-	return tags, err
-}
-
 // winners returns the clauses that select the rows whose tags are in the parameter $1.
 func (s staging) winners() string {
 	return " FROM " + s.name + " WHERE " + tagColumn + " = ANY ($1::bigint[])"

@@ -80,25 +80,6 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 	return err
 }
 
-// move inserts the staged rows that have the given tags.
-//
-// Fetching them and sending them back with COPY would save about 40% on a fast network. But the server waits without a time limit for the
-// data of a COPY, so a process that stops would keep its locks, and block every later try of the commit.
-func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
-	if t.replace {
-		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
-		// this job's holder, and show older snapshots an empty table.
-		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
-			return err
-		}
-	}
-	_, err := tx.Exec(ctx, t.insert(from), tags)
-	if code(err) == codeCardinality && t.keys != nil {
-		return fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.Reduce: %w", t.keys, err)
-	}
-	return err
-}
-
 // insert returns a statement that takes the tags as $1. Like COPY, it writes the records' values into identity columns.
 func (t *target) insert(from staging) string {
 	values := commas(t.columns, func(c column) string {

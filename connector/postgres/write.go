@@ -7,8 +7,6 @@ import (
 	"iter"
 	"math/rand/v2"
 	"reflect"
-	"slices"
-	"time"
 
 	"fletch/connector"
 	"fletch/engine"
@@ -64,22 +62,6 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 	}
 }
 
-// transact calls f in a transaction, and commits that durably. It is READ COMMITTED, so a statement after a lock sees what the previous owner
-// of the lock has done. The server ends it if this process stops, or the lock would block all later tries.
-func (s *sink) transact(ctx context.Context, patience time.Duration, f func(session) error) error {
-	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE;
-		SET LOCAL idle_in_transaction_session_timeout = '1min';
-		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`)
-	if err != nil {
-		return err
-	}
-	defer tx.close()
-	if err = f(tx); err == nil {
-		_, err = tx.Exec(ctx, "COMMIT")
-	}
-	return classify(err)
-}
-
 func (s *sink) begin(ctx context.Context, id string) error {
 	return s.transact(ctx, 0, func(tx session) error {
 		to, err := s.findTarget(ctx, tx)
@@ -113,30 +95,6 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 		return err
 	})
 	return r, err
-}
-
-func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error {
-	return s.transact(ctx, 0, func(tx session) error {
-		staged, err := findStaging(ctx, tx, id)
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
-			return errNoStaging
-		}
-		if first, err := staged.claim(ctx, tx); err != nil || !first {
-			return err
-		}
-		to, err := s.findTarget(ctx, tx)
-		if err != nil {
-			return err
-		}
-		tags, err := staged.verify(ctx, tx, receipts)
-		if err != nil {
-			return err
-		}
-		return to.move(ctx, tx, staged, tags)
-	})
 }
 
 func (s *sink) cleanup(ctx context.Context, id string) error {

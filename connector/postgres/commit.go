@@ -1,0 +1,87 @@
+package postgres
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/jackc/pgx/v5"
+)
+
+func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error {
+	return s.transact(ctx, 0, func(tx session) error {
+		staged, err := findStaging(ctx, tx, id)
+		if err != nil {
+			return err
+		}
+		if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
+			return errNoStaging
+		}
+		if first, err := staged.claim(ctx, tx); err != nil || !first {
+			return err
+		}
+		to, err := s.findTarget(ctx, tx)
+		if err != nil {
+			return err
+		}
+		tags, err := staged.verify(ctx, tx, receipts)
+		if err != nil {
+			return err
+		}
+		return to.move(ctx, tx, staged, tags)
+	})
+}
+
+// claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect
+// only with the transaction. The lock excludes commits and DROP TABLE, but not the COPY of an attempt that has lost.
+func (s staging) claim(ctx context.Context, tx session) (first bool, err error) {
+	if _, err := tx.Exec(ctx, "LOCK TABLE "+s.name+" IN SHARE UPDATE EXCLUSIVE MODE"); err != nil {
+		return false, err
+	}
+	var comment string
+	err = tx.QueryRow(ctx, "SELECT coalesce(obj_description(oid, 'pg_class'), '') FROM pg_class WHERE oid = $1", s.oid).Scan(&comment)
+	switch {
+	case errors.Is(err, pgx.ErrNoRows): // the lock is on another table of that name
+		return false, errNoStaging
+	case err != nil || comment == committed:
+		return false, err
+	}
+	_, err = tx.Exec(ctx, "COMMENT ON TABLE "+s.name+" IS '"+committed+"'")
+	return true, err
+}
+
+// verify checks that all records of the receipts are staged, and returns their tags.
+func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (tags []int64, err error) {
+	var got, want int64
+	for _, r := range receipts {
+		tags, want = append(tags, r.Tag), want+r.Rows
+	}
+	count := "count(*)"
+	if s.packed {
+		count = "coalesce(sum(" + countColumn + "), 0)"
+	}
+	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
+		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", s.name, got, want)
+	}
+	return tags, err
+}
+
+// move inserts the staged rows that have the given tags.
+//
+// Fetching them and sending them back with COPY would save about 40% on a fast network. But the server waits without a time limit for the
+// data of a COPY, so a process that stops would keep its locks, and block every later try of the commit.
+func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
+	if t.replace {
+		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
+		// this job's holder, and show older snapshots an empty table.
+		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
+			return err
+		}
+	}
+	_, err := tx.Exec(ctx, t.insert(from), tags)
+	if code(err) == codeCardinality && t.keys != nil {
+		return fmt.Errorf("several records have the same key %q: keep one of them, for example with engine.Reduce: %w", t.keys, err)
+	}
+	return err
+}
