@@ -18,7 +18,7 @@ var (
 	variable    = regexp.MustCompile(`\[\$([A-Z_]+)\]`)
 )
 
-// TestCommands checks what scripts for commit 70b1589 rely on: every command, flag and variable, the exit codes, and the keys of
+// TestCommands checks what scripts for a release rely on: every command, flag and variable, the exit codes, and the keys of
 // configuration files.
 func TestCommands(t *testing.T) {
 	bin := t.TempDir()

@@ -22,7 +22,7 @@ import (
 )
 
 var (
-	record = flag.Bool("record", false, "write testdata/results, commands.txt and codes.txt anew: only in a tree with the sources of commit 70b1589")
+	record = flag.Bool("record", false, "write testdata/results, commands.txt and codes.txt anew: only in a tree with the sources of the release that a test names")
 	add    = flag.Bool("add", false, "record new exported names")
 )
 
