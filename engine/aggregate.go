@@ -146,14 +146,18 @@ func Count[T any](in Dataset[T], opts ...Option) Dataset[KV[T, int64]] {
 	return Dataset[KV[T, int64]]{d: in.d.aggregateTo(reflect.TypeFor[T](), noValue, a, opts)}
 }
 
-// Distinct returns each record once. It rebuilds the records from their keys, in which nil slices and maps equal empty ones, so these come
-// out empty.
+// Distinct returns each record once. Records are compared as keys, so a nil slice or map equals an empty one. It comes out nil if it was nil
+// in the record that is kept.
 func Distinct[T any](in Dataset[T], opts ...Option) Dataset[T] {
 	return Dataset[T]{d: in.d.distinct(reflect.TypeFor[T](), opts)}
 }
 
 func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 	key := []batch.KeyField{{Type: typ}}
-	return in.aggregate(aggregation{op: "Distinct", exact: true, fold: exec.DistinctFold, acc: noValue.Type, out: typ},
-		&exec.Keyed{Key: key, Value: noValue, OutKey: key, Finish: func(_, _ unsafe.Pointer) {}}, opts)
+	a := aggregation{op: "Distinct", exact: true, fold: exec.DistinctFold, acc: noValue.Type, out: typ}
+	x := &exec.Keyed{Key: key, Value: noValue, OutKey: key, Finish: func(_, _ unsafe.Pointer) {}}
+	if nils := fold.NilsOf(typ); nils != nil {
+		a.fold, a.acc, x.Value, x.Finish = nils.Fold(), reflect.TypeFor[string](), key[0], nils.Restore
+	}
+	return in.aggregate(a, x, opts)
 }
