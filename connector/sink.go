@@ -8,6 +8,7 @@ import (
 	"io"
 	"iter"
 	"reflect"
+	"unsafe"
 
 	"fletch/engine"
 	"fletch/engine/batch"
@@ -34,6 +35,10 @@ type Sink[T, R any] struct {
 	// If the attempt is stopped, ctx ends, the records end early, and the receipt is not used.
 	Write func(ctx context.Context, id, attempt string, records iter.Seq[T]) (R, error)
 
+	// Check returns a function that says why Write would refuse a record. After ErrBadRecord, the task reads its input again and calls that
+	// function for each record, to name the failing ones or to quarantine them. The function must not block or keep the record. Check may be nil.
+	Check func(ctx context.Context) (func(T) error, error)
+
 	// Commit makes the records of these receipts visible in one atomic action, and no others. Each call for an id gets the same receipts, at
 	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If what a receipt
 	// stands for is gone, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
@@ -54,6 +59,9 @@ type Sink[T, R any] struct {
 	Err error
 }
 
+// ErrBadRecord is what Write returns, or wraps, if the destination can't take one of the records. It has an effect only if the sink has Check.
+var ErrBadRecord = errors.New("a record is refused")
+
 // Write writes a dataset to a sink. The sinks of a job are committed one after another, in the order in which they were added.
 func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 	mistake := checkEncodable("receipt", reflect.TypeFor[R]())
@@ -68,10 +76,22 @@ func Write[T, R any](in engine.Dataset[T], sink Sink[T, R]) {
 		Begin: sink.Begin, Commit: sink.commit, Cleanup: sink.Cleanup,
 		Open: func(t *exec.Task, id, attempt string) exec.Transfer {
 			return newTransfer(t, op, codec, func(ctx context.Context, records iter.Seq[T]) (string, error) {
-				return sink.write(ctx, id, attempt, records)
+				receipt, err := sink.write(ctx, id, attempt, records)
+				if sink.Check != nil && errors.Is(err, ErrBadRecord) {
+					err = op.BadRecord(err)
+				}
+				return receipt, err
 			})
 		},
 	}
+	if sink.Check != nil {
+		op.CheckInSearch(sink.check)
+	}
+}
+
+func (s *Sink[T, R]) check(ctx context.Context) (func(unsafe.Pointer) error, error) {
+	check, err := s.Check(ctx)
+	return func(record unsafe.Pointer) error { return check(*(*T)(record)) }, err
 }
 
 func noFiles(*engine.Task, io.Writer) (engine.Writer, error) { return nil, errors.ErrUnsupported }

@@ -3,6 +3,7 @@ package exec
 import (
 	"context"
 	"runtime/debug"
+	"unsafe"
 
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -26,6 +27,38 @@ type Transfer interface {
 	Finish(needed bool) (receipt string, err error)
 	// Stop cancels the transfer unless it has finished, and waits for its end.
 	Stop()
+}
+
+// BadRecord returns the error of a sink that has refused one of its records. The attempt then searches for such records: see CheckInSearch.
+func (op *Operator) BadRecord(err error) error {
+	return fault.WithClass(fault.User, &OperatorError{Op: op.String(), Err: err, ofRecord: true})
+}
+
+// CheckInSearch makes a sink fail in a search at each record that the result of open refuses. Open may block.
+func (op *Operator) CheckInSearch(open func(context.Context) (func(record unsafe.Pointer) error, error)) {
+	write := op.Write
+	op.Write = func(t *Task, port Port, partitions int) Stream {
+		if t.Search == nil {
+			return write(t, port, partitions)
+		}
+		return op.checkRecords(t, open)
+	}
+}
+
+func (op *Operator) checkRecords(t *Task, open func(context.Context) (func(unsafe.Pointer) error, error)) Stream {
+	var check func(unsafe.Pointer) error
+	return Stream{Consume: t.each(op.Out, func(one Vector) bool {
+		if t.op = op.ID; check == nil {
+			t.check(t.withOperator(t.Do(func() (err error) {
+				check, err = open(t.Context)
+				return err
+			})))
+		}
+		if err := check(one.First); err != nil {
+			t.check(t.blameFunction(err, nil))
+		}
+		return true
+	})}
 }
 
 // Go calls f, which runs code of the operator, on a new goroutine, and passes its error to done. So does a panic or a runtime.Goexit, as an
