@@ -415,6 +415,7 @@ type Worker struct {
 	ResidentBytes int64                  `protobuf:"varint,16,opt,name=resident_bytes,json=residentBytes,proto3" json:"resident_bytes,omitempty"` // of the worker and its executors
 	DiskBytes     int64                  `protobuf:"varint,17,opt,name=disk_bytes,json=diskBytes,proto3" json:"disk_bytes,omitempty"`             // of the file system for intermediate data
 	DiskFreeBytes int64                  `protobuf:"varint,18,opt,name=disk_free_bytes,json=diskFreeBytes,proto3" json:"disk_free_bytes,omitempty"`
+	Landlock      uint32                 `protobuf:"varint,19,opt,name=landlock,proto3" json:"landlock,omitempty"` // the version of Landlock if jobs are confined with it; zero for namespaces
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -571,6 +572,13 @@ func (x *Worker) GetDiskBytes() int64 {
 func (x *Worker) GetDiskFreeBytes() int64 {
 	if x != nil {
 		return x.DiskFreeBytes
+	}
+	return 0
+}
+
+func (x *Worker) GetLandlock() uint32 {
+	if x != nil {
+		return x.Landlock
 	}
 	return 0
 }
@@ -3132,7 +3140,7 @@ const file_cluster_proto_rawDesc = "" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
 	"\x03pid\x18\x03 \x01(\x03R\x03pid\x12\x16\n" +
 	"\x06leader\x18\x04 \x01(\bR\x06leader\x12\x1c\n" +
-	"\treachable\x18\x05 \x01(\bR\treachable\"\xf4\x03\n" +
+	"\treachable\x18\x05 \x01(\bR\treachable\"\x90\x04\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12\x18\n" +
 	"\aaddress\x18\x02 \x01(\tR\aaddress\x12\x10\n" +
@@ -3155,7 +3163,8 @@ const file_cluster_proto_rawDesc = "" +
 	"\x0eresident_bytes\x18\x10 \x01(\x03R\rresidentBytes\x12\x1d\n" +
 	"\n" +
 	"disk_bytes\x18\x11 \x01(\x03R\tdiskBytes\x12&\n" +
-	"\x0fdisk_free_bytes\x18\x12 \x01(\x03R\rdiskFreeBytes\"A\n" +
+	"\x0fdisk_free_bytes\x18\x12 \x01(\x03R\rdiskFreeBytes\x12\x1a\n" +
+	"\blandlock\x18\x13 \x01(\rR\blandlock\"A\n" +
 	"\x11HavePluginRequest\x12\x16\n" +
 	"\x06sha256\x18\x01 \x01(\tR\x06sha256\x12\x14\n" +
 	"\x05local\x18\x02 \x01(\bR\x05local\"9\n" +

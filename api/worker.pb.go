@@ -141,6 +141,7 @@ type Hello struct {
 	Limited           bool                   `protobuf:"varint,17,opt,name=limited,proto3" json:"limited,omitempty"`                                              // the kernel limits the memory of jobs
 	UnconfinedSecrets bool                   `protobuf:"varint,18,opt,name=unconfined_secrets,json=unconfinedSecrets,proto3" json:"unconfined_secrets,omitempty"` // it may get the secrets of jobs even if it does not confine them
 	Mounts            string                 `protobuf:"bytes,19,opt,name=mounts,proto3" json:"mounts,omitempty"`                                                 // equal for workers that certainly see the same file systems; empty if unknown
+	Landlock          uint32                 `protobuf:"varint,31,opt,name=landlock,proto3" json:"landlock,omitempty"`                                            // the version of Landlock if jobs are confined with it; zero for namespaces
 	Former            []string               `protobuf:"bytes,30,rep,name=former,proto3" json:"former,omitempty"`                                                 // the incarnations that this process gave up when its masters were replaced
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
@@ -307,6 +308,13 @@ func (x *Hello) GetMounts() string {
 		return x.Mounts
 	}
 	return ""
+}
+
+func (x *Hello) GetLandlock() uint32 {
+	if x != nil {
+		return x.Landlock
+	}
+	return 0
 }
 
 func (x *Hello) GetFormer() []string {
@@ -1587,7 +1595,7 @@ const file_worker_proto_rawDesc = "" +
 	"\x05hello\x18\x01 \x01(\v2\x10.fletch.v1.HelloH\x00R\x05hello\x124\n" +
 	"\theartbeat\x18\x02 \x01(\v2\x14.fletch.v1.HeartbeatH\x00R\theartbeat\x12/\n" +
 	"\x05rates\x18\x03 \x01(\v2\x17.fletch.v1.RateRequestsH\x00R\x05ratesB\t\n" +
-	"\amessage\"\x97\x04\n" +
+	"\amessage\"\xb3\x04\n" +
 	"\x05Hello\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +
@@ -1610,7 +1618,8 @@ const file_worker_proto_rawDesc = "" +
 	"unconfined\x12\x18\n" +
 	"\alimited\x18\x11 \x01(\bR\alimited\x12-\n" +
 	"\x12unconfined_secrets\x18\x12 \x01(\bR\x11unconfinedSecrets\x12\x16\n" +
-	"\x06mounts\x18\x13 \x01(\tR\x06mounts\x12\x16\n" +
+	"\x06mounts\x18\x13 \x01(\tR\x06mounts\x12\x1a\n" +
+	"\blandlock\x18\x1f \x01(\rR\blandlock\x12\x16\n" +
 	"\x06former\x18\x1e \x03(\tR\x06former\"\xc4\x03\n" +
 	"\tHeartbeat\x12-\n" +
 	"\x05ended\x18\x01 \x03(\v2\x17.fletch.v1.AttemptEndedR\x05ended\x126\n" +

@@ -44,7 +44,9 @@ type Worker struct {
 	// Confined says that the code of jobs can't reach what belongs to the worker or to other jobs. Otherwise Unconfined says why.
 	Confined   bool   `json:"confined"`
 	Unconfined string `json:"unconfined,omitempty"`
-	Limited    bool   `json:"limited"` // the kernel limits the memory of jobs
+	// Landlock is the version of Landlock if that confines jobs. It is zero for namespaces, which hide more: see docs/guide/security.md.
+	Landlock int  `json:"landlock,omitempty"`
+	Limited  bool `json:"limited"` // the kernel limits the memory of jobs
 	// ResidentBytes is the memory that the worker and its jobs use now. DiskBytes is the size of the file system for intermediate data, of which
 	// DiskFreeBytes are free. They are zero if they are unknown.
 	ResidentBytes int64 `json:"resident_bytes"`
@@ -174,7 +176,7 @@ func statusOf(m *api.StatusReply) (s Status, err error) {
 		s.Workers = append(s.Workers, Worker{
 			ID: x.GetId(), Address: x.GetAddress(), PID: int(x.GetPid()), Epoch: x.GetEpoch(), Slots: int(x.GetSlots()),
 			Running: int(x.GetRunning()), MemoryBytes: x.GetMemoryBytes(), Version: x.GetVersion(), HeardSeconds: x.GetHeardSeconds(), State: x.GetState(), Build: x.GetBuild(), Reason: x.GetReason(),
-			Confined: x.GetConfined(), Unconfined: x.GetUnconfined(), Limited: x.GetLimited(),
+			Confined: x.GetConfined(), Unconfined: x.GetUnconfined(), Landlock: int(x.GetLandlock()), Limited: x.GetLimited(),
 			ResidentBytes: x.GetResidentBytes(), DiskBytes: x.GetDiskBytes(), DiskFreeBytes: x.GetDiskFreeBytes(),
 		})
 	}

@@ -68,6 +68,7 @@ type (
 		Reason        string  `json:"reason,omitempty"`
 		Confined      bool    `json:"confined"`
 		Unconfined    string  `json:"unconfined,omitempty"`
+		Landlock      uint32  `json:"landlock,omitempty"`
 		Limited       bool    `json:"limited"`
 		ResidentBytes int64   `json:"resident_bytes"`
 		DiskBytes     int64   `json:"disk_bytes"`
@@ -95,7 +96,8 @@ func clusterOf(m *api.StatusReply, decisions []decision) clusterResponse {
 	for _, w := range m.GetWorkers() {
 		out.Workers = append(out.Workers, workerResponse{
 			w.GetId(), w.GetAddress(), w.GetPid(), w.GetEpoch(), w.GetSlots(), w.GetRunning(), w.GetMemoryBytes(), w.GetVersion(), w.GetHeardSeconds(), w.GetState(),
-			w.GetBuild(), w.GetReason(), w.GetConfined(), w.GetUnconfined(), w.GetLimited(), w.GetResidentBytes(), w.GetDiskBytes(), w.GetDiskFreeBytes(),
+			w.GetBuild(), w.GetReason(), w.GetConfined(), w.GetUnconfined(), w.GetLandlock(), w.GetLimited(), w.GetResidentBytes(),
+			w.GetDiskBytes(), w.GetDiskFreeBytes(),
 		})
 	}
 	return out

@@ -170,7 +170,7 @@ func (a *agent) hello() *api.Hello {
 		Id: a.ID(), Incarnation: a.incarnation, Cluster: cmp.Or(a.dir.identity.Cluster, a.config.Cluster), Address: a.address, Version: a.config.Version,
 		Pid: pid, Slots: int32(a.config.Slots), MemoryBytes: a.config.MemoryBytes, Epoch: a.epoch,
 		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
-		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(),
+		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock),
 	}
 	for name := range a.attempts {
 		h.Running = append(h.Running, name)

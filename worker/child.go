@@ -21,7 +21,8 @@ import (
 // child is an executor process as the agent sees it. An actor runs it. Messages for it wait in out until it reads them.
 type child struct {
 	dir       string // its working and temporary directory
-	mounts    string // privateMounts when it was started
+	view      string // confine.Sandbox.View when it was started
+	hasInit   bool   // it runs in namespaces, below an init process
 	data      string // where it sees its job's directory; empty if it is not confined, and so sees all directories
 	program   string // SHA-256 of the program that it runs; empty for this one
 	env       jobEnvironment
@@ -60,15 +61,11 @@ type child struct {
 }
 
 func newChild(dir, data, program string) *child {
-	c := &child{
+	return &child{
 		dir: dir, data: data, program: program, out: queue.New[*api.AgentMessage](),
 		connected: make(chan struct{}), hungUp: make(chan struct{}), ending: make(chan struct{}),
 		hiding: queue.New[[]string](), hidden: make(chan struct{}), stacks: map[string]*stackRequest{},
 	}
-	if data != "" {
-		c.printed.kill = c.process.kill
-	}
-	return c
 }
 
 // send queues a message for the executor.
@@ -84,10 +81,10 @@ func (c *child) hasConnected() bool {
 	}
 }
 
-// pid returns the ID of the process that runs the job's code, or zero. In a sandbox that is a child of the init process, and the first call after its
+// pid returns the ID of the process that runs the job's code, or zero. In namespaces that is a child of the init process, and the first call after its
 // Hello also applies limitCrashDamage to it.
 func (c *child) pid() int {
-	if c.data == "" {
+	if !c.hasInit {
 		return c.process.pid()
 	}
 	if c.inner == 0 && c.hasConnected() {
@@ -174,7 +171,7 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 		defer close(exited)
 		var err error
 		x.status, err = c.process.wait(w.config.waits.drain)
-		if c.data != "" {
+		if c.hasInit {
 			x.status = confine.Status(x.status)
 		}
 		return err

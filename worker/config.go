@@ -36,6 +36,8 @@ type Config struct {
 	Credentials *trust.Credentials
 	// Unconfined runs jobs without a sandbox. Otherwise Dir and Hide are hidden from a job, except for its own files, if this machine supports that.
 	Unconfined bool
+	// Sandbox is the only kind that is tried: Namespaces or Landlock. Default: the first of these that works.
+	Sandbox string
 	// UnconfinedSecrets accepts jobs with secrets even if there is no sandbox.
 	UnconfinedSecrets bool
 	// Ephemeral says that no process will continue with Dir after Shutdown, so the worker hands its outputs to others.

@@ -89,7 +89,7 @@ func (a *agent) executorFor(j *job) *child {
 		return a.spawn("", data, jobEnvironment{})
 	}
 	a.spare, a.program = nil, program
-	if c != nil && c.program == program && c.assignDataDir(j) {
+	if c != nil && c.program == program && c.assignDataDir(j, a.sandbox()) {
 		return c
 	}
 	if c != nil {

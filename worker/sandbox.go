@@ -1,11 +1,12 @@
 package worker
 
 import (
+	"cmp"
+	"errors"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
-	"regexp"
 	"strings"
 
 	"fletch/worker/confine"
@@ -24,10 +25,13 @@ func (w *Worker) confine() {
 		return
 	}
 	w.hidden = append([]string{w.dir.path}, w.config.Hide...)
-	if err := confine.Possible(*w.sandbox(w.dir.work()), confine.Command...); err != nil {
+	if err := w.chooseSandbox(); err != nil {
 		w.hidden, w.unconfinedReason = nil, fmt.Sprintf("this machine does not let this user hide files from jobs: %v", err)
 		w.config.Log.Warn("jobs can read the cluster's secret and the data of other jobs", "reason", w.unconfinedReason)
 		return
+	}
+	if w.landlock > 0 {
+		return // Landlock can't keep a job from moving to another control group
 	}
 	// The agent checks memory only ten times a second. The kernel's limit stops a job that allocates too much between two checks.
 	var err error
@@ -36,10 +40,40 @@ func (w *Worker) confine() {
 	}
 }
 
+// The kinds of sandbox, for Config.Sandbox.
+const (
+	Namespaces = "namespaces"
+	Landlock   = "landlock"
+)
+
+// chooseSandbox tries namespaces, which hide more, and then Landlock. It returns why no kind that Config.Sandbox permits works.
+func (w *Worker) chooseSandbox() error {
+	possible := func() error { return confine.Possible(*w.sandbox(w.dir.work()), confine.Command...) }
+	var refused error
+	if w.config.Sandbox != Landlock {
+		if refused = possible(); refused == nil || w.config.Sandbox == Namespaces {
+			return refused
+		}
+	}
+	var err error
+	if w.landlock, err = confine.LandlockVersion(); err == nil {
+		err = possible()
+	}
+	switch {
+	case err == nil:
+		w.config.Log.Info("jobs are confined with Landlock", "version", w.landlock, "namespaces", cmp.Or(refused, errors.New("not tried")))
+		return nil
+	case refused != nil:
+		err = fmt.Errorf("%w; %w", refused, err)
+	}
+	w.landlock = 0
+	return err
+}
+
 // sandbox returns a sandbox in which the given directories stay visible. It resolves hidden paths each time, as they may have appeared since the
 // start.
 func (w *Worker) sandbox(keep ...string) *confine.Sandbox {
-	r := &confine.Sandbox{Keep: keep, Read: []string{w.dir.plugins()}}
+	r := &confine.Sandbox{Keep: keep, Read: []string{w.dir.plugins()}, Landlock: w.landlock > 0}
 	for _, path := range w.hidden {
 		if at, err := filepath.EvalSymlinks(path); err == nil {
 			r.Hide = append(r.Hide, at)
@@ -63,16 +97,6 @@ func (w *Worker) prepareCommand(c *child, limits *confine.Group, masker *confine
 	}
 }
 
-// privateMounts returns the mount table if its changes do not propagate to running executors, and otherwise an empty string. Under systemd all mounts
-// are shared, so executors see later mounts and unmounts.
-func privateMounts() string {
-	mounts, err := os.ReadFile("/proc/self/mountinfo")
-	if err != nil || sharedRoot.Match(mounts) {
-		return ""
-	}
-	return string(mounts)
-}
-
 // mountNamespace identifies this process's mount namespace among those of all machines. It is empty if that is unknown.
 func mountNamespace() string {
 	boot, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
@@ -83,15 +107,13 @@ func mountNamespace() string {
 	return strings.TrimSpace(string(boot)) + " " + namespace
 }
 
-var sharedRoot = regexp.MustCompile(`(?m)^(\S+ ){4}/ .* (shared|master):`)
-
 // assignDataDir makes the directory that a spare executor sees the job's directory. It returns false if the job already has files, or if the
-// executor's mounts are out of date.
-func (c *child) assignDataDir(j *job) bool {
+// executor's view of the file systems is out of date.
+func (c *child) assignDataDir(j *job, sandbox *confine.Sandbox) bool {
 	if c.data == "" {
 		return true
 	}
-	if c.mounts != privateMounts() {
+	if c.view != sandbox.View() {
 		return false
 	}
 	if err := os.Remove(j.dir); err != nil {

@@ -1,6 +1,7 @@
 package worker
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"strings"
@@ -66,7 +67,7 @@ func TestLateSecret(t *testing.T) {
 // TestNoSandbox has a worker on a machine that can't confine executors. It says so once, and runs jobs.
 func TestNoSandbox(t *testing.T) {
 	var b *bench
-	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
+	disktest.Refusing(t, unix.ENOSYS, []uint32{unix.SYS_MOUNT_SETATTR, unix.SYS_LANDLOCK_CREATE_RULESET}, func() {
 		b = newBench(t, func(c *Config) { c.Unconfined = false })
 	})
 	s := b.master.session()
@@ -75,6 +76,52 @@ func TestNoSandbox(t *testing.T) {
 	succeeded(t, s.end("words_0"))
 	if n := strings.Count(b.log.String(), "jobs can read the cluster's secret"); n != 1 || !strings.Contains(s.hello.GetUnconfined(), "function not implemented") {
 		t.Errorf("%d warnings, and it tells the master %q", n, s.hello.GetUnconfined())
+	}
+}
+
+// TestLandlock has a worker on a machine that refuses namespaces, as a container does.
+func TestLandlock(t *testing.T) {
+	dir := t.TempDir()
+	create := func(name string) {
+		t.Helper()
+		if err := errors.Join(os.Mkdir(dir+"/"+name, 0o700), os.WriteFile(dir+"/"+name+"/file", []byte(name), 0o600)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	create("secret")
+	var b *bench
+	disktest.Refusing(t, unix.EPERM, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
+		b = newBench(t, func(c *Config) { c.Unconfined, c.Hide = false, []string{dir + "/secret"} })
+	})
+	s := b.master.session()
+	if !s.hello.GetConfined() || s.hello.GetLandlock() == 0 {
+		t.Fatalf("it tells the master %v", s.hello)
+	}
+	eventually(t, "the spare is confined", func() bool {
+		spares := children(t)
+		if len(spares) != 1 {
+			return false
+		}
+		line, err := os.ReadFile("/proc/" + spares[0] + "/cmdline")
+		return err == nil && strings.Contains(string(line), "executor\x00serve")
+	}, func() string { return "" })
+	create("late") // the spare has no rule for it
+	s.job("first", b.plugin, "ok", "read "+dir+"/late/file")
+	s.start("first", "first_0", 0)
+	succeeded(t, s.end("first_0"))
+	s.job("second", b.plugin, "ok", "read "+dir+"/secret/file")
+	s.start("second", "second_0", 0)
+	want(t, s.end("second_0"), fault.User, "permission denied")
+}
+
+// TestOnlyNamespaces does not fall back to Landlock.
+func TestOnlyNamespaces(t *testing.T) {
+	var b *bench
+	disktest.Refusing(t, unix.EPERM, []uint32{unix.SYS_MOUNT_SETATTR}, func() {
+		b = newBench(t, func(c *Config) { c.Unconfined, c.Sandbox = false, Namespaces })
+	})
+	if hello := b.master.session().hello; hello.GetConfined() || hello.GetLandlock() != 0 {
+		t.Errorf("it tells the master %v", hello)
 	}
 }
 

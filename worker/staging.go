@@ -50,9 +50,9 @@ func (a *agent) hideStaging(c *child) {
 // hideWait is how long a job waits for the file system of another job's output, whose server may be down.
 const hideWait = 2 * time.Second
 
-// startHiding hides what the loop asks for, until stop is called. The masker is nil if the executor is not confined.
+// startHiding hides what the loop asks for, until stop is called. The masker is nil unless the executor runs in namespaces.
 func (c *child) startHiding(w *Worker) (masker *confine.Masker, stop func(), err error) {
-	if c.data != "" {
+	if c.hasInit {
 		if masker, err = confine.NewMasker(); err != nil {
 			return nil, nil, err
 		}

@@ -33,7 +33,7 @@ const threadMarker = "runtime/cgo: pthread_create failed: Resource temporarily u
 
 // printed keeps the part of an executor's output that explains its death.
 type printed struct {
-	kill func()     // ends the executor; nil if it is not confined, and so has no limit of threads
+	kill func()     // ends the executor; nil unless it runs in namespaces, which limit its threads
 	mask *mask.Mask // for the secrets of its job
 	mu   struct {
 		sync.Mutex

@@ -48,7 +48,10 @@ func (a *agent) spawn(program, data string, env jobEnvironment) *child {
 	c := newChild(a.directory("executor"), data, program)
 	c.env, c.printed.mask = env, env.mask
 	if data != "" {
-		c.mounts = privateMounts()
+		c.view, c.hasInit = a.sandbox().View(), a.landlock == 0
+		if c.hasInit {
+			c.printed.kill = c.process.kill
+		}
 	}
 	a.children[c] = true
 	a.metrics.executors.Inc()

@@ -34,6 +34,7 @@ type Worker struct {
 	shutdownWithin   chan time.Duration // the argument of Shutdown; capacity 1, never closed
 	hidden           []string           // the paths that jobs must not see; nil if jobs are unconfined
 	unconfinedReason string             // why jobs run without a sandbox; empty if they have one
+	landlock         int                // the version of Landlock if that is their sandbox, and otherwise zero
 	groups           *confine.Groups    // with the limits of executors; nil if there are none
 }
 

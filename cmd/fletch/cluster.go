@@ -265,17 +265,6 @@ func printWorkers(c *cli.Context, workers []client.Worker) error {
 	return nil
 }
 
-// sandboxStatus describes how a worker sandboxes jobs.
-func sandboxStatus(w *client.Worker) string {
-	switch {
-	case w.Limited:
-		return "confined, limited"
-	case w.Confined:
-		return "confined"
-	}
-	return "open"
-}
-
 // number returns a number as text, or a dash if it is unknown.
 func number(n int) string {
 	if n == 0 {

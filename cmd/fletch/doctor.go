@@ -49,11 +49,6 @@ func doctorCommand() *cli.Command {
 		}, to.section(), out.section())
 }
 
-// checkSandbox returns why a worker can't sandbox jobs on this machine, or nil.
-func checkSandbox() error {
-	return confine.Possible(confine.Sandbox{Hide: []string{"/etc"}, Read: []string{"/etc"}}, confine.Command...)
-}
-
 // diagnoseTimeout is how long the cluster may take to answer if --timeout is not given.
 const diagnoseTimeout = 3 * time.Second
 

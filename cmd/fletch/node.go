@@ -27,7 +27,11 @@ func nodeListCommand() *cli.Command {
 			if out.json {
 				return printJSON(c.App.Writer, s.Workers)
 			}
-			return printWorkers(c, s.Workers)
+			if err := printWorkers(c, s.Workers); err != nil {
+				return err
+			}
+			explainSandboxes(c.App.Writer, s.Workers)
+			return nil
 		}, out.section())
 }
 

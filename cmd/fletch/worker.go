@@ -19,7 +19,7 @@ import (
 // workerSettings are the settings of a worker.
 type workerSettings struct {
 	id, listen, advertise, dir, cluster string
-	secret, metrics                     string
+	secret, metrics, sandbox            string
 	masters                             []string
 	slots, parallelism                  int
 	memory                              int64
@@ -48,6 +48,7 @@ func (s *workerSettings) section() config.Section {
 		{Name: "metrics-listen", Usage: "also serve /livez, /readyz and /metrics on `HOST:PORT`, without authentication", Value: config.Address(&s.metrics)},
 		{Name: "insecure", Usage: "accept unauthenticated connections: anyone who can reach the port can read intermediate data", Value: config.Switch(&s.insecure)},
 		{Name: "hide", Usage: "hide the files and directories `PATHS` from jobs, in addition to the secret and the data of other jobs", Value: config.Paths(&s.hide)},
+		{Name: "sandbox", Usage: "confine jobs only with this `KIND` of sandbox: namespaces or landlock (default: the first that works)", Value: config.Choice(&s.sandbox, worker.Namespaces, worker.Landlock)},
 		{Name: "unconfined", Usage: "run jobs without a sandbox, with the same access as the worker", Value: config.Switch(&s.unconfined)},
 		{Name: "unconfined-secrets", Usage: "run jobs that have secrets even without a sandbox, where other jobs can read them", Value: config.Switch(&s.unconfinedSecrets)},
 	}, s.log.settings()...)}
@@ -117,7 +118,7 @@ func (s *workerSettings) run(c *cli.Context) (err error) {
 		return err
 	}
 	w, err := worker.New(worker.Config{
-		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
+		Credentials: creds, Metrics: s.metrics, Unconfined: s.unconfined, Sandbox: s.sandbox, Hide: slices.Concat(s.hide, secretPaths(s.secret), siblingMasterDir(s.dir)),
 		Dir: s.dir, ID: s.id, Cluster: s.cluster, Masters: s.masters, Listen: s.listen, Advertise: s.advertise, Insecure: s.insecure, UnconfinedSecrets: s.unconfinedSecrets,
 		Version: thisVersion().String(), Slots: s.slots, Parallelism: s.parallelism, MemoryBytes: s.memory, StuckAfter: s.stuck, Ephemeral: s.ephemeral, Log: log,
 	})

@@ -40,7 +40,7 @@ function worker(w, curves) {
       ['disk', w.disk_bytes ? `${bytes(w.disk_free_bytes)} free of ${bytes(w.disk_bytes)}` : '–'],
       ['address', w.address],
       ['version', `${w.version}, build ${w.build || 'unknown'}`],
-      ['jobs', w.limited ? 'confined, memory limited' : w.confined ? 'confined' : `not confined: ${w.unconfined}`],
+      ['jobs', w.limited ? 'confined, memory limited' : w.landlock ? 'confined with Landlock' : w.confined ? 'confined' : `not confined: ${w.unconfined}`],
       ['heard', `${duration(w.heard_seconds * 1e6)} ago`],
     ].filter(Boolean).map(([title, value]) => h('div', null, h('dt', null, title), h('dd', null, value)))));
 }

@@ -3,6 +3,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"net"
@@ -22,7 +23,7 @@ import (
 // job is a run of testdata/job. Its last stage waits at a gate, so that a test can disturb the cluster while the first one's blocks are needed.
 type job struct {
 	id, output string
-	sandbox    bool
+	sandbox    string
 	atGate     atomic.Bool
 	open       func()
 }
@@ -30,7 +31,7 @@ type job struct {
 func (r *release) submit(t *testing.T) *job {
 	t.Helper()
 	opened := make(chan struct{})
-	j := &job{sandbox: r.sandbox, output: filepath.Join(r.store.Dir, t.Name()), open: sync.OnceFunc(func() { close(opened) })}
+	j := &job{sandbox: cmp.Or(r.sandbox, "landlock"), output: filepath.Join(r.store.Dir, t.Name()), open: sync.OnceFunc(func() { close(opened) })}
 	listener, err := net.Listen("tcp", nodeAddress+":0")
 	harness.Must(t, err)
 	gate := &httptest.Server{Listener: listener, Config: &http.Server{Handler: http.HandlerFunc(func(http.ResponseWriter, *http.Request) {
@@ -72,7 +73,7 @@ func (j *job) finish(t *testing.T) {
 		lines = slices.AppendSeq(lines, strings.Lines(string(part)))
 	}
 	slices.Sort(lines)
-	if got, want := strings.Join(lines, ""), fmt.Sprintf("a 2000 sandbox=%t\nb 1000 sandbox=%[1]t\n", j.sandbox); got != want {
+	if got, want := strings.Join(lines, ""), fmt.Sprintf("a 2000 sandbox=%s\nb 1000 sandbox=%[1]s\n", j.sandbox); got != want {
 		t.Errorf("the output is %q, want %q", got, want)
 	}
 }

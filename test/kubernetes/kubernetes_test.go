@@ -45,6 +45,10 @@ func (r *release) portForward(t *testing.T) {
 			r.submit(t).finish(t)
 		})
 	}
+	forward(t, "svc/fletch")
+	if list := run(t, "fletch node list"); !strings.Contains(list, "landlock: jobs can't read the cluster's secret") {
+		t.Errorf("the list does not say what the sandbox hides:\n%s", list)
+	}
 	harness.Eventually(t, "the jobs have left no zombies", func() bool { return !strings.Contains(run(t, "ps -u 65532 -o state="), "Z") })
 }
 
@@ -100,13 +104,13 @@ func wrongValues(t *testing.T) {
 }
 
 // reinstall starts all masters at once, with their volumes and new IP addresses. The token works only if state and secret have survived. Then
-// it gives the workers a seccomp profile that permits the sandbox.
+// it gives the workers a seccomp profile that permits namespaces.
 func (r *release) reinstall(t *testing.T) {
 	run(t, "helm uninstall fletch --cascade foreground --wait")
 	install(t)
 	harness.Must(t, os.WriteFile("/var/lib/kubelet/seccomp/fletch.json", []byte(`{"defaultAction": "SCMP_ACT_ALLOW"}`), 0o600))
 	upgrade(t, "worker.podSecurityContext.seccompProfile.type=Localhost,worker.podSecurityContext.seccompProfile.localhostProfile=fletch.json")
-	r.sandbox = true
+	r.sandbox = "namespaces"
 	r.submit(t).finish(t)
 }
 

@@ -62,7 +62,7 @@ func background(t *testing.T, name string, args ...string) *bufio.Reader {
 type release struct {
 	plugin  string
 	store   servers.S3Server
-	sandbox bool // the workers' seccomp profile permits it
+	sandbox string // the kind that jobs get; empty under the default seccomp profile, which permits only Landlock
 }
 
 // newRelease follows the guide, in a namespace that enforces the level restricted. The commands then use the Service's address.

@@ -1,38 +1,37 @@
 // Package confine runs a program in a sandbox, which hides directories from it, and the memory, files and signals of other processes. It
-// needs no privileges, only user namespaces. Package worker starts executors in this way.
+// needs no privileges. Package worker starts executors in this way.
 //
-// Prepare makes a command start in new namespaces, with an init process. Its Enter hides the directories, drops its capabilities and starts
-// the program. A Masker hides more directories while the program runs. This package is not an API.
+// Prepare makes a command start with a process that calls Enter, which sets up the sandbox and starts the program. There are two kinds of sandbox.
+// With user namespaces, that process stays as their init process, and a Masker can hide more directories while the program runs. Landlock works where
+// namespaces are forbidden, as in most containers, but hides less: docs/guide/security.md compares them. This package is not an API.
 package confine
 
 import (
+	"cmp"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"runtime"
 	"slices"
 	"strings"
-	"syscall"
-
-	"golang.org/x/sys/unix"
 )
 
-// Sandbox describes the mounts that a program sees. All paths are absolute and without symbolic links.
+// Sandbox describes the files that a program can reach. All paths are absolute and without symbolic links.
 type Sandbox struct {
 	Hide []string `json:"hide"`           // directories and files that disappear; those that don't exist are ignored
 	Keep []string `json:"keep,omitempty"` // directories below them that stay
 	Read []string `json:"read,omitempty"` // the same, but the program can't change them
+	// Landlock confines the program with Landlock instead of namespaces. Hidden files then keep their names, but can't be opened.
+	Landlock bool `json:"landlock,omitempty"`
 
-	Masker *Masker `json:"-"` // hides more directories later; may be nil
-	// Env are more variables for the program, as NAME=value. They are not on a command line, which all users can read. The init process has them
+	Masker *Masker `json:"-"` // hides more directories later; may be nil, and must be with Landlock
+	// Env are more variables for the program, as NAME=value. They are not on a command line, which all users can read. The process that calls Enter has them
 	// under other names, so that they can't change what it does before the sandbox is complete.
 	Env []string `json:"-"`
 }
 
-// forProgram is the prefix of the variables in Sandbox.Env while the init process has them.
+// forProgram is the prefix of the variables in Sandbox.Env until the program starts.
 const forProgram = "confined:"
 
 // spec is the argument of Enter, which Prepare passes as JSON.
@@ -44,13 +43,10 @@ type spec struct {
 	Later   bool     `json:"later,omitempty"` // the next descriptor is that of a Masker
 }
 
-// capabilities are those that Enter needs in the program's namespaces.
-var capabilities = []uintptr{unix.CAP_SYS_ADMIN, unix.CAP_SETPCAP}
-
 // Command is the command of fletch that calls Enter.
 var Command = []string{"/proc/self/exe", "executor", "confine"}
 
-// Prepare changes a command so that it starts in a sandbox. self is the command line of the init process, which gets the argument of Enter appended.
+// Prepare changes a command so that it starts in a sandbox. self is the command line that calls Enter, and gets its argument appended.
 func Prepare(cmd *exec.Cmd, r Sandbox, self ...string) error {
 	text, err := json.Marshal(spec{r, cmd.Path, cmd.Args, 3 + len(cmd.ExtraFiles), r.Masker != nil})
 	if err != nil {
@@ -63,39 +59,10 @@ func Prepare(cmd *exec.Cmd, r Sandbox, self ...string) error {
 		cmd.Env = append(cmd.Environ(), forProgram+variable)
 	}
 	cmd.Path, cmd.Args = self[0], append(slices.Clone(self), string(text))
-	if cmd.SysProcAttr == nil {
-		cmd.SysProcAttr = &syscall.SysProcAttr{}
+	if r.Landlock {
+		return nil
 	}
-	a := cmd.SysProcAttr
-	a.Cloneflags |= unix.CLONE_NEWUSER | unix.CLONE_NEWNS | unix.CLONE_NEWPID
-	a.AmbientCaps = capabilities
-	if a.UidMappings, err = mappings("uid", os.Geteuid()); err == nil {
-		a.GidMappings, err = mappings("gid", os.Getegid())
-	}
-	if os.Geteuid() == 0 { // its programs may start others for another user, unless this container forbids that
-		allowed, failed := os.ReadFile("/proc/self/setgroups")
-		a.GidMappingsEnableSetgroups = failed == nil && strings.TrimSpace(string(allowed)) == "allow"
-	}
-	return err
-}
-
-// mappings keep the users and groups as they are. Only root may map others than itself.
-func mappings(kind string, own int) (same []syscall.SysProcIDMap, err error) {
-	if os.Geteuid() != 0 {
-		return []syscall.SysProcIDMap{{ContainerID: own, HostID: own, Size: 1}}, nil
-	}
-	text, err := os.ReadFile("/proc/self/" + kind + "_map")
-	if err != nil {
-		return nil, err
-	}
-	for line := range strings.Lines(string(text)) {
-		var inside, outside, size int
-		if _, err := fmt.Sscan(line, &inside, &outside, &size); err != nil {
-			return nil, fmt.Errorf("read the users of this container: %w", err)
-		}
-		same = append(same, syscall.SysProcIDMap{ContainerID: inside, HostID: inside, Size: size})
-	}
-	return same, nil
+	return unshare(cmd)
 }
 
 // Possible returns why programs can't be confined to such a sandbox here, or nil. It starts a process, with the same self as Prepare.
@@ -114,124 +81,29 @@ func Possible(r Sandbox, self ...string) error {
 
 // Enter sets up the sandbox, runs the program, and exits with the program's status. It returns only on failure, or with nil if there is no program.
 func Enter(text string) error {
-	if os.Getpid() != 1 { // it would change the machine
-		return errors.New("only Fletch itself confines programs, in namespaces that it has made")
-	}
-	runtime.LockOSThread() // capabilities belong to a thread
+	runtime.LockOSThread() // capabilities and Landlock's rules belong to a thread
 	var o spec
 	if err := json.Unmarshal([]byte(text), &o); err != nil {
 		return fmt.Errorf("confine a program: %w", err)
 	}
-	if err := o.enter(); err != nil {
-		return fmt.Errorf("confine %s: %w", o.Program, err)
+	run := o.runInNamespaces
+	if o.Landlock {
+		run = o.runWithLandlock
 	}
-	if o.Program == "" {
-		return nil
-	}
-	return o.run()
-}
-
-func (o *spec) enter() error {
-	here, err := os.Getwd()
-	if err != nil {
-		return err
-	}
-	// What is mounted outside later appears inside as well, but not the other way round.
-	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_SLAVE, ""); err != nil {
-		return fmt.Errorf("mount: %w", err)
-	}
-	// Show the PIDs of the new namespace. A container may refuse that, and then the program sees those of the host.
-	_ = unix.Mount("proc", "/proc", "proc", unix.MS_NOSUID|unix.MS_NODEV|unix.MS_NOEXEC, "") //nolint:errcheck // see above
-	// The control groups that limit the program belong to its user. With them it could lift its limits, and end the processes outside.
-	err = unix.MountSetattr(unix.AT_FDCWD, groupsRoot, unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
-	if err != nil && !errors.Is(err, unix.ENOENT) && !errors.Is(err, unix.EINVAL) { // nothing is mounted there
-		return &os.PathError{Op: "protect", Path: groupsRoot, Err: err}
-	}
-	if err := o.hide(); err != nil {
-		return err
-	}
-	// The working directory still refers to the mount beneath the mask, so ".." would lead to hidden directories.
-	if err := os.Chdir(here); err != nil {
-		return err
-	}
-	limitProcesses()
-	if err := dropCapabilities(); err != nil {
-		return err
-	}
-	// The kernel forgets this when capabilities change.
-	return unix.Prctl(unix.PR_SET_PDEATHSIG, uintptr(unix.SIGKILL), 0, 0, 0)
-}
-
-// bindMount is a directory that stays visible.
-type bindMount struct {
-	path string
-	tree int // a detached copy of its mount
-}
-
-// hide masks the hidden paths, and mounts the visible directories over the masks.
-func (r *Sandbox) hide() error {
-	var binds []bindMount
-	for i, path := range slices.Concat(r.Keep, r.Read) {
-		tree, err := unix.OpenTree(unix.AT_FDCWD, path, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
-		if err == nil && i >= len(r.Keep) {
-			err = unix.MountSetattr(tree, "", unix.AT_EMPTY_PATH|unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
-		}
-		if err != nil {
-			return &os.PathError{Op: "keep", Path: path, Err: err}
-		}
-		binds = append(binds, bindMount{path, tree})
-	}
-	masked := func(path string) bool {
-		return slices.ContainsFunc(r.Hide, func(h string) bool { return h != path && within(path, h) })
-	}
-	for _, path := range r.Hide {
-		if masked(path) {
-			continue
-		}
-		if err := mask(path, binds); err != nil {
-			return &os.PathError{Op: "hide", Path: path, Err: err}
-		}
+	if err := run(); err != nil {
+		return fmt.Errorf("confine %s: %w", cmp.Or(o.Program, "a program"), err)
 	}
 	return nil
 }
 
-func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }
-
-// notice is the name of a file in hidden directories. Explain looks for it.
-const notice = "hidden-from-jobs"
-
-// mask mounts an empty tmpfs over a directory, or /dev/null over a file.
-func mask(path string, binds []bindMount) error {
-	info, err := os.Stat(path)
-	if errors.Is(err, os.ErrNotExist) {
-		return nil
+// programEnvironment returns the variables of the program: those of this process, those of Sandbox.Env, and more.
+func programEnvironment(more ...string) []string {
+	var program exec.Cmd
+	for _, variable := range os.Environ() {
+		program.Env = append(program.Env, strings.TrimPrefix(variable, forProgram))
 	}
-	if err != nil {
-		return err
-	}
-	if !info.IsDir() {
-		return unix.Mount("/dev/null", path, "", unix.MS_BIND, "")
-	}
-	if err := unix.Mount("fletch", path, "tmpfs", unix.MS_NOSUID|unix.MS_NODEV, "size=1m,mode=755"); err != nil {
-		return err
-	}
-	if err := os.WriteFile(filepath.Join(path, notice), []byte("Fletch hides this directory from the code of jobs.\n"), 0o444); err != nil { //nolint:gosec // all may read it
-		return err
-	}
-	for _, v := range binds {
-		if !within(v.path, path) {
-			continue
-		}
-		if err := os.MkdirAll(v.path, 0o755); err != nil { //nolint:gosec // what it contains has its own permissions
-			return err
-		}
-		if err := unix.MoveMount(v.tree, "", unix.AT_FDCWD, v.path, unix.MOVE_MOUNT_F_EMPTY_PATH); err != nil {
-			return &os.PathError{Op: "move", Path: v.path, Err: err}
-		}
-	}
-	root, err := unix.Open(path, unix.O_PATH|unix.O_CLOEXEC, 0)
-	if err != nil {
-		return err
-	}
-	return errors.Join(unix.MountSetattr(root, "", unix.AT_EMPTY_PATH, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY}), unix.Close(root))
+	program.Env = append(program.Env, more...)
+	return program.Environ() // the last value of each name
 }
+
+func within(path, dir string) bool { return path == dir || strings.HasPrefix(path, dir+"/") }

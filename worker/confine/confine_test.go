@@ -53,6 +53,17 @@ func try(what string, args []string) error {
 			fmt.Println(e.Name())
 		}
 		return err
+	case "rename":
+		return os.Rename(args[0], args[1])
+	case "link":
+		return os.Link(args[0], args[1])
+	case "truncate":
+		return os.Truncate(args[0], 0)
+	case "probe": // sends no signal, but is refused like one
+		return unix.Kill(os.Getppid(), 0)
+	case "variable":
+		fmt.Print(os.Getenv(args[0]))
+		return nil
 	case "uncover": // in namespaces of its own a program has all capabilities again
 		cmd := exec.Command("/proc/self/exe", "try", "unmount", args[0], args[1])
 		cmd.SysProcAttr = &syscall.SysProcAttr{Cloneflags: unix.CLONE_NEWUSER | unix.CLONE_NEWNS, AmbientCaps: capabilities}

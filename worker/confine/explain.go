@@ -26,6 +26,9 @@ func Explain(err error) error {
 		if dir := hiddenAbove(path.Path); dir != "" {
 			return fmt.Errorf("%w: Fletch hides %s from jobs", err, dir)
 		}
+		if why := explainLandlock(path.Path); why != "" && errors.Is(err, fs.ErrPermission) {
+			return fmt.Errorf("%w: %s", err, why)
+		}
 	}
 	return err
 }

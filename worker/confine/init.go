@@ -4,10 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
 	"os/signal"
 	"path/filepath"
-	"strings"
 	"syscall"
 	"time"
 
@@ -16,7 +14,7 @@ import (
 	"fletch/internal/backoff"
 )
 
-// The process that sets up the sandbox stays as its init process. The program must not be PID 1 itself: some programs name files after their PID, the
+// The process that sets up the namespaces stays as their init process. The program must not be PID 1 itself: some programs name files after their PID, the
 // kernel would ignore the signals that it sends to itself, and it would have to reap orphans.
 
 // signaled is added to the number of the signal that has ended the program, to make the exit code of the init process.
@@ -71,11 +69,7 @@ func Reap(program *os.Process, signals <-chan os.Signal) error {
 }
 
 func start(path string, args []string, files []*os.File) (p *os.Process, err error) {
-	var program exec.Cmd
-	for _, variable := range os.Environ() {
-		program.Env = append(program.Env, strings.TrimPrefix(variable, forProgram))
-	}
-	env := program.Environ() // the last value of each name
+	env := programEnvironment()
 	err = RetryBusy(func() error {
 		p, err = os.StartProcess(path, args, &os.ProcAttr{Files: files, Env: env})
 		return err

@@ -254,6 +254,10 @@ func (s *state) workerArgs(config Config, w *Process, workers int) []string {
 		"--hide", s.hidden(config), "--memory", strconv.FormatInt(s.share(workers), 10),
 		"--parallelism", strconv.Itoa(max(1, config.Cores/workers)),
 	}
+	// Landlock would keep jobs from creating outputs beside the cluster's directory or above it, such as in the user's home.
+	if os.Getenv("FLETCH_SANDBOX") == "" {
+		args = append(args, "--sandbox", "namespaces")
+	}
 	slots := s.Slots
 	if slots == 0 && workers > config.Cores {
 		slots = 1 // a worker's default is for a whole core, and the tables of more attempts would compete for the caches

@@ -60,9 +60,9 @@ func Run(ctx context.Context, checks []Check) []Finding {
 	return findings
 }
 
-// Checks returns all checks. sandbox returns why a worker can't sandbox jobs here, or nil. groups reports whether the machine has
-// cgroups that can limit them. cluster checks the cluster.
-func Checks(sandbox func() error, groups bool, cluster func(context.Context) (Level, string)) []Check {
+// Checks returns all checks. sandbox returns why a worker can't sandbox jobs here, or what Landlock hides if it has to use that.
+// groups reports whether the machine has cgroups that can limit them. cluster checks the cluster.
+func Checks(sandbox func() (landlock string, err error), groups bool, cluster func(context.Context) (Level, string)) []Check {
 	return []Check{
 		{"go", goTool}, {"gcc", compiler}, {"cache", cache},
 		{"memory", memory}, {"tmp", temporary}, {"cores", cores}, {"files", files}, {"jobs", jobs(sandbox, groups)},
@@ -184,9 +184,12 @@ func files(context.Context) (Level, string) {
 }
 
 // jobs checks whether a worker can sandbox jobs.
-func jobs(sandbox func() error, groups bool) func(context.Context) (Level, string) {
+func jobs(sandbox func() (landlock string, err error), groups bool) func(context.Context) (Level, string) {
 	return func(context.Context) (Level, string) {
-		if err := sandbox(); err != nil {
+		switch landlock, err := sandbox(); {
+		case landlock != "":
+			return Warn, "this machine allows no user namespaces, so fletch worker uses Landlock: " + landlock + "; fletch cluster up uses no sandbox"
+		case err != nil:
 			return Warn, fmt.Sprintf("on a worker here, they could read the cluster's secret and the data of other jobs: %v: docs/guide/security.md says what to allow", err)
 		}
 		text := "a worker here confines them to their own data, and looks at their memory ten times a second"

@@ -37,16 +37,18 @@ func TestGo(t *testing.T) {
 // TestJobs checks the finding about the sandbox and the memory limit.
 func TestJobs(t *testing.T) {
 	for _, test := range []struct {
-		refused error
-		groups  bool
-		level   Level
-		text    string
+		landlock string
+		refused  error
+		groups   bool
+		level    Level
+		text     string
 	}{
-		{errors.New("no namespaces"), true, Warn, "could read the cluster's secret and the data of other jobs: no namespaces"},
-		{nil, false, OK, "looks at their memory ten times a second"},
-		{nil, true, OK, "the kernel limits their memory"},
+		{"", errors.New("no namespaces"), true, Warn, "could read the cluster's secret and the data of other jobs: no namespaces"},
+		{"it hides less", nil, true, Warn, "uses Landlock: it hides less"},
+		{"", nil, false, OK, "looks at their memory ten times a second"},
+		{"", nil, true, OK, "the kernel limits their memory"},
 	} {
-		if level, text := jobs(func() error { return test.refused }, test.groups)(t.Context()); level != test.level || !strings.Contains(text, test.text) {
+		if level, text := jobs(func() (string, error) { return test.landlock, test.refused }, test.groups)(t.Context()); level != test.level || !strings.Contains(text, test.text) {
 			t.Errorf("%s: %s, want %s: %s", level, text, test.level, test.text)
 		}
 	}

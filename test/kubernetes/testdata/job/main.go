@@ -34,9 +34,23 @@ func Job(args []string) (*engine.Job, error) {
 		if exists("/var/run/secrets/kubernetes.io") {
 			panic("the token of the service account is mounted")
 		}
-		return fmt.Sprintf("%s %d sandbox=%t", count.Key, count.Value, !exists("/etc/fletch/secret"))
+		return fmt.Sprintf("%s %d sandbox=%s", count.Key, count.Value, sandbox())
 	}), *output)
 	return job, nil
+}
+
+// sandbox returns the kind of sandbox that keeps this job from the files of its worker.
+func sandbox() string {
+	_, secret := os.ReadFile("/etc/fletch/secret")
+	_, identity := os.ReadFile("/var/lib/fletch/worker/worker.json")
+	_, environment := os.ReadFile(fmt.Sprintf("/proc/%d/environ", os.Getppid()))
+	switch {
+	case os.IsNotExist(secret) && os.IsNotExist(identity):
+		return "namespaces"
+	case os.IsPermission(secret) && os.IsPermission(identity) && os.IsPermission(environment):
+		return "landlock"
+	}
+	return fmt.Sprint("none: ", secret, identity, environment)
 }
 
 func exists(path string) bool {
