@@ -32,6 +32,7 @@ const (
 	Step_VERIFY   Step_Kind = 3 // that this machine sees the staging directories
 	Step_COMMIT   Step_Kind = 4
 	Step_CLEAN_UP Step_Kind = 5
+	Step_RELEASE  Step_Kind = 6 // the plan of one source, if this executor holds it
 )
 
 // Enum value maps for Step_Kind.
@@ -43,6 +44,7 @@ var (
 		3: "VERIFY",
 		4: "COMMIT",
 		5: "CLEAN_UP",
+		6: "RELEASE",
 	}
 	Step_Kind_value = map[string]int32{
 		"LIST":     0,
@@ -51,6 +53,7 @@ var (
 		"VERIFY":   3,
 		"COMMIT":   4,
 		"CLEAN_UP": 5,
+		"RELEASE":  6,
 	}
 )
 
@@ -2143,13 +2146,14 @@ func (x *Orders) GetPiecesFrom() int32 {
 type Step struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Kind          Step_Kind              `protobuf:"varint,1,opt,name=kind,proto3,enum=fletch.v1.Step_Kind" json:"kind,omitempty"`
-	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`         // to plan
-	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`            // to commit, in their order
-	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`  // likewise
-	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`     // an earlier try may have committed
-	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`          // paths that no output may replace or extend
-	Partitions    int32                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"` // to list: the job's setting
-	Succeeded     bool                   `protobuf:"varint,8,opt,name=succeeded,proto3" json:"succeeded,omitempty"`   // to clean up: the job has
+	Source        int32                  `protobuf:"varint,2,opt,name=source,proto3" json:"source,omitempty"`           // to plan or to release
+	Parts         []*Part                `protobuf:"bytes,3,rep,name=parts,proto3" json:"parts,omitempty"`              // to commit, in their order
+	Quarantine    []*Part                `protobuf:"bytes,4,rep,name=quarantine,proto3" json:"quarantine,omitempty"`    // likewise
+	Repeated      bool                   `protobuf:"varint,5,opt,name=repeated,proto3" json:"repeated,omitempty"`       // an earlier try may have committed
+	Hidden        [][]byte               `protobuf:"bytes,6,rep,name=hidden,proto3" json:"hidden,omitempty"`            // paths that no output may replace or extend
+	Partitions    int32                  `protobuf:"varint,7,opt,name=partitions,proto3" json:"partitions,omitempty"`   // to list: the job's setting
+	Succeeded     bool                   `protobuf:"varint,8,opt,name=succeeded,proto3" json:"succeeded,omitempty"`     // to clean up: the job has
+	Uncommitted   int32                  `protobuf:"varint,9,opt,name=uncommitted,proto3" json:"uncommitted,omitempty"` // to commit and to clean up: StepResult.uncommitted of the latest try of the commit
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2240,6 +2244,13 @@ func (x *Step) GetSucceeded() bool {
 	return false
 }
 
+func (x *Step) GetUncommitted() int32 {
+	if x != nil {
+		return x.Uncommitted
+	}
+	return 0
+}
+
 // StepResult says that a step was performed, with or without an error.
 type StepResult struct {
 	state    protoimpl.MessageState `protogen:"open.v1"`
@@ -2252,7 +2263,9 @@ type StepResult struct {
 	Conclusive    bool                 `protobuf:"varint,6,opt,name=conclusive,proto3" json:"conclusive,omitempty"` // another worker would fail as well
 	Holder        string               `protobuf:"bytes,7,opt,name=holder,proto3" json:"holder,omitempty"`          // the ID under which another job has reserved an output
 	Published     StepResult_Published `protobuf:"varint,8,opt,name=published,proto3,enum=fletch.v1.StepResult_Published" json:"published,omitempty"`
-	Cause         string               `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"` // the error without what it says about published outputs
+	Cause         string               `protobuf:"bytes,9,opt,name=cause,proto3" json:"cause,omitempty"`                               // the error without what it says about published outputs
+	RolledBack    bool                 `protobuf:"varint,10,opt,name=rolled_back,json=rolledBack,proto3" json:"rolled_back,omitempty"` // the connector that has failed says that its call has changed nothing, and that a later one may succeed
+	Uncommitted   int32                `protobuf:"varint,11,opt,name=uncommitted,proto3" json:"uncommitted,omitempty"`                 // how many outputs, from the last one back, no try of the commit has published
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2348,6 +2361,20 @@ func (x *StepResult) GetCause() string {
 		return x.Cause
 	}
 	return ""
+}
+
+func (x *StepResult) GetRolledBack() bool {
+	if x != nil {
+		return x.RolledBack
+	}
+	return false
+}
+
+func (x *StepResult) GetUncommitted() int32 {
+	if x != nil {
+		return x.Uncommitted
+	}
+	return 0
 }
 
 type Listing struct {
@@ -3273,7 +3300,7 @@ const file_graph_proto_rawDesc = "" +
 	"\vblocks_from\x18\x0e \x01(\x05R\n" +
 	"blocksFrom\x12\x1f\n" +
 	"\vpieces_from\x18\x0f \x01(\x05R\n" +
-	"piecesFrom\"\xdf\x02\n" +
+	"piecesFrom\"\x8e\x03\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +
@@ -3286,7 +3313,8 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"partitions\x18\a \x01(\x05R\n" +
 	"partitions\x12\x1c\n" +
-	"\tsucceeded\x18\b \x01(\bR\tsucceeded\"K\n" +
+	"\tsucceeded\x18\b \x01(\bR\tsucceeded\x12 \n" +
+	"\vuncommitted\x18\t \x01(\x05R\vuncommitted\"X\n" +
 	"\x04Kind\x12\b\n" +
 	"\x04LIST\x10\x00\x12\b\n" +
 	"\x04PLAN\x10\x01\x12\t\n" +
@@ -3295,7 +3323,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x06VERIFY\x10\x03\x12\n" +
 	"\n" +
 	"\x06COMMIT\x10\x04\x12\f\n" +
-	"\bCLEAN_UP\x10\x05\"\xee\x02\n" +
+	"\bCLEAN_UP\x10\x05\x12\v\n" +
+	"\aRELEASE\x10\x06\"\xb1\x03\n" +
 	"\n" +
 	"StepResult\x12,\n" +
 	"\alisting\x18\x01 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12\x1a\n" +
@@ -3308,7 +3337,11 @@ const file_graph_proto_rawDesc = "" +
 	"conclusive\x12\x16\n" +
 	"\x06holder\x18\a \x01(\tR\x06holder\x12=\n" +
 	"\tpublished\x18\b \x01(\x0e2\x1f.fletch.v1.StepResult.PublishedR\tpublished\x12\x14\n" +
-	"\x05cause\x18\t \x01(\tR\x05cause\"9\n" +
+	"\x05cause\x18\t \x01(\tR\x05cause\x12\x1f\n" +
+	"\vrolled_back\x18\n" +
+	" \x01(\bR\n" +
+	"rolledBack\x12 \n" +
+	"\vuncommitted\x18\v \x01(\x05R\vuncommitted\"9\n" +
 	"\tPublished\x12\x06\n" +
 	"\x02NO\x10\x00\x12\t\n" +
 	"\x05MAYBE\x10\x01\x12\n" +

@@ -17,6 +17,11 @@ import (
 // Permanent marks an error that another try would not fix, such as a missing table or a wrong password. It returns nil if err is nil.
 func Permanent(err error) error { return fault.WithClass(fault.Permanent, err) }
 
+// RolledBack marks an error of Plan, Begin or Commit after which the call has certainly changed nothing, although a later one may succeed. An
+// example is a lock that it could not get in time. The engine shows the error, and tries again for an hour. Meanwhile the job can be cancelled,
+// even during its commit. RolledBack returns nil if err is nil.
+func RolledBack(err error) error { return exec.RolledBack(err) }
+
 // attach makes the job's latest operator a connector.
 func attach(job *engine.Job, name string, concurrency int) *exec.Operator {
 	ops := job.Program()

@@ -36,7 +36,7 @@ type reader struct {
 }
 
 func newReader[T any](t *engine.Task, op *exec.Operator, codec *batch.Codec[T], read func(context.Context, func(T) error) error) *reader {
-	ctx, cancel := context.WithCancel(withWarnings(t.Context(), t.Warn))
+	ctx, cancel := context.WithCancel(withTask(t))
 	r := &reader{task: t, cancel: cancel, wanted: make(chan *coro.Future[arrow.Record], 1), held: t.TryHold(2 * batchBytes)}
 	// Not the task's allocator, which belongs to its coroutine.
 	e := &emitter[T]{task: t, builder: codec.NewBuilder(memory.DefaultAllocator), send: func(rec arrow.Record) error { return r.send(ctx, rec, nil) }}

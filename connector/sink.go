@@ -43,8 +43,8 @@ type Sink[T, R any] struct {
 	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If what a receipt
 	// stands for is gone, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
 	//
-	// A Permanent error says that this call has committed nothing, and fails the job. After any other error the outcome counts as unknown,
-	// and Commit is called again.
+	// A Permanent error says that this call has committed nothing, and fails the job. After any other error Commit is called again, and
+	// the outcome counts as unknown unless RolledBack has marked the error.
 	Commit func(ctx context.Context, id string, receipts []R) error
 
 	// Cleanup removes all that is staged for the id, but nothing that is committed. It is called after the job has ended, in whatever way, and

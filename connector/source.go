@@ -23,17 +23,19 @@ type Source[T, S any] struct {
 	Options string
 
 	// Plan divides the source into splits, each of which one task reads. It is called before any task runs, and again after ErrPlanLost. All
-	// splits together may take 16 MiB. The context lasts as long as this process keeps the plan, so Plan may leave something open until
-	// then, such as a transaction.
+	// splits together may take 16 MiB. The context lasts until the job has read all splits, or has ended. So Plan may leave something open
+	// until then, such as a transaction.
 	Plan func(ctx context.Context) ([]Split[S], error)
 
 	// Read passes the records of a split to emit, and stops at emit's first error. emit copies the record, and is not safe for concurrent use.
 	//
-	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost.
+	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost. That
+	// also holds after Release, because a job that loses a worker may have to read a split again.
 	Read func(ctx context.Context, split S, emit func(T) error) error
 
 	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, after the plan's
-	// context has ended, unless that process is killed. It has about a second on a cluster, and its error is only logged. Release may be nil.
+	// context has ended, unless that process is killed. At the end of a job on a cluster, it has about a second. Its error is only logged.
+	// Release may be nil.
 	Release func(ctx context.Context, splits []S) error
 
 	// Concurrency is the most calls of Read that run at once in the whole job. Zero means one for each free slot.

@@ -30,6 +30,7 @@ type prepared struct {
 	splits     map[int][]plan.Split // by source
 	stages     []plan.Stage
 	steps      *steps.Job
+	tries      steps.Tries // of the commit
 	storeWatch *storeWatch
 	temporary  bool     // its checkpoint directory ends with it
 	closers    []func() // release standard input, the plans of connectors, the job's resources, and that directory
@@ -91,7 +92,12 @@ func (p *prepared) plan(ctx context.Context) (err error) {
 			p.config.Log.Warn("not all resources were closed", "error", err)
 		}
 	})
-	listing, warnings, err := p.steps.List(ctx, p.stages, p.config.Partitions)
+	var listing plan.Listing
+	var warnings []string
+	err = p.retry(ctx, "plan a source", 0, func() (err error) {
+		listing, warnings, err = p.steps.List(ctx, p.stages, p.config.Partitions)
+		return err
+	})
 	if err != nil {
 		return err
 	}

@@ -106,7 +106,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 	}()
 	// Removing blocks takes a while, and so comes first: once the checkpoints are gone, a killed job looks like one that has never run.
 	defer func() { p.logLeftovers(temp, store.Close()) }()
-	if err := p.steps.Begin(ctx); err != nil {
+	if err := p.retry(ctx, "begin the outputs", 0, func() error { return p.steps.Begin(ctx) }); err != nil {
 		return report.Job{}, err
 	}
 	if p.graph.Resumable() && !p.temporary {
@@ -147,6 +147,8 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		stores:  make(chan struct{}, 1),
 		history: advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // a loop may have any number of attempts
 		logged:  map[string]bool{},
+
+		released: map[int]bool{},
 	}
 	l.record(written)
 	return l.run(ctx)
@@ -185,6 +187,7 @@ func (l *loop) run(ctx context.Context) (report.Job, error) {
 	g.Go(func() error { return l.scheduler.Run(serving) })
 	err := l.loop(ctx)
 	l.freeing.Wait()
+	l.releasing.Wait()
 	stop(errors.New("the job has ended"))
 	stuck := g.Wait()
 	var s *coro.StuckError

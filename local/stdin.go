@@ -78,7 +78,7 @@ func (p *prepared) checkFiles(ctx context.Context) error {
 	others.Nodes = slices.DeleteFunc(others.Nodes, func(n plan.Node) bool { return !n.WritesFiles() })
 	files := &steps.Job{ID: p.id, Graph: &others}
 	p.ownFiles(ctx, files, "")
-	return errors.Join(files.Begin(ctx), files.Cleanup(ctx, false))
+	return errors.Join(files.Begin(ctx), files.Cleanup(ctx, false, 0))
 }
 
 // isWholeFile reports whether f is a regular file of which nothing has been read, as after < FILE. The files of /proc claim to be empty.

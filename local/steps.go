@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/backoff"
@@ -38,6 +39,9 @@ type ownOutput struct {
 }
 
 func (o *ownOutput) Begin(context.Context) error {
+	if o.outputs[o.sink] != nil { // the step is repeated for a connector
+		return nil
+	}
 	output, err := o.open()
 	if err == nil {
 		o.outputs[o.sink] = output
@@ -61,19 +65,66 @@ const (
 	replanTimeout  = 2 * time.Minute
 	commitTimeout  = 5 * time.Minute
 	cleanupTimeout = 30 * time.Second
+	// rolledBackTimeout applies if the connector has rolled back. It is long, because the user sees why the job waits, and can cancel it.
+	rolledBackTimeout = time.Hour
 )
 
-// retry calls a step until it succeeds or another try is of no use, but begins no try after the timeout or after ctx has ended.
+// warnEvery limits the warnings about a step whose error changes.
+const warnEvery = 10 * time.Second
+
+// retry calls a step until it succeeds or another try is of no use, but begins no try after the timeout or after ctx has ended. The timeout
+// counts from the last try that has rolled back. If ctx ends after such a try and nothing is published, the error has the class Cancelled.
 func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration, step func() error) error {
 	pauses := backoff.Backoff{First: 100 * time.Millisecond, Max: 5 * time.Second}
-	for began, warned := time.Now(), false; ; warned = true {
+	began := time.Now()
+	deadline := began.Add(timeout)
+	var shown string
+	var shownAt time.Time
+	for {
 		err := step()
-		if err == nil || !steps.OfConnector(err) || fault.ClassOf(err) != fault.Retryable || time.Since(began) > timeout || pauses.Wait(ctx) != nil {
+		if err == nil || !steps.OfConnector(err) || fault.ClassOf(err) != fault.Retryable {
 			return err
 		}
-		if !warned {
-			p.config.Log.Warn("could not "+name+", trying again", "for", timeout, "error", mask.Own().Text(steps.Cause(err).Error()))
+		now, until := time.Now(), deadline
+		if exec.IsRolledBack(err) {
+			deadline, until = now.Add(timeout), began.Add(rolledBackTimeout)
 		}
+		if end, ok := ctx.Deadline(); ok && end.Before(until) && now.Before(end) {
+			until = end
+		}
+		if !now.Before(until) {
+			return err
+		}
+		if cause := mask.Own().Text(steps.Cause(err).Error()); cause != shown && now.Sub(shownAt) >= warnEvery && ctx.Err() == nil {
+			shown, shownAt = cause, now
+			p.config.Log.Warn("could not "+name+", trying again", "for", until.Sub(now).Round(time.Second), "error", cause)
+		}
+		if pauses.Wait(ctx) != nil {
+			return interrupted(ctx, err)
+		}
+	}
+}
+
+// interrupted returns the error of a step whose tries the end of ctx has stopped.
+func interrupted(ctx context.Context, last error) error {
+	if !exec.IsRolledBack(last) || errors.Is(last, storage.ErrPublished) || errors.Is(last, storage.ErrMaybePublished) {
+		return last
+	}
+	return fault.WithClass(fault.Cancelled, context.Cause(ctx))
+}
+
+// releaseRead releases the plans of the sources that have been read.
+func (l *loop) releaseRead(ctx context.Context) {
+	for _, source := range l.job().Releasable() {
+		if l.released[source] {
+			continue
+		}
+		l.released[source] = true
+		l.releasing.Go(func() {
+			if err := l.steps.Release(ctx, source); err != nil {
+				l.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
+			}
+		})
 	}
 }
 
@@ -81,6 +132,7 @@ func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration
 func (l *loop) replan(ctx context.Context, source int, why error) state.Command {
 	c := state.Replan{Job: l.id, Source: source, Number: l.job().Replans, Reason: mask.Own().Text(why.Error())}
 	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", c.Reason)
+	delete(l.released, source)
 	err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
 		c.Splits, err = l.steps.Plan(ctx, source)
 		return err
@@ -102,11 +154,15 @@ func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
 		l.config.status.publishing(l.id)
 	}
 	parts, quarantine := job.Parts(), job.QuarantineParts()
-	repeated := false
 	err := l.retry(ctx, "commit", commitTimeout, func() error {
-		defer func() { repeated = true }()
-		return l.steps.Commit(context.WithoutCancel(ctx), parts, quarantine, repeated)
+		err := l.steps.Commit(context.WithoutCancel(ctx), parts, quarantine, l.tries)
+		l.tries = steps.TriesAfter(err)
+		return err
 	})
+	if fault.ClassOf(err) == fault.Cancelled && l.tries.Uncommitted > 0 { // the last try has rolled back, so this is from interrupted
+		l.stepErr = err
+		return state.Cancel{Job: l.id, Reason: err.Error(), At: time.Now()}.AfterRollback()
+	}
 	if err != nil && !errors.Is(err, storage.ErrLeftovers) { // cleanup removes them, or the job logs them
 		return l.abort(err)
 	}
@@ -119,8 +175,14 @@ func (l *loop) abort(err error) state.Command {
 }
 
 // cleanup removes what the job has staged. It runs even if ctx has ended, but then only once.
-func (p *prepared) cleanup(ctx context.Context, succeeded bool) error {
+func (p *prepared) cleanup(ctx context.Context, succeeded bool) (err error) {
 	trying, cancel := context.WithTimeout(context.WithoutCancel(ctx), 2*cleanupTimeout)
 	defer cancel()
-	return p.retry(ctx, "clean up", cleanupTimeout, func() error { return p.steps.Cleanup(trying, succeeded) })
+	retrying, stop := context.WithTimeout(ctx, cleanupTimeout) // also if it has rolled back
+	defer stop()
+	p.retry(retrying, "clean up", cleanupTimeout, func() error { //nolint:errcheck // the last try's own error names what is left
+		err = p.steps.Cleanup(trying, succeeded, p.tries.Uncommitted)
+		return err
+	})
+	return err
 }

@@ -10,6 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine/plan"
+	"fletch/fault"
 	"fletch/master/replica"
 	"fletch/master/state"
 	"fletch/master/view"
@@ -215,6 +216,8 @@ func (s *clusterServer) CancelJob(ctx context.Context, r *api.CancelJobRequest) 
 	err = l.apply(ctx, cancel)
 	if errors.Is(err, state.ErrNoJob) {
 		err = &api.NotFound{What: "job " + r.GetId()}
+	} else if fault.ClassOf(err) == fault.Fenced {
+		err = l.cancelCommit(ctx, cancel, err)
 	}
 	if err != nil {
 		return nil, err

@@ -36,6 +36,16 @@ func Commit(ctx context.Context, g *plan.Graph, job string, sink int, commit fun
 	return err
 }
 
+// Unmark removes the mark that precedes the commit of a connector's sink. The job must have ended without committing it.
+func Unmark(ctx context.Context, g *plan.Graph, job string, sink int) error {
+	d, err := Open(ctx, g)
+	if err != nil {
+		return err
+	}
+	mark := startedPrefix + storage.OutputID(job, sink)
+	return d.remove(ctx, startedPrefix, func(name string) bool { return name == mark })
+}
+
 // A job may be resumed while it still runs elsewhere. It writes its mark and then reads the record, and the new run writes the record and then
 // reads the marks. So at least one of them notices the other, and only one commits.
 

@@ -7,28 +7,39 @@ import (
 	"slices"
 	"strings"
 
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
 	"fletch/storage"
 )
 
+// Tries is what is known about the earlier tries of a commit.
+type Tries struct {
+	// Repeated says that one of them may have committed something. Then no error of a connector proves that its sink is not committed.
+	Repeated bool
+	// Uncommitted is the number of sinks, from the last one back, to which that does not apply, because all tries have stopped before them
+	// or have rolled back.
+	Uncommitted int
+}
+
+// TriesAfter returns what is known once Commit has returned an error.
+func TriesAfter(err error) Tries {
+	v, _ := errors.AsType[verdict](err)
+	return Tries{Repeated: true, Uncommitted: v.uncommitted}
+}
+
 // Commit commits the sinks in order, up to the first one that can't be made visible. The maps have the winners' parts by sink. If any output is
 // or may be published, the error begins with the state of each, and wraps storage.ErrPublished or storage.ErrMaybePublished. It wraps
 // storage.ErrLeftovers only if all outputs are complete.
-//
-// repeated says that an earlier call may have committed. Then no error of a connector proves that its sink is not committed.
-func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, repeated bool) error {
+func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part, earlier Tries) error {
 	if j.Graph.OnlyNew() && !j.Graph.NothingNew() && j.Graph.Consumes() == "" {
 		return fault.WithClass(fault.Permanent, errors.New("the commit lacks the list of the files that the job has read"))
 	}
-	all := j.sinks()
-	// Standard output is last, so that nothing is printed if another output fails, and a closed pipe does not affect the others.
-	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {
-		all = slices.Concat(all[:i], all[i+1:], all[i:i+1])
-	}
+	all := j.commitOrder()
 	var failures, leftovers []error
 	for i, n := range all {
+		repeated := earlier.Repeated && i < len(all)-earlier.Uncommitted
 		err := j.commit(ctx, n, parts[n.ID], quarantine[n.ID], repeated)
 		switch {
 		case err == nil:
@@ -38,18 +49,33 @@ func (j *Job) Commit(ctx context.Context, parts, quarantine map[int][]plan.Part,
 			failures = append(failures, err)
 		default:
 			// Every process stops here. So the other outputs are unpublished if this one is, and in doubt if this one is.
-			inDoubt := errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || fault.ClassOf(err) != fault.Permanent)
+			refused := fault.ClassOf(err) == fault.Permanent || exec.IsRolledBack(err)
+			inDoubt := errors.Is(err, storage.ErrMaybePublished) || n.Connector != nil && (repeated || !refused)
 			rest, cause := all[i:], errors.Join(append([]error{err}, failures...)...)
 			if inDoubt && n.Connector != nil && !repeated { // no other process commits
 				rest = rest[:1]
 			}
-			return verdict{j.commitError(all[:i], rest, inDoubt, cause), cause}
+			v := verdict{error: j.commitError(all[:i], rest, inDoubt, cause), cause: cause}
+			if !inDoubt && exec.IsRolledBack(err) {
+				v.uncommitted = len(rest)
+			}
+			return v
 		}
 	}
 	if len(failures) > 0 {
 		return j.commitError(all, nil, false, errors.Join(failures...))
 	}
 	return errors.Join(leftovers...)
+}
+
+// commitOrder returns the sinks in the order of their commits. Standard output is last, so that nothing is printed if another output fails,
+// and a closed pipe does not affect the others.
+func (j *Job) commitOrder() []*plan.Node {
+	all := j.sinks()
+	if i := slices.IndexFunc(all, (*plan.Node).WritesStdout); i >= 0 {
+		return slices.Concat(all[:i], all[i+1:], all[i:i+1])
+	}
+	return all
 }
 
 // commit commits one sink.
@@ -62,10 +88,23 @@ func (j *Job) commit(ctx context.Context, n *plan.Node, parts, quarantine []plan
 	return checkpoint.Commit(ctx, j.Graph, j.ID, n.ID, commit, refused)
 }
 
+// unmark tells a resumed job that the commit of some sinks, from the last one back, has not happened. A try that has rolled back can't do
+// that itself: it may have waited for another try, which commits.
+func (j *Job) unmark(ctx context.Context, uncommitted int) (err error) {
+	all := j.commitOrder()
+	for i, n := range all {
+		if n.Connector != nil && i >= len(all)-uncommitted {
+			err = errors.Join(err, checkpoint.Unmark(ctx, j.Graph, j.ID, n.ID))
+		}
+	}
+	return err
+}
+
 // verdict is an error that says what is published, and what to do about it.
 type verdict struct {
 	error
-	cause error
+	cause       error
+	uncommitted int // see Tries
 }
 
 func (v verdict) Unwrap() error { return v.error }

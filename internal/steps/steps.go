@@ -89,9 +89,13 @@ func (j *Job) Begin(ctx context.Context) error {
 	return nil
 }
 
-// Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory.
-func (j *Job) Cleanup(ctx context.Context, succeeded bool) error {
+// Cleanup removes what the job has staged in any sink, and what it does not keep in its checkpoint directory. uncommitted is
+// Tries.Uncommitted after the last try of the commit.
+func (j *Job) Cleanup(ctx context.Context, succeeded bool, uncommitted int) error {
 	var errs []error
+	if j.Graph.Earlier != nil && !succeeded {
+		errs = append(errs, j.unmark(ctx, uncommitted))
+	}
 	for _, n := range j.sinks() {
 		if n.WritesFiles() || j.Program != nil {
 			errs = append(errs, named(n, j.sink(n).Cleanup(ctx)))

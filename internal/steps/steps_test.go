@@ -43,7 +43,7 @@ func TestCommitSaysWhatIsPublished(t *testing.T) {
 		for i, path := range []string{"a", "b", "c"} {
 			job.Graph.Nodes = append(job.Graph.Nodes, plan.Node{ID: i, Kind: plan.Sink, Op: "Write", Sink: &plan.Location{Path: path}})
 		}
-		err := job.Commit(t.Context(), nil, nil, false)
+		err := job.Commit(t.Context(), nil, nil, Tries{})
 		if err == nil || !strings.HasPrefix(err.Error(), test.begins) || tried != len(test.errs) {
 			t.Errorf("%v: tried %d outputs: %v", test.errs, tried, err)
 		}

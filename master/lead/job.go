@@ -32,14 +32,22 @@ type job struct {
 	held             []heldFailure // the first one's source is being planned again
 	unstaged         bool          // it was submitted in this term, and its outputs were not begun
 	mayHaveCommitted bool          // a try of its commit, perhaps of an earlier term, has not certainly failed
+	uncommitted      int32         // api.StepResult.uncommitted of the latest try of its commit
+	cancel           *state.Cancel // a request that came after its commit was decided; nil if there is none
 	untidy           bool          // its commit has taken several tries, which may have left something
 	filesOnly        bool          // its steps leave out connectors
 	ended            time.Time     // when it was first seen to have ended
 	endedBefore      bool          // it has ended in an earlier term
+
+	planners map[*Connection]bool // on which a step was ordered that plans sources
+	released map[release]bool     // that were ordered
 }
 
 func newJob(s *state.Job) *job {
-	return &job{state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended()}
+	return &job{
+		state: s, producers: map[int]*producers{}, machineFaults: map[string]machineFault{}, mayHaveCommitted: s.Decided, endedBefore: s.Status.Ended(),
+		planners: map[*Connection]bool{}, released: map[release]bool{},
+	}
 }
 
 // activeJobs reads the snapshots of the jobs that have not ended, in the order of submission, and forgets the others.
@@ -111,8 +119,8 @@ func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 		}
 	}
 	if !j.endedBefore {
-		l.config.JobEnded(j.state.Status)
-		l.config.Log.Info("job ended", "job", id, "state", j.state.Status.String(), "error", j.state.Err())
+		l.config.JobEnded(j.state.Shown())
+		l.config.Log.Info("job ended", "job", id, "state", j.state.Shown().String(), "error", j.state.Err())
 	}
 	if j.state.Leftovers || j.untidy {
 		l.cleanUp(now, j)

@@ -161,6 +161,9 @@ func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.C
 		case known.result.GetPublished() == api.StepResult_LEFTOVERS:
 			l.config.Log.Warn("could not remove all staged parts of an output", "job", snapshot.ID, "error", known.err)
 			l.note(snapshot.ID, now, known.err.Error())
+		case s.withdrawn(now):
+			then(now, l.withdraw(now, j, commitError(j, o, known)))
+			return
 		default:
 			then(now, abort(now, snapshot, commitError(j, o, known)))
 			return

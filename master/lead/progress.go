@@ -29,17 +29,18 @@ type mark struct {
 	calls       plan.CallCounts // likewise; without InFlight
 }
 
-// watchJob ends a job at its deadline. If a job makes no progress, it notes what the job waits for.
+// watchJob ends a job at its deadline, and releases the plans that it has read. If a job makes no progress, it notes what the job waits for.
 func (l *Coordinator) watchJob(now time.Time, j *job) {
 	s := j.state
 	if s.Status.Ended() {
 		return
 	}
-	if d := s.Settings.Deadline; d > 0 && now.Sub(s.Submitted) > d && !s.Decided && !j.expiring {
+	if j.late(now) && !s.Decided && !j.expiring {
 		j.expiring = true
 		l.host.Propose(state.Expire{Job: s.ID, At: now, Running: l.Unfinished(s.ID)}, func(time.Time, state.Outcome, error) { j.expiring = false })
 	}
 	l.announce(now, j, j.outages.Tick(now))
+	l.releasePlans(j)
 	m := mark{next: s.NextStep}
 	for _, stage := range s.Stages {
 		m.committed += stage.EarlierTasks + stage.Committed
@@ -75,7 +76,7 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && (l.stepping(j) || l.countRunning(id) > 0) {
+	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && (l.stepping(j) || l.countRunning(id) > 0) {
 		return ""
 	}
 	return l.waits(j)
@@ -86,6 +87,16 @@ func (l *Coordinator) stepping(j *job) bool {
 	return !j.heldBack && j.state.NextStep != state.NoStep && !slices.ContainsFunc(l.steps, func(s *step) bool {
 		return s.job == j && !s.done && len(s.tries) == 0 && !l.hasConnected(func(w *worker) bool { return l.canPerform(s, w.connection.hello) })
 	})
+}
+
+// whyRolledBack says why a step of the job has to be tried again, if its latest try has rolled back. Otherwise it returns "".
+func (l *Coordinator) whyRolledBack(j *job) string {
+	for _, s := range l.steps {
+		if s.job == j && !s.done && s.last.result.GetRolledBack() {
+			return s.explain(s.last)
+		}
+	}
+	return ""
 }
 
 // countRunning returns the number of running attempts of a job.
@@ -113,6 +124,8 @@ func (l *Coordinator) waits(j *job) string {
 	switch {
 	case j.outages.Waits() != "":
 		return j.outages.Waits()
+	case l.whyRolledBack(j) != "":
+		return l.whyRolledBack(j)
 	case j.state.Decided && l.stepping(j):
 		return "its outputs are being published"
 	case l.stepping(j) || len(j.held) > 0:

@@ -32,7 +32,13 @@ const (
 	longTry  = time.Hour
 	// stopTimeout is how long stopped work is waited for. Before that, a worker sends SIGQUIT to an executor that ignores a stop.
 	stopTimeout = 15 * time.Second
-	forever     = time.Duration(1<<63 - 1)
+	// rolledBackPatience replaces a shorter patience if a connector has rolled back, because the user sees why the job waits, and can cancel
+	// it. The pauses stay below rolledBackPause, so that the job continues soon after a lock is released.
+	rolledBackPatience = time.Hour
+	rolledBackPause    = 5 * time.Second
+	// noteEvery limits the events about a step whose error changes.
+	noteEvery = time.Minute
+	forever   = time.Duration(1<<63 - 1)
 )
 
 // step is a step that is under way.
@@ -54,6 +60,10 @@ type step struct {
 	crashes        int
 	rounds         int // that have failed
 	round          round
+	last           outcome   // of the latest try that has failed
+	rolledBack     time.Time // when a round has last ended with a rollback
+	noted          string    // the error that the latest event names
+	notedAt        time.Time
 	done           bool
 }
 
@@ -125,6 +135,9 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 			s.slow = nil
 			slow(now)
 		}
+		if !s.done && s.withdrawn(now) {
+			l.finish(now, s, s.last)
+		}
 		if !s.done && !now.Before(s.round.begins) {
 			l.advance(now, s)
 		}
@@ -174,22 +187,49 @@ func (l *Coordinator) endRound(now time.Time, s *step) {
 	if s.review != nil {
 		o = s.review(now, o)
 	}
-	patience := s.patience
+	patience, pause := s.patience, min(max(spent/8, 100*time.Millisecond), time.Minute)
 	if o.result == nil {
 		patience = max(patience, quickTry) // the cluster has failed, not the source or the sink
+	}
+	if o.result.GetRolledBack() && s.order.GetKind() != api.Step_CLEAN_UP {
+		patience, pause, s.rolledBack = max(patience, rolledBackPatience), min(pause, rolledBackPause), now
+	} else if !s.rolledBack.IsZero() {
+		patience += s.rolledBack.Sub(s.began)
 	}
 	if !o.temporary() || s.crashes >= maxCrashes || spent >= patience {
 		l.finish(now, s, o)
 		return
 	}
-	if s.rounds++; s.rounds == 1 && l.jobs[s.job.state.ID] == s.job {
-		l.note(s.job.state.ID, now, fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(cmp.Or(o.result.GetCause(), o.err.Error()))))
+	s.rounds++
+	l.noteRetry(now, s, o)
+	s.round = round{begins: now.Add(pause), asked: map[*worker]bool{}}
+}
+
+// noteRetry says why a step is tried again: after its first round, and if it has rolled back for another reason.
+func (l *Coordinator) noteRetry(now time.Time, s *step, o outcome) {
+	id, text := s.job.state.ID, s.explain(o)
+	if s.noted != "" && (!o.result.GetRolledBack() || text == s.noted || now.Sub(s.notedAt) < noteEvery) {
+		return
 	}
-	s.round = round{begins: now.Add(min(max(spent/8, 100*time.Millisecond), time.Minute)), asked: map[*worker]bool{}}
+	switch {
+	case l.jobs[id] == s.job:
+		l.note(id, now, text)
+	case l.cleaning[id] == s.job: // an ended job gets no events
+		l.config.Log.Warn(text, "job", id)
+	default:
+		return
+	}
+	s.noted, s.notedAt = text, now
+}
+
+// explain says for people why a step is tried again.
+func (s *step) explain(o outcome) string {
+	return fmt.Sprintf("%s is not finished, trying again: %s", doing[s.order.GetKind()], firstLine(cmp.Or(o.result.GetCause(), o.err.Error())))
 }
 
 var doing = map[api.Step_Kind]string{
 	api.Step_LIST: "listing", api.Step_PLAN: "planning a source", api.Step_BEGIN: "beginning the outputs", api.Step_COMMIT: "publishing",
+	api.Step_CLEAN_UP: "cleaning up",
 }
 
 func (l *Coordinator) finish(now time.Time, s *step, o outcome) {
@@ -275,8 +315,9 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 		return
 	}
 	t := &try{step: s, worker: w, connection: c, ordered: now}
-	t.name = fmt.Sprintf("%s_%s_%d.%d", j.state.ID, strings.ToLower(s.order.GetKind().String()), l.config.Term, l.stepNumber)
-	l.stepNumber++
+	if kind := s.order.GetKind(); kind == api.Step_LIST || kind == api.Step_PLAN {
+		j.planners[c] = true
+	}
 	if s.ordered++; s.ordered == 1 {
 		s.began = now
 	}
@@ -284,8 +325,17 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	order := &api.Step{
 		Kind: s.order.GetKind(), Source: s.order.GetSource(), Parts: s.order.GetParts(), Quarantine: s.order.GetQuarantine(), Hidden: l.config.Hidden,
 		Repeated: j.mayHaveCommitted, Partitions: int32(j.state.Settings.Partitions), Succeeded: j.state.Status == state.Succeeded,
+		Uncommitted: j.uncommitted,
 	}
-	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: t.name, Job: j.state.ID, Task: &api.Task{Step: order}}}})
+	t.name = l.sendStep(c, j, order)
+}
+
+// sendStep sends the order for a step, and returns its name.
+func (l *Coordinator) sendStep(c *Connection, j *job, order *api.Step) string {
+	name := fmt.Sprintf("%s_%s_%d.%d", j.state.ID, strings.ToLower(order.GetKind().String()), l.config.Term, l.stepNumber)
+	l.stepNumber++
+	c.send(&api.MasterMessage{Message: &api.MasterMessage_Start{Start: &api.StartOrder{Attempt: name, Job: j.state.ID, Task: &api.Task{Step: order}}}})
+	return name
 }
 
 // watchTry gives up on a try that takes too long.
@@ -363,8 +413,9 @@ func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
 		l.finish(now, s, o)
 		return
 	}
-	if s.order.GetKind() == api.Step_COMMIT && (o.result == nil || o.result.GetPublished() != api.StepResult_NO) {
-		s.job.mayHaveCommitted = true
+	if s.last = o; s.order.GetKind() == api.Step_COMMIT {
+		s.job.mayHaveCommitted = s.job.mayHaveCommitted || o.result == nil || o.result.GetPublished() != api.StepResult_NO
+		s.job.uncommitted = o.result.GetUncommitted()
 	}
 	if class := fault.ClassOf(o.err); o.result == nil && (class == fault.User || class == fault.Permanent) {
 		s.crashes++

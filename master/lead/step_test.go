@@ -226,7 +226,7 @@ func connectors() *plan.Graph {
 
 // TestHangingCommit checks that only a commit of files is started beside another one.
 func TestHangingCommit(t *testing.T) {
-	for graph, want := range map[*plan.Graph]string{graphOf("a"): "COMMIT w1, COMMIT w2, CLEAN_UP w2", connectors(): "COMMIT w1"} {
+	for graph, want := range map[*plan.Graph]string{graphOf("a"): "COMMIT w1, COMMIT w2, CLEAN_UP w2", connectors(): "COMMIT w1, RELEASE w1"} {
 		w := newWorld(t)
 		peers := w.workers(at(api.Step_COMMIT, hangs), performed)
 		w.offer(graph, true)

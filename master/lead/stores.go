@@ -50,5 +50,5 @@ func (l *Coordinator) Submitting(id string) (draft *state.Job, waits string) {
 	case !l.stepping(j):
 		return j.state, "no connected worker can list the job's inputs"
 	}
-	return j.state, cmp.Or(j.outages.Waits(), "a worker is listing the job's inputs and checking its outputs")
+	return j.state, cmp.Or(j.outages.Waits(), l.whyRolledBack(j), "a worker is listing the job's inputs and checking its outputs")
 }

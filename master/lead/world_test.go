@@ -202,7 +202,9 @@ func (p *peer) Send(m *api.MasterMessage) {
 		p.programs = append(p.programs, m.GetJob().GetProgram())
 	case m.GetStart().GetTask().GetStep() != nil:
 		p.world.steps = append(p.world.steps, m.GetStart().GetTask().GetStep().GetKind().String()+" "+p.hello.GetId())
-		p.world.work = append(p.world.work, func() { p.hanging = m.GetStart(); p.report(p.answer) })
+		if m.GetStart().GetTask().GetStep().GetKind() != api.Step_RELEASE { // nothing waits for its end
+			p.world.work = append(p.world.work, func() { p.hanging = m.GetStart(); p.report(p.answer) })
+		}
 	case m.GetStart() != nil:
 		p.started = append(p.started, m.GetStart())
 	case m.GetStop() != nil:

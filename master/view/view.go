@@ -24,7 +24,7 @@ type Attempt struct {
 
 // Job describes a job at one moment.
 func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
-	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Status.String()), Seconds: between(j.Submitted, j.Finished, now)}
+	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Shown().String()), Seconds: between(j.Submitted, j.Finished, now)}
 	input := make(map[int]int64) // by source, which several stages may read
 	for _, s := range j.Stages {
 		if !j.Reuse().Skipped[s.ID] {

@@ -15,7 +15,7 @@ type assigned struct {
 	loaded    time.Duration                 // when its executor is ready; zero if there is none
 	executor  *executor                     // nil before its first call
 	filesOnly bool                          // its latest order had no plugin
-	plans     []int                         // those that its executor holds
+	plans     map[int]int                   // by source, the number of the plan that its executor holds
 }
 
 // job returns a job that the agent has been told about, or nil.

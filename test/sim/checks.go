@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"fletch/engine/plan"
 	"fletch/master/state"
@@ -273,10 +274,16 @@ func (c *checks) ended(j *state.Job) {
 	w.progress = w.now
 	w.stats.Ended[j.Status]++
 	w.happened("check", j.Status.String(), j.ID)
+	withdrawn := j.Decided && j.Status == state.Failed
+	if withdrawn {
+		w.stats.Withdrawn++
+	}
+	warned := withdrawn && j.Shown() == state.Failed && strings.Contains(j.Failure.Message, mayBePublished)
+	own.silent = withdrawn && !warned
 	switch {
-	case j.Status == state.Failed && !own.late():
+	case j.Shown() == state.Failed && !own.late() && (!warned || !own.cancelled):
 		w.violated(noFault, "job %s has failed: %v", j.ID, j.Err())
-	case j.Status == state.Cancelled && !own.cancelled:
+	case j.Shown() == state.Cancelled && !own.cancelled:
 		w.violated(jobKept, "job %s was cancelled by nobody", j.ID)
 	}
 	quarantined := own.answer.quarantined // it is in the first output
@@ -287,7 +294,7 @@ func (c *checks) ended(j *state.Job) {
 		o := own.output(i)
 		want := own.answer.nodes[i]
 		switch {
-		case j.Status != state.Succeeded && o.times > 0:
+		case j.Status != state.Succeeded && o.times > 0 && !warned:
 			w.violated(rightAnswer, "job %s has %s, and an output", j.ID, j.Status)
 		case j.Status == state.Succeeded && o.times != 1:
 			w.violated(rightAnswer, "sink %d of job %s was published %d times", i, j.ID, o.times)

@@ -78,7 +78,13 @@ func (c *client) cancel(j *job) {
 	w := c.world
 	j.cancelled = true
 	c.ask(func(r *leaderTerm, answer func(error)) {
-		r.Propose(state.Cancel{Job: j.id, Reason: "a change of mind", At: r.clock()}, func(_ time.Time, _ state.Outcome, err error) { answer(err) })
+		cancel := state.Cancel{Job: j.id, Reason: "a change of mind", At: r.clock()}
+		r.Propose(cancel, func(_ time.Time, _ state.Outcome, err error) {
+			if err != nil {
+				r.leader.CancelCommit(cancel)
+			}
+			answer(err)
+		})
 	}, func(err error) {
 		w.happened("client", "cancelled", j.id)
 		if err != nil && fault.ClassOf(err) != fault.Fenced {

@@ -1,8 +1,11 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"time"
 
 	"fletch/engine/plan"
 )
@@ -27,9 +30,12 @@ func (d *graphGenerator) connector() bool {
 }
 
 // plan plans a source. The job's executor holds the plan.
-func (j *assigned) plan() []plan.Split {
+func (j *assigned) plan(source int) []plan.Split {
 	j.planned++
-	j.plans = append(j.plans, j.planned)
+	if j.plans == nil {
+		j.plans = map[int]int{}
+	}
+	j.plans[source] = j.planned
 	splits := make([]plan.Split, 1+j.world.rand.IntN(5))
 	for i := range splits {
 		splits[i] = plan.Split{Opaque: []string{fmt.Sprint(j.planned, i, len(splits))}, Bytes: 1 << j.world.rand.IntN(24)}
@@ -63,9 +69,21 @@ func (t *attempt) planLost(task *plan.Task) bool {
 	w := t.agent.world
 	_, number := t.job.items(task.Split)
 	held := slices.ContainsFunc(w.workers, func(o *worker) bool {
-		return o.agent != nil && o.agent.job(t.job.id) != nil && slices.Contains(o.agent.job(t.job.id).plans, number)
+		return o.agent != nil && o.agent.job(t.job.id) != nil && slices.Contains(slices.Collect(maps.Values(o.agent.job(t.job.id).plans)), number)
 	})
 	return !held && number <= lastLostPlan && w.chance(2, 3)
+}
+
+var errLocked = errors.New("the output is locked")
+
+// locked reports whether a commit rolls back. Another session locks every second connector's output for a while, from the first try on.
+func (o *output) locked(w *world) bool {
+	if o.connector && o.unlocked == 0 {
+		if o.unlocked = w.now; w.chance(1, 2) {
+			o.unlocked += w.between(time.Second, time.Minute)
+		}
+	}
+	return o.published == nil && w.now < o.unlocked
 }
 
 // checkConcurrency checks that the attempts which one leader has ordered keep to the limits of connectors.

@@ -29,7 +29,7 @@
 //  1. A task has one winner within each attempt at its stage.
 //  2. A job whose submission was acknowledged exists, and is only cancelled if a client asked for that.
 //  3. A job that has succeeded has published the right records exactly once, each of them as often as is right, and with them
-//     the records on which functions fail. Any other job has published nothing.
+//     the records on which functions fail. Any other job has published nothing, unless it was ended while a commit rolled back, and says so.
 //  4. Finished and running work is not repeated, unless its output was lost and is needed, or it has read something that can't be
 //     made again in the same way. A new leader waits until the workers have said what they run.
 //  5. An attempt neither wins nor counts as failed if its worker was declared lost or restarted after the attempt was ordered.

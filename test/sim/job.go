@@ -20,6 +20,7 @@ type job struct {
 	bytes     int64  // of a record, in an exchange
 	pace      time.Duration
 	submitAt  time.Duration
+	silent    bool                  // it has ended during its commit, and has not said that outputs may be published
 	cancelAt  time.Duration         // zero: never
 	calls     map[int]*callOperator // by node
 	converges map[int]int           // by the node Done of a loop: after how many rounds

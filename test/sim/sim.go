@@ -32,7 +32,7 @@ type Stats struct {
 	Workers, Attempts, Reruns, Seconds, Terms int
 	Rounds, Rollbacks, Resets                 int
 	Moves, Refusals, Redirects, Extra         int
-	Steps, Replans                            int
+	Steps, Replans, Releases, Withdrawn       int
 	Calls, Repeats, Pauses                    int
 	Ended                                     [state.Cancelled + 1]int // jobs, by status
 }
@@ -46,6 +46,8 @@ func (s *Stats) Add(o Stats) {
 	s.Terms += o.Terms
 	s.Steps += o.Steps
 	s.Replans += o.Replans
+	s.Releases += o.Releases
+	s.Withdrawn += o.Withdrawn
 	s.Moves += o.Moves
 	s.Refusals += o.Refusals
 	s.Redirects += o.Redirects

@@ -1,6 +1,7 @@
 package sim
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -56,7 +57,7 @@ func (s *step) check() {
 		w.violated(stepsAllowed, "%s is ordered before the commit is decided", s.name)
 	case kind == api.Step_CLEAN_UP && (j == nil || !j.Status.Ended()):
 		w.violated(stepsAllowed, "%s is ordered before the job has ended", s.name)
-	case s.job.filesOnly && (kind == api.Step_PLAN || kind != api.Step_LIST && kind != api.Step_VERIFY && s.job.graph.HasConnector(plan.Sink)):
+	case s.job.filesOnly && (kind == api.Step_PLAN || kind == api.Step_RELEASE || kind != api.Step_LIST && kind != api.Step_VERIFY && s.job.graph.HasConnector(plan.Sink)):
 		w.violated(stepsAllowed, "%s is ordered from an executor without the job's code", s.name)
 	}
 }
@@ -91,10 +92,13 @@ func (s *step) do() *api.AttemptEnded {
 		splits := map[int][]plan.Split{}
 		for i := range j.graph.Nodes {
 			if j.graph.Nodes[i].Listed() && (s.order.GetKind() == api.Step_LIST || i == int(s.order.GetSource())) {
-				splits[i] = j.plan()
+				splits[i] = j.plan(i)
 			}
 		}
 		result.Listing = api.ListingOf(plan.Listing{Splits: splits, Earlier: j.earlier()})
+	case api.Step_RELEASE:
+		w.stats.Releases++
+		delete(j.plans, int(s.order.GetSource()))
 	case api.Step_BEGIN:
 		for _, o := range j.outputs() {
 			o.stage(w.raft.truth.Job(j.id).Status.Ended())
@@ -103,7 +107,9 @@ func (s *step) do() *api.AttemptEnded {
 	case api.Step_VERIFY:
 		result.Missing = unmounted
 	case api.Step_COMMIT:
-		if err := s.commit(len(j.graph.Nodes)); err != nil {
+		if done, err := s.commit(len(j.graph.Nodes)); errors.Is(err, errLocked) {
+			end.Error = api.ErrorOf(s.rollBack(done, result))
+		} else if err != nil {
 			end.Error = api.ErrorOf(err)
 			result.Published, result.Missing, result.Temporary = api.StepResult_MAYBE, unmounted, unmounted
 		} else if w.luck.failures > 0 && w.chance(1, w.luck.failures) {
@@ -123,10 +129,10 @@ func (s *step) do() *api.AttemptEnded {
 	return end
 }
 
-// commit publishes the first outputs of the job, up to a number.
-func (s *step) commit(most int) error {
+// commit publishes the first outputs of the job, up to a number, and returns how many it has published.
+func (s *step) commit(most int) (done int, _ error) {
 	if s.agent.world.unmounted == s.agent.worker {
-		return fault.OfMachine(fmt.Errorf("%s lacks a mount", s.agent.id))
+		return 0, fault.OfMachine(fmt.Errorf("%s lacks a mount", s.agent.id))
 	}
 	parts, err := api.PlanParts(s.order.GetParts())
 	quarantine, unread := api.PlanParts(s.order.GetQuarantine())
@@ -135,12 +141,40 @@ func (s *step) commit(most int) error {
 	}
 	sinks := slices.Sorted(maps.Keys(parts))
 	for _, sink := range sinks[:min(len(sinks), most)] {
-		if err := s.job.output(sink).publish(parts[sink], quarantine[sink]); err != nil {
-			return err
+		o := s.job.output(sink)
+		if o.locked(s.agent.world) {
+			return done, errLocked
+		}
+		if err := o.publish(parts[sink], quarantine[sink]); err != nil {
+			return done, err
+		}
+		if done++; s.job.silent {
+			s.agent.world.violated(rightAnswer, "%s publishes an output of a job that has ended without any", s.name)
 		}
 	}
-	return nil
+	return done, nil
 }
+
+// rollBack completes the result of a commit that has found an output locked after it has published some, as package steps does.
+func (s *step) rollBack(done int, result *api.StepResult) error {
+	rest := int32(len(s.job.outputs()) - done)
+	result.RolledBack, result.Temporary, result.Conclusive = true, true, true
+	if s.order.GetRepeated() && rest > s.order.GetUncommitted() {
+		result.Published = api.StepResult_MAYBE
+	} else {
+		result.Uncommitted = rest
+	}
+	if done > 0 {
+		result.Published = api.StepResult_PARTLY
+	}
+	if result.GetPublished() == api.StepResult_NO {
+		return errLocked
+	}
+	return fmt.Errorf("%s: %w", mayBePublished, errLocked)
+}
+
+// mayBePublished is in the error of a job that ends during its commit, unless nothing is published.
+const mayBePublished = "outputs may be published"
 
 // stagesOf returns the stages of a job that read or write a node.
 func stagesOf(j *state.Job, node int) (stages []int) {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"fletch/engine/plan"
 	"fletch/fault"
@@ -24,6 +25,7 @@ type output struct {
 	published   []plan.Part        // nil before
 	content     content            // of what was published
 	quarantined content            // of the quarantine that was published with it
+	unlocked    time.Duration      // when a connector's commits stop rolling back; zero before the first one
 	times       int                // how often it has appeared
 }
 

@@ -56,6 +56,7 @@ type executor struct {
 
 	performing map[string]context.CancelCauseFunc // the running steps, by name
 	performed  chan *api.AttemptEnded             // unbuffered; never closed
+	rolledBack string                             // why a step has last rolled back
 
 	loading bool
 	code    *code            // nil until the first Load is answered
@@ -161,8 +162,7 @@ func (x *executor) loop() error {
 		case e := <-x.ended:
 			x.end(e)
 		case e := <-x.performed:
-			delete(x.performing, e.GetAttempt())
-			x.sendEnded(e)
+			x.endStep(e)
 		case <-trafficTicks:
 			x.reportTraffic()
 		case <-x.ticks:

@@ -6,12 +6,14 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
 
 	"fletch/api"
+	"fletch/engine/exec"
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/steps"
@@ -48,6 +50,8 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		splits, err := job.Plan(ctx, int(m.GetSource()))
 		result.Listing = api.ListingOf(plan.Listing{Splits: map[int][]plan.Split{int(m.GetSource()): splits}})
 		return err
+	case api.Step_RELEASE:
+		return job.Release(ctx, int(m.GetSource()))
 	case api.Step_BEGIN:
 		err := outputs.Begin(ctx)
 		result.Staged, _ = outputs.Staged()
@@ -61,10 +65,10 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		if err = cmp.Or(err, unread); err != nil {
 			return fault.WithClass(fault.Permanent, err)
 		}
-		return outputs.Commit(ctx, parts, quarantine, m.GetRepeated())
+		return outputs.Commit(ctx, parts, quarantine, steps.Tries{Repeated: m.GetRepeated(), Uncommitted: int(m.GetUncommitted())})
 	case api.Step_CLEAN_UP:
 		_, missing := outputs.Staged()
-		err := outputs.Cleanup(ctx, m.GetSucceeded())
+		err := outputs.Cleanup(ctx, m.GetSucceeded(), int(m.GetUncommitted()))
 		result.Missing = missing && err == nil
 		return err
 	}
@@ -112,7 +116,8 @@ func classify(kind api.Step_Kind, err error, result *api.StepResult) {
 	class := fault.ClassOf(err)
 	result.Temporary = class != fault.User && class != fault.Permanent || fault.IsOfMachine(err)
 	if steps.OfConnector(err) {
-		result.Conclusive = !result.GetTemporary()
+		result.RolledBack, result.Uncommitted = exec.IsRolledBack(err), int32(steps.TriesAfter(err).Uncommitted)
+		result.Conclusive = !result.GetTemporary() || result.GetRolledBack()
 		return
 	}
 	if reserved, ok := errors.AsType[*storage.ReservedError](err); ok {
@@ -140,9 +145,23 @@ func (x *executor) startStep(name string, m *api.Step) {
 	job := x.code.steps
 	go func() {
 		defer stop(nil)
+		ended := Perform(ctx, job, name, m)
+		if err := ended.GetError(); err != nil && m.GetKind() == api.Step_RELEASE {
+			fmt.Fprintln(os.Stderr, "could not release the plan of a source:", err.GetMessage()) // the agent adds it to the job's log
+		}
 		select {
-		case x.performed <- Perform(ctx, job, name, m):
+		case x.performed <- ended:
 		case <-x.serving.Done():
 		}
 	}()
+}
+
+// endStep reports the end of a step. If that has rolled back for a new reason, the job's log gets the reason.
+func (x *executor) endStep(e *api.AttemptEnded) {
+	delete(x.performing, e.GetAttempt())
+	if result := e.GetResult().GetStep(); result.GetRolledBack() && result.GetCause() != x.rolledBack {
+		x.rolledBack = result.GetCause()
+		fmt.Fprintln(os.Stderr, "rolled back:", x.rolledBack)
+	}
+	x.sendEnded(e)
 }
