@@ -1,36 +1,82 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
+
+	"fletch/connector"
 )
 
+// blockedCommit is a try of a commit that has timed out on a lock. Until the blocker's transaction ends, another try would only write the same
+// rows again, hold their locks, and leave them to VACUUM.
+type blockedCommit struct {
+	by    *blocker
+	err   error
+	until time.Time // when to try anyway, because a rollback to a savepoint may have released the lock
+}
+
+// commit moves the staged rows into the target. Whatever fails before the statement COMMIT has rolled back.
 func (s *sink) commit(ctx context.Context, id string, receipts []receipt) error {
-	return s.transact(ctx, 0, func(tx session) error {
-		staged, err := findStaging(ctx, tx, id)
-		if err != nil {
-			return err
-		}
-		if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
-			return errNoStaging
-		}
-		if first, err := staged.claim(ctx, tx); err != nil || !first {
-			return err
-		}
-		to, err := s.findTarget(ctx, tx)
-		if err != nil {
-			return err
-		}
-		tags, err := staged.verify(ctx, tx, receipts)
-		if err != nil {
-			return err
-		}
-		return to.move(ctx, tx, staged, tags)
+	began, committing := time.Now(), false
+	err := s.step(ctx, func(tx session) error {
+		err := s.commitIn(ctx, tx, id, receipts)
+		committing = err == nil
+		return err
 	})
+	if locked, ok := errors.AsType[*lockError](err); ok && locked.by != nil {
+		s.blocked.CompareAndSwap(nil, &blockedCommit{locked.by, errors.New(err.Error()), time.Now().Add(max(time.Minute, 10*time.Since(began)))})
+	}
+	if committing {
+		return err
+	}
+	return connector.RolledBack(err)
+}
+
+func (s *sink) commitIn(ctx context.Context, tx session, id string, receipts []receipt) error {
+	staged, err := findStaging(ctx, tx, id)
+	if err != nil {
+		return err
+	}
+	if slices.ContainsFunc(receipts, func(r receipt) bool { return r.Table != staged.oid }) {
+		return errNoStaging
+	}
+	if first, err := staged.claim(ctx, tx); err != nil || !first {
+		return err
+	}
+	if err := s.checkBlocker(ctx, tx); err != nil {
+		return err
+	}
+	to, err := s.findTarget(ctx, tx)
+	if err != nil {
+		return err
+	}
+	tags, err := staged.verify(ctx, tx, receipts)
+	if err != nil {
+		return err
+	}
+	if err := to.move(ctx, tx, staged, tags); err != nil {
+		return err
+	}
+	_, err = tx.Exec(ctx, "SET CONSTRAINTS ALL IMMEDIATE") // deferred ones may wait for locks, too
+	return err
+}
+
+// checkBlocker returns the error of an earlier try as long as its cause lasts.
+func (s *sink) checkBlocker(ctx context.Context, tx session) error {
+	earlier := s.blocked.Load()
+	if earlier != nil && time.Now().Before(earlier.until) {
+		if lasts, err := earlier.by.lasts(ctx, tx); lasts || err != nil {
+			return cmp.Or(err, earlier.err)
+		}
+	}
+	s.blocked.Store(nil)
+	return nil
 }
 
 // claim waits for other commits, and reports whether none of them has succeeded. If so, it marks the rows as committed, which takes effect

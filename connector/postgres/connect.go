@@ -63,11 +63,18 @@ func begin(ctx context.Context, url string, patience time.Duration, statements s
 		if err == nil || isPermanent(err) || !time.Now().Before(deadline) {
 			return s, classify(err)
 		}
-		select {
-		case <-ctx.Done():
-			return session{}, context.Cause(ctx)
-		case <-time.After(pause/2 + rand.N(pause/2)):
+		if err := sleep(ctx, pause/2+rand.N(pause/2)); err != nil {
+			return session{}, err
 		}
+	}
+}
+
+func sleep(ctx context.Context, d time.Duration) error {
+	select {
+	case <-ctx.Done():
+		return context.Cause(ctx)
+	case <-time.After(d):
+		return nil
 	}
 }
 
@@ -112,7 +119,7 @@ func tryBegin(ctx context.Context, config *pgx.ConnConfig, statements string) (s
 func (s *sink) transact(ctx context.Context, patience time.Duration, f func(session) error) error {
 	tx, err := begin(ctx, s.url, patience, `BEGIN ISOLATION LEVEL READ COMMITTED, READ WRITE;
 		SET LOCAL idle_in_transaction_session_timeout = '1min';
-		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'`)
+		SELECT set_config('synchronous_commit', 'on', true) WHERE current_setting('synchronous_commit') = 'off'; `+markWriter)
 	if err != nil {
 		return err
 	}

@@ -17,6 +17,8 @@ const (
 	codeSyntax        = "42601"
 	codeInvalidName   = "42602"
 	codeNoUniqueIndex = "42P10"
+	codeNoConnection  = "53300"
+	codeLockTimeout   = "55P03"
 )
 
 // transient has the classes and codes of the errors that another try may fix.
@@ -55,6 +57,9 @@ func classify(err error) error {
 				err = fmt.Errorf("%w: %.300s", err, detail)
 			}
 		}
+	}
+	if code(err) == codeNoConnection {
+		return fmt.Errorf("%w: the job needs at least two connections for each Read and one for each Write", err)
 	}
 	if isPermanent(err) {
 		return connector.Permanent(err)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"reflect"
+	"slices"
 	"strings"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -33,7 +34,8 @@ func Query(sql string, args ...any) Relation {
 // Read returns the rows of a table or a query, in no particular order. It reads only the columns that T has fields for. All rows are from
 // one snapshot, whatever is written meanwhile. If that snapshot is lost, the job discards what it has read, and begins with a new one.
 func Read[T any](job *engine.Job, url string, from Relation, options ...ReadOption) engine.Dataset[T] {
-	return connector.Read(job, newSource[T](url, from, options...))
+	inJob := readOption(func(s *source) error { s.gate.job = job; return nil })
+	return connector.Read(job, newSource[T](url, from, append(slices.Clip(options), inJob)...))
 }
 
 // source is the part of a Read that does not depend on the type of its records.
@@ -44,6 +46,7 @@ type source struct {
 	condition   string
 	splitBy     string
 	connections int
+	gate        *gate
 }
 
 // split is the rows of a snapshot that meet a condition.
@@ -54,7 +57,7 @@ type split struct {
 
 func newSource[T any](url string, from Relation, options ...ReadOption) connector.Source[T, split] {
 	fields, err := fieldsOf(reflect.TypeFor[T]())
-	s := &source{Relation: from, url: url, fields: fields, connections: defaultConnections}
+	s := &source{Relation: from, url: url, fields: fields, connections: defaultConnections, gate: newGate()}
 	for _, o := range options {
 		err = cmp.Or(err, o.applyRead(s))
 	}
@@ -94,7 +97,11 @@ func (s *source) plan(ctx context.Context) ([]connector.Split[split], error) {
 	if err != nil {
 		return nil, err
 	}
-	splits, err := s.planIn(ctx, holder)
+	var splits []connector.Split[split]
+	err = briefly(ctx, s.url, holder, func() (err error) {
+		splits, err = s.planIn(ctx, holder)
+		return err
+	})
 	if err != nil {
 		holder.close()
 		return nil, classify(err)
@@ -120,14 +127,11 @@ func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[
 
 // read decodes each row of a split into the record that a pointer points to, and calls emit.
 func (s *source) read(ctx context.Context, part split, record any, emit func() error) error {
-	reader, err := begin(ctx, s.url, taskPatience, beginReader)
+	reader, leave, err := s.gate.enter(ctx, s.url, part.Snapshot)
 	if err != nil {
 		return err
 	}
-	defer reader.close()
-	if err := part.Snapshot.adopt(ctx, reader); err != nil {
-		return classify(err)
-	}
+	defer leave()
 	sel, err := s.prepare(ctx, reader)
 	if err == nil {
 		err = part.Snapshot.verify(ctx, reader)

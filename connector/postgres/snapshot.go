@@ -15,7 +15,7 @@ import (
 // whose process has stopped.
 const (
 	beginHolder = `BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY;
-		SET LOCAL lock_timeout = '2min'; SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL DateStyle = ISO`
+		SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL DateStyle = ISO`
 	beginReader = `BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY;
 		SET LOCAL lock_timeout = '2min'; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL synchronize_seqscans = off`
 

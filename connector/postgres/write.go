@@ -7,6 +7,7 @@ import (
 	"iter"
 	"math/rand/v2"
 	"reflect"
+	"sync/atomic"
 
 	"fletch/connector"
 	"fletch/engine"
@@ -28,6 +29,8 @@ type sink struct {
 	replace     bool
 	keys        []string // of an upsert
 	connections int
+
+	blocked atomic.Pointer[blockedCommit] // the latest try in this process; nil if it has not timed out
 }
 
 // receipt identifies the rows of one attempt in the staging table.
@@ -63,7 +66,7 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 }
 
 func (s *sink) begin(ctx context.Context, id string) error {
-	return s.transact(ctx, 0, func(tx session) error {
+	return s.step(ctx, func(tx session) error {
 		to, err := s.findTarget(ctx, tx)
 		if err != nil {
 			return err
@@ -98,5 +101,5 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 }
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
-	return s.transact(ctx, 0, func(tx session) error { return dropStaging(ctx, tx, id) })
+	return s.step(ctx, func(tx session) error { return dropStaging(ctx, tx, id) })
 }

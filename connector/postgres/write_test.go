@@ -147,11 +147,11 @@ func TestConcurrentCommits(t *testing.T) {
 		want   string
 	}{
 		"the same job": {func(_ *database, first *staged) *staged { return first }, "1 2"},
-		"two replace":  {func(d *database, _ *staged) *staged { return stage(d.t, d.url, items(3, 4), Replace()) }, "3 4"},
+		"two replace":  {func(d *database, _ *staged) *staged { return stage(d.t, d.url+patient, items(3, 4), Replace()) }, "3 4"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			d := newDatabase(t, "CREATE TABLE items (id bigint, name text)")
-			url := d.url + "&default_transaction_isolation=serializable"
+			url := d.url + "&default_transaction_isolation=serializable" + patient
 			first := stage(t, url, items(1, 2))
 			second, release := c.second(d, first), d.holdInserts()
 			waitFirst := start(first.commit)
@@ -185,7 +185,7 @@ func TestCommitVerifiesStagedRows(t *testing.T) {
 func TestCleanupEndsStaleSessions(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, keyedItems)
-	s, release := stage(t, d.url, items(1, 3)), d.holdInserts()
+	s, release := stage(t, d.url+patient, items(1, 3)), d.holdInserts()
 	cleaned := make(chan struct{})
 	waitWrite := start(func() error {
 		_, err := s.Write(t.Context(), s.id, "stale", func(func(item) bool) { <-cleaned })
