@@ -22,11 +22,12 @@ type codec struct {
 	isNull func(reflect.Value) bool
 }
 
-type direction bool
+type direction int
 
 const (
-	reading direction = false
-	writing direction = true
+	reading direction = iota
+	writing
+	checking // is writing with the costly checks, which the server otherwise makes while it stages the values
 )
 
 var (
@@ -75,13 +76,20 @@ func codecOf(t *dataType, g reflect.Type, d direction) (codec, bool) {
 			return codec{}, false
 		}
 		element, ok := codecOf(t.element, g.Elem(), d)
-		return arrayCodec(element, t.elementOID), ok
+		return arrayCodec(element, t.stagedElementOID()), ok
 	}
 	c, ok := scalarCodec(t, g, d)
-	if k := g.Kind(); k == reflect.Slice || k == reflect.Map || k == reflect.Interface {
+	if check := t.textCheck(d); check != nil {
+		c.encode = checked(c.encode, check)
+	}
+	if hasNil(g) {
 		c.isNull = reflect.Value.IsNil
 	}
 	return c, ok
+}
+
+func hasNil(g reflect.Type) bool {
+	return g.Kind() == reflect.Slice || g.Kind() == reflect.Map || g.Kind() == reflect.Interface
 }
 
 func scalarCodec(t *dataType, g reflect.Type, d direction) (codec, bool) {
@@ -97,7 +105,7 @@ func scalarCodec(t *dataType, g reflect.Type, d direction) (codec, bool) {
 	case pgtype.Float4OID:
 		return float4Codec(), g.Kind() == reflect.Float32 || g.Kind() == reflect.Float64 && d == reading
 	case pgtype.Float8OID:
-		return float8Codec(), g.Kind() == reflect.Float64 || g.Kind() == reflect.Float32 && d == writing
+		return float8Codec(), g.Kind() == reflect.Float64 || g.Kind() == reflect.Float32 && d != reading
 	case pgtype.NumericOID:
 		return numericCodec(g, t.modifier)
 	case pgtype.ByteaOID:
@@ -114,6 +122,18 @@ func scalarCodec(t *dataType, g reflect.Type, d direction) (codec, bool) {
 		return jsonbCodec(g), true
 	}
 	return textCodec(g)
+}
+
+// checked returns an encoder that passes each value's bytes to check.
+func checked(encode func([]byte, reflect.Value) ([]byte, error), check func([]byte) error) func([]byte, reflect.Value) ([]byte, error) {
+	return func(to []byte, from reflect.Value) ([]byte, error) {
+		start := len(to)
+		to, err := encode(to, from)
+		if err != nil {
+			return nil, err
+		}
+		return to, check(to[start:])
+	}
 }
 
 // isOptional recognises engine.Optional, sql.Null, sql.NullString and the like: a value, followed by the field Valid.

@@ -26,9 +26,9 @@ func numericCodec(g reflect.Type, modifier int32) (codec, bool) {
 	if isInteger(g) {
 		text, ok = wholeCodec(), true
 	}
-	scale := maxPlaces
+	precision, scale := 0, maxPlaces
 	if modifier >= 0 {
-		scale = int((modifier-4)&0x7ff^0x400) - 0x400 // 11 bits with a sign
+		precision, scale = int(modifier-4)>>16, int((modifier-4)&0x7ff^0x400)-0x400 // 11 bits with a sign
 	}
 	var buffer []byte
 	return codec{
@@ -42,9 +42,25 @@ func numericCodec(g reflect.Type, modifier int32) (codec, bool) {
 			if buffer, err = text.encode(buffer[:0], from); err != nil {
 				return nil, err
 			}
-			return appendNumeric(to, buffer, scale)
+			if to, err = appendNumeric(to, buffer, scale); err == nil && precision > 0 && overflows(buffer, precision-scale) {
+				err = fmt.Errorf("numeric field overflow: the value %.60s is not between -1e%[2]d and 1e%[2]d", buffer, precision-scale)
+			}
+			return to, err
 		},
 	}, ok && g != timeType && g != dateType
+}
+
+// overflows reports whether the magnitude of a number's text is at least 10 to a power.
+func overflows(text []byte, power int) bool {
+	whole, fraction, _ := bytes.Cut(bytes.TrimLeft(text, "-0"), []byte("."))
+	switch {
+	case len(whole) == 0:
+		significant := bytes.TrimLeft(fraction, "0")
+		return len(significant) > 0 && len(significant)-len(fraction) > power
+	case whole[0] > '9':
+		return string(whole) != "NaN"
+	}
+	return len(whole) > power
 }
 
 // wholeCodec converts between integers and decimal text.

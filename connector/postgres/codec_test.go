@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgtype"
 	"pgregory.net/rapid"
 )
 
@@ -41,6 +42,32 @@ func FuzzDecode(f *testing.F) {
 						c.read(from, reflect.New(g).Elem())
 					}
 				}
+			}
+		}
+	})
+}
+
+func TestMoneyInOtherLocales(t *testing.T) {
+	for _, c := range []struct{ sample, good, bad string }{
+		{"$1,000.00", "($1,234.500)", "0.125"}, {"1.000,00 €", "1.234,50", "1.50"}, {"1\u202f000,00 €", "12,5 €", "12,505"},
+		{"¥1,000", "1,000.0", "1.5"}, {"1.000 ₫", "1.234", "1,5"},
+	} {
+		if check := moneyCheck(c.sample); check([]byte(c.good)) != nil || check([]byte(c.bad)) == nil {
+			t.Errorf("like %s: %v for %s, and %v for %s", c.sample, check([]byte(c.good)), c.good, check([]byte(c.bad)), c.bad)
+		}
+	}
+}
+
+// FuzzEncode checks that no text makes an encoder or its checks panic.
+func FuzzEncode(f *testing.F) {
+	f.Add("12:00:00.7")
+	f.Add("-1,234.50")
+	f.Add(`"\ud83d"`)
+	f.Fuzz(func(_ *testing.T, text string) {
+		for _, oid := range append(slices.Sorted(maps.Keys(scalars)), moneyOID, pgtype.IntervalOID, pgtype.QCharOID) {
+			typ := &dataType{typeID: typeID{oid, 3<<16 | 6}, encoding: "LATIN1", money: "$1,000.00"}
+			if c, ok := codecOf(typ, reflect.TypeFor[string](), checking); ok {
+				c.write(nil, reflect.ValueOf(&text).Elem())
 			}
 		}
 	})

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding"
 	"encoding/hex"
-	"encoding/json"
 	"fmt"
 	"reflect"
 	"strings"
@@ -91,41 +90,4 @@ func uuidCodec(g reflect.Type) (codec, bool) {
 			return append(to, id...), nil
 		},
 	}, g.Kind() == reflect.String || g.ConvertibleTo(reflect.TypeFor[[size]byte]()) && g.Kind() == reflect.Array
-}
-
-// jsonCodec gives strings and bytes the text of the JSON, and other types what encoding/json makes of it.
-func jsonCodec(g reflect.Type) codec {
-	switch {
-	case g.Kind() == reflect.String:
-		return stringCodec()
-	case isBytes(g):
-		return bytesCodec()
-	}
-	return codec{
-		decode: func(from []byte, to reflect.Value) error {
-			to.SetZero()
-			d := json.NewDecoder(bytes.NewReader(from))
-			d.UseNumber()
-			return d.Decode(to.Addr().Interface())
-		},
-		encode: func(to []byte, from reflect.Value) ([]byte, error) {
-			text, err := json.Marshal(from.Addr().Interface())
-			return append(to, text...), err
-		},
-	}
-}
-
-// jsonbCodec is jsonCodec after a byte with the version of the format.
-func jsonbCodec(g reflect.Type) codec {
-	const version = 1
-	text := jsonCodec(g)
-	return codec{
-		decode: func(from []byte, to reflect.Value) error {
-			if len(from) == 0 || from[0] != version {
-				return errMalformed
-			}
-			return text.decode(from[1:], to)
-		},
-		encode: func(to []byte, from reflect.Value) ([]byte, error) { return text.encode(append(to, version), from) },
-	}
 }

@@ -15,6 +15,9 @@ const (
 	epochDays    = 10957
 	daySeconds   = 24 * 60 * 60
 	epochSeconds = epochDays * daySeconds
+
+	// Dates and timestamps begin in 4714 BC. These are the first days after their ranges.
+	firstDay, dateEnd, timestampEnd = -2451545, 2145031949, 106751983
 )
 
 var (
@@ -49,7 +52,7 @@ func dateCodec(g reflect.Type) codec {
 		} else {
 			return 0, fmt.Errorf("the time %v is not midnight in UTC: convert it with engine.DateOf", t)
 		}
-		if days <= math.MinInt32 || days >= math.MaxInt32 {
+		if days < firstDay || days >= dateEnd {
 			return 0, outOfRange(from)
 		}
 		return days, nil
@@ -72,7 +75,7 @@ func timestampCodec(places int32) codec {
 		t := timeAt(from)
 		seconds := t.Unix() - epochSeconds
 		switch {
-		case seconds <= math.MinInt64/1_000_000 || seconds >= math.MaxInt64/1_000_000:
+		case seconds < firstDay*daySeconds || seconds >= timestampEnd*daySeconds:
 			return 0, outOfRange(t)
 		case time.Duration(t.Nanosecond())%unit != 0:
 			return 0, fmt.Errorf("the time %v is more precise than the column: truncate it to a multiple of %v", t, unit)

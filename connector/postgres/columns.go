@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"reflect"
 	"slices"
@@ -48,11 +49,23 @@ func appendFields(fields []field, t reflect.Type, path []int) []field {
 
 // column is a column of the database, and the field that holds it.
 type column struct {
-	name  string
-	oid   uint32 // of its type in the heading, which may be a domain
-	typ   *dataType
-	field field
-	codec codec
+	name    string
+	typ     *dataType
+	field   field
+	codec   codec
+	notNull bool // the server would refuse a NULL; only set in a target
+}
+
+// write appends a value after its length.
+func (c *column) write(to []byte, from reflect.Value) ([]byte, error) {
+	if c.notNull && c.codec.isNull != nil && c.codec.isNull(from) {
+		return nil, c.fail(errors.New("the value is NULL, which violates the not-null constraint"))
+	}
+	to, err := c.codec.write(to, from)
+	if err != nil {
+		return nil, c.fail(err)
+	}
+	return to, nil
 }
 
 // fail returns the error for a value that does not fit.
@@ -99,7 +112,7 @@ func (h heading) bind(ctx context.Context, s session, fields []field, d directio
 		if !ok {
 			return nil, refuse("column %q has the type %s, which does not match %v: use %s", name, types[id].name, f.typ, types[id].advice())
 		}
-		columns[i] = column{name, id.oid, types[id], f, c}
+		columns[i] = column{name: name, typ: types[id], field: f, codec: c}
 	}
 	return columns, nil
 }

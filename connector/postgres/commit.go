@@ -108,7 +108,8 @@ func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (ta
 		count = "coalesce(sum(" + countColumn + "), 0)"
 	}
 	if err = tx.QueryRow(ctx, "SELECT "+count+s.winners(), tags).Scan(&got); err == nil && got != want {
-		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a failover that has lost transactions: run the job again", s.name, got, want)
+		return nil, refuse("the staging table %s has %d of the job's %d rows, as after a crash of the server or a failover: run the job again; "+
+			"if the database has logical replication, staged rows are durable only if the option StagingSchema names an unpublished schema", s.name, got, want)
 	}
 	return tags, err
 }
@@ -118,10 +119,16 @@ func (s staging) verify(ctx context.Context, tx session, receipts []receipt) (ta
 // Fetching them and sending them back with COPY would save about 40% on a fast network. But the server waits without a time limit for the
 // data of a COPY, so a process that stops would keep its locks, and block every later try of the commit.
 func (t *target) move(ctx context.Context, tx session, from staging, tags []int64) error {
+	if err := t.checkIntervals(ctx, tx, from, tags); err != nil {
+		return err
+	}
 	if t.replace {
 		// Without the lock, two jobs would not see each other's rows, and both would stay. TRUNCATE would wait for all readers, including
 		// this job's holder, and show older snapshots an empty table.
 		if _, err := tx.Exec(ctx, "LOCK TABLE "+t.name+" IN SHARE ROW EXCLUSIVE MODE; DELETE FROM "+t.name); err != nil {
+			return err
+		}
+		if err := t.checkEmptied(ctx, tx); err != nil {
 			return err
 		}
 	}

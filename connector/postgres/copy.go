@@ -3,11 +3,16 @@ package postgres
 import (
 	"context"
 	"encoding/binary"
+	"encoding/json"
 	"errors"
+	"fmt"
 	"io"
 	"reflect"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
+
+	"fletch/connector"
 )
 
 // In the binary format of COPY, a row is the number of its values, followed by each value after its length.
@@ -33,16 +38,31 @@ func (s staging) copy(ctx context.Context, tx session, tag int64, columns []colu
 		if sent := sending.Wait(); sent != nil && (err == nil || errors.Is(err, io.ErrClosedPipe)) {
 			err = sent
 		}
+		if strings.HasPrefix(code(err), classData) {
+			err = fmt.Errorf("%w: %w", connector.ErrBadRecord, err)
+		}
 	}()
 	e := encoder{w: w, packed: s.packed, tag: tag, columns: columns, pending: make([][]byte, len(columns)), out: []byte(copyHeader)}
 	values := valuesOf(record, columns)
 	for range records {
 		if err := e.add(values); err != nil {
+			return 0, refuse("%w: %.200s: %w", connector.ErrBadRecord, recordText(record), err)
+		}
+		if err := e.send(); err != nil {
 			return 0, err
 		}
 		rows++
 	}
 	return rows, e.close()
+}
+
+// recordText returns a record as JSON, if it has any.
+func recordText(record any) []byte {
+	text, err := json.Marshal(record)
+	if err != nil {
+		return fmt.Appendf(nil, "%+v", record)
+	}
+	return text
 }
 
 // encoder writes the rows of a staging table.
@@ -59,14 +79,19 @@ type encoder struct {
 func (e *encoder) add(values []reflect.Value) (err error) {
 	size := 0
 	for i := range e.columns {
-		if e.pending[i], err = e.columns[i].codec.write(e.pending[i], values[i]); err != nil {
-			return e.columns[i].fail(err)
+		if e.pending[i], err = e.columns[i].write(e.pending[i], values[i]); err != nil {
+			return err
 		}
 		size += len(e.pending[i])
 	}
 	if e.records++; !e.packed || size >= packBytes {
 		e.endRow()
 	}
+	return nil
+}
+
+// send writes the complete rows if there are enough.
+func (e *encoder) send() (err error) {
 	if len(e.out) >= bufferBytes {
 		_, err = e.w.Write(e.out)
 		e.out = e.out[:0]
@@ -85,7 +110,7 @@ func (e *encoder) endRow() {
 	}
 	for i, values := range e.pending {
 		if e.packed {
-			out = appendArrayHeader(be.AppendUint32(out, uint32(arrayHeaderBytes+len(values))), e.columns[i].oid, e.records)
+			out = appendArrayHeader(be.AppendUint32(out, uint32(arrayHeaderBytes+len(values))), e.columns[i].typ.stagedOID(), e.records)
 		}
 		out, e.pending[i] = append(out, values...), values[:0]
 	}

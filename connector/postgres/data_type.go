@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/jackc/pgx/v5/pgtype"
@@ -15,10 +16,12 @@ type typeID struct {
 // dataType is the type of a column. For a domain, it is the underlying type.
 type dataType struct {
 	typeID
-	name       string    // in SQL, without the modifier
-	enum       bool      // its binary form is its label
-	element    *dataType // of an array
-	elementOID uint32    // as declared, which may be a domain
+	name       string          // in SQL, without the modifier
+	labels     map[string]bool // of an enum, whose binary form is its label; nil for other types
+	encoding   string          // of the database
+	money      string          // how the server prints 1000 of the type money; empty for other types
+	element    *dataType       // of an array
+	elementOID uint32          // as declared, which may be a domain
 }
 
 // scalars has the types whose binary form this package knows, and the Go types that hold their values.
@@ -43,15 +46,19 @@ var scalars = map[uint32]struct{ name, advice string }{
 	pgtype.JSONBOID:       {"jsonb", "json.RawMessage"},
 }
 
+// moneyOID is missing from package pgtype.
+const moneyOID = 790
+
 func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
-	t := &dataType{typeID: id, name: scalars[id.oid].name}
+	t := &dataType{typeID: id, name: scalars[id.oid].name, encoding: s.PgConn().ParameterStatus("server_encoding")}
 	if t.name != "" {
 		return t, nil
 	}
 	var base typeID
+	var enum bool
 	err := s.QueryRow(ctx, `
 		SELECT format_type(oid, -1), typtype = 'e', typbasetype, typtypmod, CASE WHEN typinput = 'array_in'::regproc THEN typelem ELSE 0 END
-		FROM pg_type WHERE oid = $1`, id.oid).Scan(&t.name, &t.enum, &base.oid, &base.modifier, &t.elementOID)
+		FROM pg_type WHERE oid = $1`, id.oid).Scan(&t.name, &enum, &base.oid, &base.modifier, &t.elementOID)
 	switch {
 	case err != nil:
 		return nil, err
@@ -59,6 +66,10 @@ func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
 		return lookUpType(ctx, s, base)
 	case t.elementOID != 0:
 		t.element, err = lookUpType(ctx, s, typeID{t.elementOID, id.modifier})
+	case enum:
+		err = s.QueryRow(ctx, "SELECT coalesce(json_object_agg(enumlabel, true), '{}') FROM pg_enum WHERE enumtypid = $1", id.oid).Scan(&t.labels)
+	case id.oid == moneyOID:
+		err = s.QueryRow(ctx, "SELECT 1000::money::text").Scan(&t.money)
 	}
 	return t, err
 }
@@ -67,7 +78,7 @@ func lookUpType(ctx context.Context, s session, id typeID) (*dataType, error) {
 // Otherwise it returns "".
 func (t *dataType) textType() string {
 	switch _, known := scalars[t.oid]; {
-	case known || t.enum:
+	case known || t.labels != nil:
 		return ""
 	case t.element == nil:
 		return "text"
@@ -75,6 +86,30 @@ func (t *dataType) textType() string {
 		return "text[]"
 	}
 	return ""
+}
+
+// stagedType returns the type in which values are staged. It has no modifier and no domain, because the errors of COPY name no record.
+func (t *dataType) stagedType() string {
+	if t.element != nil && t.element.element == nil {
+		return t.element.stagedType() + "[]"
+	}
+	return cmp.Or(t.textType(), t.name)
+}
+
+// stagedOID returns the OID of stagedType, which must not be an array.
+func (t *dataType) stagedOID() uint32 {
+	if t.textType() != "" {
+		return pgtype.TextOID
+	}
+	return t.oid
+}
+
+// stagedElementOID returns the OID of the elements of stagedType.
+func (t *dataType) stagedElementOID() uint32 {
+	if t.element.element != nil { // only a domain makes an array an element
+		return t.elementOID
+	}
+	return t.element.stagedOID()
 }
 
 // advice names the Go types that hold the type's values.

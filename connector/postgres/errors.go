@@ -11,8 +11,11 @@ import (
 	"fletch/connector"
 )
 
-// The SQLSTATE codes that get a treatment of their own.
+// The SQLSTATE classes and codes that get a treatment of their own.
 const (
+	classData         = "22"
+	codeForeignKey    = "23503"
+	codeNoPrivilege   = "42501"
 	codeCardinality   = "21000"
 	codeSyntax        = "42601"
 	codeInvalidName   = "42602"
@@ -67,7 +70,12 @@ func classify(err error) error {
 	return err
 }
 
+// refusal is a permanent error that this package has found.
+type refusal struct{ error }
+
+func (r refusal) Unwrap() error { return r.error }
+
 // refuse returns a permanent error.
 func refuse(format string, args ...any) error {
-	return connector.Permanent(fmt.Errorf(format, args...))
+	return connector.Permanent(refusal{fmt.Errorf(format, args...)})
 }

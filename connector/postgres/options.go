@@ -87,3 +87,14 @@ func Upsert(key ...string) WriteOption {
 		return nil
 	})
 }
+
+// StagingSchema names the schema in which the rows wait for the commit. The name is written as in SQL. The default is the table's schema,
+// or else the first one on the search path in which the user may create tables.
+func StagingSchema(name string) WriteOption {
+	return writeOption(func(s *sink) error {
+		if s.stagingSchema = name; name == "" {
+			return errors.New("the option StagingSchema needs a name")
+		}
+		return nil
+	})
+}

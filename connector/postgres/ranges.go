@@ -46,7 +46,7 @@ type layout struct {
 }
 
 func (t table) layout(ctx context.Context, holder session) (l layout, err error) {
-	members := fmt.Sprintf("WITH RECURSIVE tree (oid) AS (SELECT %d::oid UNION SELECT inhrelid FROM pg_inherits, tree WHERE inhparent = tree.oid) TABLE tree", t.oid)
+	members := t.members()
 	var stored, readable bool // a privilege on some columns does not include ctid and tableoid
 	err = holder.QueryRow(ctx, `
 		SELECT array_agg(pg_relation_size(oid) / current_setting('block_size')::bigint), current_setting('block_size')::bigint,

@@ -53,6 +53,7 @@ type source struct {
 type split struct {
 	Snapshot snapshot
 	Range    string // in SQL
+	Warning  string `json:",omitempty"` // for the job's summary; only in the first split
 }
 
 func newSource[T any](url string, from Relation, options ...ReadOption) connector.Source[T, split] {
@@ -111,18 +112,31 @@ func (s *source) plan(ctx context.Context) ([]connector.Split[split], error) {
 }
 
 func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[split], error) {
-	sel, err := s.prepare(ctx, holder)
-	if err != nil {
+	if _, err := s.prepare(ctx, holder); err != nil {
 		return nil, err
 	}
 	snap, err := exportSnapshot(ctx, holder)
 	if err != nil {
 		return nil, err
 	}
+	// A schema may have been renamed in between. Readers notice only what happens after the snapshot.
+	sel, err := s.prepare(ctx, holder)
+	if err != nil {
+		return nil, err
+	}
+	warning, err := sel.hiddenRows(ctx, holder)
+	if err != nil {
+		return nil, err
+	}
 	ranges, err := s.divide(ctx, holder, sel)
-	return each(ranges, func(r string) connector.Split[split] {
-		return connector.Split[split]{Value: split{snap, r}, Bytes: int64(min(sel.bytes(), 1e18)) / int64(len(ranges))}
-	}), err
+	if err != nil {
+		return nil, err
+	}
+	splits := each(ranges, func(r string) connector.Split[split] {
+		return connector.Split[split]{Value: split{Snapshot: snap, Range: r}, Bytes: int64(min(sel.bytes(), 1e18)) / int64(len(ranges))}
+	})
+	splits[0].Value.Warning = warning
+	return splits, nil
 }
 
 // read decodes each row of a split into the record that a pointer points to, and calls emit.
@@ -132,12 +146,29 @@ func (s *source) read(ctx context.Context, part split, record any, emit func() e
 		return err
 	}
 	defer leave()
+	if part.Warning != "" {
+		connector.Warn(ctx, part.Warning)
+	}
+	return classify(s.readIn(ctx, reader, part, record, emit))
+}
+
+func (s *source) readIn(ctx context.Context, reader session, part split, record any, emit func() error) error {
 	sel, err := s.prepare(ctx, reader)
-	if err == nil {
-		err = part.Snapshot.verify(ctx, reader)
+	if _, refused := errors.AsType[refusal](err); refused || isPermanent(err) { // it has worked for the plan, so the catalog has changed
+		return fmt.Errorf("%w: %s", connector.ErrPlanLost, err.Error())
+	} else if err != nil {
+		return err
 	}
-	if err == nil {
-		err = sel.scan(ctx, reader, part.Range, record, emit)
+	if err := part.Snapshot.verify(ctx, reader); err != nil {
+		return err
 	}
-	return classify(err)
+	verified, err := sel.verifyNames(ctx, reader, nil)
+	if err != nil {
+		return err
+	}
+	if err := sel.scan(ctx, reader, part.Range, record, emit); err != nil {
+		return err
+	}
+	_, err = sel.verifyNames(ctx, reader, verified) // the scan has resolved the names again, and so have the functions that it has called
+	return err
 }

@@ -15,9 +15,10 @@ import (
 // whose process has stopped.
 const (
 	beginHolder = `BEGIN ISOLATION LEVEL READ COMMITTED, READ ONLY;
-		SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL DateStyle = ISO`
+		SET LOCAL idle_in_transaction_session_timeout = '5min'; SET LOCAL DateStyle = ISO; SET LOCAL extra_float_digits = 3`
 	beginReader = `BEGIN ISOLATION LEVEL REPEATABLE READ, READ ONLY;
-		SET LOCAL lock_timeout = '2min'; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL synchronize_seqscans = off`
+		SET LOCAL lock_timeout = '2min'; SET LOCAL idle_in_transaction_session_timeout = 0; SET LOCAL synchronize_seqscans = off;
+		SET LOCAL extra_float_digits = 3`
 
 	holderInterval = time.Second // between the holder's checks for waiting locks
 	holderPatience = 3           // checks in a row

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -12,7 +13,10 @@ import (
 )
 
 // staging is the table that holds a sink's rows until the job ends. It has the rows of all attempts, each with its
-// attempt's tag. It is logged, because a crash of the server empties an unlogged table. Its comment says whether the rows are committed.
+// attempt's tag. Its comment says whether the rows are committed.
+//
+// It is unlogged only if logical replication could send it, because a crash of the server or a failover empties an unlogged table. The
+// commit notices that, since it counts the rows. The comment is in the catalog, so it survives.
 //
 // The server's work is mostly for each row, so a row of a packed table holds many records, with an array for each column. That makes staging
 // twice as cheap. There are no arrays of arrays, so records that have any take a row each.
@@ -57,69 +61,107 @@ func lockName(ctx context.Context, tx session, id string) error {
 	return err
 }
 
-// createStaging creates the table unless it exists.
-func createStaging(ctx context.Context, tx session, id string, to *target) (staging, error) {
+// createStaging creates the table unless it exists. Its schema is that of the option StagingSchema, which may be empty.
+func createStaging(ctx context.Context, tx session, id, schema string, to *target) (staging, error) {
 	if err := lockName(ctx, tx, id); err != nil {
 		return staging{}, err
 	}
 	if s, err := findStaging(ctx, tx, id); !errors.Is(err, errNoStaging) {
 		return s, err
 	}
-	schemas, err := list[string](ctx, tx, `
-		SELECT name FROM unnest($1::text || current_schemas(false)::text[]) WITH ORDINALITY AS s (name, i)
-		WHERE has_schema_privilege(name, 'CREATE') ORDER BY i`, to.schema)
+	place, err := chooseSchema(ctx, tx, schema, to)
 	if err != nil {
 		return staging{}, err
 	}
-	if len(schemas) == 0 {
-		return staging{}, refuse("permission denied: to stage rows, the user needs CREATE on the schema %q, or on one in the URL's search_path", to.schema)
-	}
-	statements, err := defineStaging(ctx, tx, quote(schemas[0])+"."+stagingName(id), to)
-	if err != nil {
+	if _, err := tx.Exec(ctx, defineStaging(quote(place)+"."+stagingName(id), to)); err != nil {
 		return staging{}, err
 	}
-	if _, err := tx.Exec(ctx, statements); err != nil {
-		return staging{}, err
+	s, err := findStaging(ctx, tx, id)
+	if err == nil {
+		err = s.makePrivate(ctx, tx)
 	}
-	return findStaging(ctx, tx, id)
+	if err == nil {
+		err = s.avoidReplication(ctx, tx, schema != "")
+	}
+	return s, err
 }
 
-// defineStaging returns the statements that create the table. Its columns have the target's types, so that a value that does not fit fails its task.
-func defineStaging(ctx context.Context, tx session, name string, to *target) (string, error) {
-	columns, err := list[string](ctx, tx, `
-		SELECT format('%I %s', attname, coalesce(nullif(text_type, ''), format_type(atttypid, atttypmod)))
-		FROM unnest($2::text[], $3::text[]) WITH ORDINALITY AS c (name, text_type, i) JOIN pg_attribute ON attrelid = $1 AND attname = name ORDER BY i`,
-		to.oid, namesOf(to.columns), each(to.columns, func(c column) string { return c.typ.textType() }))
-	if err != nil {
-		return "", err
+func chooseSchema(ctx context.Context, tx session, given string, to *target) (string, error) {
+	const allowed = "has_schema_privilege(name, 'CREATE') AND has_schema_privilege(name, 'USAGE')"
+	if given != "" {
+		schemas, err := list[string](ctx, tx, "SELECT name::text FROM pg_namespace n (oid, name) WHERE CASE WHEN oid = to_regnamespace($1) THEN "+allowed+" END", given)
+		if len(schemas) > 0 {
+			return schemas[0], nil
+		}
+		return "", cmp.Or(err, refuse("StagingSchema: the schema %s does not exist, or the user lacks CREATE or USAGE on it", given))
 	}
+	schemas, err := list[string](ctx, tx, `
+		SELECT name FROM unnest($1::text || current_schemas(false)::text[]) WITH ORDINALITY AS s (name, i) WHERE `+allowed+` ORDER BY i`, to.schema)
+	if len(schemas) > 0 {
+		return schemas[0], nil
+	}
+	return "", cmp.Or(err, refuse("permission denied: to stage rows, the user needs CREATE on the schema %q, or on one that the option StagingSchema names", to.schema))
+}
+
+// defineStaging returns the statements that create the table.
+func defineStaging(name string, to *target) string {
+	columns := each(to.columns, func(c column) string { return quote(c.name) + " " + c.typ.stagedType() })
 	create := "CREATE TABLE " + name + " (" + tagColumn + " bigint, "
 	const options = ") WITH (autovacuum_enabled = false, toast.autovacuum_enabled = false)"
 	if len(columns) > maxPackedColumns || slices.ContainsFunc(to.columns, func(c column) bool { return c.typ.element != nil }) {
-		return create + strings.Join(columns, ", ") + options, nil
+		return create + strings.Join(columns, ", ") + options
 	}
 	uncompressed := commas(to.columns, func(c column) string { return "ALTER " + quote(c.name) + " SET STORAGE EXTERNAL" })
-	return create + countColumn + " integer, " + strings.Join(columns, "[], ") + "[]" + options + "; ALTER TABLE " + name + " " + uncompressed, nil
+	return create + countColumn + " integer, " + strings.Join(columns, "[], ") + "[]" + options + "; ALTER TABLE " + name + " " + uncompressed
 }
 
-// bind returns the columns of the fields, with the types of single values.
-func (s staging) bind(ctx context.Context, tx session, fields []field) ([]column, error) {
-	h, err := describe(ctx, tx, s.name)
-	if err != nil {
-		return nil, err
+// makePrivate revokes what default privileges have granted. Row-level security without a policy also keeps out the members of
+// pg_read_all_data, and roles that get privileges on all tables of the schema later. It does not apply to the owner.
+func (s staging) makePrivate(ctx context.Context, tx session) error {
+	roles, err := list[string](ctx, tx, `
+		SELECT DISTINCT grantee::regrole::text FROM pg_class, aclexplode(relacl) WHERE oid = $1 AND grantee NOT IN (0, relowner)`, s.oid)
+	if err == nil {
+		_, err = tx.Exec(ctx, "REVOKE ALL ON "+s.name+" FROM "+strings.Join(append(roles, "PUBLIC"), ", ")+"; ALTER TABLE "+s.name+" ENABLE ROW LEVEL SECURITY")
 	}
+	return err
+}
+
+// avoidReplication makes the empty table unlogged if a publication includes it: a subscriber would stop at its first row. Unless the user
+// has chosen the schema, any logical slot is a reason too. Its plugin may ignore publications, or its publication may grow during the job.
+func (s staging) avoidReplication(ctx context.Context, tx session, chosen bool) error {
+	var exposed bool
+	err := tx.QueryRow(ctx, `
+		SELECT NOT $2 AND EXISTS (SELECT FROM pg_replication_slots WHERE database = current_database())
+			OR EXISTS (SELECT FROM pg_publication_tables WHERE format('%I.%I', schemaname, tablename) = $1)`, s.name, chosen).Scan(&exposed)
+	if err == nil && exposed {
+		_, err = tx.Exec(ctx, "ALTER TABLE "+s.name+" SET UNLOGGED")
+	}
+	return err
+}
+
+// checkTypes fails if the target's columns no longer have the types that the table was created for. COPY might misread their bytes.
+func (s staging) checkTypes(ctx context.Context, tx session, columns []column) error {
+	changed, err := list[string](ctx, tx, `
+		SELECT name FROM unnest($2::text[], $3::text[]) AS c (name, type)
+		WHERE NOT EXISTS (SELECT FROM pg_attribute WHERE attrelid = $1 AND attname = name AND atttypid = to_regtype(type || CASE WHEN $4 THEN '[]' ELSE '' END))`,
+		s.oid, namesOf(columns), each(columns, func(c column) string { return c.typ.stagedType() }), s.packed)
+	if err == nil && len(changed) > 0 {
+		return refuse("column %q has been altered since the job began: run the job again", changed[0])
+	}
+	return err
+}
+
+// value returns the expression for a column's values in a select list. It yields one for each record.
+func (s staging) value(c column) string {
 	if s.packed {
-		elements, err := list[uint32](ctx, tx, `
-			SELECT typelem FROM unnest($1::oid[]) WITH ORDINALITY AS c (oid, i) JOIN pg_type USING (oid) ORDER BY i`,
-			each(h.types, func(t typeID) uint32 { return t.oid }))
-		if err != nil {
-			return nil, err
-		}
-		for i, oid := range elements {
-			h.types[i].oid = oid
-		}
+		return "unnest(" + quote(c.name) + ")"
 	}
-	return h.bind(ctx, tx, fields, writing)
+	return quote(c.name)
+}
+
+// records returns a query with a row for each record whose tag is in the parameter $1.
+func (s staging) records(columns []column) string {
+	return "SELECT " + commas(columns, func(c column) string { return s.value(c) + " AS " + quote(c.name) }) + s.winners()
 }
 
 // winners returns the clauses that select the rows whose tags are in the parameter $1.

@@ -3,6 +3,7 @@ package postgres
 import (
 	"context"
 	"errors"
+	"fmt"
 
 	"github.com/jackc/pgx/v5"
 )
@@ -24,6 +25,11 @@ func findTable(ctx context.Context, s session, name string) (t table, err error)
 		return t, refuse("there is no table %s; as in SQL, a name with capitals or punctuation needs double quotes", name)
 	}
 	return t, err
+}
+
+// members returns a query for the OIDs of the table, its partitions and its child tables.
+func (t table) members() string {
+	return fmt.Sprintf("WITH RECURSIVE tree (oid) AS (SELECT %d::oid UNION SELECT inhrelid FROM pg_inherits, tree WHERE inhparent = tree.oid) TABLE tree", t.oid)
 }
 
 // checkRight returns an error that names the first column for which the user lacks a privilege. The server's would name only the table.

@@ -4,6 +4,8 @@ import (
 	"context"
 	"fmt"
 	"slices"
+
+	"github.com/jackc/pgx/v5"
 )
 
 // target is the table that a sink writes, with its names and types resolved.
@@ -15,7 +17,12 @@ type target struct {
 	updated []string // the other columns of an upsert
 }
 
-func (s *sink) findTarget(ctx context.Context, tx session) (to *target, err error) {
+// findTarget takes no lock, so a task that stages rows does not block changes of the table.
+func (s *sink) findTarget(ctx context.Context, tx session) (*target, error) {
+	return s.findTargetFor(ctx, tx, writing)
+}
+
+func (s *sink) findTargetFor(ctx context.Context, tx session, d direction) (to *target, err error) {
 	to = &target{replace: s.replace}
 	if to.table, err = findTable(ctx, tx, s.table); err != nil {
 		return nil, err
@@ -23,11 +30,7 @@ func (s *sink) findTarget(ctx context.Context, tx session) (to *target, err erro
 	if to.kind != "r" && to.kind != "p" {
 		return nil, refuse("%s is not a table of this database: views and foreign tables can't be written", to.name)
 	}
-	h, err := describe(ctx, tx, to.name)
-	if err != nil {
-		return nil, err
-	}
-	if to.columns, err = h.bind(ctx, tx, s.fields, writing); err != nil || s.keys == nil {
+	if err := to.bind(ctx, tx, s.fields, d); err != nil || s.keys == nil {
 		return to, err
 	}
 	names := namesOf(to.columns)
@@ -40,6 +43,36 @@ func (s *sink) findTarget(ctx context.Context, tx session) (to *target, err erro
 	}
 	to.updated = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(to.keys, name) })
 	return to, nil
+}
+
+// bind finds the columns of the fields. A trigger before INSERT, for each row, or a rule may replace a NULL, and then the server decides.
+func (t *target) bind(ctx context.Context, tx session, fields []field, d direction) error {
+	rows, err := tx.Query(ctx, `
+		SELECT attname::text, atttypid, atttypmod, attnotnull
+			AND NOT EXISTS (SELECT FROM pg_trigger WHERE tgrelid IN (`+t.members()+`) AND tgtype & 7 = 7)
+			AND NOT EXISTS (SELECT FROM pg_rewrite WHERE ev_class = $1)
+		FROM pg_attribute WHERE attrelid = $1 AND attnum > 0 AND NOT attisdropped ORDER BY attnum`, t.oid)
+	if err != nil {
+		return err
+	}
+	var (
+		h        heading
+		name     string
+		id       typeID
+		required bool
+	)
+	notNull := map[string]bool{}
+	if _, err := pgx.ForEachRow(rows, []any{&name, &id.oid, &id.modifier, &required}, func() error {
+		h.names, h.types, notNull[name] = append(h.names, name), append(h.types, id), required
+		return nil
+	}); err != nil {
+		return err
+	}
+	t.columns, err = h.bind(ctx, tx, fields, d)
+	for i := range t.columns {
+		t.columns[i].notNull = notNull[t.columns[i].name]
+	}
+	return err
 }
 
 // checkColumns checks the privileges on the columns, and that those without a field can do without a value.
@@ -76,23 +109,24 @@ func (t *target) checkStatements(ctx context.Context, tx session, from staging) 
 		if _, err := tx.Exec(ctx, "EXPLAIN DELETE FROM "+t.name); err != nil {
 			return fmt.Errorf("delete the rows that Replace replaces: %w", err)
 		}
+		return t.checkPolicies(ctx, tx)
 	}
 	return err
 }
 
-// insert returns a statement that takes the tags as $1. Like COPY, it writes the records' values into identity columns.
-func (t *target) insert(from staging) string {
+// insert returns a statement that takes the tags as $1.
+func (t *target) insert(from staging) string { return t.insertFrom(from.value, from.winners()) }
+
+// insertFrom returns a statement that inserts the values of staged columns, which the clauses select. Like COPY, it writes them into
+// identity columns too.
+func (t *target) insertFrom(value func(column) string, clauses string) string {
 	values := commas(t.columns, func(c column) string {
-		value := quote(c.name)
-		if from.packed {
-			value = "unnest(" + value + ")"
-		}
 		if c.typ.textType() != "" {
-			value += "::" + c.typ.name // without the modifier, to which a cast would truncate
+			return value(c) + "::" + c.typ.name // without the modifier, to which a cast would truncate
 		}
-		return value
+		return value(c)
 	})
-	sql := fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, from.winners())
+	sql := fmt.Sprintf("INSERT INTO %s (%s) OVERRIDING SYSTEM VALUE SELECT %s%s", t.name, commas(namesOf(t.columns), quote), values, clauses)
 	if t.keys == nil {
 		return sql
 	}

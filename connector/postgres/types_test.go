@@ -10,10 +10,12 @@ import (
 	"net/netip"
 	"reflect"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"fletch/engine"
+	"fletch/local"
 )
 
 type money = engine.Decimal[engine.Places2]
@@ -44,6 +46,7 @@ func TestTypes(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE TYPE mood AS ENUM ('glad', 'sad')", "CREATE DOMAIN price AS numeric(6, 2)", "CREATE DOMAIN code AS varchar(3)",
 		"CREATE DOMAIN codes AS code[]", "CREATE TYPE pair AS (a int, b text)")
+	d.url += "&extra_float_digits=0"
 	type document struct {
 		A []int `json:"a"`
 	}
@@ -82,6 +85,14 @@ func TestTypes(t *testing.T) {
 	same(d, "jsonb", `'{"a":9007199254740993}'`, map[string]any{"a": json.Number("9007199254740993")})
 	same(d, "interval", "'36 hours'", "36:00:00")
 	same(d, "pair[]", "ARRAY[(1, 'a')]", []string{"(1,a)"})
+	same(d, "interval(0)", "'90 minutes'", "01:30:00")
+	same(d, "time(1)[]", "'{12:00:00.5}'", []string{"12:00:00.5"})
+	same(d, "money", "'-1234.5'", "-$1,234.50")
+	same(d, "numeric(2, 4)", "0.0099", "0.0099")
+	same(d, "numeric(2)", "'NaN'", "NaN")
+	same(d, "codes[]", "ARRAY['{abc}'::codes]", [][]string{{"abc"}})
+	same(d, "jsonb", `'["\ufffd"]'`, []json.RawMessage{[]byte("\"\ufffd\"")})
+	same(d, "point", "point(0.1::float8 + 0.2, 1)", "(0.30000000000000004,1)")
 	same(d, "bit(3)", "'101'", "101")
 	same(d, "int[]", "'{}'", []int{})
 	same(d, "int[]", "NULL", []int(nil))
@@ -135,7 +146,11 @@ func unwritable[V any](d *database, typ string, value V, want string) {
 
 func TestNoSilentLoss(t *testing.T) {
 	t.Parallel()
-	d := newDatabase(t, "CREATE DOMAIN price AS numeric(6, 2) CHECK (VALUE > 0)", "CREATE DOMAIN flags AS bit(2)", "CREATE TYPE mood AS ENUM ('glad')")
+	d := newDatabase(t, "CREATE DOMAIN price AS numeric(6, 2) CHECK (VALUE > 0)", "CREATE DOMAIN flags AS bit(2)", "CREATE TYPE mood AS ENUM ('glad')",
+		"CREATE DOMAIN clock AS time(0)")
+	unreadable[map[string]any](d, "'null'::jsonb", "JSON's null")
+	unreadable[*int](d, "' null'::json", "JSON's null")
+	unreadable[[]any](d, "ARRAY['null'::jsonb]", "JSON's null")
 	unreadable[string](d, "NULL::text", "a value is NULL")
 	unreadable[[]int](d, "ARRAY[1, NULL]", "a value is NULL")
 	unreadable[int8](d, "128", "128 is out of range")
@@ -161,13 +176,51 @@ func TestNoSilentLoss(t *testing.T) {
 	unwritable(d, "price", 10000, "numeric field overflow")
 	unwritable(d, "price", -1, "violates check constraint")
 	unwritable(d, "numeric", "1,5", "is not a number")
-	unwritable(d, "varchar(2)", "abc", "column v")
-	unwritable(d, "text", "\xff", "column v")
-	unwritable(d, "mood", "sad", "column v")
+	unwritable(d, "numeric(2, 4)", "0.01", "numeric field overflow")
+	unwritable(d, "numeric(2)", "Infinity", "numeric field overflow")
+	unwritable(d, "price[]", []int{1, -1}, "(v)=({1,-1})")
+	unwritable(d, "varchar(2)", "abc", `{"V":"abc"}: column "v"`)
+	unwritable(d, "varchar(2)[]", []string{"ab  "}, "too long")
+	unwritable(d, "char(2)", "abc", "too long")
+	unwritable(d, `"char"`, "ab", "too long")
+	unwritable(d, "name", strings.Repeat("n", 64), "too long")
+	unwritable(d, "text", "\xff", "not UTF-8")
+	unwritable(d, "inet", "\x00", "NUL byte")
+	unwritable(d, "inet", "here", "(v)=(here)")
+	unwritable(d, "jsonb", map[string]any{"a": []string{"\xff"}}, "not UTF-8")
+	unwritable(d, "mood", "sad", "not a label")
+	unwritable(d, "time(0)", "12:00:00.7", "more precise")
+	unwritable(d, "timetz(2)[]", []string{"120000.123+02"}, "more precise")
+	unwritable(d, "time", "12:00:00.0000001", "more precise")
+	unwritable(d, "clock", "12:00:00.7", "more precise")
+	unwritable(d, "tsrange", "[2026-01-01 12:00:00.0000001,)", "more precise")
+	unwritable(d, "interval(0)", "1.7 seconds", "round its seconds")
+	unwritable(d, "interval(0)", "1500 ms", "(v)=(1500 ms)")
+	unwritable(d, "interval day[]", []string{"1 day 3 hours"}, "more precise than interval day[]")
+	unwritable(d, "money", "1.005", "more than 2 decimal places")
+	unwritable(d, "money[]", []string{"1,5"}, "not written like")
+	unwritable(d, "date", engine.Date(-3_000_000), `column "v"`)
 	unwritable(d, "flags", "101", "does not match type bit(2)")
 	unwritable(d, "uuid", "0102", "is not a UUID")
 	unwritable(d, "date", time.Unix(1, 0), "not midnight")
 	unwritable(d, "timestamptz", time.Unix(0, 1), "a multiple of 1µs")
 	unwritable(d, "timestamp(0)", time.Unix(0, 1e6), "a multiple of 1s")
 	unwritable(d, "timestamp", time.Unix(1<<50, 0), "out of range")
+}
+
+func TestNullsSurviveDistinct(t *testing.T) {
+	t.Parallel()
+	type record struct {
+		ID  int
+		B   []byte
+		A   []string
+		Doc json.RawMessage
+	}
+	d := newDatabase(t, "CREATE TABLE a (id int, b bytea, a text[], doc jsonb)", "CREATE TABLE b (LIKE a)",
+		"INSERT INTO a VALUES (1, NULL, NULL, NULL), (2, '', '{}', 'null')")
+	job := engine.NewJob("copy")
+	Write(engine.Distinct(Read[record](job, d.url, Table("a"))), d.url, "b")
+	_, err := local.Run(t.Context(), job, local.Config{})
+	must(t, err)
+	d.expect("SELECT b.*::text FROM b ORDER BY id", d.text("SELECT a.*::text FROM a ORDER BY id"))
 }

@@ -16,19 +16,20 @@ import (
 // Write appends records to an existing table, whose name is written as in SQL. The options Replace and Upsert change that. Readers of the
 // table see all of the job's rows or none, and each row once, whatever fails. Columns that T has no fields for get their defaults.
 //
-// Until the job ends, the rows are in a staging table. So the user must be allowed to create tables in the table's schema, or in one on
-// the search path.
+// Until the job ends, the rows are in a staging table. So the user must be allowed to create tables in the table's schema, or in the one
+// that StagingSchema names. A record with a value that does not fit its column fails like a record on which a function panics.
 func Write[T any](in engine.Dataset[T], url, table string, options ...WriteOption) {
 	connector.Write(in, newSink[T](url, table, options...))
 }
 
 // sink is the part of a Write that does not depend on the type of its records.
 type sink struct {
-	url, table  string
-	fields      []field
-	replace     bool
-	keys        []string // of an upsert
-	connections int
+	url, table    string
+	fields        []field
+	replace       bool
+	keys          []string // of an upsert
+	connections   int
+	stagingSchema string // empty for the default
 
 	blocked atomic.Pointer[blockedCommit] // the latest try in this process; nil if it has not timed out
 }
@@ -51,7 +52,18 @@ func newSink[T any](url, table string, options ...WriteOption) connector.Sink[T,
 		err = errors.New("no table is given")
 	}
 	return connector.Sink[T, receipt]{
-		Name: "table " + table, Begin: s.begin, Commit: s.commit, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Name: "table " + table, Begin: s.begin, Cleanup: s.cleanup, Concurrency: s.connections, Err: cmp.Or(checkURL(url), err),
+		Commit: func(ctx context.Context, id string, receipts []receipt) error {
+			return s.nameCulprit(ctx, id, receipts, s.commit(ctx, id, receipts))
+		},
+		Check: func(ctx context.Context) (func(T) error, error) {
+			var record T
+			check, err := s.check(ctx, &record)
+			return func(r T) error {
+				record = r
+				return check()
+			}, err
+		},
 		Write: func(ctx context.Context, id, _ string, records iter.Seq[T]) (receipt, error) {
 			var record T
 			return s.write(ctx, id, &record, func(next func() bool) {
@@ -74,7 +86,7 @@ func (s *sink) begin(ctx context.Context, id string) error {
 		if err := to.checkColumns(ctx, tx); err != nil {
 			return err
 		}
-		staged, err := createStaging(ctx, tx, id, to)
+		staged, err := createStaging(ctx, tx, id, s.stagingSchema, to)
 		if err != nil {
 			return err
 		}
@@ -91,13 +103,36 @@ func (s *sink) write(ctx context.Context, id string, record any, records func(fu
 			return err
 		}
 		r.Table = staged.oid
-		columns, err := staged.bind(ctx, tx, s.fields)
+		to, err := s.findTarget(ctx, tx)
 		if err == nil {
-			r.Rows, err = staged.copy(ctx, tx, r.Tag, columns, record, records)
+			err = staged.checkTypes(ctx, tx, to.columns)
+		}
+		if err == nil {
+			r.Rows, err = staged.copy(ctx, tx, r.Tag, to.columns, record, records)
 		}
 		return err
 	})
 	return r, err
+}
+
+// check returns a function that says why the record that a pointer points to can't be written.
+func (s *sink) check(ctx context.Context, record any) (func() error, error) {
+	var to *target
+	err := s.transact(ctx, taskPatience, func(tx session) (err error) {
+		to, err = s.findTargetFor(ctx, tx, checking)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+	values := valuesOf(record, to.columns)
+	var buffer []byte
+	return func() (err error) {
+		for i := 0; i < len(values) && err == nil; i++ {
+			buffer, err = to.columns[i].write(buffer[:0], values[i])
+		}
+		return err
+	}, nil
 }
 
 func (s *sink) cleanup(ctx context.Context, id string) error {
