@@ -4,6 +4,7 @@ package az
 
 import (
 	"errors"
+	"net/http"
 	"testing"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
@@ -76,6 +77,33 @@ func TestUnfinished(t *testing.T) {
 	if err := c.Complete(ctx, "out/c", staged, []string{tags["out/b"]}); !errors.Is(err, object.ErrNotFound) {
 		t.Errorf("complete an unknown upload: %v", err)
 	}
+}
+
+// TestAbandonWhileCompleted completes an upload just before the request that abandons it.
+func TestAbandonWhileCompleted(t *testing.T) {
+	c := start(t)
+	tag, err := c.Upload(t.Context(), "x", staged, 0, []byte("text"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	late, err := newClient(c.account, c.name, &http.Client{Transport: beforeDelete(func() error { return c.Complete(t.Context(), "x", staged, []string{tag}) })})
+	if err == nil {
+		err = late.Abandon(t.Context(), "x", staged)
+	}
+	if _, missing := c.Stat(t.Context(), "x"); err != nil || missing != nil {
+		t.Errorf("abandon: %v; the object: %v", err, missing)
+	}
+}
+
+type beforeDelete func() error
+
+func (f beforeDelete) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method == http.MethodDelete {
+		if err := f(); err != nil {
+			return nil, err
+		}
+	}
+	return web.Transport.RoundTrip(r)
 }
 
 // TestDirectory makes the empty blob that stands for a directory where Hadoop writes.

@@ -149,7 +149,12 @@ func (c *client) Delete(ctx context.Context, keys ...string) error {
 
 // DeleteVersion implements object.Client.
 func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
-	err := c.delete(ctx, key, &blob.DeleteOptions{AccessConditions: has(version)})
+	return c.deleteIf(ctx, key, has(version))
+}
+
+// deleteIf does nothing if the condition does not hold.
+func (c *client) deleteIf(ctx context.Context, key string, when *blob.AccessConditions) error {
+	err := c.delete(ctx, key, &blob.DeleteOptions{AccessConditions: when})
 	if errors.Is(err, object.ErrChanged) {
 		return nil
 	}

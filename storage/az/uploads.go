@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore/streaming"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blob"
@@ -19,8 +20,8 @@ import (
 )
 
 // A piece is a staged block, and Complete commits a list of blocks. Azure keeps staged blocks by the name of their blob and knows no uploads. So
-// all uploads of a key are one, and completing it discards the blocks of the others. That is enough, because all that write a key at the same time
-// write the same bytes. Blocks that nobody commits vanish after a week.
+// all uploads of a key are one, and completing it discards the blocks of the others. Those write the same bytes, or belong to a stale process, or
+// are repeated. Blocks that nobody commits vanish after a week.
 
 // staged is the ID of every upload.
 const staged = "staged"
@@ -72,13 +73,15 @@ func (c *client) commit(ctx context.Context, key string, blocks []string, when *
 	})
 }
 
-// Abandon implements object.Client. Deleting a blob that has only staged blocks removes these.
+// Abandon implements object.Client. Deleting a blob that has only staged blocks removes these. Another process may complete the blob at the same
+// time, so the request has a condition that no completed blob meets.
 func (c *client) Abandon(ctx context.Context, key, _ string) error {
 	_, err := c.Stat(ctx, key)
 	if !errors.Is(err, object.ErrNotFound) {
 		return err // nil: it was completed
 	}
-	return c.Delete(ctx, key)
+	longAgo := time.Date(2000, 1, 1, 0, 0, 0, 0, time.UTC)
+	return c.deleteIf(ctx, key, &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfUnmodifiedSince: &longAgo}})
 }
 
 // Unfinished implements object.Client. Listings don't say which blobs have only staged blocks, but leave them out unless asked for them.
