@@ -21,7 +21,8 @@ type Output interface {
 	// ErrPublished or ErrMaybePublished, unless the output is certainly not published. If the location has Consumes,
 	// there may be no parts, and Publish fails if another job has consumed files for the output since they were listed.
 	Publish(parts []plan.Part, quarantine ...plan.Part) error
-	// Abort removes what has not been published. After Publish it does nothing.
+	// Abort removes what has not been published. After Publish it does nothing. In a store, it may instead finish a
+	// commit that another process could still complete.
 	Abort() error
 }
 

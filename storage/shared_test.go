@@ -64,13 +64,17 @@ type mortal struct {
 	steps int  // before its death
 	done  bool // the last step still has its effect
 	died  bool
+	stall func() // if it is set, the process calls it before that step, and lives on
 }
 
 func (m *mortal) step(do func() error) error {
 	if m.died {
 		return errDied
 	}
-	if m.steps--; m.steps >= 0 {
+	if m.steps--; m.steps == -1 && m.stall != nil {
+		m.stall()
+	}
+	if m.steps >= 0 || m.stall != nil {
 		return do()
 	}
 	m.died = true

@@ -2,7 +2,6 @@ package object
 
 import (
 	"context"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"slices"
@@ -16,7 +15,7 @@ import (
 //     has made appear since. So all other parts are among those that the aborting process sees.
 //   - If there are any, the other process may be about to write the manifest. If one is there already, the aborting process changes its version,
 //     so that this fails. If that was too late, the output is published, and stays.
-//   - If there was none, the write can't be fenced. So the last process finds that the manifest names removed parts, and removes it.
+//   - If there was none, the write can't be fenced, and the reservation decides: see first_commit.go.
 
 // Abort implements storage.Output.
 func (o *output) Abort() error {
@@ -35,20 +34,21 @@ func (o *output) Abort() error {
 	return nil
 }
 
+// markAborted marks the reservation. If no other process can publish the job, it only withdraws a decision.
 func (o *output) markAborted(ctx context.Context) error {
-	holder, version, err := o.holder(ctx)
-	if err != nil || holder.Job != o.jobID || holder.Aborted || o.sole.Load() || isDead(holder.Process) {
-		return err
+	for tries := 0; ; tries++ {
+		holder, version, err := o.holder(ctx)
+		if err != nil || holder.Job != o.jobID || holder.Aborted {
+			return err
+		}
+		holder.Aborted = !o.sole.Load() && !isDead(holder.Process)
+		if !o.withdraw(&holder) && !holder.Aborted {
+			return nil
+		}
+		if err := o.rewrite(ctx, holder, version); !errors.Is(err, ErrChanged) || tries == maxReads {
+			return err
+		}
 	}
-	holder.Aborted = true
-	text, err := json.Marshal(holder)
-	if err == nil {
-		_, err = o.client.Put(ctx, o.key(reservedName), text, Condition{Version: version})
-	}
-	if errors.Is(err, ErrChanged) { // another process has marked or removed it, or an answer was lost
-		return nil
-	}
-	return err
 }
 
 // fence rewrites the manifest with equivalent content, so that conditional writes against the old version fail. The error is ErrChanged if
@@ -65,6 +65,7 @@ func (o *output) fence(ctx context.Context, version string) error {
 }
 
 // retractManifest removes the job's manifest if the parts or the list of consumed files that it names were removed. Then the error is errEnded.
+// That happens if a user removes the output while a process stalls, or if a process of a version before 1.9 takes part in a first commit.
 func (o *output) retractManifest(ctx context.Context) error {
 	m, version, err := o.readManifest(ctx)
 	if err != nil || m.Job != o.jobID {

@@ -1,9 +1,11 @@
 package object_test
 
 import (
+	"errors"
 	"fmt"
 	"math"
 	"math/rand/v2"
+	"os/exec"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -153,5 +155,36 @@ func (b *bucket) whole(t *testing.T, name string, old, want []string) {
 	got, left := b.published(t), b.keys(t)
 	if !slices.Equal(got, old) && !slices.Equal(got, want) || len(got) > 0 && len(left) != len(got)+1 || len(got) == 0 && len(left) > 0 {
 		t.Errorf("%s: published %q; there is %q", name, got, left)
+	}
+}
+
+// TestDeathBeforeFirstManifest lets a publisher die between its decision and the manifest. A cluster's clean-up can't know that it is dead, and
+// finishes the commit. The next process on the machine of a dead one removes the parts, because its user may run the job again.
+func TestDeathBeforeFirstManifest(t *testing.T) {
+	dead := exec.Command("true")
+	must(t, dead.Run())
+	for shared, want := range map[bool][]string{true: {job, "next"}, false: {"next"}} {
+		b := newBucket()
+		_, publish := withQuarantine(t, b, job, plan.Append, shared, "skipped\n")
+		b.Fail = func(method, key string) error {
+			if method == "Put" && key == manifestKey {
+				b.arm(dies, 0)
+				return errBroken
+			}
+			return nil
+		}
+		if err := publish(); !errors.Is(err, storage.ErrMaybePublished) {
+			t.Errorf("shared %t: %v", shared, err)
+		}
+		b.Fail = nil
+		if b.revive(); shared {
+			must(t, adopt(t, b, plan.Append).Abort())
+		} else {
+			b.bury(t, dead.Process.Pid)
+		}
+		must(t, embedded(b, "words-2e-0", plan.Append, []string{"next"}))
+		if got := b.published(t); !slices.Equal(got, want) || b.Has(quarantineKey) != shared {
+			t.Errorf("shared %t: published %q, want %q; there is %q", shared, got, want, b.keys(t))
+		}
 	}
 }

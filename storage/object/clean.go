@@ -15,10 +15,14 @@ import (
 // clean removes what the manifest does not name: parts and uploads of this job, and of ended ones before it; what it has replaced; what was
 // staged; and in the end its reservation.
 //
-// Another process may have done that already, and another job may have begun. Its parts are safe: the listing was made before the reservation
-// was read, so it does not contain them.
+// Another process may have done that already, and another job may have begun. Its parts and uploads are safe: the listings were made before the
+// reservation was read, so they do not contain them.
 func (o *output) clean(ctx context.Context) error {
 	there, err := o.list(ctx, nil)
+	if err != nil {
+		return err
+	}
+	uploads, err := o.client.Unfinished(ctx, o.key(""))
 	if err != nil {
 		return err
 	}
@@ -26,11 +30,16 @@ func (o *output) clean(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	reserved := holder.Job == o.jobID
 	m, version, err := o.readManifest(ctx)
+	if err == nil && reserved && holder.Decided != nil && version == "" {
+		if err = o.finishDecided(ctx, holder); err == nil {
+			m, version, err = o.readManifest(ctx)
+		}
+	}
 	if err != nil {
 		return err
 	}
-	reserved := holder.Job == o.jobID
 	if reserved { // the process that has published the output may have failed or died before this step
 		if err := o.publishQuarantine(ctx, m); err != nil {
 			return err
@@ -39,11 +48,11 @@ func (o *output) clean(ctx context.Context) error {
 	if !reserved {
 		there.jobs, there.others = map[string]bool{o.jobID: true}, nil
 	}
-	if err := o.abandon(ctx, there.jobs, reserved); err != nil {
+	if err := o.abandon(ctx, o.uploadsOf(there.jobs, uploads, reserved)); err != nil {
 		return err
 	}
 	mode := o.loc.Mode
-	if holder.Job == o.jobID { // the process of another job may have found this reservation
+	if reserved { // the process of another job may have found this reservation
 		mode = holder.Mode
 	}
 	left := o.orphanedParts(there, m, mode, reserved)
@@ -57,6 +66,12 @@ func (o *output) clean(ctx context.Context) error {
 	}
 	if err := o.remove(ctx, left); err != nil {
 		return err
+	}
+	_, exists := there.files[manifest.QuarantineName]
+	if exists && reserved && m.Quarantine == nil && (mode == plan.Replace && m.Job == o.jobID || mode == plan.Create && m.Job == "") {
+		if err := o.removeQuarantine(ctx); err != nil {
+			return err
+		}
 	}
 	if aborted {
 		if err := o.retractManifest(ctx); err != nil && !errors.Is(err, errEnded) {
@@ -93,14 +108,7 @@ func (o *output) orphanedParts(there contents, m manifest.Manifest, mode plan.Mo
 	for name, f := range there.files {
 		old := replaced && !named[name] && manifest.IsWritten(path.Base(name)) && inColumns(path.Dir(name))
 		superseded := reserved && m.Consumed != nil && manifest.IsConsumed(name) && !named[name]
-		left := old || superseded || there.isOrphan(name, named)
-		switch name {
-		case manifest.Name:
-			left = false
-		case manifest.QuarantineName:
-			left = reserved && m.Quarantine == nil && (replaced || m.Job == "" && mode == plan.Create)
-		}
-		if left {
+		if name != manifest.Name && name != manifest.QuarantineName && (old || superseded || there.isOrphan(name, named)) {
 			keys = append(keys, f.Key)
 		}
 	}
@@ -114,22 +122,25 @@ func (o *output) remove(ctx context.Context, keys []string) error {
 	return o.client.Delete(ctx, keys...)
 }
 
-// abandon removes uploads that jobs have begun. That of the quarantine is theirs only if the output is reserved for them.
-func (o *output) abandon(ctx context.Context, jobs map[string]bool, reserved bool) error {
-	uploads, err := o.client.Unfinished(ctx, o.key(""))
-	if err != nil {
-		return err
-	}
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(parallel)
+// uploadsOf returns the uploads that jobs have begun. That of the quarantine is theirs only if the output is reserved for them.
+func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool) (theirs []Upload) {
 	for _, u := range uploads {
 		name := strings.TrimPrefix(u.Key, o.key(""))
 		for job := range jobs {
 			if wrote(job, name) || name == consumedName(job) || strings.HasPrefix(name, stagingName+job+"/") || reserved && name == manifest.QuarantineName {
-				g.Go(func() error { return o.client.Abandon(ctx, u.Key, u.ID) })
+				theirs = append(theirs, u)
 				break
 			}
 		}
+	}
+	return theirs
+}
+
+func (o *output) abandon(ctx context.Context, uploads []Upload) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(parallel)
+	for _, u := range uploads {
+		g.Go(func() error { return o.client.Abandon(ctx, u.Key, u.ID) })
 	}
 	return g.Wait()
 }

@@ -2,6 +2,7 @@ package object
 
 import (
 	"context"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -22,6 +23,8 @@ type output struct {
 	name   name // its key is that of the directory, without a slash at the end
 	jobID  string
 	loc    plan.Location
+	token  string      // tells this value from those of the job's other processes
+	inline int64       // the size of the largest file that needs no upload
 	ended  atomic.Bool // this process has published or aborted it
 	sole   atomic.Bool // it was reserved through this value, and nothing else publishes it
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
@@ -43,7 +46,7 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	if err != nil {
 		return nil, fmt.Errorf("output %w", err)
 	}
-	return &output{client: client, name: n, jobID: jobID, loc: loc}, nil
+	return &output{client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes}, nil
 }
 
 // key returns the key of a name in the output.

@@ -15,6 +15,21 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
+// Any number of processes may publish and abort a job at once. Each may stall or die at any request, also until later jobs have ended.
+// TestInterleavings checks that these invariants hold nevertheless:
+//
+//  1. The parts and the list of consumed files that the manifest names are there, at all times.
+//  2. A job is published at most once, and stays published until a later job replaces the output.
+//  3. If Publish returns nil, the job is published, with its quarantine. If its error wraps neither ErrPublished nor ErrMaybePublished, it is not,
+//     and only another call can change that.
+//  4. After Abort has returned nil, it no longer changes whether the job is published.
+//  5. No process changes or removes what a later job has published.
+//  6. When all processes have ended, the output has only what the manifest names.
+//
+// They rest on one rule. A request for a key that all jobs share (the reservation, the manifest, the quarantine) is conditional on a version,
+// or belongs to an upload. The process gets that version or begins that upload before it checks that the job still has the output.
+// docs/format/output.md has the two limits.
+
 // parallel is how many requests a process makes at once while it publishes an output.
 const parallel = 32
 
@@ -26,19 +41,14 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	ctx := context.Background()
 	m, found, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
-		if _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
+		if _, _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
 			err = errors.Join(err, o.clean(ctx))
 		}
 		return err
 	}
-	if found && m.Job == o.jobID && o.loc.Mode != plan.Create {
-		// A master of version 1.7 writes the manifest without staging the quarantine. If the attempts' files are gone, it has finished.
-		if err = o.assembleQuarantine(ctx, m, quarantine); errors.Is(err, ErrNotFound) {
-			err = nil
-		}
-	}
-	if err == nil {
-		err = o.publishQuarantine(ctx, m)
+	err = o.publishQuarantine(ctx, m)
+	if err == nil && found {
+		err = o.restoreQuarantine(ctx, m, quarantine)
 	}
 	if err != nil {
 		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
@@ -62,7 +72,7 @@ func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m m
 		}
 		m, version, err = o.readManifest(ctx) // another process may have been faster, or an answer was lost
 		if err == nil && !o.isPublished(m) && (tries == maxReads || !errors.Is(failed, ErrChanged)) {
-			if !errors.Is(failed, errEnded) { // otherwise the job may have published the output, and another one has replaced it since
+			if o.giveUp(ctx, version == "") {
 				return m, false, fmt.Errorf("publish output %s: %w", o.name, failed)
 			}
 			err = failed
@@ -108,9 +118,6 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err := g.Wait(); err != nil {
 		return m, err
 	}
-	if _, err := o.held(ctx); err != nil {
-		return m, err
-	}
 	before, err := o.previousQuarantine(ctx, m, there)
 	if err != nil {
 		return m, err
@@ -120,30 +127,57 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 		next = m.Extended(next, func(name string) bool { return there.files[name].Key != "" })
 		next.Consumed = list
 	}
-	err = o.assembleQuarantine(ctx, next, quarantine)
+	err = o.stageQuarantine(ctx, next, quarantine)
+	if _, exists := there.files[manifest.QuarantineName]; err == nil && (len(quarantine) > 0 || exists && o.loc.Mode == plan.Replace) {
+		err = o.fenceQuarantine(ctx, version)
+	}
 	if err == nil {
 		err = failpoint.Check(failpoint.OutputLinked)
 	}
-	if err == nil {
-		o.unpublished.Store(false)
-		err = o.write(ctx, o.key(manifestName), next.Encode(), Condition{Absent: version == "", Version: version})
+	if err != nil {
+		return m, err
 	}
-	if errors.Is(err, ErrChanged) && o.loc.Mode != plan.Append { // else the job can add its parts to what is there now
+	return o.commitManifest(ctx, next, version)
+}
+
+// commitManifest replaces the manifest that has the given version, unless the job was aborted. It returns the manifest that it has written.
+func (o *output) commitManifest(ctx context.Context, m manifest.Manifest, version string) (_ manifest.Manifest, err error) {
+	if version == "" {
+		if m, err = o.decide(ctx, m); err == nil {
+			err = o.finish(ctx, m, o.loc.Mode)
+		}
+	} else if _, _, err = o.held(ctx); err == nil {
+		o.unpublished.Store(false)
+		err = o.writeManifest(ctx, m, version)
+	}
+	if errors.Is(err, errLate) && o.loc.Mode != plan.Append { // else the job can add its parts to what is there now
 		err = manifest.Appeared(o.name.String())
 	}
+	return m, err
+}
+
+// errLate means that another manifest was written first.
+var errLate = fmt.Errorf("%s: %w", manifestName, ErrChanged)
+
+// writeManifest is the commit point. An empty version means that there is no manifest yet.
+func (o *output) writeManifest(ctx context.Context, m manifest.Manifest, version string) error {
+	err := o.write(ctx, o.key(manifestName), m.Encode(), Condition{Absent: version == "", Version: version})
+	if errors.Is(err, ErrChanged) {
+		return errLate
+	}
 	if err == nil {
-		if _, err = o.held(ctx); errors.Is(err, errEnded) {
+		if _, _, err = o.held(ctx); errors.Is(err, errEnded) {
 			err = o.retractManifest(ctx)
 		}
 	}
-	return next, err
+	return err
 }
 
 var errEnded = errors.New("this job has ended")
 
-// held returns the reservation, or an error if the job no longer has it.
-func (o *output) held(ctx context.Context) (reserved, error) {
-	holder, _, err := o.holder(ctx)
+// held returns the reservation and its version, or an error if the job no longer has it.
+func (o *output) held(ctx context.Context) (reserved, string, error) {
+	holder, version, err := o.holder(ctx)
 	if err == nil && holder.Job == "" {
 		err = permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
 	} else if err == nil && holder.Job != o.jobID {
@@ -151,7 +185,7 @@ func (o *output) held(ctx context.Context) (reserved, error) {
 	} else if err == nil && holder.Aborted {
 		err = permanentf("%w: it was aborted", errEnded)
 	}
-	return holder, err
+	return holder, version, err
 }
 
 // unchanged returns what is there. The error says if the job no longer has the output, or if something has appeared there.
@@ -160,7 +194,7 @@ func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version str
 	if err != nil {
 		return there, err
 	}
-	holder, err := o.held(ctx)
+	holder, _, err := o.held(ctx)
 	if err != nil {
 		return there, err
 	}

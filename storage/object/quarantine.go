@@ -5,13 +5,14 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
 
-// The quarantine has one name for all jobs, so a job that replaces or extends an output may change it only after it has written the manifest.
-// It stages the whole file before. Then any process that finds the manifest can finish the work, without knowing which attempts have won.
+// The quarantine has one name for all jobs, so a job may change it only when its commit is certain. It stages the whole file before. Then any
+// process that finds the manifest can finish the work, without knowing which attempts have won.
 
 // stagedQuarantine returns the key of the staged file that a manifest describes. A stale process may stage another content, so the key has the
 // checksum.
@@ -41,16 +42,12 @@ func (n *lineCount) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// assembleQuarantine writes the file that a manifest describes: the existing records, and then those that attempts have quarantined. It is staged,
-// unless the output is new.
-func (o *output) assembleQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
+// stageQuarantine stages the file that a manifest describes: the existing records, and then those that attempts have quarantined.
+func (o *output) stageQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
 	if len(parts) == 0 || m.Quarantine == nil {
 		return nil
 	}
 	key, before := o.stagedQuarantine(m), m.Quarantine.Bytes
-	if o.loc.Mode == plan.Create {
-		key = o.key(manifest.QuarantineName)
-	}
 	for _, p := range parts {
 		before -= p.Bytes
 	}
@@ -74,48 +71,122 @@ func (o *output) assembleQuarantine(ctx context.Context, m manifest.Manifest, pa
 	})
 }
 
-// publishQuarantine gives the staged file of the job's manifest its name. It does nothing if there is none.
+// fenceQuarantine abandons the uploads of the quarantine that stale processes of earlier jobs may still complete. A job does that before its
+// commit, when it has no such upload itself. version is that of the manifest before the commit.
+func (o *output) fenceQuarantine(ctx context.Context, version string) error {
+	key := o.key(manifest.QuarantineName)
+	uploads, err := o.client.Unfinished(ctx, key)
+	if uploads = slices.DeleteFunc(uploads, func(u Upload) bool { return u.Key != key }); err != nil || len(uploads) == 0 {
+		return err
+	}
+	holder, _, err := o.held(ctx)
+	if err != nil {
+		return err
+	}
+	_, is, err := o.readManifest(ctx)
+	if err != nil || is != version || holder.Decided != nil { // another publisher is past this step, and the uploads may be its own
+		return err
+	}
+	return o.abandon(ctx, uploads)
+}
+
+// publishQuarantine gives the staged file of the job's manifest its name. It does nothing if another process has done that.
 func (o *output) publishQuarantine(ctx context.Context, m manifest.Manifest) error {
 	if m.Job != o.jobID || m.Quarantine == nil {
 		return nil
 	}
 	staged := o.stagedQuarantine(m)
 	replace := func(c committed) error { return o.replaceQuarantine(afterReserve(), c) }
-	err := o.writeObject(o.key(manifest.QuarantineName), replace, func(w io.Writer) error {
-		_, err := o.copy(ctx, w, staged, m.Quarantine.Bytes)
-		return err
-	})
-	if err == nil {
-		return o.client.Delete(ctx, staged)
+	for tries := 0; ; tries++ {
+		err := o.writeObject(o.key(manifest.QuarantineName), replace, func(w io.Writer) error {
+			_, err := o.copy(ctx, w, staged, m.Quarantine.Bytes)
+			return err
+		})
+		if err == nil {
+			return o.client.Delete(ctx, staged)
+		}
+		// The staged file and the reservation are removed only after the file was published.
+		if _, missing := o.client.Stat(ctx, staged); errors.Is(missing, ErrNotFound) || errors.Is(err, errEnded) {
+			return nil
+		}
+		// Another process may have written one of the two files or abandoned the upload, or an answer was lost.
+		if !errors.Is(err, ErrChanged) && !errors.Is(err, ErrNotFound) || tries == maxReads {
+			return err
+		}
 	}
-	if _, missing := o.client.Stat(ctx, staged); errors.Is(missing, ErrNotFound) { // it is removed only after it was published
-		return nil
+}
+
+// replaceQuarantine completes the quarantine, unless the job has ended: this process may be stale. If the job ends after the check, a later job
+// that changes the file makes the write fail, by another version or by fenceQuarantine.
+func (o *output) replaceQuarantine(ctx context.Context, c committed) error {
+	key := o.key(manifest.QuarantineName)
+	was, err := o.quarantineVersion(ctx)
+	if err != nil {
+		return err
+	}
+	if c.Upload != "" {
+		return o.client.Complete(ctx, key, c.Upload, c.Tags)
+	}
+	is, err := o.client.Put(ctx, key, c.Content, Condition{Absent: was == "", Version: was})
+	if err != nil {
+		return err
+	}
+	// The condition also holds if there was no file, and a later job has removed the one that another process has written since.
+	m, _, err := o.readManifest(ctx)
+	if err == nil && m.Job != "" && m.Quarantine == nil {
+		err = o.client.DeleteVersion(ctx, key, is)
 	}
 	return err
 }
 
-// replaceQuarantine completes the quarantine, unless a later job has published the output: this process may be stale. That job changes the file
-// only after the manifest, so a write that is conditional on a version from before the check can't undo its work. An upload has no condition.
-func (o *output) replaceQuarantine(ctx context.Context, c committed) error {
-	key := o.key(manifest.QuarantineName)
-	for tries := 0; ; tries++ {
-		was, err := o.client.Stat(ctx, key)
-		if err != nil && !errors.Is(err, ErrNotFound) {
-			return err
-		}
-		switch m, _, err := o.readManifest(ctx); {
-		case err != nil:
-			return err
-		case m.Job != o.jobID:
-			return permanentf("%w, and its output has changed since", errEnded)
-		case c.Upload != "":
-			return o.complete(ctx, key, c, Condition{})
-		}
-		_, err = o.client.Put(ctx, key, c.Content, Condition{Absent: was.Version == "", Version: was.Version})
-		if !errors.Is(err, ErrChanged) || tries == maxReads { // another process of the job may have written it, or an answer was lost
-			return err
+// removeQuarantine removes the file, unless the job has ended.
+func (o *output) removeQuarantine(ctx context.Context) error {
+	version, err := o.quarantineVersion(ctx)
+	if errors.Is(err, errEnded) {
+		return nil
+	}
+	if err != nil || version == "" {
+		return err
+	}
+	return o.client.DeleteVersion(ctx, o.key(manifest.QuarantineName), version)
+}
+
+// quarantineVersion returns a version of the file from before the end of the job, or errEnded. It is empty if there was no file.
+func (o *output) quarantineVersion(ctx context.Context) (string, error) {
+	is, err := o.client.Stat(ctx, o.key(manifest.QuarantineName))
+	if err != nil && !errors.Is(err, ErrNotFound) {
+		return "", err
+	}
+	holder, _, err := o.holder(ctx)
+	if err != nil {
+		return "", err
+	}
+	m, _, err := o.readManifest(ctx) // a late begin step may reserve the output again
+	if err == nil && (holder.Job != o.jobID || m.Job != o.jobID && m.Job != "") {
+		err = errEnded
+	}
+	return is.Version, err
+}
+
+// restoreQuarantine writes the quarantine of a manifest that another process has written, if it differs from its description. A master of
+// version 1.7 stages none.
+func (o *output) restoreQuarantine(ctx context.Context, m manifest.Manifest, parts []plan.Part) error {
+	if m.Job != o.jobID || m.Quarantine == nil || len(parts) == 0 {
+		return nil
+	}
+	is, err := o.client.Stat(ctx, o.key(manifest.QuarantineName))
+	if err == nil && is.Size == m.Quarantine.Bytes {
+		if sum, err := o.copy(ctx, io.Discard, is.Key, is.Size); err == nil && sum == m.Quarantine.Sum() {
+			return nil
 		}
 	}
+	if err = o.stageQuarantine(ctx, m, parts); err == nil {
+		return o.publishQuarantine(ctx, m)
+	}
+	if _, missing := o.client.Stat(ctx, o.staged(parts[0].Name)); errors.Is(missing, ErrNotFound) { // that process has finished
+		return nil
+	}
+	return err
 }
 
 // writeObject uploads an object of any size, and lets complete make it visible. If that fails, the object stays as it is.

@@ -17,8 +17,9 @@ import (
 // reserved is the content of reservedName, with what only the job itself needs.
 type reserved struct {
 	reservation
-	Previous string `json:"previous,omitempty"` // the version of the manifest when the job began
-	Aborted  bool   `json:"aborted,omitempty"`  // a process removes what the job has written
+	Previous string    `json:"previous,omitempty"` // the version of the manifest when the job began
+	Aborted  bool      `json:"aborted,omitempty"`  // a process removes what the job has written
+	Decided  *decision `json:"decided,omitempty"`  // nil unless the job is about to write the first manifest, or has done so
 }
 
 // Reserve implements storage.StoreOutput.
@@ -32,7 +33,7 @@ func (o *output) Reserve(shared bool) error {
 	}
 	holder, _, err := o.holder(ctx)
 	if err == nil && isDead(holder.Process) { // only its reservation says what it has begun, so that is finished first
-		if err = o.of(holder).clean(ctx); err == nil {
+		if err = o.of(holder).Abort(); err == nil {
 			holder, _, err = o.holder(ctx)
 		}
 	}
@@ -92,7 +93,7 @@ func (o *output) checkPermissions(ctx context.Context) error {
 func (o *output) of(dead reserved) *output {
 	loc := o.loc
 	loc.Mode = dead.Mode
-	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc}
+	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc, token: o.token, inline: o.inline}
 }
 
 // Sweep implements storage.StoreOutput.
@@ -114,6 +115,15 @@ func (o *output) holder(ctx context.Context) (r reserved, version string, err er
 		err = permanentf("%s is not a reservation that this version of Fletch knows: remove it if no job writes there", o.name.with(o.key(reservedName)))
 	}
 	return r, version, err
+}
+
+// rewrite changes the reservation. The error is ErrChanged if it no longer has the version.
+func (o *output) rewrite(ctx context.Context, r reserved, version string) error {
+	text, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return o.write(ctx, o.key(reservedName), text, Condition{Version: version})
 }
 
 func (o *output) reservedError(holder reserved) error {

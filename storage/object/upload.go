@@ -136,7 +136,7 @@ func (f *file) upload(number int, content []byte) (tag string, err error) {
 func (f *file) Sync() error {
 	err := f.store()
 	if err == nil && !f.listed {
-		_, err = f.output.held(context.Background())
+		_, _, err = f.output.held(context.Background())
 	}
 	return err
 }
@@ -163,7 +163,7 @@ func (f *file) flush() (c committed, err error) {
 	if f.filled != nil {
 		pieceMemory.shrink(f.filled)
 	}
-	if f.stop == nil && f.bytes <= inlineBytes {
+	if f.stop == nil && f.bytes <= f.output.inline {
 		if f.filled != nil {
 			c.Content = f.filled.content
 		}

@@ -129,11 +129,15 @@ var quick = []file{
 		{"two jobs that reserve an output", `text, Condition{Absent: «true»}`, "false", "TestOneReserves"},
 	}},
 	{"storage/object/publish.go", []safeguard{
-		{"a manifest that has appeared", `next.Encode(), Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
-		{"an output that another master has aborted", `if _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
+		{"a manifest that has appeared", `m.Encode(), Condition{Absent: «version == ""», Version`, "false", "TestLateManifest"},
+		{"an output that another master has aborted", `if _, _, held := o.held(ctx); «errors.Is(held, errEnded)» {`, "false", "TestAbortedMeanwhile"},
 	}},
 	{"storage/object/clean.go", []safeguard{
+		{"an abort during the first commit", `«holder.Decided != nil» && version == ""`, "false", "TestDeathBeforeFirstManifest"},
 		{"the quarantine of a process that died after publishing", `if err := «o.publishQuarantine(ctx, m)»; err != nil {`, "nil", "TestErrorsSayWhatIsPublished"},
+	}},
+	{"storage/object/quarantine.go", []safeguard{
+		{"the upload of a stale publisher", `return «o.abandon(ctx, uploads)»`, "nil", "TestInterleavings"},
 	}},
 	{"storage/object/upload.go", []safeguard{
 		{"a part that is committed after the end of its job", `if err == nil && «!f.listed» {`, "false", "TestLateAttempt"},

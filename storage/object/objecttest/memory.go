@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"cmp"
 	"context"
+	"crypto/sha256"
 	"fmt"
 	"io"
 	"maps"
@@ -19,11 +20,13 @@ import (
 type Memory struct {
 	// Fail is called before each operation, with the name of the method and the key. The operation returns its error. It may be nil.
 	Fail func(method, key string) error
+	// Hashes makes a version a hash of the content, as in S3, so an object can get an earlier version again. Otherwise each write has a new one.
+	Hashes bool
 
 	mu       sync.Mutex
 	objects  map[string]stored
 	uploads  map[object.Upload]map[int][]byte
-	last     int            // the version or upload that was made last
+	made     map[string]int // how many versions and uploads each key has had
 	requests map[string]int // by method
 }
 
@@ -50,6 +53,29 @@ func (m *Memory) Has(key string) bool {
 	return ok
 }
 
+// Clone returns a bucket with the same objects and uploads.
+func (m *Memory) Clone() *Memory {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	c := &Memory{Hashes: m.Hashes, objects: maps.Clone(m.objects), uploads: maps.Clone(m.uploads), made: maps.Clone(m.made), requests: map[string]int{}}
+	for u, pieces := range c.uploads {
+		c.uploads[u] = maps.Clone(pieces)
+	}
+	return c
+}
+
+// State returns a text that is the same for buckets which answer all requests alike.
+func (m *Memory) State() string {
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	var b strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(m.objects)) {
+		fmt.Fprintln(&b, key, m.objects[key].version, hash(m.objects[key].content))
+	}
+	fmt.Fprint(&b, m.made, m.uploads)
+	return b.String()
+}
+
 func (m *Memory) begin(method, key string) error {
 	if m.Fail != nil {
 		if err := m.Fail(method, key); err != nil {
@@ -59,17 +85,30 @@ func (m *Memory) begin(method, key string) error {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if m.objects == nil {
-		m.objects, m.uploads, m.requests = map[string]stored{}, map[object.Upload]map[int][]byte{}, map[string]int{}
+		m.objects, m.uploads, m.made, m.requests = map[string]stored{}, map[object.Upload]map[int][]byte{}, map[string]int{}, map[string]int{}
 	}
 	m.requests[method]++
 	return nil
 }
 
-// next returns a new version or upload.
-func (m *Memory) next() string {
-	m.last++
-	return fmt.Sprintf("v%d", m.last)
+// next returns a new version or upload. It does not depend on the requests for other keys.
+func (m *Memory) next(key string) string {
+	m.made[key]++
+	return fmt.Sprintf("v%d-%s", m.made[key], hash([]byte(key)))
 }
+
+// store writes an object, and returns its version.
+func (m *Memory) store(key string, content []byte) (version string) {
+	if m.Hashes {
+		version = hash(content)
+	} else {
+		version = m.next(key)
+	}
+	m.objects[key] = stored{content, version}
+	return version
+}
+
+func hash(content []byte) string { return fmt.Sprintf("%.8x", sha256.Sum256(content)) }
 
 // Limits implements object.Client.
 func (*Memory) Limits() object.Limits { return object.Limits{} }
@@ -155,9 +194,7 @@ func (m *Memory) Put(_ context.Context, key string, content []byte, when object.
 	if when.Absent && there || when.Version != "" && s.version != when.Version {
 		return "", fmt.Errorf("%s: %w", key, object.ErrChanged)
 	}
-	s = stored{slices.Clone(content), m.next()}
-	m.objects[key] = s
-	return s.version, nil
+	return m.store(key, slices.Clone(content)), nil
 }
 
 // Delete implements object.Client.
@@ -193,7 +230,7 @@ func (m *Memory) Begin(_ context.Context, key string) (string, error) {
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	id := m.next()
+	id := m.next(key)
 	m.uploads[object.Upload{Key: key, ID: id}] = map[int][]byte{}
 	return id, nil
 }
@@ -237,7 +274,7 @@ func (m *Memory) Complete(_ context.Context, key, upload string, tags []string) 
 		content = append(content, piece...)
 	}
 	delete(m.uploads, id)
-	m.objects[key] = stored{content, m.next()}
+	m.store(key, content)
 	return nil
 }
 
