@@ -23,7 +23,7 @@ import (
 //go:embed format/fileio/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
 //go:embed internal/probe/*.go internal/saved/*.go internal/checkpoint/*.go internal/describe/*.go internal/upload/*.go
-//go:embed internal/advice/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go
+//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go
 var Sources embed.FS
 

@@ -21,6 +21,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/credentials"
 	"fletch/internal/mask"
 )
 
@@ -115,7 +116,7 @@ func startDescriber(config Config) (*describer, error) {
 		cmd: exec.Command(config.Executable, append(args, config.Args...)...), args: config.Args, pipe: r, //nolint:noctx // wait ends it with its group
 		mask: config.Mask, answer: make(chan []byte, 1), ended: make(chan error, 1),
 	}
-	d.cmd.Args[0], d.cmd.Env = "fletch", append(os.Environ(), config.Env...)
+	d.cmd.Args[0], d.cmd.Env = "fletch", append(credentials.Inherited(os.Environ(), config.Env), config.Env...)
 	d.cmd.Env = append(d.cmd.Env, submittedEnv+"="+strconv.FormatInt(config.Submitted, 10))
 	printed := &truncatingWriter{w: config.Mask.Writer(config.Stderr), left: printedBytes}
 	d.cmd.Stdout, d.cmd.Stderr = printed, printed

@@ -94,6 +94,9 @@ var jobs = map[string]func(args []string) (*engine.Job, error){
 		csvio.Write(engine.Range(job, 9, 1), "out")
 		return job, nil
 	},
+	"credentials": func([]string) (*engine.Job, error) {
+		return nil, fmt.Errorf("key %q, token %q", os.Getenv("AWS_ACCESS_KEY_ID"), os.Getenv("AWS_SESSION_TOKEN"))
+	},
 	"panics":  func([]string) (*engine.Job, error) { panic("out of luck") },
 	"goexit":  func([]string) (*engine.Job, error) { new(testing.T).FailNow(); return nil, nil },
 	"nothing": func([]string) (*engine.Job, error) { return nil, nil },
@@ -236,6 +239,14 @@ func TestDescribeFailures(t *testing.T) {
 }
 
 // TestDescribeUsage gives wrong arguments, and asks for help.
+func TestOwnCredentials(t *testing.T) {
+	t.Setenv("AWS_SESSION_TOKEN", "of the shell")
+	_, err := Job(t.Context(), Config{Path: "credentials", Env: []string{"AWS_ACCESS_KEY_ID=own"}, Timeout: testTimeout})
+	if err == nil || !strings.Contains(err.Error(), `key "own", token ""`) {
+		t.Error(err)
+	}
+}
+
 func TestDescribeUsage(t *testing.T) {
 	_, printed, err := describes(t, "usage", "--output", "x")
 	var usage *UsageError

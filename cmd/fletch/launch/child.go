@@ -17,6 +17,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/credentials"
 	"fletch/internal/describe"
 	"fletch/local"
 )
@@ -45,7 +46,7 @@ func start(ctx context.Context, p program, config Config) (*child, error) {
 	c.cmd.Args[0] = p.name
 	c.cmd.Stdin, c.cmd.Stdout, c.cmd.Stderr = os.Stdin, os.Stdout, os.Stderr
 	c.cmd.ExtraFiles = []*os.File{status}
-	c.cmd.Env = append(append(os.Environ(), config.Env...), local.StatusEnv+"="+strconv.Itoa(statusFD))
+	c.cmd.Env = append(append(credentials.Inherited(os.Environ(), config.Env), config.Env...), local.StatusEnv+"="+strconv.Itoa(statusFD))
 	// SIGTERM lets an orphaned child clean up: local.Main cancels the job and does not wait for functions that hang.
 	c.cmd.SysProcAttr = &syscall.SysProcAttr{Pdeathsig: syscall.SIGTERM}
 	err = c.cmd.Start()

@@ -3,6 +3,7 @@ package launch
 import (
 	"errors"
 	"os/exec"
+	"runtime"
 	"strconv"
 	"strings"
 	"testing"
@@ -33,5 +34,19 @@ func TestEndWhilePublishing(t *testing.T) {
 		if err == nil || !strings.HasSuffix(err.Error(), "_SUCCESS contains words-1f in "+output) || errors.Is(err, ErrInterrupted) != test.interrupted {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// TestOwnCredentials starts a job with its own key in a shell that has a session token.
+func TestOwnCredentials(t *testing.T) {
+	t.Setenv("AWS_SESSION_TOKEN", "of the shell")
+	script := `test "$AWS_ACCESS_KEY_ID/$AWS_SESSION_TOKEN" = own/`
+	c, err := start(t.Context(), program{path: "/bin/sh", name: "sh", args: []string{"-c", script}}, Config{Env: []string{"AWS_ACCESS_KEY_ID=own"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer runtime.UnlockOSThread()
+	if err := errors.Join(<-c.ended, c.status.Close()); err != nil {
+		t.Errorf("%s: %v", script, err)
 	}
 }
