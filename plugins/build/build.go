@@ -138,7 +138,7 @@ func (b *builder) withItsProgram(ctx context.Context, engine string) (*Job, erro
 	flags := []string{"-trimpath", "-gcflags=all=-dwarf=false"} // as the Makefile compiles fletch, so that the build cache serves both
 	program := filepath.Join(b.config.Dir, "program")
 	if err := b.compile(ctx, flags, program, programPackage); err != nil {
-		return nil, fmt.Errorf("build the program that runs the job: %w", err)
+		return nil, b.linked.blame(fmt.Errorf("build the program that runs the job: %w", err))
 	}
 	path, err := b.plugin(ctx, flags, &plugins.Manifest{})
 	return &Job{Plugin: path, Program: program, Final: true}, err
@@ -151,7 +151,7 @@ const programPackage = "fletch/cmd/executor"
 func (b *builder) plugin(ctx context.Context, flags []string, m *plugins.Manifest) (path string, err error) {
 	shared := filepath.Join(b.config.Dir, "shared.so")
 	if err := b.compile(ctx, append([]string{"-buildmode=plugin"}, flags...), shared, b.job.Pattern); err != nil {
-		return "", b.work.vendored(b.job.Failed(err))
+		return "", b.work.vendored(b.linked.blame(b.job.Failed(err)))
 	}
 	now, err := hashes(b.work.engine, b.linked.shared)
 	if err != nil {

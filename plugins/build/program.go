@@ -20,7 +20,7 @@ var commonEnv = []string{
 // fits tells whether a program with these sources of Fletch, which is built as this is, can open the job's plugin. It can if both are built
 // from the same sources, by the same Go, with the same versions of other modules.
 func (b *builder) fits(this *plugins.Build) bool {
-	if this.Settings["CGO_ENABLED"] != "1" {
+	if this.Settings["CGO_ENABLED"] != "1" || b.linked.unshared {
 		return false
 	}
 	for path, hash := range b.linked.shared {

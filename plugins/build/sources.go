@@ -2,13 +2,11 @@ package build
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
-	"strings"
 
 	"fletch"
 	"fletch/plugins"
@@ -101,36 +99,4 @@ func hashes(dir string, packages map[string]string) (map[string]string, error) {
 		found[path] = hash
 	}
 	return found, nil
-}
-
-// linked is what a job links that its plugin shares with the program that opens it.
-type linked struct {
-	shared  map[string]string // Fletch's packages, with the hashes of their sources
-	modules map[string]string // the versions of other modules; empty for one that is replaced
-}
-
-// list asks the go tool what the job links.
-func (b *builder) list(ctx context.Context) (*linked, error) {
-	const format = "{{.ImportPath}} {{with .Module}}{{.Path}} {{if not .Replace}}{{.Version}}{{end}}{{end}}"
-	out, err := b.tool.Run(ctx, b.job.WorkDir, "list", "-deps", "-f", format, "--", b.job.Pattern)
-	if err != nil {
-		if ctx.Err() != nil {
-			return nil, err
-		}
-		return nil, b.work.vendored(b.job.Failed(err))
-	}
-	l := &linked{modules: map[string]string{}}
-	shared := map[string]string{}
-	for line := range strings.Lines(string(out)) {
-		fields := strings.Fields(line)
-		_, known := plugins.Shared()[fields[0]]
-		switch {
-		case known, strings.HasPrefix(fields[0], "fletch/") && !b.work.main: // in Fletch's own module, others are the job's
-			shared[fields[0]] = ""
-		case len(fields) > 1:
-			l.modules[fields[1]] = strings.Join(fields[2:], "")
-		}
-	}
-	l.shared, err = hashes(b.work.engine, shared)
-	return l, err
 }
