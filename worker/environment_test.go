@@ -38,3 +38,19 @@ func TestShippedFiles(t *testing.T) {
 		t.Errorf("the plugin and the files were fetched %d times", b.master.fetches)
 	}
 }
+
+// TestOwnCredentials runs a job with its own key on a worker that has a session token.
+func TestOwnCredentials(t *testing.T) {
+	t.Setenv("AWS_SESSION_TOKEN", "of-the-worker")
+	t.Setenv("AWS_REGION", "eu-west-1")
+	b := newBench(t, nil)
+	s := b.master.session()
+	own := &api.Environment{Variables: [][]byte{[]byte("AWS_ACCESS_KEY_ID=own"), []byte("AWS_SECRET_ACCESS_KEY=own")}}
+	s.send(&api.MasterMessage{Message: &api.MasterMessage_Job{Job: &api.JobOrder{Job: "own", Plugin: b.plugin, Args: []string{"environment", "ok"}, Environment: own}}})
+	s.start("own", "own_0", 0)
+	succeeded(t, s.end("own_0"))
+	text := b.logged("own", "environment").Text
+	if strings.Contains(text, "of-the-worker") || !strings.Contains(text, "AWS_ACCESS_KEY_ID=own") || !strings.Contains(text, "AWS_REGION=eu-west-1") {
+		t.Error(text)
+	}
+}
