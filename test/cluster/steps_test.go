@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 
 	"fletch/test/harness"
@@ -48,6 +49,12 @@ func TestConnectors(t *testing.T) {
 	fletch.Kill(t, c.Leader(t).PID, c.Workers[0].PID, c.Workers[1].PID)
 	commit()
 	harness.Must(t, c.Up())
+	wantOneNewPlan(t, c, id, dir)
+}
+
+// wantOneNewPlan waits for a run of the job connected that has lost a plan, and checks its result.
+func wantOneNewPlan(t *testing.T, c *harness.Cluster, id, dir string) {
+	t.Helper()
 	c.Run(t, 0, "job", "wait", "--quiet", id)
 	harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	text, err := os.ReadFile(dir + "/result")
@@ -61,6 +68,36 @@ func TestConnectors(t *testing.T) {
 	if j := c.Job(t, id); len(plans) != 1 || len(numbers) != 8000 || lines != 8000 || !strings.Contains(fmt.Sprint(j.Events), "numbers is planned again") {
 		t.Errorf("the result has %d lines with %d numbers of %d plans, after %v", lines, len(numbers), len(plans), j.Events)
 	}
+}
+
+// TestReleaseAndRollback loses what a job has read after its plan was released, and cancels a job whose commit rolls back.
+func TestReleaseAndRollback(t *testing.T) {
+	t.Parallel()
+	one := size
+	one.Masters, one.Workers = 1, 1
+	c, dir := fletch.Cluster(t, one), t.TempDir()
+	writing, write := gate(t, dir, "write")
+	id := c.Detach(t, plugin(t, "connected"), dir)
+	writing()
+	plans, err := filepath.Glob(dir + "/plan-*")
+	harness.Must(t, err)
+	lock, err := os.Open(plans[0])
+	harness.Must(t, err)
+	harness.Await(t, func() error { return syscall.Flock(int(lock.Fd()), syscall.LOCK_SH|syscall.LOCK_NB) })
+	harness.Must(t, lock.Close())
+	fletch.Kill(t, c.Workers[0].PID)
+	write()
+	harness.Must(t, c.Up())
+	wantOneNewPlan(t, c, id, dir)
+
+	dir = t.TempDir()
+	harness.Must(t, os.WriteFile(dir+"/locked", nil, 0o600))
+	id = c.Detach(t, plugin(t, "connected"), dir)
+	harness.Eventually(t, "the job says why it waits", func() bool { return strings.Contains(c.Job(t, id).Waits, "the log is locked") })
+	harness.Eventually(t, "its log says so", func() bool { return strings.Contains(c.Run(t, 0, "job", "logs", id).Stdout, "the log is locked") })
+	c.Run(t, 0, "job", "cancel", id)
+	c.Run(t, 5, "job", "wait", "--quiet", id)
+	harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 }
 
 // TestWithoutWorkers cancels and submits jobs while no worker is up.

@@ -59,7 +59,10 @@ func Job(args []string) (*engine.Job, error) {
 	connector.Write(engine.Repartition(numbers, 3), connector.Sink[string, string]{
 		Name:  "a log",
 		Begin: func(_ context.Context, id string) error { return os.MkdirAll(staging(id), 0o700) },
-		Write: func(_ context.Context, id, attempt string, lines iter.Seq[string]) (string, error) {
+		Write: func(ctx context.Context, id, attempt string, lines iter.Seq[string]) (string, error) {
+			if err := gate(ctx, dir, "write"); err != nil {
+				return "", err
+			}
 			var text []byte
 			for line := range lines {
 				text = fmt.Appendln(text, line)
@@ -67,6 +70,9 @@ func Job(args []string) (*engine.Job, error) {
 			return attempt, os.WriteFile(filepath.Join(staging(id), attempt), text, 0o600)
 		},
 		Commit: func(ctx context.Context, id string, attempts []string) (err error) {
+			if _, err := os.Stat(filepath.Join(dir, "locked")); err == nil {
+				return connector.RolledBack(errors.New("the log is locked"))
+			}
 			var all []byte
 			for _, attempt := range attempts {
 				text, unread := os.ReadFile(filepath.Join(staging(id), attempt))
