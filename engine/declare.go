@@ -3,7 +3,7 @@ package engine
 import (
 	"errors"
 	"runtime/debug"
-	"sync/atomic"
+	"sync"
 	"time"
 
 	"fletch/engine/exec"
@@ -13,22 +13,31 @@ import (
 // errExited is the error if a job's function ended its goroutine.
 var errExited = errors.New("the function called runtime.Goexit (as t.Fatal does); return an error instead")
 
-// declaredAt is the time that DeclareAt was given, while it runs. NewJob reads it there, because a job's function can't pass it on.
-var declaredAt atomic.Pointer[time.Time]
+// untraced is held while a time applies to anyGoroutine.
+var untraced sync.Mutex
 
-// submission returns when the job that is being made was submitted.
-func submission() time.Time {
-	if at := declaredAt.Load(); at != nil {
-		return *at
-	}
-	return time.Now().Round(0).UTC()
-}
-
-// DeclareAt is Declare for a job that was submitted at another time: see Job.Submitted. A process must not call it for two jobs at once.
+// DeclareAt is Declare for a job that was submitted at another time: see Job.Submitted. Jobs that other goroutines make meanwhile keep their
+// own times, provided that the function calls NewJob itself, or in a goroutine that it starts directly.
 func DeclareAt(declare func(args []string) (*Job, error), args []string, submitted time.Time) (*Job, error) {
 	submitted = submitted.Round(0).UTC()
-	declaredAt.Store(&submitted)
-	defer declaredAt.Store(nil)
+	job, err := Declare(func(args []string) (*Job, error) {
+		self, _ := goroutineIDs()
+		defer setSubmission(self, submitted)()
+		return declare(args)
+	}, args)
+	if job != nil {
+		job.declare = declare
+	}
+	if err != nil || job.submitted.Equal(submitted) {
+		return job, err
+	}
+	if !job.readTime.Load() {
+		return job.At(submitted)
+	}
+	// The job was made by a goroutine that can't be traced to the function.
+	untraced.Lock()
+	defer untraced.Unlock()
+	defer setSubmission(anyGoroutine, submitted)()
 	return Declare(declare, args)
 }
 

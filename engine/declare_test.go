@@ -5,7 +5,9 @@ import (
 	"runtime"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
+	"time"
 
 	"fletch/engine"
 	"fletch/engine/exec"
@@ -45,6 +47,54 @@ func TestDeclare(t *testing.T) {
 				t.Errorf("the frames are missing in %v", err)
 			}
 		})
+	}
+}
+
+// TestDeclareAtIsIsolated declares jobs at once, and makes an unrelated job meanwhile.
+func TestDeclareAtIsIsolated(t *testing.T) {
+	var entered, declared sync.WaitGroup
+	proceed, began := make(chan struct{}), time.Now().Round(0)
+	for depth := range 2 {
+		entered.Add(1)
+		declared.Go(func() {
+			declareAtDepth(t, depth, func() {
+				entered.Done()
+				<-proceed
+			})
+		})
+	}
+	entered.Wait()
+	if at := engine.NewJob("unrelated").Submitted(); at.Before(began) {
+		t.Errorf("an unrelated job was submitted at %v", at)
+	}
+	close(proceed)
+	declared.Wait()
+	declareAtDepth(t, 2, func() {})
+}
+
+// declareAtDepth declares a job whose function calls first, and then makes the job so many nested goroutines away.
+func declareAtDepth(t *testing.T, depth int, first func()) {
+	var job *engine.Job
+	var got time.Time
+	var descend func(left int)
+	descend = func(left int) {
+		if left == 0 {
+			job = engine.NewJob("old")
+			got = job.Submitted()
+			return
+		}
+		var child sync.WaitGroup
+		child.Go(func() { descend(left - 1) })
+		child.Wait()
+	}
+	want := time.Date(2001+depth, 1, 1, 0, 0, 0, 0, time.UTC)
+	_, err := engine.DeclareAt(func([]string) (*engine.Job, error) {
+		first()
+		descend(depth)
+		return job, nil
+	}, nil, want)
+	if err != nil || !got.Equal(want) {
+		t.Errorf("at depth %d the job was submitted at %v, want %v: %v", depth, got, want, err)
 	}
 }
 
