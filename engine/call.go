@@ -63,9 +63,11 @@ func Final(err error) error {
 
 // RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate limit with this one
 // pause for d, in the whole cluster. If the call has limits with a key, only those pause. If it has no limit, the operator pauses. The call is
-// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all. If
-// the service refuses all calls for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do.
-// RetryAfter returns nil if err is nil.
+// then made again, which does not count as an attempt. It fails for good once it has been told to wait for more than an hour in all.
+//
+// A request that the service keeps refusing while others succeed stops pausing them, and fails alone. If the service refuses all calls
+// for more than an hour, or says that it will, the job fails; with a key, only the requests of that key do. docs/guide/calls.md has the
+// details. RetryAfter returns nil if err is nil.
 func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
@@ -74,8 +76,9 @@ func RetryAfter(err error, d time.Duration) error {
 }
 
 // IdempotencyKey returns 32 hexadecimal digits that identify the call whose context ctx is, or an empty string for another context. They
-// follow from the operator's name and version and from the request, so they are the same in every attempt and in every job. The key of a
-// batch follows from all its requests: see IdempotencyKeys.
+// follow from the request and from CallOptions.Name and Version, so they are the same in every attempt and in every job. Without a Name
+// they depend on the job's name and on the number of operators before the Call, and the job warns. The key of a batch follows from all its
+// requests: see IdempotencyKeys.
 func IdempotencyKey(ctx context.Context) string { return exec.CallKey(IdempotencyKeys(ctx)) }
 
 // IdempotencyKeys returns the key of each request of a CallBatch. Prefer them to the key of the batch if the service allows it, because a
@@ -116,7 +119,7 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 
 	c.Node, c.Count, c.Requests, c.Counts = requests.node, count.node, requests.typ, count.typ
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
-	c.Timeout, c.Attempts, c.MaxFailed = opts.Timeout, opts.Attempts, opts.MaxFailed
+	c.Unnamed, c.Timeout, c.Attempts, c.MaxFailed = opts.Name == "", opts.Timeout, opts.Attempts, opts.MaxFailed
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
 	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount

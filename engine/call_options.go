@@ -22,7 +22,8 @@ type CallOptions[T any] struct {
 	// Attempts is how often a call is made before it fails for good. The pauses begin at about 0.2 s and double, up to 30 s. Default: 6.
 	Attempts int
 	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as soon as that is
-	// clear. Default: 0.5 if the failures reach an output, and otherwise none.
+	// clear. Unless it is 1, the job also fails if all requests without a saved result do, except in a run that repeats an earlier one.
+	// Default: 0.5 if the failures reach an output, and otherwise none.
 	MaxFailed float64
 
 	// Saved is a directory, or a prefix in an object store. Results are saved in Saved/Name/Version while the job runs, and requests

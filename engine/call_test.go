@@ -1,6 +1,7 @@
 package engine_test
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -314,7 +315,7 @@ func TestCallRetries(t *testing.T) {
 			}
 			return nil
 		}}
-		results, failures, done, err := callRange(t.Context(), t, 20, s, options{Attempts: 3, Timeout: 5 * time.Second})
+		results, failures, done, err := callRange(t.Context(), t, 20, s, options{Name: "text", Attempts: 3, Timeout: 5 * time.Second})
 		if want := slices.Concat([]string{"0", "1"}, texts(20)[7:]); err != nil || !slices.Equal(results, want) {
 			t.Fatalf("results %v, want %v: %v", results, want, err)
 		}
@@ -729,6 +730,71 @@ func TestSavedResults(t *testing.T) {
 		wantError(t, err, file)
 		s.calledOnce(t, 0)
 	})
+}
+
+// TestReusedResultsHideNoOutage runs jobs one after another with the same saved results.
+func TestReusedResultsHideNoOutage(t *testing.T) {
+	opts := options{Name: "text", Saved: t.TempDir(), Tasks: 2}
+	missing, expired := engine.Final(errors.New("no such item")), engine.Final(errors.New("the key has expired"))
+	unauthorized := &exec.CallError{Err: expired, Final: true, Unauthorized: true}
+	for _, c := range []struct {
+		name      string
+		requests  int64
+		maxFailed float64
+		all       error // of every call; otherwise every tenth item is missing
+		fails     bool
+	}{
+		{"the first run", 100, 0, nil, false},
+		{"the same input", 100, 0, nil, false},
+		{"the same input without credentials", 100, 0, unauthorized, true},
+		{"new requests fail", 105, 0, expired, true},
+		{"they fail again", 105, 0, expired, true},
+		{"that is expected", 105, 1, expired, false},
+		{"new requests succeed", 105, 0, nil, false},
+		{"that input again", 105, 0, nil, false},
+	} {
+		s := &service{fail: func(_ context.Context, r int64, _ int) error {
+			return cmp.Or(c.all, map[bool]error{true: missing}[r%10 == 0])
+		}}
+		opts.MaxFailed = c.maxFailed
+		_, _, _, err := callRange(t.Context(), t, c.requests, s, opts)
+		if (err != nil) != c.fails || c.fails && !strings.Contains(err.Error(), "requests without a saved result have failed") {
+			t.Errorf("%s: %v", c.name, err)
+		}
+	}
+}
+
+// TestCallWaitsForAnEarlierAttempt has a service that reports work in progress for longer than the attempts would last, and for ever.
+func TestCallWaitsForAnEarlierAttempt(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		began := time.Now()
+		s := &service{fail: func(_ context.Context, r int64, _ int) error {
+			if r == 1 || time.Since(began) < 50*time.Second {
+				return &exec.InProgressError{Err: errors.New("in use")}
+			}
+			return nil
+		}}
+		if _, failures, _, err := callRange(t.Context(), t, 2, s, options{}); err != nil || !slices.Equal(failures, []string{"1 in use"}) {
+			t.Error(failures, err)
+		}
+	})
+}
+
+func TestKeysWithoutANameWarn(t *testing.T) {
+	ignoresKey := func(context.Context, int64) (string, error) { return "", nil }
+	for _, c := range []struct {
+		name  string
+		f     func(context.Context, int64) (string, error)
+		warns int
+	}{{"", new(service).call, 1}, {"text", new(service).call, 0}, {"", ignoresKey, 0}} {
+		job := engine.NewJob("calls")
+		results, _ := engine.Call(engine.Range(job, 0, 100), c.f, options{Name: c.name})
+		textio.Write(results, t.TempDir()+"/out")
+		done, err := local.Run(t.Context(), job, local.Config{})
+		if err != nil || strings.Count(fmt.Sprint(done.Warnings), "without a Name") != c.warns {
+			t.Errorf("with the name %q the warnings are %q: %v", c.name, done.Warnings, err)
+		}
+	}
 }
 
 type richRequest struct {

@@ -18,10 +18,11 @@ import (
 //
 //  1. It groups its requests with the saved results of its range, passes on those that it finds, and puts the other requests into a backlog,
 //     in the order of their keys (call_saved.go). Only this step needs a seat in the memory pool.
-//  2. It starts a goroutine for each call (call_dispatch.go, call_retry.go, call_limits.go), and passes on the outcomes as they come.
-//     The goroutines save their results (call_saver.go).
+//  2. It starts a goroutine for each call (call_dispatch.go, call_retry.go, call_limits.go, call_refusals.go), and passes on the
+//     outcomes as they come. The goroutines save their results (call_saver.go).
 //
-// The next stage sorts the outcomes into the order of the input (call_answers.go), so no call waits for an earlier one.
+// The next stage sorts the outcomes into the order of the input (call_answers.go), so no call waits for an earlier one. It also
+// checks how many have failed (call_tally.go).
 type Call struct {
 	// The nodes: the exchange of the requests, those of CallCount and CallTally, and the dataset of the failures.
 	Node, Count, Tally, Failures int
@@ -32,6 +33,7 @@ type Call struct {
 	Func          CallFunc
 	Batch         int // the most requests of a call
 	Name, Version string
+	Unnamed       bool // Name is made of the job's name and Node
 	Limits        []CallLimit
 	Timeout       time.Duration
 	Attempts      int

@@ -15,6 +15,7 @@ import (
 type outcome struct {
 	number          int64 // in the input
 	first           bool  // no earlier outcome has an equal request
+	earlier         bool  // an earlier run has saved the result; for a failure: an earlier run had the same input
 	request, result unsafe.Pointer
 	err             error // if it is set, there is no result
 }
@@ -93,49 +94,9 @@ func errorText(err error) string {
 	return strings.ToValidUTF8(cut(mask.Own().Text(fmt.Sprint(err)), maxErrorText), "\uFFFD")
 }
 
-// CallTally counts the different requests of one task.
-type CallTally struct {
-	Requests, Failed int64
-	// First is the number of the first request that has failed, and Error its error.
-	First int64
-	Error string
-}
-
-func (a *CallTally) add(b CallTally) {
-	if b.Failed > 0 && (a.Failed == 0 || b.First < a.First) {
-		a.First, a.Error = b.First, b.Error
-	}
-	a.Requests, a.Failed = a.Requests+b.Requests, a.Failed+b.Failed
-}
-
-// WriteTally returns the stream that counts outcomes.
-func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
-	var tally CallTally
-	return Stream{Consume: func(v Vector) bool {
-		switch o := (*outcome)(v.First); {
-		case !o.first:
-		case o.err == nil:
-			tally.Requests++
-		default:
-			tally.add(CallTally{1, 1, o.number, errorText(o.err)})
-		}
-		return true
-	}, Finish: func() error { return writeOne(t, c.Tally, port, c.Tallies, unsafe.Pointer(&tally)) }}
-}
-
 // Check returns the stream that feeds the values of numbered records to another stream. It first fails the job if too many calls have failed.
 func (c *Call) Check(t *Task, node int, from, typ *Type, to Stream) Stream {
-	var all CallTally
-	tallies := ReadSideInput(t, c.Tally, c.Tallies)
-	for _, one := range unsafe.Slice((*CallTally)(tallies.First), tallies.Len) {
-		all.add(one)
-	}
-	if share := c.tolerance(t); float64(all.Failed) > share*float64(all.Requests) {
-		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, fmt.Sprint(all.Requests), share), all.Error)}))
-	}
-	if all.Failed > 0 && !t.Sampled {
-		t.Warnings.Add(c.Node, fmt.Sprintf("%v: %d of %d different requests have failed, the first one with: %s", t.program[c.Node], all.Failed, all.Requests, all.Error))
-	}
+	c.checkTally(t)
 	out := newOutput(t, node, typ, to)
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node
@@ -147,9 +108,4 @@ func (c *Call) Check(t *Task, node int, from, typ *Type, to Stream) Stream {
 		}
 		return out.flush()
 	}}
-}
-
-// tooManyFailures begins the error of a job whose calls fail too often. One of their errors follows.
-func tooManyFailures(failed int64, requests string, share float64) string {
-	return fmt.Sprintf("%d of %s requests have failed, more than the %.4g%% that MaxFailed allows; one of them with", failed, requests, 100*share)
 }

@@ -42,6 +42,7 @@ type call struct {
 	more     bool      // the backlog may have more records that are equal to the last request
 	bytes    int64
 	deadline atomic.Int64 // while the function runs: when its context ends, as time since dispatcher.began; otherwise zero
+	usesKeys atomic.Bool  // the function has asked for its idempotency keys
 
 	called  bool // the function has been called
 	queued  bool // it counts in dispatcher.queued
@@ -60,6 +61,9 @@ type dispatcher struct {
 	room    int64 // the limit of bytes
 	result  *layout.Layout
 
+	compared, sameInput bool // see compareInput
+	warnedOfKeys        bool
+
 	// The goroutines of the calls use the rest.
 	saver    *saver           // nil if no results are saved
 	bucket   ratelimit.Bucket // pauses all calls of the operator
@@ -68,9 +72,12 @@ type dispatcher struct {
 	starting context.Context //nolint:containedctx // no function is called after it has ended
 	running  context.Context //nolint:containedctx // the parent of the functions' contexts
 	queued   atomic.Int64    // calls that wait for a permit
-	inLine   atomic.Int64    // calls that wait for their key without a permit; they count against room
+	inLine   atomic.Int64    // calls that wait without a permit, for their key or after a refusal; they count against room
 	pausing  atomic.Int64    // calls that wait for a retry
-	charged  atomic.Int64    // the costs of the first calls: see warmUp
+	refused  atomic.Int64    // calls that the service refuses persistently
+	drained  atomic.Bool     // see refusal
+	stalled  atomic.Bool
+	charged  atomic.Int64 // the costs of the first calls: see warmUp
 	calls    sync.WaitGroup
 	idle     chan *call // reaches a goroutine that has no call; unbuffered, closed when the task starts no more
 	inbox    inbox
@@ -132,10 +139,16 @@ func (d *dispatcher) run() (err error) {
 
 // startCalls starts goroutines until some wait for permits, so that a permit is used again at once. During an outage calls pause and leave
 // their permits to others, so their number is limited too. Otherwise the whole input would use up its attempts.
+// Calls that are refused again and again must not fill the queue, or no other request would be tried.
 func (d *dispatcher) startCalls() {
-	for d.next != nil && !d.blocked && d.queued.Load() < d.mostQueued() && d.pausing.Load() < 4*int64(d.permits) &&
-		(d.bytes+stackBytes*d.inLine.Load() < d.room || len(d.active) == 0) {
+	for {
+		stalled := d.next == nil || d.blocked || d.bytes+stackBytes*d.inLine.Load() >= d.room && len(d.active) > 0
+		d.stalled.Store(stalled)
+		if stalled || d.queued.Load() >= d.mostQueued()+min(d.refused.Load(), fewCalls) || d.pausing.Load() >= 4*int64(d.permits) {
+			return
+		}
 		c := d.take()
+		d.drained.Store(d.next == nil)
 		d.active[c] = struct{}{}
 		d.bytes += c.bytes
 		d.task.Share.Must(c.bytes)
@@ -206,8 +219,12 @@ func (d *dispatcher) finish(c *call) error {
 		if err := d.tolerate(c); err != nil {
 			return err
 		}
+		if err := d.compareInput(); err != nil {
+			return err
+		}
 		d.warnOfPanic(c.err)
 	}
+	d.warnOfKeys(c)
 	for i, numbers := range c.numbers {
 		for k, number := range numbers {
 			if err := d.answer(c, i, number, k == 0); err != nil {
@@ -222,13 +239,14 @@ func (d *dispatcher) finish(c *call) error {
 			}
 		}
 		d.blocked = false
+		d.drained.Store(d.next == nil)
 	}
 	return nil
 }
 
 // answer passes on the outcome of request i of a call for one record of the input.
 func (d *dispatcher) answer(c *call, i int, number int64, first bool) error {
-	t, o := d.task, outcome{number: number, first: first, request: c.requests.At(i), err: c.err}
+	t, o := d.task, outcome{number: number, first: first, earlier: c.err != nil && d.sameInput, request: c.requests.At(i), err: c.err}
 	t.advance()
 	switch counts := &t.Progress.Calls; {
 	case c.err != nil:

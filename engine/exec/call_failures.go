@@ -5,6 +5,8 @@ import (
 	"fmt"
 	"math"
 	"strings"
+
+	"fletch/engine/coro"
 )
 
 // tolerate returns an error if the job fails because a call has failed.
@@ -23,6 +25,26 @@ func (d *dispatcher) tolerate(c *call) error {
 		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, fmt.Sprint("a sample of ", begun), d.tolerance), c.err)})
 	}
 	return nil
+}
+
+// compareInput finds out whether an earlier run had the same input. Only a task with failures needs to know.
+func (d *dispatcher) compareInput() error {
+	if d.saver == nil || d.compared {
+		return nil
+	}
+	t := d.task
+	isNew, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (bool, error) { return d.saver.store.IsNew(t.Context, d.numbers.digest) }))
+	d.compared, d.sameInput = true, !isNew
+	return t.withOperator(err)
+}
+
+// warnOfKeys warns once if the function uses idempotency keys that an edit of the job would change.
+func (d *dispatcher) warnOfKeys(c *call) {
+	if d.Unnamed && !d.warnedOfKeys && c.usesKeys.Load() {
+		d.warnedOfKeys = true
+		d.task.Warnings.Add(d.Node, fmt.Sprintf("%v: without a Name, the idempotency keys change if the job is renamed or an earlier operator is added or removed: "+
+			"set CallOptions.Name when no request has to be repeated, because that changes them too", d.program[d.Node]))
+	}
 }
 
 // warnOfPanic says where the function has panicked. Among the errors of a service, such a bug would go unnoticed.

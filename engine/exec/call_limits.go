@@ -9,6 +9,7 @@ import (
 	"time"
 	"unsafe"
 
+	"fletch/internal/backoff"
 	"fletch/internal/ratelimit"
 )
 
@@ -31,6 +32,8 @@ const (
 	warmUp = time.Second
 	// turnsFor is for how long the calls that have a turn can use a key's rate. It covers a round trip to the leader.
 	turnsFor = 50 * time.Millisecond
+	// longestWaitAlone limits the time between the attempts at a refused request while the task has other calls to start.
+	longestWaitAlone = 10 * time.Minute
 )
 
 // errRefused fails the job. Failing only the request would send the rest of the input to a service whose quota is used up.
@@ -41,10 +44,10 @@ type callLimits struct {
 	charges []ratelimit.Charge
 	pauses  []ratelimit.Bucket // if the service asks for a pause
 	line    *callLine
-	paused  time.Duration // what the service has asked for, in all
+	refused refusedCall
 }
 
-// limitsOf returns the limits of a call. The caller must leave their line.
+// limitsOf returns the limits of a call. The caller must call leave.
 func (d *dispatcher) limitsOf(c *call) (l callLimits, err error) {
 	l.charges = append(make([]ratelimit.Charge, 0, 1+len(d.Limits)), ratelimit.Charge{Bucket: d.bucket})
 	keyed := slices.ContainsFunc(d.Limits, func(l CallLimit) bool { return l.Key != nil })
@@ -78,6 +81,15 @@ func (d *dispatcher) limitsOf(c *call) (l callLimits, err error) {
 	}
 	l.line = d.task.Calls.join(l.pauses[0], turns)
 	return l, nil
+}
+
+// leave undoes limitsOf when the call has ended.
+func (d *dispatcher) leave(l *callLimits) {
+	if l.refused.count >= persistent {
+		d.refused.Add(-1)
+	}
+	l.line.refusals.forget(&l.refused)
+	d.task.Calls.leave(l.line)
 }
 
 // cost returns for how long a call uses up the limit.
@@ -181,23 +193,49 @@ func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
 	}
 }
 
-// pause pauses the calls that share the limits of one that the service has refused. It returns an error if waiting is no longer worthwhile.
-func (d *dispatcher) pause(l *callLimits, refusal *CallError, err error) error {
-	long := refusal.After > ratelimit.MaxPause-l.line.refusedFor()
-	if long && l.line.turns == nil {
-		return fmt.Errorf("%w: %w (run the job again later; if only some requests are refused, give a rate limit a Key, or make their errors Final)", errRefused, err)
+// pause handles a call's refusal, usually by pausing all calls that share its limits. It returns for how long the call has to wait by itself
+// instead, or an error if waiting is no longer worthwhile.
+func (d *dispatcher) pause(l *callLimits, pause time.Duration, err error) (alone time.Duration, _ error) {
+	v := l.line.refusals.judge(&l.refused, refusal{
+		now: time.Now(), pause: pause, calls: int(l.line.users.Load()), drained: d.drained.Load(), stalled: d.stalled.Load(),
+	})
+	if l.refused.count == persistent {
+		d.refused.Add(1)
 	}
-	if long || refusal.After > ratelimit.MaxPause-l.paused {
-		if err = fmt.Errorf("the service has asked to wait for more than an hour: %w", err); long {
+	switch {
+	case v == failAlone:
+		return 0, fmt.Errorf("the service keeps refusing this request, but has answered others: %w", err)
+	case v == failAll && l.line.turns == nil:
+		return 0, fmt.Errorf("%w: %w (run the job again later; if only some requests are refused, give a rate limit a Key, or make their errors Final)", errRefused, err)
+	case v == failAll || v == failLate:
+		if err = fmt.Errorf("the service has asked to wait for more than an hour: %w", err); v == failAll {
 			l.line.refused.Store(&err)
 		}
-		return err
+		return 0, err
 	}
-	if l.paused += refusal.After; d.task.Calls.pauseLogged.due() {
-		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", refusal.After, "error", errorText(err))
+	if d.task.Calls.pauseLogged.due() {
+		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", pause, "error", errorText(err), "alone", v == waitAlone)
+	}
+	if v == waitAlone {
+		return pause, nil
 	}
 	for _, bucket := range l.pauses {
-		d.task.Limits.Pause(bucket, refusal.After)
+		d.task.Limits.Pause(bucket, pause)
 	}
-	return nil
+	return 0, nil
+}
+
+// waitAlone delays a refused call for at least the pause that the service has asked for. The delay grows with the time since the first
+// refusal, and faster while the task has other calls to start, so that hopeless requests use up little of a rate limit.
+func (d *dispatcher) waitAlone(c *refusedCall, pause time.Duration) error {
+	began := time.Now()
+	d.inLine.Add(1)
+	defer d.inLine.Add(-1)
+	defer d.countWait(began)
+	age := began.Sub(c.first)
+	err := backoff.Sleep(d.starting, max(pause, min(age/16, longestRetryPause)))
+	for err == nil && !d.stalled.Load() && time.Since(began) < min(age, longestWaitAlone) {
+		err = backoff.Sleep(d.starting, time.Second)
+	}
+	return err
 }

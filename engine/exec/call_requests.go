@@ -46,10 +46,7 @@ const keyBytes = 16
 
 // WriteRequests returns the stream that sends each record to the task that owns its key. Keys are stored data: see docs/format/saved.md.
 func (c *Call) WriteRequests(t *Task, port Port, partitions int) Stream {
-	request, err := TypeOf(c.Request)
-	t.check(err) // cannot fail: jobs with types that have no columns do not run
-	keyer, err := batch.RowKeyerOf(c.Request)
-	t.check(err)
+	request, keyer := c.requestKeyer(t)
 	e, concurrency := newEncoder(t, c.Node, port, c.Requests), t.program[c.Node].Calls.Concurrency
 	e.flushOnLoaded()
 	head, hashed := requestHead{Place: c.place(t)}, []byte(c.Name+"\x00"+c.Version+"\x00")
@@ -69,6 +66,14 @@ func (c *Call) WriteRequests(t *Task, port Port, partitions int) Stream {
 	})}
 }
 
+func (c *Call) requestKeyer(t *Task) (*Type, batch.RowKeyer) {
+	request, err := TypeOf(c.Request)
+	t.check(err) // cannot fail: jobs with types that have no columns do not run
+	keyer, err := batch.RowKeyerOf(c.Request)
+	t.check(err)
+	return request, keyer
+}
+
 func (c *Call) place(t *Task) int64 { return int64(binary.BigEndian.Uint64(t.place(c.Node))) }
 
 // keyPrefix returns the first eight bytes of a key. It returns false if the text is not a key.
@@ -85,6 +90,7 @@ type callKeysKey struct{}
 // CallKeys returns the keys of the requests of the call whose context ctx is.
 func CallKeys(ctx context.Context) []string {
 	if c, ok := ctx.Value(callKeysKey{}).(*call); ok {
+		c.usesKeys.Store(true)
 		return slices.Clone(c.keys)
 	}
 	return nil
@@ -99,23 +105,43 @@ func CallKey(keys []string) string {
 	return hex.EncodeToString(sum[:keyBytes])
 }
 
-// CallCount is the number of requests of one split or partition.
+// CallCount is the number of requests of one split or partition. Its columns are part of the fingerprints of checkpoints and can't change. So if
+// results are saved, a second record has the Place digestRecord, and the sum of the requests' hashes in Rows.
 type CallCount struct{ Place, Rows int64 }
 
-// WriteCount returns the stream that writes the number of its records.
+const digestRecord = -1
+
+// WriteCount returns the stream that writes the number of its records, and their digest. Digests are stored data: see docs/format/saved.md.
 func (c *Call) WriteCount(t *Task, port Port, _ int) Stream {
-	count := CallCount{Place: c.place(t)}
-	return Stream{Consume: func(v Vector) bool {
-		count.Rows += int64(len(v.Rows))
+	count, digest := CallCount{Place: c.place(t)}, CallCount{Place: digestRecord}
+	if t.program[c.Node].Calls.Saved == "" {
+		return Stream{Consume: func(v Vector) bool {
+			count.Rows += int64(len(v.Rows))
+			return true
+		}, Finish: func() error { return writeInner(t, c.Count, port, c.Counts, unsafe.Pointer(&count)) }}
+	}
+	request, keyer := c.requestKeyer(t)
+	var encoded []byte
+	return Stream{Consume: t.each(request, func(one Vector) bool {
+		t.op = c.Node
+		encoded = keyer.Append(encoded[:0], one.First)
+		sum := sha256.Sum256(encoded)
+		count.Rows++
+		digest.Rows += int64(binary.BigEndian.Uint64(sum[:]))
 		return true
-	}, Finish: func() error { return writeOne(t, c.Count, port, c.Counts, unsafe.Pointer(&count)) }}
+	}), Finish: func() error {
+		return writeInner(t, c.Count, port, c.Counts, unsafe.Pointer(&count), unsafe.Pointer(&digest))
+	}}
 }
 
-// writeOne writes one record to an exchange with one partition. It is not one of the job's, so it is not counted.
-func writeOne(t *Task, node int, port Port, typ *Type, rec unsafe.Pointer) error {
+// writeInner writes records to an exchange with one partition. They are not the job's, so they are not counted.
+func writeInner(t *Task, node int, port Port, typ *Type, recs ...unsafe.Pointer) error {
 	e := newEncoder(t, node, port, typ)
-	e.inner, e.parts = true, []uint32{0}
-	e.add(rec)
+	e.inner = true
+	for _, rec := range recs {
+		e.parts = append(e.parts, 0)
+		e.add(rec)
+	}
 	return e.finish()
 }
 
@@ -123,6 +149,7 @@ func writeOne(t *Task, node int, port Port, typ *Type, rec unsafe.Pointer) error
 type numbering struct {
 	before []CallCount // by place; Rows is the number of requests at earlier places
 	total  int64
+	digest uint64 // of all requests, in any order; zero unless results are saved
 }
 
 func (c *Call) numbering(t *Task) *numbering {
@@ -130,7 +157,14 @@ func (c *Call) numbering(t *Task) *numbering {
 		return known.(*numbering)
 	}
 	counts := ReadSideInput(t, c.Count, c.Counts)
-	n := &numbering{before: slices.Clone(unsafe.Slice((*CallCount)(counts.First), counts.Len))}
+	n := new(numbering)
+	for _, count := range unsafe.Slice((*CallCount)(counts.First), counts.Len) {
+		if count.Place == digestRecord {
+			n.digest += uint64(count.Rows)
+		} else {
+			n.before = append(n.before, count)
+		}
+	}
 	slices.SortFunc(n.before, func(a, b CallCount) int { return cmp.Compare(a.Place, b.Place) })
 	for i, count := range n.before {
 		n.before[i].Rows, n.total = n.total, n.total+count.Rows

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -15,10 +16,19 @@ type CallError struct {
 	Err   error
 	Final bool          // there is no retry
 	After time.Duration // if it is positive, the service has asked for a pause
+	// Unauthorized says that the service has rejected the credentials, so the request is not to blame.
+	Unauthorized bool
 }
 
 func (e *CallError) Error() string { return e.Err.Error() }
 func (e *CallError) Unwrap() error { return e.Err }
+
+// InProgressError says that the service is still working on an earlier attempt at the same call. For as long as the call's Timeout, it uses
+// up no attempt.
+type InProgressError struct{ Err error }
+
+func (e *InProgressError) Error() string { return e.Err.Error() }
+func (e *InProgressError) Unwrap() error { return e.Err }
 
 // callPanic is a panic on the goroutine of a call.
 type callPanic struct {
@@ -58,14 +68,25 @@ func (d *dispatcher) retry(c *call) error {
 	if err != nil {
 		return err
 	}
-	defer d.task.Calls.leave(limits.line)
+	defer d.leave(&limits)
+	var inProgress time.Time // when the service first said so
 	pauses := backoff.Backoff{First: firstRetryPause, Max: longestRetryPause}
 	for attempts := d.Attempts; ; {
-		again, err := d.attempt(c, &limits)
+		alone, again, err := d.attempt(c, &limits)
+		if alone > 0 {
+			if err := d.waitAlone(&limits.refused, alone); err != nil {
+				return err
+			}
+		}
 		if again {
 			continue
 		}
-		if !errors.Is(err, errOpening) || !d.program.Opening() { // a model may take longer to load than a call may take
+		_, waits := errors.AsType[*InProgressError](err)
+		if waits {
+			inProgress = cmp.Or(inProgress, time.Now())
+			waits = time.Since(inProgress) < d.Timeout
+		}
+		if !waits && (!errors.Is(err, errOpening) || !d.program.Opening()) { // a model may take longer to load than a call may take
 			attempts--
 		}
 		if _, marked := errors.AsType[*CallError](err); err == nil || marked || attempts == 0 {
@@ -82,27 +103,27 @@ func (d *dispatcher) retry(c *call) error {
 	}
 }
 
-// attempt calls the function once it may. It returns true if the service has asked for a pause, after which the call is made again.
-func (d *dispatcher) attempt(c *call, limits *callLimits) (again bool, err error) {
+// attempt calls the function once it may. If the service has asked for a pause, the call is to be made again, after the time alone.
+func (d *dispatcher) attempt(c *call, limits *callLimits) (alone time.Duration, again bool, err error) {
 	if err := d.admit(c, limits); err != nil {
-		return false, err
+		return 0, false, err
 	}
 	defer d.task.Calls.release()
 	d.task.Calls.unsaved.Add(1)
 	defer d.task.Calls.unsaved.Add(-1)
-	err = d.invoke(c)
+	err = d.invoke(c, limits.line)
 	if refusal, ok := errors.AsType[*CallError](err); ok && !refusal.Final {
-		err = d.pause(limits, refusal, err)
-		return err == nil, err
+		alone, err = d.pause(limits, refusal.After, err)
+		return alone, err == nil, err
 	}
-	if limits.line.refusedAt.Store(0); err == nil {
+	if limits.line.refusals.answered(&limits.refused, err == nil); err == nil {
 		d.saver.add(c)
 	}
-	return false, err
+	return 0, false, err
 }
 
 // invoke calls the function.
-func (d *dispatcher) invoke(c *call) (err error) {
+func (d *dispatcher) invoke(c *call, line *callLine) (err error) {
 	ctx, cancel := context.WithTimeout(context.WithValue(d.running, callKeysKey{}, c), d.Timeout)
 	inFlight := &d.task.Progress.Calls.InFlight
 	if c.called {
@@ -111,10 +132,12 @@ func (d *dispatcher) invoke(c *call) (err error) {
 	c.called = true
 	d.task.Progress.Calls.Started.Add(1)
 	inFlight.Add(1)
+	line.refusals.inFlight.Add(1)
 	c.deadline.Store(int64(time.Since(d.began) + d.Timeout))
 	defer func() {
 		c.deadline.Store(0)
 		inFlight.Add(-1)
+		line.refusals.inFlight.Add(-1)
 		cancel()
 	}()
 	c.results, err = d.Func(ctx, c.requests.First, len(c.keys))

@@ -26,12 +26,16 @@ type SavedSpec struct {
 	Warn                func(text string)
 }
 
-// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them.
+// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them, except for IsNew.
 type SavedStore interface {
 	// Read returns results in any order, among them all whose keys lie in a range for which wanted is true.
 	Read(ctx context.Context, wanted func(first, last uint64) bool) SavedReader
 	// Save stores results durably. The batch still belongs to the caller.
 	Save(ctx context.Context, rec arrow.Record) error
+	// MarkAnswered records that the service has answered requests of the input with a digest.
+	MarkAnswered(ctx context.Context, input uint64) error
+	// IsNew reports whether all results are known to be from runs over other inputs.
+	IsNew(ctx context.Context, input uint64) (bool, error)
 	// Close tidies up. Nothing is lost without it.
 	Close(ctx context.Context) error
 }
@@ -125,7 +129,7 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 					t.Calls.begun.Add(1)
 				}
 				t.Progress.Calls.Reused.Add(1)
-				x.pass(outcome{number: number, first: first, result: result})
+				x.pass(outcome{number: number, first: first, earlier: true, result: result})
 				first = false
 			default:
 				x.Requests.Copy(request, recordOf(value))

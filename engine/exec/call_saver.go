@@ -152,7 +152,7 @@ func (s *saver) write(ctx context.Context, last bool) {
 	defer cancel()
 	var err error
 	if rec != nil && !failed {
-		err = s.store.Save(ctx, rec)
+		err = s.save(ctx, rec)
 	}
 	if last && !failed && err == nil {
 		err = s.store.Close(s.task.Context)
@@ -165,6 +165,16 @@ func (s *saver) write(ctx context.Context, last bool) {
 		s.failLocked(err)
 	}
 	s.mu.written.Broadcast()
+}
+
+// save saves results. One task of the process also marks the input as answered.
+func (s *saver) save(ctx context.Context, rec arrow.Record) error {
+	err := s.store.Save(ctx, rec)
+	if marked := &s.task.Calls.marked; err == nil && !marked.Swap(true) {
+		err = s.store.MarkAnswered(ctx, s.numbers.digest)
+		marked.Store(err == nil)
+	}
+	return err
 }
 
 func (s *saver) failLocked(err error) {

@@ -1,7 +1,6 @@
 package exec
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"sync/atomic"
@@ -21,6 +20,7 @@ type SharedCalls struct {
 	// begun counts the different requests that were called for or reused, and failed those of them that have failed for good.
 	begun, failed atomic.Int64
 	unsaved       atomic.Int64 // calls that have begun, and have neither failed nor given their results to a saver
+	marked        atomic.Bool  // a task has called SavedStore.MarkAnswered
 
 	retryLogged, pauseLogged logThrottle
 
@@ -41,18 +41,11 @@ func (l *logThrottle) due() bool {
 
 // callLine is what the calls share that pause together: those of one key, or all.
 type callLine struct {
-	bucket    ratelimit.Bucket
-	users     int                   // guarded by SharedCalls.mu
-	turns     chan struct{}         // has an element for each call that has a turn; nil if the limits have no key; never closed
-	refusedAt atomic.Int64          // since when the service has only asked for pauses, in Unix nanoseconds; otherwise zero
-	refused   atomic.Pointer[error] // set once that has lasted too long for a key, whose other calls then fail too
-}
-
-// refusedFor notes that the service has asked for a pause, and returns for how long it has done nothing else.
-func (l *callLine) refusedFor() time.Duration {
-	now := time.Now().UnixNano()
-	l.refusedAt.CompareAndSwap(0, now)
-	return time.Duration(now - cmp.Or(l.refusedAt.Load(), now))
+	bucket   ratelimit.Bucket
+	users    atomic.Int64  // changes under SharedCalls.mu
+	turns    chan struct{} // has an element for each call that has a turn; nil if the limits have no key; never closed
+	refusals refusals
+	refused  atomic.Pointer[error] // set once the service has refused a key for too long, whose other calls then fail too
 }
 
 // join returns the line of a bucket for one more call, which calls leave when it has ended.
@@ -66,14 +59,14 @@ func (s *SharedCalls) join(bucket ratelimit.Bucket, turns int) *callLine {
 		}
 		s.mu.lines[bucket] = l
 	}
-	l.users++
+	l.users.Add(1)
 	return l
 }
 
 func (s *SharedCalls) leave(l *callLine) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if l.users--; l.users == 0 && l.refused.Load() == nil {
+	if l.users.Add(-1) == 0 && l.refused.Load() == nil {
 		delete(s.mu.lines, l.bucket)
 	}
 }

@@ -114,6 +114,23 @@ func TestKilledWorkerRepeatsCallsInFlight(t *testing.T) {
 	}
 }
 
+// TestRefusedRequestFailsAlone has a service that always answers one request with 429. Two workers share the limit that it would pause.
+func TestRefusedRequestFailsAlone(t *testing.T) {
+	t.Parallel()
+	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
+	input, _ := mockapi.Input(t, 600)
+	var first atomic.Pointer[string]
+	service.SetStatus(func(_ int, id string) int {
+		first.CompareAndSwap(nil, &id)
+		return map[bool]int{false: http.StatusOK, true: http.StatusTooManyRequests}[id == *first.Load()]
+	})
+	c.Run(t, 0, "submit", job, "--input", input, "--url", service.URL, "--rate", "400", noTimeout, "--output", dir+"/out", "--failed", dir+"/failed")
+	results, failed := concatenated(t, dir+"/out"), concatenated(t, dir+"/failed")
+	if strings.Count(results, "\n") != 599 || strings.Count(failed, "\n") != 1 || !strings.Contains(failed, "keeps refusing this request") {
+		t.Errorf("%d results, and the failures %s", strings.Count(results, "\n"), failed)
+	}
+}
+
 // TestJobsShareALimit runs two jobs on two workers, and has the service refuse one call.
 func TestJobsShareALimit(t *testing.T) {
 	t.Parallel()

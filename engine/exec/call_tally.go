@@ -1,0 +1,90 @@
+package exec
+
+import (
+	"errors"
+	"fmt"
+	"unsafe"
+)
+
+// CallTally counts the different requests of one task. Its columns are part of the fingerprints of checkpoints and can't change. So each task
+// writes a second record, whose First is reuseRecord, with tally.reused in Requests and tally.repeated in Failed.
+type CallTally struct {
+	Requests, Failed int64
+	// First is the number of the first request that has failed, and Error its error.
+	First int64
+	Error string
+}
+
+const reuseRecord = -1
+
+// tally counts different requests.
+type tally struct {
+	CallTally
+	reused   int64 // requests that had a saved result
+	repeated int64 // failures that an earlier run over the same input may have had too
+}
+
+func (a *tally) add(b CallTally) {
+	if b.First == reuseRecord {
+		a.reused, a.repeated = a.reused+b.Requests, a.repeated+b.Failed
+		return
+	}
+	if b.Failed > 0 && (a.Failed == 0 || b.First < a.First) {
+		a.First, a.Error = b.First, b.Error
+	}
+	a.Requests, a.Failed = a.Requests+b.Requests, a.Failed+b.Failed
+}
+
+// WriteTally returns the stream that counts outcomes.
+func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
+	var all tally
+	return Stream{Consume: func(v Vector) bool {
+		o := (*outcome)(v.First)
+		switch {
+		case !o.first:
+		case o.err == nil:
+			if all.Requests++; o.earlier {
+				all.reused++
+			}
+		default:
+			all.add(CallTally{1, 1, o.number, errorText(o.err)})
+			if marked, ok := errors.AsType[*CallError](o.err); o.earlier && (!ok || !marked.Unauthorized) {
+				all.repeated++
+			}
+		}
+		return true
+	}, Finish: func() error {
+		reuse := CallTally{Requests: all.reused, Failed: all.repeated, First: reuseRecord}
+		return writeInner(t, c.Tally, port, c.Tallies, unsafe.Pointer(&all.CallTally), unsafe.Pointer(&reuse))
+	}}
+}
+
+// checkTally fails the job if too many calls have failed, and otherwise warns of failures.
+func (c *Call) checkTally(t *Task) {
+	var all tally
+	tallies := ReadSideInput(t, c.Tally, c.Tallies)
+	for _, one := range unsafe.Slice((*CallTally)(tallies.First), tallies.Len) {
+		all.add(one)
+	}
+	switch share := c.tolerance(t); {
+	case all.Failed == 0:
+	case float64(all.Failed) > share*float64(all.Requests):
+		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, fmt.Sprint(all.Requests), share), all.Error)}))
+	case all.Failed == all.Requests-all.reused && all.repeated == 0 && share < 1:
+		// Saved results don't show that the service still works. But a run that repeats another one calls only for the requests that have failed.
+		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("all %d requests without a saved result have failed (if that is expected, set MaxFailed to 1); "+
+			"one of them with: %s", all.Failed, all.Error)}))
+	case !t.Sampled:
+		var reused string
+		if all.reused > 0 {
+			reused = fmt.Sprintf(" (%d had a saved result)", all.reused)
+		}
+		t.Warnings.Add(c.Node, fmt.Sprintf("%v: %d of %d different requests have failed%s, the first one with: %s",
+			t.program[c.Node], all.Failed, all.Requests, reused, all.Error))
+	}
+}
+
+// tooManyFailures begins the error of a job whose calls fail too often. One of their errors follows.
+func tooManyFailures(failed int64, requests string, share float64) string {
+	return fmt.Sprintf("%d of %s requests have failed, more than the %.4g%% that MaxFailed allows; one of them with", failed, requests, 100*share)
+}
