@@ -3,20 +3,19 @@
 package httpcall
 
 import (
-	"cmp"
+	"bytes"
 	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"net"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 	"time"
 
 	"fletch/engine"
+	"fletch/engine/exec"
 )
 
 const (
@@ -28,7 +27,7 @@ const (
 
 // client keeps a connection for each call in flight. The default one keeps two for each host, and so would open a new connection for almost
 // every call, until the machine runs out of ports.
-var client = &http.Client{Transport: &http.Transport{
+var client = &http.Client{CheckRedirect: checkRedirect, Transport: &http.Transport{
 	Proxy: http.ProxyFromEnvironment, DialContext: (&net.Dialer{Timeout: 30 * time.Second}).DialContext, ForceAttemptHTTP2: true,
 	MaxIdleConns: 20_000, MaxIdleConnsPerHost: 20_000, IdleConnTimeout: 30 * time.Second, TLSHandshakeTimeout: 30 * time.Second,
 	HTTP2: &http.HTTP2Config{SendPingTimeout: 15 * time.Second}, // otherwise all retries would use a connection that has died silently
@@ -37,6 +36,10 @@ var client = &http.Client{Transport: &http.Transport{
 // Do sends a request, which should have the call's context, and returns the body of a successful response, of at most 64 MiB. Other responses
 // give the error of Check. A broken connection is retried. A malformed URL, an unknown host and an untrusted certificate are final. Errors
 // omit the URL, which may contain a key.
+//
+// A GET or HEAD follows up to 10 redirects. Another origin gets only standard headers that can't hold credentials, such as Accept and
+// User-Agent. Other methods follow only 303, 307 and 308, within their origin. A redirect that is not followed is a final error, and so is one
+// that leads to an HTML page where data is expected, which is usually a login page.
 func Do(req *http.Request) ([]byte, error) {
 	if scheme := req.URL.Scheme; scheme != "http" && scheme != "https" || req.URL.Host == "" {
 		return nil, engine.Final(errors.New("the URL must begin with http:// or https:// and a host"))
@@ -47,6 +50,9 @@ func Do(req *http.Request) ([]byte, error) {
 	}
 	defer resp.Body.Close()
 	if err := Check(resp); err != nil {
+		return nil, err
+	}
+	if err := checkTarget(req, resp); err != nil {
 		return nil, err
 	}
 	body, err := io.ReadAll(io.LimitReader(resp.Body, maxBody+1))
@@ -88,8 +94,11 @@ func (e *StatusError) Error() string {
 // Check returns nil for a response with a status of 2xx. Otherwise it reads the beginning of the body, which the caller still has to
 // close, and returns an error that wraps a *StatusError:
 //
-//   - 429, and 403 or 503 with a header Retry-After or Retry-After-Ms, pause the calls (engine.RetryAfter);
+//   - 429 pauses the calls (engine.RetryAfter). So do 403 and 503 with a header Retry-After or Retry-After-Ms, or with headers that say that a
+//     rate limit is used up, such as X-RateLimit-Remaining: 0;
 //   - 408, 425 and all 5xx but 501 and 505 are retried;
+//   - 409 is retried if the request has an idempotency key. If the response mentions idempotency, the service is probably still working on an
+//     earlier attempt, and retries use up no attempts for as long as the call's Timeout;
 //   - all others are final.
 func Check(resp *http.Response) error {
 	code := resp.StatusCode
@@ -103,6 +112,12 @@ func Check(resp *http.Response) error {
 		return engine.RetryAfter(err, pause)
 	case code == http.StatusTooManyRequests:
 		return engine.RetryAfter(err, defaultPause)
+	case code == http.StatusConflict && bytes.Contains(bytes.ToLower(body), []byte("idempoten")):
+		return &exec.InProgressError{Err: err}
+	case code == http.StatusConflict && (asked || hasIdempotencyKey(resp.Request)):
+		return err
+	case code == http.StatusUnauthorized:
+		return &exec.CallError{Err: err, Final: true, Unauthorized: true}
 	case code == http.StatusRequestTimeout || code == http.StatusTooEarly:
 		return err
 	case code/100 == 5 && code != http.StatusNotImplemented && code != http.StatusHTTPVersionNotSupported:
@@ -111,20 +126,14 @@ func Check(resp *http.Response) error {
 	return engine.Final(err)
 }
 
-// retryAfter returns the pause that a response asks for. A date is compared with the response's own, as the clocks may differ.
-func retryAfter(h http.Header) (time.Duration, bool) {
-	if pause, ok := duration(h.Get("Retry-After-Ms"), time.Millisecond); ok {
-		return pause, true
+// hasIdempotencyKey reports whether a request, which may be nil, has a header such as Idempotency-Key or X-Idempotency-Token.
+func hasIdempotencyKey(req *http.Request) bool {
+	if req != nil {
+		for name := range req.Header {
+			if strings.Contains(strings.ToLower(name), "idempoten") {
+				return true
+			}
+		}
 	}
-	if pause, ok := duration(h.Get("Retry-After"), time.Second); ok {
-		return pause, true
-	}
-	at, err := http.ParseTime(h.Get("Retry-After"))
-	now, _ := http.ParseTime(h.Get("Date")) //nolint:errcheck // it is zero then
-	return at.Sub(cmp.Or(now, time.Now())), err == nil
-}
-
-func duration(text string, unit time.Duration) (time.Duration, bool) {
-	n, err := strconv.ParseFloat(text, 64)
-	return time.Duration(min(n*float64(unit), math.MaxInt64/2)), err == nil && n >= 0
+	return false
 }

@@ -20,6 +20,8 @@ func handling(err error) string {
 	switch {
 	case err == nil:
 		return "none"
+	case errors.As(err, new(*exec.InProgressError)):
+		return "in progress"
 	case !ok:
 		return "retry"
 	case marked.Final:
@@ -29,6 +31,7 @@ func handling(err error) string {
 }
 
 func TestCheck(t *testing.T) {
+	const date = "Wed, 21 Oct 2015 07:28:00 GMT" // 1445412480
 	for _, c := range []struct {
 		code   int
 		header http.Header
@@ -44,8 +47,18 @@ func TestCheck(t *testing.T) {
 		{429, http.Header{"Retry-After": {"1e99"}}, "1281023h53m38.427s"},
 		{429, http.Header{"Retry-After": {"1"}, "Retry-After-Ms": {"250"}}, "250ms"},
 		{403, http.Header{"Retry-After": {"60"}}, "1m0s"},
+		{403, http.Header{"X-Ratelimit-Remaining": {"0"}, "X-Ratelimit-Reset": {"1445412500"}, "Date": {date}}, "20s"},
+		{403, http.Header{"X-Ratelimit-Remaining": {"0"}, "X-Ratelimit-Reset": {"1445412400"}, "Date": {date}}, "1s"},
+		{403, http.Header{"X-Ratelimit-Remaining": {"7"}, "X-Ratelimit-Reset": {"1445412500"}, "Date": {date}}, "final"},
+		{403, http.Header{"X-Rate-Limit-Remaining": {"0"}, "X-Rate-Limit-Reset": {"1445412482500"}, "Date": {date}}, "2.5s"},
+		{403, http.Header{"Ratelimit-Remaining": {"0"}, "Ratelimit-Reset": {"9"}}, "9s"},
+		{403, http.Header{"Ratelimit-Remaining": {"0"}, "Ratelimit-Reset": {"NaN"}}, "1s"},
+		{403, http.Header{"Ratelimit": {`"day";r=5;t=900, "minute";r=0;t=30`}}, "30s"},
+		{429, http.Header{"X-Ratelimit-Remaining-Tokens": {"0"}, "X-Ratelimit-Reset-Tokens": {"6m0s"}}, "6m0s"},
+		{429, http.Header{"Api-Ratelimit-Remaining": {"0"}, "Api-Ratelimit-Reset": {"2015-10-21T07:28:04Z"}, "Date": {date}}, "4s"},
+		{404, http.Header{"X-Ratelimit-Remaining": {"0"}}, "final"},
 		{404, http.Header{"Retry-After": {"60"}}, "final"},
-		{503, http.Header{"Retry-After": {"Wed, 21 Oct 2015 07:28:30 GMT"}, "Date": {"Wed, 21 Oct 2015 07:28:00 GMT"}}, "30s"},
+		{503, http.Header{"Retry-After": {"Wed, 21 Oct 2015 07:28:30 GMT"}, "Date": {date}}, "30s"},
 	} {
 		err := Check(&http.Response{StatusCode: c.code, Header: c.header, Body: io.NopCloser(strings.NewReader("why\n\tnot" + strings.Repeat(" ", 1000) + "more"))})
 		if got := handling(err); got != c.want {
@@ -55,6 +68,29 @@ func TestCheck(t *testing.T) {
 			t.Errorf("%d: the error is %v", c.code, err)
 		}
 	}
+}
+
+func TestConflict(t *testing.T) {
+	for _, c := range []struct{ header, body, want string }{
+		{"Accept", "the name is taken", "final"},
+		{"Idempotency-Key", "", "retry"},
+		{"Accept", `{"code": "idempotency_key_in_use"}`, "in progress"},
+	} {
+		req := &http.Request{Header: http.Header{c.header: {"value"}}}
+		if got := handling(Check(&http.Response{StatusCode: 409, Request: req, Body: io.NopCloser(strings.NewReader(c.body))})); got != c.want {
+			t.Errorf("%+v: %s", c, got)
+		}
+	}
+}
+
+func FuzzRetryAfter(f *testing.F) {
+	f.Add("0", "1445412500", `"minute";r=0;t=30`)
+	f.Fuzz(func(t *testing.T, remaining, reset, limit string) {
+		h := http.Header{"Ratelimit-Remaining": {remaining}, "Ratelimit-Reset": {reset}, "Ratelimit": {limit}}
+		if pause, usedUp := retryAfter(h); usedUp && pause < defaultPause {
+			t.Errorf("the pause is %v", pause)
+		}
+	})
 }
 
 func TestDo(t *testing.T) {
