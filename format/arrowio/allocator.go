@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/format/internal/foreign"
 	"fletch/format/internal/input"
 )
 
@@ -70,7 +71,11 @@ func (a *allocator) Free(b []byte) { a.used = max(a.used-len(b), 0) }
 // catchPanic calls f and turns a panic into an error. Both the library and this package panic at damaged files, and so does package foreign.
 func catchPanic(f func() error) (err error) {
 	defer func() {
-		if p := recover(); p != nil {
+		switch p := recover().(type) {
+		case nil:
+		case *foreign.Error: // the file is not damaged
+			err = p
+		default:
 			err = fmt.Errorf("%v", p)
 		}
 	}()

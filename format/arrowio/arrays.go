@@ -9,6 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	flatbuffers "github.com/google/flatbuffers/go"
+
+	"fletch/format/internal/foreign"
 )
 
 // loader builds arrays from message bodies.
@@ -33,7 +35,7 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 	b := &body{source: l.source, mem: &l.mem, unpack: &l.unpack, swapped: l.swapped, codec: noCodec}
 	if c, ok := table(batch, slotBatchCompression); ok {
 		if b.codec = int(c.GetByteSlot(slotCompressionCodec, codecLZ4)); b.codec > codecZstd {
-			panic(fmt.Sprintf("it is compressed with the codec %d, which this version of Fletch does not know", b.codec))
+			return nil, notArrow(fmt.Sprintf("is compressed with the codec number %d, which this version of Fletch does not know: write it with lz4 or zstd", b.codec))
 		}
 	}
 	var pieces []extent
@@ -57,7 +59,7 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 // data returns a part of a batch as the library wants it. The library checks that the buffers are long enough.
 func (l *loader) data(b *body, p *part) arrow.ArrayData {
 	if p.views && b.swapped {
-		panic(fmt.Sprintf("column %s has string views in the byte order of another kind of machine", p.Name))
+		panic(&foreign.Error{Column: p.Name, Why: "it has string views in the byte order of another kind of machine: write the file with plain strings"})
 	}
 	buffers := make([]*memory.Buffer, len(p.buffers))
 	for i, e := range p.buffers {
@@ -81,6 +83,8 @@ func (l *loader) data(b *body, p *part) arrow.ArrayData {
 		if width := p.widths[1]; width < arrow.Decimal128SizeBytes {
 			buffers[1] = memory.NewBufferBytes(l.widened(buffers[1].Bytes(), width))
 		}
+	case *foreign.Unsupported:
+		return array.NewData(t, int(p.rows), buffers[:1], nil, int(p.nulls), 0)
 	case arrow.UnionType:
 		used := 1
 		if t.Mode() == arrow.DenseMode {

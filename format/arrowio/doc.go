@@ -24,6 +24,9 @@
 // file lacks may come from its directory names, as in year=2026/month=01. Otherwise an Optional or a slice has no value, and any other field is
 // an error. The columns of a file without rows do not matter.
 //
+// No field reads unions, intervals, run-end encoded columns, list views or the Int128 and UInt128 of Polars. The other columns of such a file
+// can be read.
+//
 // Other programs require that utf8 is valid UTF-8. Other strings are written with a warning. The option AsBytes writes them validly.
 //
 // # Files

@@ -52,7 +52,7 @@ type result struct {
 	missing int64  // so many bytes of memory have to be taken before the same batch can be read
 }
 
-// notArrow says what a file is that is no Arrow file.
+// notArrow says what a file is that is no Arrow file, or none that Fletch can read.
 type notArrow string
 
 func (e notArrow) Error() string { return string(e) }

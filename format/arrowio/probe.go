@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/format/internal/foreign"
 	"fletch/format/internal/input"
 	"fletch/internal/probe"
 	"fletch/storage"
@@ -84,6 +85,9 @@ func (c *column) described(hasNulls func(*column) bool) *probe.Column {
 		return d
 	}
 	d := &probe.Column{Name: c.Name, Type: goTypes[c.Type.ID()], Optional: hasNulls(c), Stored: c.Type.Name()}
+	if _, ok := c.Type.(*foreign.Unsupported); ok {
+		d.Type = ""
+	}
 	if len(c.inner) == 0 {
 		d.Stored = c.Type.String()
 	}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	flatbuffers "github.com/google/flatbuffers/go"
+
+	"fletch/format/internal/foreign"
 )
 
 // schema says which columns a file has.
@@ -75,25 +77,33 @@ func (r *schemaReader) column(t flatbuffers.Table, depth int) *column {
 		return c
 	}
 	index := &column{Field: c.Field, values: c, dictionary: encoding.GetInt64Slot(slotEncodingID, 0)}
-	index.Type = arrow.PrimitiveTypes.Int32
+	index.Type, index.widths = arrow.PrimitiveTypes.Int32, []int{1, 4}
 	if t, ok := table(encoding, slotEncodingIndex); ok {
-		index.Type = integerOf(t)
+		index.Type, index.widths[1] = integerOf(t)
 	}
-	index.widths = []int{1, index.Type.(arrow.FixedWidthDataType).Bytes()}
 	index.Type = &arrow.DictionaryType{IndexType: index.Type, ValueType: c.Type}
 	return index
 }
 
-func integerOf(t flatbuffers.Table) arrow.DataType {
+// integerOf returns a type of integers, and their size in bytes.
+func integerOf(t flatbuffers.Table) (arrow.DataType, int) {
 	const slotBits, slotSigned = 4, 6
-	types := map[int32][2]arrow.DataType{
-		8:  {arrow.PrimitiveTypes.Uint8, arrow.PrimitiveTypes.Int8},
-		16: {arrow.PrimitiveTypes.Uint16, arrow.PrimitiveTypes.Int16},
-		32: {arrow.PrimitiveTypes.Uint32, arrow.PrimitiveTypes.Int32},
-		64: {arrow.PrimitiveTypes.Uint64, arrow.PrimitiveTypes.Int64},
-	}[t.GetInt32Slot(slotBits, 0)]
-	if t.GetBoolSlot(slotSigned, false) {
-		return types[1]
+	bits := t.GetInt32Slot(slotBits, 0)
+	types, ok := map[int32][2]arrow.DataType{
+		8:   {arrow.PrimitiveTypes.Uint8, arrow.PrimitiveTypes.Int8},
+		16:  {arrow.PrimitiveTypes.Uint16, arrow.PrimitiveTypes.Int16},
+		32:  {arrow.PrimitiveTypes.Uint32, arrow.PrimitiveTypes.Int32},
+		64:  {arrow.PrimitiveTypes.Uint64, arrow.PrimitiveTypes.Int64},
+		128: wideIntegers,
+	}[bits]
+	switch {
+	case !ok:
+		panic(fmt.Sprintf("a column has integers of %d bits", bits))
+	case t.GetBoolSlot(slotSigned, false):
+		return types[1], int(bits / 8)
 	}
-	return types[0]
+	return types[0], int(bits / 8)
 }
+
+// wideIntegers are an extension of the format by Polars.
+var wideIntegers = [2]arrow.DataType{foreign.NewUnsupported("UInt128"), foreign.NewUnsupported("Int128")}

@@ -5,6 +5,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 	flatbuffers "github.com/google/flatbuffers/go"
+
+	"fletch/format/internal/foreign"
 )
 
 // setType sets the type of a column with the given kind, and says which buffers it has. See Arrow's format/Schema.fbs and Columnar.rst.
@@ -16,8 +18,7 @@ func (r *schemaReader) setType(c *column, kind byte, t flatbuffers.Table) {
 	case 1:
 		c.Type = arrow.Null
 	case 2:
-		typ := integerOf(t)
-		values(typ, typ.(arrow.FixedWidthDataType).Bytes())
+		values(integerOf(t))
 	case 3:
 		typ := []arrow.DataType{arrow.FixedWidthTypes.Float16, arrow.PrimitiveTypes.Float32, arrow.PrimitiveTypes.Float64}[unit(0)]
 		values(typ, typ.(arrow.FixedWidthDataType).Bytes())
@@ -81,7 +82,10 @@ func (r *schemaReader) setNested(c *column, kind byte, t flatbuffers.Table) {
 	case 14:
 		r.setUnion(c, fields, t)
 	case 16:
-		c.Type, c.widths = arrow.FixedSizeListOfField(t.GetInt32Slot(4, 0), fields[0]), []int{1}
+		c.Type, c.widths = foreign.NewUnsupported("fixed_size_list[0]"), []int{1}
+		if n := t.GetInt32Slot(4, 0); n != 0 {
+			c.Type = arrow.FixedSizeListOfField(n, fields[0])
+		}
 	case 17:
 		entry := c.inner[0].inner // its fields have any names
 		c.Type, c.widths = arrow.MapOf(entry[0].Type, entry[1].Type), []int{1, 4}
@@ -94,8 +98,10 @@ func (r *schemaReader) setNested(c *column, kind byte, t flatbuffers.Table) {
 		c.Type, c.widths = arrow.ListViewOfField(fields[0]), []int{1, 4, 4}
 	case 26:
 		c.Type, c.widths = arrow.LargeListViewOfField(fields[0]), []int{1, 8, 8}
-	default:
-		panic(fmt.Sprintf("column %s has the type %d, which this version of Fletch does not know", c.Name, kind))
+	case 0:
+		panic(fmt.Sprintf("column %s has no type", c.Name))
+	default: // without its number of buffers, those of the other columns can't be found
+		panic(&foreign.Error{Column: c.Name, Why: fmt.Sprintf("it has the type number %d, which this version of Fletch does not know: write the file without it", kind)})
 	}
 }
 

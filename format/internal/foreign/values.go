@@ -16,6 +16,9 @@ import (
 // values converts what a column holds to a type. It returns the buffers after the bitmap, and the children. Where a value is
 // absent, any will do. It reads with Arrow's checked accessors, so a column that does not hold what it says makes it panic.
 func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
+	if _, ok := a.DataType().(*Unsupported); ok {
+		return nil, nil, typeError(a, t, name)
+	}
 	var buffers []*memory.Buffer
 	switch t := t.(type) {
 	case *arrow.BooleanType:

@@ -45,7 +45,11 @@ func (in *Input) describe(ctx context.Context) error {
 		in.Rows, in.Estimated, in.partial = in.Rows+d.Rows, in.Estimated || d.Estimated, in.partial || d.Partial
 	}
 	if in.Record.Unreadable != "" {
-		return fmt.Errorf("input %s has no column that Fletch can read", in.Pattern)
+		var why strings.Builder
+		for _, c := range in.Record.Inner[:min(len(in.Record.Inner), 5)] {
+			fmt.Fprintf(&why, "; column %q: %s", c.Name, c.Unreadable)
+		}
+		return fmt.Errorf("input %s has no column that Fletch can read%s", in.Pattern, why.String())
 	}
 	if len(files) < in.Files {
 		in.estimate(float64(sizeOf(files)))
@@ -75,8 +79,13 @@ func (in *Input) settle(c *probe.Column, unseen bool) {
 			}
 		}
 	}
-	if c.Type == "" || c.Type == probe.Struct && len(c.Readable()) == 0 {
-		c.Unreadable = "Fletch can't read its type"
+	switch {
+	case c.Type == "":
+		c.Unreadable = "Fletch can't read the type " + c.Stored
+	case c.Type == probe.Struct && len(c.Inner) == 0:
+		c.Unreadable = "it has no fields"
+	case c.Type == probe.Struct && len(c.Readable()) == 0:
+		c.Unreadable = c.Inner[0].Unreadable
 	}
 }
 
