@@ -39,8 +39,9 @@
 // json tags, a field that is missing or null is an error, unless it is an Optional or can be nil. If no record of the input has a
 // field, the job's summary warns, unless its tag says omitempty or omitzero.
 //
-// Bytes in a string that are not UTF-8 stay as they are, and half a surrogate pair becomes \ufffd. Commas after the last
-// element, control characters in strings, and the floats NaN, Infinity and -Infinity are accepted.
+// As in encoding/json, each byte of a string or a name that is not UTF-8 becomes \ufffd, and so does half a surrogate pair. A
+// json.RawMessage keeps them. Commas after the last element, control characters in strings, and the floats NaN, Infinity and
+// -Infinity are accepted.
 //
 // Empty lines are ignored. Objects may span several lines, or share a line, anywhere in a file. Large files are cut into ranges
 // that many tasks read. A file that begins with a [ holds arrays of records, unless the records may themselves be arrays, as slices,

@@ -6,7 +6,6 @@ import (
 	"slices"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	"pgregory.net/rapid"
@@ -262,13 +261,14 @@ func FuzzRead(f *testing.F) {
 	for _, s := range []string{
 		`{"p":"1","s":"\"a\"","m":{"-1":"level 2"},"a":[1e3,{"b":null}],"r":{ },"l":"AQI=","o":{"until":1},"n":"1.5","t":{"":[null,["a","b"]]},"x":[1,2]}`,
 		`{"Inner":{"F0":1,"F1":"a"},"F2":{"1":2},"F4":"MTIz","F5":[1],"F6":{"From":1,"To":2},"F9":{"X":1,"Y":2}}`, `{"P":null,"m":{"1":"level 1","1":1},"a":NaN,}`,
+		"{\"s\":\"\\\"\xe9\\\"\",\"a\":[{\"\xff\":\"\xe2\x82\"}],\"r\":\"\xe9\",\"t\":{\"\xe9\":[[\"\xed\xa0\x80\",\"\\ud800\"]]}}",
 	} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
 		got, err := readRows(jsonForm{}, reflect.TypeFor[row](), text)
 		var want row
-		if !utf8.ValidString(text) || !strings.HasPrefix(text, "{") || decode(text, &want) != nil || hasOddNames(text) {
+		if !strings.HasPrefix(text, "{") || decode(text, &want) != nil || hasOddNames(text) {
 			return
 		}
 		if err != nil && !strings.Contains(err.Error(), "null is not") && !strings.Contains(err.Error(), "field t") && !strings.Contains(text, `"null"`) {

@@ -125,7 +125,7 @@ func (c *elements) readObject(t *Text, at int) (next int, err error) {
 			next, err = value.read(t, next)
 		}
 		if err != nil {
-			end, _ := t.quoted(name)
+			end, _, _ := t.quoted(name)
 			return at, within(t.excerpt(name+1, end), err)
 		}
 		c.pairs.rows++

@@ -58,7 +58,7 @@ func (t *Text) value(at, depth int) (value any, next int, err error) {
 // view is text for a string that is kept.
 func (t *Text) view(at int) (s string, next int, err error) {
 	text, next, err := t.text(at)
-	if len(text) > 0 && len(text) == next-at-len(`""`) { // no escapes
+	if len(text) > 0 && &text[0] == &t.Bytes[at+1] { // nothing was replaced
 		return unsafe.String(&text[0], len(text)), next, nil
 	}
 	return string(text), next, err

@@ -16,7 +16,7 @@ type Parser struct {
 
 // NewParser returns an empty parser for a column of a type that Compile supports.
 func NewParser(f arrow.Field) *Parser {
-	return &Parser{column: columnOf(f, func(int) error { return nil })}
+	return &Parser{column: columnOf(f, func(int) error { return nil }), text: Text{inField: true}}
 }
 
 // Append adds the value in text. After an error the parser must not be used any more.

@@ -5,7 +5,6 @@ import (
 	"reflect"
 	"strings"
 	"testing"
-	"unicode/utf8"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -168,7 +167,7 @@ func TestParseRefuses(t *testing.T) {
 }
 
 func FuzzParseValue(f *testing.F) {
-	for _, s := range []string{`{"b": [1.0, -0, 1e999, null, true], "a": 1, "a": {}, "\u00e9\ud800": []} `, `"plain"`, `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
+	for _, s := range []string{`{"b": [1.0, -0, 1e999, null, true], "a": 1, "a": {}, "\u00e9\ud800": []} `, `"plain"`, "{\"\xff\": [\"\\n\\t\xe9\", \"\\nab\"]}", `"a"b"`, `[1,]`, `01`, `-`, `1 2`, `NaN`, `nul`, ``, "[\"\n\"]"} {
 		f.Add(s)
 	}
 	f.Fuzz(func(t *testing.T, text string) {
@@ -182,7 +181,7 @@ func FuzzParseValue(f *testing.F) {
 		var want any
 		d := json.NewDecoder(strings.NewReader(text))
 		d.UseNumber()
-		if d.Decode(&want); err != nil || utf8.ValidString(text) && !reflect.DeepEqual(got, want) {
+		if d.Decode(&want); err != nil || !reflect.DeepEqual(got, want) {
 			t.Fatalf("%q became %#v, %v, want %#v", text, got, err, want)
 		}
 		if written, err := AppendValue(nil, want); err != nil || string(written) != marshal(t, want) {

@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"unicode/utf8"
 
 	"fletch/engine/batch"
 )
@@ -70,9 +71,9 @@ func FuzzRecords(f *testing.F) {
 		check(t, text, want == nil, func(v string) bool {
 			s, isText := want.(string)
 			if !isText {
-				return ok
+				return ok && utf8.ValidString(v)
 			}
-			return string([]rune(v)) == s // invalid UTF-8 stays as it is
+			return v == s
 		}, true)
 		n, isNumber := want.(json.Number)
 		if !isNumber {

@@ -108,6 +108,14 @@ func appendUnescaped(dst, s []byte) (_ []byte, bad int) {
 	}
 }
 
+// validUTF8 returns s, or a copy with \ufffd for each byte that is not UTF-8, as in encoding/json. bytes.ToValidUTF8 replaces whole runs.
+func (t *Text) validUTF8(s []byte) []byte {
+	if t.inField || t.inDirectory || isUTF8(s) {
+		return s
+	}
+	return bytes.Map(func(r rune) rune { return r }, s)
+}
+
 // unescaped has the characters that a backslash and a letter stand for.
 var unescaped = [256]byte{'"': '"', '\\': '\\', '/': '/', 'b': '\b', 'f': '\f', 'n': '\n', 'r': '\r', 't': '\t'}
 

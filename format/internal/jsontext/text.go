@@ -16,6 +16,7 @@ type Text struct {
 	scratch     []byte // holds a string without its escapes
 	underGoName bool   // the current value is within a member that has a Go name in place of its tag's name
 	inDirectory bool   // the text is from the name of a directory
+	inField     bool   // the text is a part of another format, whose strings may have any bytes
 }
 
 // maxDepth is how many arrays and objects may be within each other, as in encoding/json.
@@ -48,12 +49,13 @@ func (t *Text) Space(at int) int {
 
 // quoted returns the offset of the quote that ends the string at an offset, and whether the string has escapes. Control
 // characters in it are accepted, because they are unambiguous even if a program forgot to escape them. If the string
-// has no end, quoted returns the offset of a newline.
-func (t *Text) quoted(at int) (end int, escaped bool) {
+// has no end, quoted returns the offset of a newline. seen is the OR of the string's bytes, and of a few after it.
+func (t *Text) quoted(at int) (end int, escaped bool, seen uint64) {
 	const quotes, escapes, newlines = '"' * ones, '\\' * ones, '\n' * ones
 	for at++; ; {
 		if at+8 <= len(t.Bytes) {
 			word := binary.LittleEndian.Uint64(t.Bytes[at:])
+			seen |= word
 			marks := ^(nonZero(word^quotes) & nonZero(word^escapes) & nonZero(word^newlines)) & tops
 			if marks == 0 {
 				at += 8
@@ -63,32 +65,43 @@ func (t *Text) quoted(at int) (end int, escaped bool) {
 		}
 		switch t.Bytes[at] {
 		case '"', '\n':
-			return at, escaped
+			return at, escaped, seen
 		case '\\':
 			escaped = true
 			if at++; t.Bytes[at] == '\n' {
-				return at, true
+				return at, true, seen
 			}
 		}
+		seen |= uint64(t.Bytes[at])
 		at++
 	}
 }
 
 // text returns what the string at an offset stands for, and where it ends. The result is valid until the next call.
 func (t *Text) text(at int) (s []byte, next int, err error) {
-	end, escaped := t.quoted(at)
-	if t.Bytes[end] == '\n' {
-		return nil, at, t.Invalid(at, "the string is not closed")
-	}
+	end, escaped, seen := t.quoted(at)
 	s = t.Bytes[at+1 : end]
-	if escaped {
-		var bad int
-		if t.scratch, bad = appendUnescaped(t.scratch[:0], s); bad >= 0 {
-			return nil, at, t.Invalid(at+1+bad, "the escape is not valid")
+	if escaped || t.Bytes[end] == '\n' {
+		if s, err = t.unescape(at, end); err != nil {
+			return nil, at, err
 		}
-		s = t.scratch
+	}
+	if seen&tops != 0 { // an escape stands for a whole character, so it can't complete an invalid one
+		s = t.validUTF8(s)
 	}
 	return s, end + 1, nil
+}
+
+// unescape returns the string at an offset without its escapes. end is what quoted has returned.
+func (t *Text) unescape(at, end int) ([]byte, error) {
+	if t.Bytes[end] == '\n' {
+		return nil, t.Invalid(at, "the string is not closed")
+	}
+	var bad int
+	if t.scratch, bad = appendUnescaped(t.scratch[:0], t.Bytes[at+1:end]); bad >= 0 {
+		return nil, t.Invalid(at+1+bad, "the escape is not valid")
+	}
+	return t.scratch, nil
 }
 
 // number is a number as it is written: its digits as an integer, times ten to the power of exp.
@@ -195,10 +208,11 @@ func (t *Text) Skip(at int) (next int, err error) { return t.skip(at, 0) }
 func (t *Text) skip(at, depth int) (next int, err error) {
 	switch c := t.Bytes[at]; c {
 	case '"':
-		end, escaped := t.quoted(at)
+		end, escaped, _ := t.quoted(at)
 		if escaped || t.Bytes[end] == '\n' {
-			_, end, err = t.text(at)
-			return end, err
+			if _, err := t.unescape(at, end); err != nil {
+				return at, err
+			}
 		}
 		return end + 1, nil
 	case '{', '[':

@@ -68,7 +68,7 @@ func (c *texts) read(t *Text, at int) (next int, err error) {
 		return at, t.typeError(at, "string")
 	default:
 		next, err = t.Skip(at)
-		s = t.Bytes[at:next]
+		s = t.validUTF8(t.Bytes[at:next])
 	}
 	if err == nil {
 		err = c.data.grow(len(s))

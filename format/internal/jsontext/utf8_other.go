@@ -1,0 +1,7 @@
+//go:build !amd64
+
+package jsontext
+
+import "unicode/utf8"
+
+func isUTF8(s []byte) bool { return utf8.Valid(s) }
