@@ -15,6 +15,7 @@ import (
 // seenNames collects the columns that the files of a split have. Partial accepts a file that lacks one, so it would hide a wrong name.
 type seenNames struct {
 	wanted  []arrow.Field // of the records, and of conditions
+	own     int           // how many of them the records have
 	fields  *absent.Fields
 	records bool // there was a file with rows
 }
@@ -28,7 +29,7 @@ func newNames(records *arrow.Schema, conditions where.Tree) *seenNames {
 			}
 		}
 	}
-	return &seenNames{wanted: wanted, fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}
+	return &seenNames{wanted: wanted, own: records.NumFields(), fields: absent.New(arrow.Field{Type: arrow.StructOf(wanted...)})}
 }
 
 // add notes the columns of a file with rows.
@@ -36,7 +37,11 @@ func (n *seenNames) add(path string, root *parquet.Node, t *table) {
 	n.records = true
 	n.fields.Add(namesIn(root, t.fields))
 	for i, f := range n.wanted {
-		if dirs.Has(path, f.Name) {
+		found := dirs.Has(path, f.Name)
+		if !found && i >= n.own { // Add does not follow paths
+			_, found = lookUp(root, f.Name)
+		}
+		if found {
 			n.fields.Supply(i)
 		}
 	}
@@ -47,7 +52,7 @@ func namesIn(group *parquet.Node, fields []*field) arrow.DataType {
 	inner := map[*parquet.Node]arrow.DataType{}
 	for _, f := range fields {
 		child := childOf(group, f.Name)
-		for f.kind != ofStruct && len(f.inner) > 0 {
+		for f.kind != ofStruct && f.kind != ofVariant && len(f.inner) > 0 {
 			f = f.inner[0]
 		}
 		if f.kind == ofStruct {

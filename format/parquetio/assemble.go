@@ -22,6 +22,9 @@ type assembler struct {
 	batches []*columnBatch // by column of the table
 	wrong   []badRow
 	uneven  bool // columns of one group differ in how many elements there are
+	// take takes memory for what is larger than the column batches. After an error, which err keeps, the arrays are invalid.
+	take func(bytes int) error
+	err  error
 }
 
 // badRow says why a row can't be converted to a record.
@@ -68,6 +71,8 @@ func (a *assembler) build(f *field, s slots) arrow.ArrayData {
 		return a.structure(f, s)
 	case ofList, ofArray:
 		return a.list(f, s)
+	case ofVariant:
+		return a.variant(f, s)
 	case ofNulls:
 		n := s.count(a.batches[f.of])
 		a.validity(f, s, n)

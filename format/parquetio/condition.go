@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
+	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
 )
 
@@ -37,17 +38,14 @@ func (b *binder) bind(c where.Tree) (filter, error) {
 	}
 	var nodes []*parquet.Node
 	for _, name := range columnsOf(c) {
-		node := childOf(b.root, name)
-		switch {
-		case node == nil && dirs.Has(b.path, name) && c.Other != "":
+		node, found := lookUp(b.root, name)
+		switch inDirectories := dirs.Has(b.path, name) && childOf(b.root, name) == nil; {
+		case inDirectories && c.Other != "":
 			return nil, fmt.Errorf("the condition on column %q can't be checked, because %q is in the names of directories: filter its records in the job", c.Column, name)
-		case node == nil && dirs.Has(b.path, name):
+		case inDirectories:
 			return constant(dirs.Matches(b.path, c.Condition, b.records)), nil
-		case node == nil && b.partial:
-			return constant(c.Match(where.Value{})), nil // no row has a value
-		case node == nil:
-			return nil, fmt.Errorf("the condition on column %q: there is no such column (the columns are %s): correct its name; if only some files have it, "+
-				"give Read the option parquetio.Partial()", name, columnNames(b.root))
+		case !found:
+			return b.bindMissing(c, name, node)
 		case node.IsGroup() || node.MaxRep > 0:
 			return nil, uncheckable(node, name)
 		}
@@ -57,12 +55,37 @@ func (b *binder) bind(c where.Tree) (filter, error) {
 	if err == nil {
 		return f, nil
 	}
-	u := &unfit{why: err, nulls: c.Match(where.Value{})}
+	return b.newUnfit(c, err, nodes...), nil
+}
+
+// bindMissing is bind for a column that the file lacks. nearest is the node that lookUp has returned.
+func (b *binder) bindMissing(c where.Tree, name string, nearest *parquet.Node) (filter, error) {
+	isField := slices.ContainsFunc(b.records.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, name) })
+	switch {
+	case nearest != b.root && (nearest.IsGroup() || nearest.MaxRep > 0) && !isStruct(nearest) && !isField:
+		return nil, fmt.Errorf("the condition on column %q can't be checked, because %q is %s: filter its records in the job", name, nearest.Name, shapeOf(nearest))
+	case b.partial:
+		return constant(c.Match(where.Value{})), nil // no row has a value
+	}
+	columns := "the columns are " + columnNames(b.root)
+	if nearest != b.root && nearest.IsGroup() {
+		columns = fmt.Sprintf("the columns in %q are %s", nearest.Name, columnNames(nearest))
+	}
+	err := fmt.Errorf("the condition on column %q: there is no such column (%s): correct its name; if only some files have it, "+
+		"give Read the option parquetio.Partial()", name, columns)
+	if nearest.IsGroup() || isField {
+		return nil, err
+	}
+	return b.newUnfit(c, err, nearest), nil // a struct that is always null may have any type
+}
+
+func (b *binder) newUnfit(c where.Tree, why error, nodes ...*parquet.Node) filter {
+	u := &unfit{why: why, nulls: c.Match(where.Value{})}
 	for _, n := range nodes {
 		u.columns = append(u.columns, b.levelsOf(n))
 	}
 	b.unfit++
-	return u, nil
+	return u
 }
 
 // columnsOf returns the names in a condition without parts.
@@ -74,7 +97,18 @@ func columnsOf(c where.Tree) []string {
 }
 
 func uncheckable(n *parquet.Node, name string) error {
-	return fmt.Errorf("the condition on column %q can't be checked, because it is %v: filter its records in the job", name, n)
+	advice := "filter its records in the job"
+	if isStruct(n) && len(n.Children) > 0 {
+		advice = fmt.Sprintf("name a column in it, such as %q, or %s", name+"."+n.Children[0].Name, advice)
+	}
+	return fmt.Errorf("the condition on column %q can't be checked, because it is %s: %s", name, shapeOf(n), advice)
+}
+
+func shapeOf(n *parquet.Node) string {
+	if n.Repetition == parquet.Repeated {
+		return "repeated " + n.String()
+	}
+	return n.String()
 }
 
 // compare returns the filter for a condition without parts, or an error if its values can't be compared.
@@ -85,8 +119,8 @@ func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
 		as := arrow.NULL
 		if c.Other != "" {
 			raw = nodes[1-i].Type == parquet.FixedLenByteArray
-		} else if at := slices.IndexFunc(b.fields, func(f *field) bool { return f.node == n && f.kind == ofValues }); at >= 0 {
-			as = b.fields[at].Type.ID()
+		} else {
+			as = typeRead(b.fields, n)
 		}
 		o := orderingOf(n, as, raw)
 		if o == nil {

@@ -1,7 +1,6 @@
 package parquetio
 
 import (
-	"encoding/binary"
 	"encoding/hex"
 	"fmt"
 	"time"
@@ -145,9 +144,7 @@ func durationsOf(n *parquet.Node) conversion {
 const daySeconds = 24 * 60 * 60
 
 func int96(v [12]byte) instant {
-	const epoch = 2440588 // the Julian day of 1 January 1970
-	nanos, day := int64(binary.LittleEndian.Uint64(v[:])), int64(int32(binary.LittleEndian.Uint32(v[8:])))
-	t := time.Unix((day-epoch)*daySeconds, nanos)
+	t := parquet.Int96Time(v)
 	return instant{sec: t.Unix(), nano: int32(t.Nanosecond())}
 }
 

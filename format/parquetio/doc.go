@@ -19,11 +19,14 @@
 //	LIST, repeated fields         []T; [N]T if each list has N elements
 //	MAP                           map[K]V, []engine.KV[K, V]
 //	group                         a struct
+//	VARIANT                       any; string or json.RawMessage, with its JSON; a struct with its columns
 //	a column that can be null     engine.Optional[T]; a slice is then nil
 //
 // A null is an error unless the field can represent it. The values decide, not the column's type, so the files of a directory may differ in
 // it: any integer, float or decimal is read into any field that holds it, and a null of any type into any Optional. An engine.Date is also
 // read from a timestamp at midnight in UTC, and from a STRING such as 2026-05-01. The columns of a file without rows do not matter.
+//
+// If the footer says that Spark or Hive wrote dates or timestamps in their legacy calendar, they are rebased as these programs do it.
 //
 // # Reading
 //

@@ -31,8 +31,9 @@ const (
 	ofValues kind = iota
 	ofStruct
 	ofList
-	ofArray // a list of fixed length
-	ofBox   // an Optional of something that can itself be null; the file has one kind of null for both
+	ofArray   // a list of fixed length
+	ofBox     // an Optional of something that can itself be null; the file has one kind of null for both
+	ofVariant // the JSON of a VARIANT; its inner field reads the group
 	ofNothing
 	ofNulls // the column has another type, so only its nulls fit
 )
@@ -169,6 +170,10 @@ func (t *table) matchType(out *field) (*field, error) {
 		if !jsontext.IsTime(typ) {
 			return t.structure(out, typ)
 		}
+	case *arrow.StringType:
+		if node.IsGroup() && node.Logical.Kind == parquet.Variant {
+			return t.variant(out)
+		}
 	case *arrow.ListType, *arrow.FixedSizeListType:
 		if node.IsGroup() {
 			return t.listGroup(out)
@@ -181,6 +186,9 @@ func (t *table) matchType(out *field) (*field, error) {
 		return nil, t.mismatch(out)
 	}
 	codec, ok := conversionOf(node, f.Type, t.arrow)
+	if jsontext.Marked(f, shredded) {
+		codec, ok = variantsOf(node)
+	}
 	if !ok {
 		return nil, t.mismatch(out)
 	}
@@ -333,6 +341,8 @@ func (t *table) advice(n *parquet.Node) string {
 			return "make the field a map, or a slice of engine.KV"
 		case parquet.List:
 			return "make the field a slice"
+		case parquet.Variant:
+			return "make the field an any, or a string for its JSON"
 		}
 		return "make the field a struct"
 	}

@@ -10,7 +10,6 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/names"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
 	"fletch/internal/convert"
@@ -43,6 +42,8 @@ func newOptions(pattern string, set []Option) *options {
 //
 // A null matches only Where(column, "=", nil). A row must match all Where options; AnyOf has alternatives. T need not have the column. If a
 // file lacks it, its value comes from the file's directory names.
+//
+// A field of a struct is named with dots, as in "user.country". It is null where the struct is. A column with that whole name comes first.
 //
 // This is faster than engine.Filter: the other columns are decoded only for the rows that match, and parts of a file that can't match, by
 // their statistics or Bloom filters, are not read. A value that can't be compared, such as a string with a number, fails the job.
@@ -141,7 +142,7 @@ func checkTextOrder(records *arrow.Schema, conditions where.Tree) error {
 			continue
 		}
 		for _, column := range columnsOf(c) {
-			if slices.ContainsFunc(records.Fields(), func(f arrow.Field) bool { return names.Matches(f.Name, column) && jsontext.Marked(f, convert.Encoded) }) {
+			if hasField(records.Fields(), column, func(f arrow.Field) bool { return jsontext.Marked(f, convert.Encoded) }) {
 				return fmt.Errorf("the condition on column %q would compare texts, which need not sort as the field's values do: use engine.Filter", column)
 			}
 		}

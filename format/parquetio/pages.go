@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -216,12 +217,12 @@ func (p *pages) dictionary(c *source, h *parquet.PageHeader, at, skip int64) err
 		return err
 	}
 	stored := parquet.NewValues(c.node.Width())
-	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean {
+	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean && c.node.Calendar == nil {
 		stored.Fixed, p.unpacked = data[:size], nil // the page has the values as they are needed
 	} else if decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil); err != nil {
 		return err
 	} else if n, err := decoder.Decode(stored, h.Values, math.MaxInt32); err != nil || n < h.Values {
-		return errors.Join(errCut, err)
+		return cmp.Or(err, errCut)
 	}
 	if size := h.Values * c.codec.width; c.codec.convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
 		if err := p.stream.file.memory.take(size, "to read a page"); err != nil {

@@ -71,6 +71,8 @@ func (d *describer) element(n *parquet.Node) *probe.Column {
 		c.SetDecimal(n.Logical.Precision, n.Logical.Scale)
 	case !n.IsGroup():
 		c.Type = naturalType(n)
+	case kind == parquet.Variant:
+		c.Type = probe.Any
 	case kind != parquet.List && kind != parquet.Map:
 		c.Type, c.Inner = probe.Struct, d.columns(n)
 	case len(n.Children) != 1 || n.Children[0].Repetition != parquet.Repeated: // neither a list nor a map

@@ -282,3 +282,14 @@ func TestNoMisleadingBounds(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 }
+
+// Rebasing raises the dates of the first century and lowers those of the sixteenth, so stored bounds would exclude them.
+func TestBoundsInLegacyCalendar(t *testing.T) {
+	n := &parquet.Node{Type: parquet.Int32, Logical: parquet.Logical{Kind: parquet.Date}, Calendar: &parquet.HybridCalendar{}}
+	s := &statistics{ordering: orderingOf(n, 0, false), node: n, trust: parquet.Trust{Nulls: true, Bounds: true}}
+	for least, known := range map[int32]bool{-141_428: false, -141_427: true} {
+		if e, ok := s.extent(parquet.Statistics{Min: parquet.Bytes([]int32{least}), Max: make([]byte, 4)}, 2); !ok || (e.keys != nil) != known {
+			t.Errorf("from day %d: %+v", least, e)
+		}
+	}
+}

@@ -50,7 +50,9 @@ func (s *statistics) extent(stats parquet.Statistics, rows int64) (e extent, ok 
 		return unknown, true
 	}
 	bounded := stats.Min != nil && stats.Max != nil && !stats.AllNull // the bounds of a page of nulls are placeholders
-	e = extent{nulls: unknown.nulls && stats.Nulls != 0, allNull: stats.Nulls == rows}
+	// Some writers do not count the rows in which a group around the column is null.
+	nullGroups := int(s.node.MaxDef) > one(s.node.Repetition == parquet.Optional)
+	e = extent{nulls: unknown.nulls && stats.Nulls != 0 || nullGroups, allNull: stats.Nulls == rows}
 	if stats.Nulls > rows || stats.Nulls > 0 && s.node.MaxDef == 0 || e.allNull && bounded || stats.AllNull && !e.allNull {
 		return unknown, false
 	}
@@ -70,6 +72,8 @@ func (s *statistics) extent(stats parquet.Statistics, rows int64) (e extent, ok 
 		return e, true
 	case keys.Width == 0 && textAt(keys, 0) > textAt(keys, 1), keys.Width > 0 && keyAt(keys, 0) > keyAt(keys, 1):
 		return unknown, false
+	case s.node.Calendar != nil && s.node.Rebases(keyAt(keys, 0)):
+		return e, true
 	}
 	e.stored, e.keys = stored, keys
 	return e, true

@@ -160,12 +160,19 @@ const slowWarning = "parquetio.Read has read some pages several times, because a
 
 // assemble makes a batch of n rows. It leaves out those that are quarantined.
 func (r *reader) assemble(batches []*columnBatch, n int) (arrow.Record, error) {
-	a := &assembler{batches: batches}
+	a := &assembler{batches: batches, take: func(bytes int) error {
+		err := r.memory.take(bytes, "to decode records")
+		r.held += bytes * one(err == nil)
+		return err
+	}}
 	arrays := make([]arrow.Array, len(r.table.fields))
 	for i, f := range r.table.fields {
 		data := a.fieldOf(f, slots{}, n)
 		arrays[i] = array.MakeFromData(data)
 		data.Release()
+	}
+	if a.err != nil {
+		return nil, a.err
 	}
 	if a.uneven {
 		return nil, errUneven

@@ -18,6 +18,14 @@ type Decoder interface {
 
 // NewDecoder returns the decoder of a page with count values of a column. dict is the column's dictionary, if it has one.
 func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *Values) (Decoder, error) {
+	d, err := newStoredDecoder(column, encoding, data, count, dict)
+	if _, coded := d.(*Entries); err != nil || coded || column.Calendar == nil { // a dictionary was rebased when it was decoded
+		return d, err
+	}
+	return &rebased{stored: d, column: column}, nil
+}
+
+func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, dict *Values) (Decoder, error) {
 	switch {
 	case encoding == PlainDictionary || encoding == RLEDictionary:
 		if dict == nil {

@@ -73,7 +73,7 @@ func (l *Logical) convert(converted int32) {
 // logical reads the LogicalType union. The ID of its only field is the kind.
 func (d *decoder) logical() (l Logical) {
 	d.structure(func(id int) bool {
-		kinds := [...]LogicalKind{1: String, Map, List, Enum, Decimal, Date, Time, Timestamp, 10: Integer, Null, JSON, BSON, UUID, Float16}
+		kinds := [...]LogicalKind{1: String, Map, List, Enum, Decimal, Date, Time, Timestamp, 10: Integer, Null, JSON, BSON, UUID, Float16, Variant}
 		l.Kind = Unknown
 		if id > 0 && id < len(kinds) && kinds[id] != Plain {
 			l.Kind = kinds[id]

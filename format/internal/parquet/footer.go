@@ -81,6 +81,7 @@ type Statistics struct {
 // memory for what is decoded; the footer keeps parts of data.
 func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(bytes int64) error) (*Footer, error) {
 	f, d := &Footer{}, &decoder{data: data, typ: thriftStruct}
+	var meta metadata
 	var groups *decoder // the schema may come after them
 	take := func(bytes int64) error {
 		if err := hold(bytes); err != nil {
@@ -97,7 +98,7 @@ func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(byt
 			groups = &copied
 			return false
 		case 5:
-			d.list(func() { d.keyValue(f) })
+			d.list(func() { d.keyValue(&meta) })
 		case 6:
 			f.CreatedBy = string(d.binary())
 		case 7:
@@ -113,6 +114,7 @@ func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(byt
 	if d.err != nil {
 		return nil, footerError("", d.err)
 	}
+	meta.apply(f)
 	wanted := want(f)
 	r := &groupReader{decoder: groups, size: size, places: make(map[int][]int, len(wanted)), wanted: len(wanted), columns: f.Columns}
 	for place, column := range wanted {
@@ -150,15 +152,6 @@ func (d *decoder) order() (o Order) {
 		return false
 	})
 	return o
-}
-
-func (d *decoder) keyValue(f *Footer) {
-	d.structure(func(id int) bool {
-		if id == 1 {
-			f.ArrowSchema = string(d.binary()) == "ARROW:schema" || f.ArrowSchema
-		}
-		return id == 1
-	})
 }
 
 type groupReader struct {

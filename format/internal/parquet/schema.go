@@ -74,6 +74,7 @@ const (
 	UUID
 	Float16
 	Interval
+	Variant
 	Unknown
 )
 
@@ -97,6 +98,8 @@ type Node struct {
 	Type   Type
 	Length int32 // of a FixedLenByteArray
 	Column int   // its number; -1 for a group
+	// Calendar is set if the column's dates or timestamps are stored in the hybrid calendar.
+	Calendar *HybridCalendar
 	// MaxDef is how many fields on the way to this one, which is included, are optional or repeated. MaxRep counts the repeated ones.
 	MaxDef, MaxRep uint8
 }
@@ -115,6 +118,8 @@ func (n *Node) String() string {
 			return "LIST"
 		case Map:
 			return "MAP"
+		case Variant:
+			return "VARIANT"
 		}
 		return "group"
 	}
