@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"archive/zip"
 	"bytes"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -51,7 +52,9 @@ func changedZip(t testing.TB, change func(*zip.FileHeader), members ...string) s
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
 	for m := range slices.Chunk(members, 2) {
-		h := &zip.FileHeader{Name: m[0], CRC32: crc32.ChecksumIEEE([]byte(m[1])), CompressedSize64: uint64(len(m[1])), UncompressedSize64: uint64(len(m[1]))}
+		h := &zip.FileHeader{
+			Name: m[0], ReaderVersion: 20, CRC32: crc32.ChecksumIEEE([]byte(m[1])), CompressedSize64: uint64(len(m[1])), UncompressedSize64: uint64(len(m[1])),
+		}
 		if m[1] == "->" {
 			h.SetMode(fs.ModeSymlink)
 		}
@@ -96,6 +99,63 @@ func TestZipMethods(t *testing.T) {
 			h.Method, h.CRC32, h.UncompressedSize64 = method, crc32.ChecksumIEEE([]byte(text)), uint64(len(text))
 		}, "a", packed)
 		expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:a="+text)
+	}
+}
+
+func TestZipNames(t *testing.T) {
+	unicodePath := func(plain, name string) func(*zip.FileHeader) {
+		return func(h *zip.FileHeader) {
+			field := binary.LittleEndian.AppendUint32([]byte{0x75, 0x70, byte(5 + len(name)), 0, 1}, crc32.ChecksumIEEE([]byte(plain)))
+			h.Extra = append([]byte{0xfe, 0xca, 1, 0, 0}, append(field, name...)...)
+		}
+	}
+	windows, unix := func(*zip.FileHeader) {}, func(h *zip.FileHeader) { h.SetMode(0o644) }
+	for _, c := range []struct {
+		stored     string
+		change     func(*zip.FileHeader)
+		glob, want string
+	}{
+		{`in\2026\a.csv`, windows, "in/**/*.csv", "in/2026/a.csv"},
+		{`in\a.csv`, windows, `in\\*.csv`, "in/a.csv"},
+		{`in\a.csv`, unix, "*.csv", `in\a.csv`},
+		{"\x82t\x82\\a", windows, "été/*", "été/a"},
+		{"été/a", windows, "été/*", "été/a"},
+		{"??\\a", unicodePath("??\\a", `東京\a`), "東京/*", "東京/a"},
+		{"renamed", unicodePath("old", "öld"), "r*", "renamed"},
+	} {
+		archive := changedZip(t, c.change, c.stored, "1")
+		expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members(c.glob)), "x:"+c.want+"=1")
+	}
+}
+
+func TestUnusualArchives(t *testing.T) {
+	zipped, plain := zipOf(t, "a", "1"), tarOf(t, "a", "1")
+	var adjusted bytes.Buffer // its offsets count the prefix
+	adjusted.WriteString("prefix")
+	z := zip.NewWriter(&adjusted)
+	z.SetOffset(int64(adjusted.Len()))
+	w, _ := z.Create("a")
+	io.WriteString(w, "1")
+	z.Close()
+	for _, archive := range []string{
+		"PK\x07\x08" + zipped, "MZ\x90PK\x03\x04\x0f\x85" + noise(300_000) + zipped + "signature", adjusted.String(),
+		plain[:len(plain)-512], gz(t, plain[:len(plain)-512]), plain[:len(plain)-1],
+	} {
+		expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:a=1")
+	}
+	expect(t, directory(t, map[string]string{"x": tarOf(t, "in.zip", zipped)}), with(fileio.Members()), "x:in.zip="+zipped)
+}
+
+func TestGlobWithoutMatchWarns(t *testing.T) {
+	dir := directory(t, map[string]string{"1": zipOf(t, "d/a.csv", "1"), "2": tarOf(t, "d/b.txt", "2"), "3": zipOf(t)})
+	job := engine.NewJob("test")
+	textio.Write(described(fileio.Read(job, dir, fileio.Members("**/a.*", "d/*.csv", "*.csv", "d/*.txt"))), t.TempDir()+"/out")
+	done, err := local.Run(t.Context(), job, local.Config{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if text := fmt.Sprint(done.Warnings); len(done.Warnings) != 1 || !strings.Contains(text, `the glob "*.csv"; the first members are "d/`) {
+		t.Error(text)
 	}
 }
 
@@ -151,6 +211,13 @@ func TestBadArchive(t *testing.T) {
 		"header":              {plain[:1024] + "c" + plain[1025:], "header 2"},
 		"concatenated":        {plain + plain, "follows the end"},
 		"checksum":            {packed[:len(packed)-8] + "12345678", "damaged"},
+		"cut zeros":           {tarOf(t, "a", string(make([]byte, 2048)))[:2048], "truncated"},
+		"cut after zeros":     {tarOf(t, "a", string(make([]byte, 2048)))[:2560], "truncated"},
+		"cut header":          {tarOf(t, "a", "1", "b", "")[:1500], "truncated"},
+		"damaged tar of zip":  {"x" + tarOf(t, "inner.zip", nested)[1:], "beginning is damaged"},
+		"cut after a prefix":  {"#!/bin/sh\n" + nested[:strings.Index(nested, "PK\x05\x06")+22], "truncated"},
+		"first of two parts":  {"PK\x07\x08" + nested[:50], "split"},
+		"last of two parts":   {nested[:len(nested)-18] + "\x01" + nested[len(nested)-17:], "split"},
 		"cut after inner zip": {nested[:strings.Index(nested, "PK\x05\x06")+22], "truncated"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -170,7 +237,8 @@ func TestCutAtEveryByte(t *testing.T) {
 	files := map[string]string{"whole": tarOf(t, members...)}
 	for i, archive := range []string{zipOf(t, members...), gz(t, tarOf(t, members...)), tarOf(t, members...)} {
 		for n := range len(archive) {
-			if n < 600 || (n+1)%512 < 3 { // the rest of a tar is cut around the ends of its blocks
+			// The rest of a tar is cut around the ends of its blocks. It is complete with one block of its end marker.
+			if n < 600 || (n+1)%512 < 3 && n < len(archive)-512 {
 				files[fmt.Sprint(i, "-", n)] = archive[:n]
 			}
 		}

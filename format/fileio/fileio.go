@@ -18,6 +18,7 @@ type File struct {
 	Path string
 	// Member is the name in the archive, and empty without the option Members. It is whatever the archive says: it may be absolute,
 	// contain "..", or occur twice. Do not use it as a path on a disk without a check, such as filepath.IsLocal.
+	// The names in a zip archive are converted to UTF-8, and the backslashes of Windows to slashes.
 	Member string
 	// Size is the length of the file or member in bytes. Decompress does not change it.
 	Size int64

@@ -170,6 +170,22 @@ func TestLargerThanMemory(t *testing.T) {
 	}
 }
 
+// A buffer that grows would allocate three times the content.
+func TestCompressedContentIsJoinedOnce(t *testing.T) {
+	const size = 24 << 20
+	text := strings.Repeat(noise(1021), size/1021)
+	for archive, option := range map[string]fileio.Option{gz(t, text): fileio.Decompress(), gz(t, tarOf(t, "a", text)): fileio.Members()} {
+		files := fileio.Read(engine.NewJob("test"), directory(t, map[string]string{"x": archive}), option)
+		var before, after runtime.MemStats
+		runtime.ReadMemStats(&before)
+		intact, err := local.CollectWith(t.Context(), engine.Map(files, func(f fileio.File) bool { return string(f.Content) == text }), local.Config{MemoryBytes: 64 << 20})
+		runtime.ReadMemStats(&after)
+		if n := after.TotalAlloc - before.TotalAlloc; err != nil || !slices.Equal(intact, []bool{true}) || n > size*5/2 {
+			t.Errorf("intact: %v, %d bytes were allocated, %v", intact, n, err)
+		}
+	}
+}
+
 func TestOneContentAtATime(t *testing.T) {
 	const files, size = 64, 2 << 20
 	var before runtime.MemStats

@@ -2,9 +2,6 @@ package fileio
 
 import (
 	"fmt"
-	"path"
-	"slices"
-	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
 )
@@ -43,6 +40,7 @@ func Decompress() Option { return func(o *options) { o.decompress = true } }
 
 // Members reads each file as a zip or tar archive, and returns its members in their order. A tar archive may be compressed. With globs, such
 // as "**/*.jpg", only members that match one are read. Directories, links, devices and the metadata of macOS (__MACOSX/, ._x) are skipped.
+// A glob that matches no member of any archive causes a warning.
 func Members(globs ...string) Option {
 	return func(o *options) {
 		o.archives, o.globs = true, append(o.globs, globs...)
@@ -52,13 +50,4 @@ func Members(globs ...string) Option {
 			}
 		}
 	}
-}
-
-// wants reports whether a regular member is read.
-func (o *options) wants(member string) bool {
-	member = path.Clean(member) // tar often writes ./a
-	if strings.HasPrefix(member, "__MACOSX/") || strings.HasPrefix(path.Base(member), "._") {
-		return false
-	}
-	return len(o.globs) == 0 || slices.ContainsFunc(o.globs, func(glob string) bool { return doublestar.MatchUnvalidated(path.Clean(glob), member) })
 }

@@ -35,6 +35,7 @@ type source struct {
 	files   []plan.FileRange // not yet begun
 	builder *batch.Builder[entry]
 	closed  func()
+	members *selection
 	bytes   int64 // read from earlier files
 	loaded  int64 // see Loaded
 
@@ -49,19 +50,11 @@ type source struct {
 	fileHold, entryHold, visitHold *input.Hold
 }
 
-// archive returns the regular members of an archive.
-type archive interface {
-	// next advances to the next member, or returns io.EOF. Other errors are damage of the whole archive.
-	next() (name string, size int64, err error)
-	// open returns the content of the current member from its beginning.
-	open() (io.Reader, error)
-}
-
 var _ exec.Indirect = (*source)(nil)
 
 func newSource(t *engine.Task, o *options, files []plan.FileRange, builder *batch.Builder[entry], closed func()) *source {
 	return &source{
-		options: o, task: t, files: files, builder: builder, closed: closed,
+		options: o, task: t, files: files, builder: builder, closed: closed, members: newSelection(o.globs),
 		fileHold: input.NewHold(t), entryHold: input.NewHold(t), visitHold: input.NewHold(t),
 	}
 }
@@ -93,7 +86,7 @@ func (s *source) nextMember() bool {
 		case err != nil:
 			s.damage = err
 		case size == 0 && strings.TrimRight(name, `/\`) != name: // some programs mark a directory only by its name
-		case s.wants(name):
+		case s.members.wants(name):
 			s.at.Member, s.at.Number, s.size = name, s.at.Number+1, size
 			return true
 		}
@@ -107,6 +100,7 @@ func (s *source) nextFile() error {
 		return err
 	}
 	if len(s.files) == 0 {
+		s.members.report(s.task.WarnIfAll)
 		return io.EOF
 	}
 	in := s.files[0]
@@ -162,29 +156,6 @@ func (s *source) read(f func(File, io.Reader) error) (err error) {
 // decompressed returns the content of r, which may be compressed. h takes the memory for that.
 func (s *source) decompressed(h *input.Hold, name string, r io.Reader) (io.Reader, error) {
 	return input.Decompress(name, r, func(window int) error { return s.reserve(h, int64(window), ": to decompress it") })
-}
-
-// load reads all of r, which is expected to have size bytes. h takes the memory before it is allocated. The size of a member may be a lie,
-// so beyond the size of the archive, the buffer grows only as bytes arrive.
-func (s *source) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
-	var buf []byte
-	for more := min(size, s.file.in.Size, 1<<60) + 1; ; more = int64(len(buf))/2 + 32<<10 {
-		if rest := size - int64(len(buf)); 0 <= rest && rest < more {
-			more = rest + 1 // one more byte, to see the end
-		}
-		if err := s.reserve(h, more, " does not fit into memory: read it as a stream with fileio.Process. To hold it"); err != nil {
-			return nil, err
-		}
-		buf = append(make([]byte, 0, int64(len(buf))+more), buf...)
-		for len(buf) < cap(buf) {
-			n, err := r.Read(buf[len(buf):cap(buf)])
-			if buf = buf[:len(buf)+n]; err == io.EOF {
-				return buf[:len(buf):len(buf)], nil
-			} else if err != nil {
-				return nil, err
-			}
-		}
-	}
 }
 
 // reserve adds n bytes to h. A lack of memory fails the task, because the result must not depend on the amount of memory.

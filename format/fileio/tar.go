@@ -11,7 +11,7 @@ import (
 // tarArchive reads a tar archive from front to back. Members have no checksums, so every error is one of the whole archive.
 type tarArchive struct {
 	*source
-	stream  io.Reader // decompressed
+	stream  *unended // decompressed
 	tar     *tar.Reader
 	headers int    // read so far
 	opened  bool   // the current member was opened before
@@ -23,26 +23,36 @@ type tarArchive struct {
 // the archive must be read again from its beginning unless the member was kept.
 const keptShare = 8
 
+const tarBlockBytes = 512
+
 var errTarCut = errors.New("the tar archive is truncated: write it again")
 
 // rewind begins to read the archive.
 func (a *tarArchive) rewind() error {
 	a.fileHold.Release()
 	plain, err := a.decompressed(a.fileHold, a.at.Path, io.NewSectionReader(a.file, 0, a.file.in.Size))
-	a.stream = &reader{task: a.task, content: plain}
-	a.tar, a.headers = tar.NewReader(unended{a.stream}), 0
+	a.stream = &unended{Reader: &reader{task: a.task, content: plain}}
+	a.tar, a.headers = tar.NewReader(a.stream), 0
 	return err
 }
 
 // unended is a stream whose end is an error. archive/tar does not miss the end marker of an archive that is cut between two members.
-type unended struct{ io.Reader }
+type unended struct {
+	io.Reader
+	zeros int // how many may be added at the end
+}
 
-func (u unended) Read(p []byte) (int, error) {
+func (u *unended) Read(p []byte) (int, error) {
 	n, err := u.Reader.Read(p)
 	switch {
 	case err != io.EOF:
 		return n, err
 	case n > 0:
+		return n, nil
+	case u.zeros > 0:
+		n = min(len(p), u.zeros)
+		clear(p[:n])
+		u.zeros -= n
 		return n, nil
 	}
 	return 0, errTarCut
@@ -59,14 +69,20 @@ func (a *tarArchive) next() (name string, size int64, err error) {
 			return "", 0, err
 		case h.Typeflag == tar.TypeReg, h.Typeflag == tar.TypeCont, h.Typeflag == tar.TypeGNUSparse:
 			return h.Name, h.Size, nil
-		case h.Typeflag == tar.TypeLink && a.wants(h.Name):
+		case h.Typeflag == tar.TypeLink && a.members.wants(h.Name):
 			a.task.Warn("fileio skips the hard links in a tar archive: to read a file under each of its names, write the archive with tar --hard-dereference")
 		}
 	}
 }
 
 func (a *tarArchive) header() (*tar.Header, error) {
+	// The end marker is two blocks of zeros, but some programs write only one. Added zeros must not complete anything else.
+	a.stream.zeros = tarBlockBytes
 	h, err := a.tar.Next()
+	if a.stream.zeros < tarBlockBytes && err != io.EOF { //nolint:errorlint // see unended
+		err = errTarCut
+	}
+	a.stream.zeros = 0
 	a.headers++
 	switch {
 	case errors.Is(err, tar.ErrInsecurePath): // names are only text here
@@ -83,7 +99,7 @@ func (a *tarArchive) header() (*tar.Header, error) {
 func (a *tarArchive) end() error {
 	buf := make([]byte, 16<<10)
 	for {
-		n, err := a.stream.Read(buf)
+		n, err := a.stream.Reader.Read(buf)
 		if bytes.Count(buf[:n], []byte{0}) < n {
 			return errors.New("data follows the end of the tar archive: it is damaged, or several archives were concatenated: write it again")
 		}

@@ -2,6 +2,8 @@ package fileio
 
 import (
 	"archive/zip"
+	"bufio"
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
@@ -11,12 +13,14 @@ import (
 	"slices"
 )
 
-// The parts of the zip format that archive/zip does not export. See APPNOTE.TXT, sections 4.3.7, 4.4.4 and 4.4.5.
+// The parts of the zip format that archive/zip does not export. See APPNOTE.TXT, sections 4.3.7, 4.3.16, 4.4.4, 4.4.5 and 8.5.3.
 const (
-	localHeader      = "PK\x03\x04"
-	directoryEnd     = "PK\x05\x06" // an empty archive begins with it
-	localHeaderBytes = 30           // it ends with the lengths of the name and the extra field, which follow
-	encryptedFlag    = 1
+	localHeader       = "PK\x03\x04"
+	directoryEnd      = "PK\x05\x06" // an empty archive begins with it
+	splitMarker       = "PK\x07\x08" // a split archive begins with it, even if it has only one part
+	directoryEndBytes = 22           // a comment follows
+	localHeaderBytes  = 30           // it ends with the lengths of the name and the extra field, which follow
+	encryptedFlag     = 1
 
 	methodBzip2, methodZstd, methodXZ = 12, 93, 95
 )
@@ -27,37 +31,61 @@ const directoryRatio = 5
 // zipArchive holds the directory of a zip archive, and reads members when they are opened.
 type zipArchive struct {
 	*source
-	members []*zip.File // after the current one
-	member  *zip.File
-	parsed  bool // the directory has been read
+	unread []*zip.File // after the current one
+	member *zip.File
+	parsed bool // the directory has been read
 }
 
-// openArchive opens the current file of s as the archive that its content says it is.
-func openArchive(s *source) (archive, error) {
-	head := make([]byte, localHeaderBytes)
-	s.file.ReadAt(head, 0) //nolint:errcheck // the file keeps its error, and a short one is reported as no archive
-	if magic := string(head[:len(localHeader)]); magic != localHeader && magic != directoryEnd {
-		a := &tarArchive{source: s}
-		return a, a.rewind()
-	}
+func openZip(s *source) (archive, error) {
 	a := &zipArchive{source: s}
 	z, err := zip.NewReader(a, s.size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are only text here
-		return nil, fmt.Errorf("the zip archive is truncated or damaged: write it again: %w", err)
+		return nil, fmt.Errorf("the zip archive is truncated or damaged, or a part of a split one: write it again, or join its parts: %w", err)
 	}
-	a.members, a.parsed = z.File, true
+	a.unread, a.parsed = z.File, true
 	for _, method := range []uint16{methodBzip2, methodZstd, methodXZ} {
 		z.RegisterDecompressor(method, a.decompressor)
 	}
+	if a.isLastPart(z) {
+		return nil, errors.New("the zip archive is the last part of a split one: join its parts with zip -s 0 NAME.zip --out joined.zip")
+	}
 	// If an archive is cut after a member that is an archive itself, archive/zip takes that member's directory for the outer one.
-	first := localHeaderBytes + int64(binary.LittleEndian.Uint16(head[26:])) + int64(binary.LittleEndian.Uint16(head[28:]))
-	if string(head[:len(localHeader)]) == localHeader && !slices.ContainsFunc(z.File, func(f *zip.File) bool {
+	if first, ok := a.firstData(); ok && !slices.ContainsFunc(z.File, func(f *zip.File) bool {
 		at, err := f.DataOffset()
 		return err == nil && at == first
 	}) {
 		return nil, errors.New("the zip archive is truncated or damaged: write it again: its directory lacks its first member")
 	}
 	return a, nil
+}
+
+// isLastPart reports whether the end of the directory says that other files precede this one.
+func (a *zipArchive) isLastPart(z *zip.Reader) bool {
+	end := make([]byte, directoryEndBytes)
+	a.file.ReadAt(end, a.size-int64(len(end)+len(z.Comment))) //nolint:errcheck // the file keeps its error
+	part := binary.LittleEndian.Uint16(end[len(directoryEnd):])
+	return bytes.HasPrefix(end, []byte(directoryEnd)) && part != 0 && part != math.MaxUint16 // which refers to a field of Zip64
+}
+
+// firstData returns where the data of the file's first member begins. It skips a prefix, such as a program that extracts the archive.
+func (a *zipArchive) firstData() (at int64, ok bool) {
+	for r := bufio.NewReader(io.NewSectionReader(a.file, 0, a.size)); ; at++ {
+		h, err := r.Peek(localHeaderBytes)
+		if err != nil {
+			return 0, false
+		}
+		if bytes.HasPrefix(h, []byte(localHeader)) && (at == 0 || isPlausible(h)) {
+			return at + localHeaderBytes + int64(binary.LittleEndian.Uint16(h[26:])) + int64(binary.LittleEndian.Uint16(h[28:])), true
+		}
+		r.Discard(1) //nolint:errcheck // it is in the buffer
+	}
+}
+
+// isPlausible tells a local header from its magic number in a program, by the version, the method and the length of the name.
+func isPlausible(header []byte) bool {
+	const newestVersion, lastMethod = 63, 99
+	method, name := binary.LittleEndian.Uint16(header[8:]), binary.LittleEndian.Uint16(header[26:])
+	return 10 <= header[4] && header[4] <= newestVersion && method <= lastMethod && name > 0
 }
 
 // ReadAt reads the file for archive/zip, and takes memory for the directory as that is read.
@@ -77,11 +105,11 @@ func (a *zipArchive) decompressor(r io.Reader) io.ReadCloser {
 }
 
 func (a *zipArchive) next() (name string, size int64, err error) {
-	for len(a.members) > 0 {
-		a.member, a.members = a.members[0], a.members[1:]
+	for len(a.unread) > 0 {
+		a.member, a.unread = a.unread[0], a.unread[1:]
 		// What zip has read from a pipe or a device is stored with that mode, and is content like any other.
 		if m := a.member; m.Mode()&fs.ModeSymlink == 0 && (m.Mode().IsRegular() || m.UncompressedSize64 > 0) {
-			return m.Name, int64(min(m.UncompressedSize64, math.MaxInt64)), nil
+			return memberName(&m.FileHeader), int64(min(m.UncompressedSize64, math.MaxInt64)), nil
 		}
 	}
 	return "", 0, io.EOF

@@ -1,0 +1,42 @@
+package fileio
+
+import (
+	"archive/tar"
+	"archive/zip"
+	"bytes"
+	"errors"
+	"io"
+	"slices"
+
+	"fletch/storage/content"
+)
+
+// archive returns the regular members of an archive.
+type archive interface {
+	// next advances to the next member, or returns io.EOF. Other errors are damage of the whole archive.
+	next() (name string, size int64, err error)
+	// open returns the content of the current member from its beginning.
+	open() (io.Reader, error)
+}
+
+// openArchive opens the current file of s as the archive that its content says it is.
+func openArchive(s *source) (archive, error) {
+	head := make([]byte, tarBlockBytes)
+	s.file.ReadAt(head, 0) //nolint:errcheck // the file keeps its error, and a short one is reported as no archive
+	beginsZip := slices.Contains([]string{localHeader, directoryEnd, splitMarker}, string(head[:len(localHeader)]))
+	// A zip archive is found from its end, so anything may precede it. But the end of a tar archive may have a zip that is only its member.
+	if beginsZip || content.CompressionOf(head) == content.Uncompressed && !beginsTar(head) {
+		a, err := openZip(s)
+		if beginsZip || !errors.Is(err, zip.ErrFormat) {
+			return a, err
+		}
+	}
+	a := &tarArchive{source: s}
+	return a, a.rewind()
+}
+
+// beginsTar reports whether a block is a tar header, even a damaged one. The oldest have no magic number.
+func beginsTar(block []byte) bool {
+	_, err := tar.NewReader(bytes.NewReader(block)).Next()
+	return err == nil || errors.Is(err, tar.ErrInsecurePath) || bytes.HasPrefix(block[257:], []byte("ustar"))
+}

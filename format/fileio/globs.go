@@ -1,0 +1,61 @@
+package fileio
+
+import (
+	"path"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"fletch/format/internal/absent"
+)
+
+// shownNames is how many names of members a warning quotes.
+const shownNames = 5
+
+// selection chooses members by the globs of the option Members, and remembers which globs have matched in its task.
+type selection struct {
+	globs   []string // none: all members
+	matched []bool   // by glob
+	names   []string // of the first members
+}
+
+func newSelection(globs []string) *selection {
+	return &selection{globs: globs, matched: make([]bool, len(globs))}
+}
+
+// wants reports whether a regular member is read.
+func (s *selection) wants(member string) bool {
+	member = path.Clean(member) // tar often writes ./a
+	if strings.HasPrefix(member, "__MACOSX/") || strings.HasPrefix(path.Base(member), "._") {
+		return false
+	}
+	if len(s.names) < shownNames {
+		s.names = append(s.names, member)
+	}
+	wanted := len(s.globs) == 0
+	for i, glob := range s.globs {
+		if (!wanted || !s.matched[i]) && matches(glob, member) {
+			wanted, s.matched[i] = true, true
+		}
+	}
+	return wanted
+}
+
+// matches reports whether a glob matches a name. An escaped backslash also matches a slash, which it has become in a zip from Windows.
+func matches(glob, name string) bool {
+	slashed := strings.ReplaceAll(glob, `\\`, "/")
+	return doublestar.MatchUnvalidated(path.Clean(glob), name) || slashed != glob && doublestar.MatchUnvalidated(path.Clean(slashed), name)
+}
+
+// report warns of the globs that have not matched. The job shows a warning only if all of its tasks agree.
+func (s *selection) report(warnIfAll func(topic, text string)) {
+	text := "" // a task without members leaves it to the others
+	if len(s.names) > 0 {
+		text = `no member matches the glob "{topic}"; the first members are ` + absent.List(s.names) + ": * does not match a /, but **/ matches any directories"
+	}
+	for i, glob := range s.globs {
+		if !s.matched[i] {
+			warnIfAll(glob, text)
+		}
+	}
+}
