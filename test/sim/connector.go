@@ -77,10 +77,15 @@ func (t *attempt) planLost(task *plan.Task) bool {
 var errLocked = errors.New("the output is locked")
 
 // locked reports whether a commit rolls back. Another session locks every second connector's output for a while, from the first try on.
-func (o *output) locked(w *world) bool {
+// Half of these jobs are then cancelled.
+func (j *job) locked(o *output) bool {
+	w := j.world
 	if o.connector && o.unlocked == 0 {
 		if o.unlocked = w.now; w.chance(1, 2) {
 			o.unlocked += w.between(time.Second, time.Minute)
+			if c := newClient(w); w.chance(1, 2) {
+				c.process.after(w.between(0, o.unlocked-w.now), func() { c.cancel(j) })
+			}
 		}
 	}
 	return o.published == nil && w.now < o.unlocked

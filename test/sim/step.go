@@ -142,7 +142,7 @@ func (s *step) commit(most int) (done int, _ error) {
 	sinks := slices.Sorted(maps.Keys(parts))
 	for _, sink := range sinks[:min(len(sinks), most)] {
 		o := s.job.output(sink)
-		if o.locked(s.agent.world) {
+		if s.job.locked(o) {
 			return done, errLocked
 		}
 		if err := o.publish(parts[sink], quarantine[sink]); err != nil {
