@@ -34,7 +34,8 @@
 //
 // Records stream. Operators that have to keep records spill what does not fit in memory: groups, accumulators, sorted records and the
 // inputs of a join may all be larger than memory. A single record, a single accumulator and the small dataset of Broadcast have to fit. The
-// engine does not count what functions keep.
+// engine does not count what functions keep. A string in a record is a view of its whole batch, so a function that keeps a few strings of
+// many batches, outside of its results and accumulators, should copy them with strings.Clone.
 //
 // # Mistakes
 //

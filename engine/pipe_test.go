@@ -101,12 +101,12 @@ func TestPipeRecordWithNewline(t *testing.T) {
 	}
 }
 
-// TestPipeCountsWhatLinesKeep folds one line in a thousand. Each keeps all that was read with it in memory.
+// TestPipeCountsWhatLinesKeep folds one line in a hundred. Each keeps all that was read with it in memory.
 func TestPipeCountsWhatLinesKeep(t *testing.T) {
 	const printed = 32 << 20
 	job := engine.NewJob("pipe")
 	lines := engine.Pipe(engine.FromSlice(job, []string{"a"}), "sh", "-c", fmt.Sprintf("cat >/dev/null; seq -f %%063g %d", printed/64))
-	rare := engine.Filter(lines, func(line string) bool { return strings.HasSuffix(line, "000") })
+	rare := engine.Filter(lines, func(line string) bool { return strings.HasSuffix(line, "00") })
 	first := engine.Reduce(engine.KeyBy(rare, func(line string) string { return line }), func(a, _ string) string { return a })
 	textio.Write(engine.Keys(first), filepath.Join(t.TempDir(), "out"))
 	result, err := local.Run(t.Context(), job, local.Config{Parallelism: 1, MemoryBytes: 1 << 30})

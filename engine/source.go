@@ -148,7 +148,10 @@ type itemsAt func(first int64, n int) unsafe.Pointer
 func (j *Job) generated(op string, typ reflect.Type, n int64, open func() itemsAt) (out dataset) {
 	input := plan.Input{Items: n, ItemBytes: max(int64(typ.Size()), 1)}
 	out = j.from(typ, anySource{Op: op, Input: input, Open: func(t *Task, split plan.Split) (Reader, error) {
-		return &items{builder: out.typ.Codec().NewBuilder(t.Allocator()), next: split.First, end: split.First + split.Count, at: open()}, nil
+		return &items{
+			builder: out.typ.Codec().NewBuilder(t.Allocator()), size: typ.Size(), pointed: batch.RowPointed(typ),
+			next: split.First, end: split.First + split.Count, at: open(),
+		}, nil
 	}})
 	return out
 }
@@ -163,6 +166,8 @@ const (
 // items is a Reader of records that are made from their numbers.
 type items struct {
 	builder   *batch.RowBuilder
+	size      uintptr                        // of a record
+	pointed   func(rec unsafe.Pointer) int64 // nil if records point to nothing
 	at        itemsAt
 	next, end int64
 	first     int64 // of the batch that Next returned most recently
@@ -175,12 +180,25 @@ func (r *items) Next() (arrow.Record, error) {
 	r.first = r.next
 	for r.next < r.end && r.builder.Len() < batchItems && r.builder.Bytes() < batchBytes {
 		n := int(min(vectorItems, r.end-r.next))
-		if err := r.builder.Append(r.at(r.next, n), n); err != nil {
+		recs := layout.Values{First: r.at(r.next, n), Stride: r.size}
+		n = r.fitting(recs, n)
+		if err := r.builder.Append(recs.First, n); err != nil {
 			return nil, err
 		}
 		r.next += int64(n)
 	}
 	return r.builder.Record(), nil
+}
+
+// fitting returns how many of n records are added at once. Large records end a vector early.
+func (r *items) fitting(recs layout.Values, n int) int {
+	bytes := int64(0)
+	for i := 0; i < n && r.pointed != nil; i++ {
+		if bytes += r.pointed(recs.At(i)); bytes >= batchBytes {
+			return i + 1
+		}
+	}
+	return n
 }
 
 func (r *items) Position(row int) string { return fmt.Sprintf("item %d", r.first+int64(row)) }

@@ -206,6 +206,9 @@ type Vector struct {
 }
 
 func (v *Vector) resize(n int) {
+	if v.LongBytes > 0 { // short keys do not overwrite them, and each may keep another batch in memory
+		clear(v.Long)
+	}
 	if min(cap(v.Words), cap(v.Long)) < n {
 		v.Words, v.Long = make([]Words, n), make([]string, n)
 	}

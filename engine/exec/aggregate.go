@@ -72,16 +72,16 @@ func (g *aggregator) fold(into, rec unsafe.Pointer) {
 func (g *aggregator) collect(src Source) error {
 	var vector batch.Vector
 	at, fresh := make([]uint32, vectorRows), make([]bool, vectorRows)
-	decoded, typ := g.task.decoded, g.keyed.moved
+	counted, typ := g.task.views.read, g.keyed.moved
 	return vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
 		values := typ.values(first).Field(accOffset)
 		if g.pointed != nil {
-			bytes := g.task.decoded - decoded
+			bytes := g.task.views.read - counted
 			for i := range n {
 				bytes += g.pointed(values.At(i))
 			}
 			g.table.Hold(bytes)
-			decoded = g.task.decoded
+			counted = g.task.views.read
 		}
 		g.keyer.Normalise(&vector, first, typ.Size, n)
 		for !g.table.Reserve(&vector) {
@@ -141,7 +141,8 @@ func (g *aggregator) feedMerged(out *results) error {
 		return err
 	}
 	return g.runs.mergeFolded(open, func(p unsafe.Pointer, _ []byte) bool {
-		return out.add(unsafe.Slice((*string)(p), 1), layout.Values{First: unsafe.Add(p, accOffset)})
+		more := out.add(unsafe.Slice((*string)(p), 1), layout.Values{First: unsafe.Add(p, accOffset)})
+		return more && (!g.task.dropIsDue() || out.flush()) // a result may be a small part of a large accumulator
 	})
 }
 

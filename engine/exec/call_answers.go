@@ -85,6 +85,7 @@ func (c *Call) WriteAnswers(t *Task, node int, port Port, partitions int, typ *T
 		}
 		e.parts = append(e.parts, uint32(min(o.number/perPart, used-1)))
 		e.added()
+		e.dropViews() // a result may be a small part of a large response
 		return true
 	}}
 }

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -181,7 +182,7 @@ func (d *dispatcher) take() *call {
 	c := &call{requests: d.request.Make(d.Batch), bytes: callBytes + int64(d.request.Size)*int64(d.Batch)}
 	var weights [ratelimit.MaxCharges]float64
 	for d.next != nil && len(c.keys) < d.Batch && !c.more && (d.Batch == 1 || d.weigh(weights[:], requestOf(d.next)) || len(c.keys) == 0) {
-		key, request := (*requestHead)(d.next).Key, c.requests.At(len(c.keys))
+		key, request := strings.Clone((*requestHead)(d.next).Key), c.requests.At(len(c.keys))
 		d.request.Copy(request, requestOf(d.next))
 		var numbers []int64
 		for d.nextHas(key) && len(numbers) < maxEqual {
@@ -190,6 +191,7 @@ func (d *dispatcher) take() *call {
 		c.keys, c.numbers, c.more = append(c.keys, key), append(c.numbers, numbers), d.nextHas(key)
 		c.bytes += d.request.size.Of(request) + int64(8*cap(numbers)+3*len(key))
 	}
+	d.task.check(d.task.withOperator(d.request.detach(c.requests.First, len(c.keys)))) // a slow call would keep a whole batch in memory
 	d.blocked = c.more
 	return c
 }

@@ -48,7 +48,6 @@ const keyBytes = 16
 func (c *Call) WriteRequests(t *Task, port Port, partitions int) Stream {
 	request, keyer := c.requestKeyer(t)
 	e, concurrency := newEncoder(t, c.Node, port, c.Requests), t.program[c.Node].Calls.Concurrency
-	e.flushOnLoaded()
 	head, hashed := requestHead{Place: c.place(t)}, []byte(c.Name+"\x00"+c.Version+"\x00")
 	prefix := len(hashed)
 	return Stream{Finish: e.finish, Consume: t.each(request, func(one Vector) bool {

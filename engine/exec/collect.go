@@ -6,46 +6,51 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// boundaries says where the vectors of a collector end.
-type boundaries bool
-
-const (
-	// exactly makes them depend only on the records, not on how these arrive. Otherwise they would depend on the memory of earlier tasks,
-	// and show in the batches of an output.
-	exactly boundaries = true
-	// loosely passes on long vectors as they come, which saves copying them.
-	loosely boundaries = false
-)
-
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.
 const longVector = 32
 
-// collect returns the stream of an operator that ends a stage. It calls take with vectors that are not too short, and not too large. Each is
-// valid during the call. Finish is called after the last one.
-func collect(t *Task, typ *Type, ends boundaries, take func(first unsafe.Pointer, n int), finish func() error) Stream {
-	c := &collector{task: t, typ: typ, take: take, ends: ends, most: vectorRows}
-	if ends == loosely { // a fold is a function of the job
-		c.most = t.blamedRows()
-	}
-	c.recs = typ.Make(c.most)
-	t.onLoaded(c.flush)
-	return Stream{Consume: c.consume, Finish: func() error {
-		c.flush()
-		return finish()
+// collect returns the stream of an operator that ends a stage. It calls take with vectors that are rarely short, and not too large. Each is
+// valid during the call. Long vectors are passed on as they come, which saves copying them. Finish is called after the last one.
+func collect(t *Task, node int, typ *Type, take func(first unsafe.Pointer, n int), finish func() error) Stream {
+	c := &collector{task: t, typ: typ, take: take, most: t.blamedRows()} // a fold is a function of the job
+	return c.stream(node, finish)
+}
+
+// collectExactly returns the stream that adds records to a batcher, after it has called adding with their number. Where batches end depends
+// only on the records, not on how these arrive. Otherwise it would depend on the memory of earlier tasks, and show in an output.
+func collectExactly(t *Task, typ *Type, out *batcher, adding func(n int)) Stream {
+	c := &collector{task: t, typ: typ, most: vectorRows, exact: out, take: func(first unsafe.Pointer, n int) {
+		adding(n)
+		t.check(out.appendRows(first, n))
 	}}
+	return c.stream(out.node, out.write)
 }
 
 // collector has the records of the next vector.
 type collector struct {
-	task *Task
-	typ  *Type
-	take func(first unsafe.Pointer, n int)
-	ends boundaries
-	most int
+	task  *Task
+	typ   *Type
+	take  func(first unsafe.Pointer, n int)
+	exact *batcher // whose batches may end after a vector; nil if it does not matter where vectors end
+	most  int
 
+	recs  vectorBuffer
 	n     int   // records in recs
-	bytes int64 // of the large ones among them
-	recs  layout.Values
+	taken int   // earlier records of the vector, which take has had; zero unless exact is set
+	bytes int64 // of the large records of the vector
+}
+
+func (c *collector) stream(node int, finish func() error) Stream {
+	c.recs = c.typ.newBuffer(c.most)
+	if c.exact != nil {
+		c.task.onDropViews(node, c.handOver)
+	} else {
+		c.task.onDropViews(node, c.flush)
+	}
+	return Stream{Consume: c.consume, Finish: func() error {
+		c.flush()
+		return finish()
+	}}
 }
 
 func (c *collector) consume(v Vector) bool {
@@ -59,7 +64,7 @@ func (c *collector) consume(v Vector) bool {
 		if bytes := c.typ.size.Of(recs.At(i)); bytes > largeBytes {
 			c.bytes += bytes
 		}
-		if c.n++; c.n >= c.most || c.bytes >= vectorBytes {
+		if c.n++; c.taken+c.n >= c.most || c.bytes >= vectorBytes {
 			c.flush()
 		}
 	}
@@ -68,29 +73,48 @@ func (c *collector) consume(v Vector) bool {
 
 // addSmall adds records of which none is large.
 func (c *collector) addSmall(recs layout.Values, n int) {
-	if c.n == 0 && n == c.most || c.ends == loosely && n >= longVector && n <= c.most {
-		c.flush()
+	if c.taken+c.n == 0 && n == c.most || c.exact == nil && n >= longVector && n <= c.most {
+		if c.n > 0 {
+			c.flush()
+		}
 		c.take(recs.First, n)
+		c.ended()
 		return
 	}
 	for done := 0; done < n; {
-		some := min(n-done, c.most-c.n)
+		some := min(n-done, c.most-c.taken-c.n)
 		c.typ.CopyAll(c.recs.At(c.n), recs.At(done), some)
-		if c.n, done = c.n+some, done+some; c.n == c.most {
+		if c.n, done = c.n+some, done+some; c.taken+c.n == c.most {
 			c.flush()
 		}
 	}
 }
 
-// flush hands over the collected records.
+// handOver calls take with the collected records, but does not end the vector.
+func (c *collector) handOver() {
+	n := c.n
+	c.n, c.taken = 0, c.taken+n
+	c.pass(n)
+}
+
+// flush ends the vector.
 func (c *collector) flush() {
 	n := c.n
-	if c.n, c.bytes = 0, 0; n == 0 {
-		return
+	c.n, c.taken, c.bytes = 0, 0, 0
+	c.pass(n)
+	c.ended()
+}
+
+func (c *collector) pass(n int) {
+	if n > 0 {
+		c.task.maybeYield() // a function may emit records endlessly
+		c.take(c.recs.First, n)
 	}
-	c.task.maybeYield() // a function may emit records endlessly
-	c.take(c.recs.First, n)
-	if n < vectorRows { // large records may have ended the vector early, and their memory has to be freed
-		c.typ.Clear(c.recs.First, n)
+	c.recs.used(n)
+}
+
+func (c *collector) ended() {
+	if c.exact != nil {
+		c.task.check(c.exact.writeIfFull())
 	}
 }

@@ -23,7 +23,7 @@ func Combine(t *Task, port Port, partitions int, x *Keyed) Stream {
 	}
 	t.combiners = append(t.combiners, c)
 	t.atEnd = append(t.atEnd, c.table.Release)
-	return collect(t, x.In, loosely, c.consume, func() error {
+	return collect(t, x.Node, x.In, c.consume, func() error {
 		reportFrequent(t, x.Node, &c.frequent, x.Key)
 		return c.finish()
 	})
@@ -139,7 +139,7 @@ func (c *combiner) added(n int) {
 			c.at[i] = c.at[0]
 		}
 	}
-	if c.benefit.tooSmall(n, c.table.Len()) {
+	if c.benefit.tooSmall(n, c.table.Len()) || c.pointed.wasteful {
 		c.task.check(c.empty(false))
 	}
 }
@@ -172,7 +172,7 @@ func (c *combiner) bypass(values layout.Values, n int) {
 
 // bypassAll makes the accumulators in the encoder. That has no records, as each use of it ends with flush.
 func (c *combiner) bypassAll(values layout.Values, n int) {
-	recs := c.out.recs
+	recs := c.out.recs.Values
 	c.out.typ.Clear(recs.First, n)
 	c.keyed.Fold.Add(Folding{Fresh: allFresh[:n], at: inOrder[:n], accs: recs.Field(accOffset), values: values})
 	for i := range n {
@@ -209,6 +209,7 @@ func (c *combiner) empty(others bool) error {
 	if err := c.write(); err != nil {
 		return err
 	}
+	c.pointed.emptied()
 	if c.benefit.emptied(keys) && !others && keys > 0 {
 		c.table.Clear()
 	} else {

@@ -3,6 +3,7 @@ package exec
 import (
 	"fmt"
 	"slices"
+	"strings"
 )
 
 // The limits of counters, as masters keep the counters of each task of a job.
@@ -17,22 +18,35 @@ func (t *Task) Count(name string, n int64) {
 	if slices.Contains(t.CountedElsewhere, t.op) {
 		return
 	}
-	if _, known := t.counters[name]; !known {
-		t.newCounter(name)
+	counter := t.counters[name]
+	if counter == nil {
+		counter = t.newCounter(name)
 	}
-	t.counters[name] += n
+	*counter += n // an assignment to the map would replace the key by name, which may be a view
 }
 
-func (t *Task) newCounter(name string) {
+func (t *Task) newCounter(name string) *int64 {
 	switch {
 	case len(name) > maxCounterBytes:
 		t.check(t.blame(fmt.Errorf("a counter's name has %d bytes, at most %d are kept: %.40q", len(name), maxCounterBytes, name), nil))
 	case len(t.counters) == maxCounters:
 		t.check(t.blame(fmt.Errorf("more than %d counters, the last is %q: count by key with an operator such as Count instead", maxCounters, name), nil))
 	case t.counters == nil:
-		t.counters = map[string]int64{}
+		t.counters = map[string]*int64{}
 	}
+	counter := new(int64)
+	t.counters[strings.Clone(name)] = counter
+	return counter
 }
 
 // Counters returns the user's counters; nil if there are none.
-func (t *Task) Counters() map[string]int64 { return t.counters }
+func (t *Task) Counters() map[string]int64 {
+	if t.counters == nil {
+		return nil
+	}
+	all := make(map[string]int64, len(t.counters))
+	for name, n := range t.counters {
+		all[name] = *n
+	}
+	return all
+}

@@ -10,6 +10,20 @@
 // Operators that keep records take memory from the task's share before they do. If the share refuses, they spill sorted runs.
 // Package hashtable has the table of the keyed operators, package mergesort sorts and merges.
 //
+// # Ownership
+//
+// A string in a record is a view of a batch, of a dictionary, or of a larger string that a function has made. A slice shares its array with
+// the other records of its vector. So a Go value may keep far more in memory than its own size, and after a selective filter each value keeps
+// another batch. An operator that keeps Go values after the call of Consume follows one of these rules:
+//
+//   - Values that wait for a full vector are copied to columns, or folded, when the task calls dropViews. It does so before it reads a batch,
+//     and after each batchBytes of results or spilled records. The types collector and encoder do this.
+//   - A table of accumulators takes all bytes that Task.views has counted since it was empty from the task's share.
+//   - Other values are copied, as keys are, or the operator holds their whole batches and has taken the memory for these.
+//
+// Memory that is used again for the next vector is cleared unless that is sure to overwrite it: see vectorBuffer. The task does not see what a
+// function allocates without returning it, such as a large string of which it returns a small part.
+//
 // # Errors
 //
 // Operators do not return errors through user code. An error below a record unwinds the run: it is a panic of an unexported

@@ -6,26 +6,28 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/batch"
-	"fletch/engine/internal/layout"
 )
 
 // Sink returns the stream that writes records to the port of a node in the order in which they come.
 func Sink(t *Task, node int, port Port, typ *Type) Stream {
 	b := newBatcher(t, node, port, typ.codec)
-	return collect(t, typ, exactly, func(first unsafe.Pointer, n int) { t.check(b.addRows(first, n)) }, b.write)
+	return collectExactly(t, typ, b, func(int) {})
 }
 
 // encoder collects records one by one into batches, and writes these to the port of a node.
 type encoder struct {
 	*batcher
 	typ   *Type
-	recs  layout.Values // has room for a vector
-	n     int
-	bytes int64 // that the records point to
+	recs  vectorBuffer
+	n     int   // records in recs
+	moved int   // earlier records of the vector, which are in the builder already
+	bytes int64 // that the records of the vector point to
 }
 
 func newEncoder(t *Task, node int, port Port, typ *Type) *encoder {
-	return &encoder{batcher: newBatcher(t, node, port, typ.codec), typ: typ, recs: typ.Make(vectorRows)}
+	e := &encoder{batcher: newBatcher(t, node, port, typ.codec), typ: typ, recs: typ.newBuffer(vectorRows)}
+	t.onDropViews(node, e.dropViews)
+	return e
 }
 
 // newInnerEncoder returns an encoder for batches that stay in the task. They have about the given size in bytes.
@@ -33,15 +35,6 @@ func newInnerEncoder(t *Task, node int, typ *Type, limit int, write func(arrow.R
 	e := newEncoder(t, node, portFunc(func(rec arrow.Record, _ []uint32) error { return write(rec) }), typ)
 	e.inner, e.limit = true, limit
 	return e
-}
-
-// flushOnLoaded is Task.onLoaded for an encoder that keeps records while the source is read.
-func (e *encoder) flushOnLoaded() {
-	e.task.onLoaded(func() {
-		if e.n > 0 {
-			e.task.check(e.flush())
-		}
-	})
 }
 
 // add adds a record. It unwinds the run if that fails.
@@ -52,20 +45,26 @@ func (e *encoder) add(rec unsafe.Pointer) {
 
 func (e *encoder) added() {
 	e.bytes += e.typ.size.Of(e.recs.At(e.n))
-	if e.n++; e.n == vectorRows || e.bytes >= vectorBytes {
+	if e.n++; e.moved+e.n == vectorRows || e.bytes >= vectorBytes {
 		e.task.maybeYield() // a function may emit records endlessly
 		e.task.check(e.flush())
 	}
 }
 
+// dropViews moves the collected records to columns, but does not end the vector. It unwinds the run if that fails.
+func (e *encoder) dropViews() {
+	n := e.n
+	e.n, e.moved = 0, e.moved+n
+	e.task.check(e.appendRows(e.recs.First, n))
+	e.recs.used(n)
+}
+
 // flush moves the collected records to columns, and writes a batch if there are enough.
 func (e *encoder) flush() error {
 	n := e.n
-	e.n, e.bytes = 0, 0
+	e.n, e.moved, e.bytes = 0, 0, 0
 	err := e.addRows(e.recs.First, n)
-	if n < vectorRows { // see collector.flush
-		e.typ.Clear(e.recs.First, n)
-	}
+	e.recs.used(n)
 	return err
 }
 
@@ -74,6 +73,7 @@ func (e *encoder) finish() error {
 	if err := e.flush(); err != nil {
 		return err
 	}
+	e.recs.used(0)
 	return e.write()
 }
 
@@ -96,10 +96,21 @@ func newBatcher(t *Task, node int, port Port, codec *batch.RowCodec) *batcher {
 
 // addRows moves n rows to columns, and writes a batch if there are enough.
 func (b *batcher) addRows(first unsafe.Pointer, n int) error {
+	if err := b.appendRows(first, n); err != nil {
+		return err
+	}
+	return b.writeIfFull()
+}
+
+func (b *batcher) appendRows(first unsafe.Pointer, n int) error {
 	if err := b.builder.Append(first, n); err != nil {
 		b.task.enterMany(b.node)
 		return b.task.blame(err, nil)
 	}
+	return nil
+}
+
+func (b *batcher) writeIfFull() error {
 	if b.builder.Bytes() < b.limit {
 		return nil
 	}

@@ -25,7 +25,7 @@ type groupTableCursor struct {
 }
 
 func newGroupTableCursor(g *groupTable, keys hashtable.Entries) *groupTableCursor {
-	n := cursorRows(int64(g.typ.Size))
+	n := min(cursorRows(int64(g.typ.Size)), copiedRows(g.copied))
 	return &groupTableCursor{groups: g, keys: keys, keyOf: make([]int, 0, n), recs: g.typ.Make(n)}
 }
 
@@ -65,6 +65,7 @@ func (c *groupTableCursor) fill() {
 		}
 		c.from += n
 	}
+	g.task.countRun(int64(len(c.ids)) * g.copied)
 	const value = 1 // the field of batch.KV
 	for i, id := range c.ids {
 		g.decoders[id.record].ReadField(value, c.recs.At(i), int(id.row))

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"reflect"
+	"slices"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -89,6 +90,7 @@ type groupTable struct {
 	keyer    *batch.RowKeyer
 	decoders []*batch.RowDecoder // of records
 	read     layout.Values
+	copied   int64 // see sorter.copied
 	// Small values are decoded in the order of the batches and copied to their groups. Decoding them by group would miss the processor's
 	// cache for each field. Value is nil for other types, and values takes the place of rows otherwise.
 	value       *layout.Layout
@@ -148,6 +150,7 @@ func (g *groupTable) arrange() {
 func (g *groupTable) add(rec arrow.Record, reserve func(from int)) error {
 	d := g.typ.codec.NewDecoder()
 	g.records, g.decoders = append(g.records, rec), append(g.decoders, d)
+	g.copied = max(g.copied, g.typ.copiedBytes(rec))
 	rec.Retain()
 	_, err := recordVectors(g.task, g.typ, d, rec, g.read.First, func(first unsafe.Pointer, from, n int) bool {
 		g.keyer.Normalise(&g.vector, first, g.typ.Size, n)
@@ -165,7 +168,8 @@ func (g *groupTable) clear(adding bool, from int) {
 		n--
 	}
 	releaseAll(g.records[:n])
-	g.records, g.decoders = append(g.records[:0], g.records[n:]...), append(g.decoders[:0], g.decoders[n:]...)
+	g.typ.Clear(g.read.First, vectorRows)
+	g.records, g.decoders = slices.Delete(g.records, 0, n), slices.Delete(g.decoders, 0, n)
 	g.first, g.group, g.rows, g.starts, g.values = from, g.group[:0], nil, nil, layout.Values{}
 }
 

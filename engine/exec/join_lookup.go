@@ -84,7 +84,6 @@ func (l *lookupJoin) begin() {
 	// The task's allocator takes the memory of the batches. They get little, as a stage may have several such joins.
 	room := t.Share.Sure() / 8
 	l.splitter, l.spiller = s, newInnerEncoder(t, node, in.Type, spillBytes, func(rec arrow.Record) error { return s.add(rec, room) })
-	l.spiller.flushOnLoaded()
 }
 
 // getTable returns a *joinTable, or nil if there is no memory for it.
@@ -176,7 +175,9 @@ func (l *lookupJoin) joinSpilled(bucket int) error {
 // aside begins work of a node on a side input, for which the current record is not to blame. The function that it returns ends it.
 func (t *Task) aside(node int) (end func()) {
 	op, uncount := t.op, t.uncountRows()
-	row := t.enterMany(node)
+	row := t.row
+	t.dropViews() // now, because a fold may wait for memory, and other attempts may soon wait for this one's table
+	t.enterMany(node)
 	return func() {
 		uncount()
 		if t.aborted == nil {

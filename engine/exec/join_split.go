@@ -104,6 +104,7 @@ func (s *joinSplitter) add(rec arrow.Record, room int64) error {
 			s.numbers = append(s.numbers, number)
 		}
 	}
+	s.keyer.side.Type.clearShort(s.recs.First, s.decoder.Len())
 	s.bytes += bucketBytes(rec, len(s.to))
 	if err := s.held.add(rec, s.numbers, len(s.to)); err != nil || s.bytes < room {
 		return err

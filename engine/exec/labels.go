@@ -16,6 +16,7 @@ func (t *Task) label(node int) {
 		}
 		t.labels[node] = pprof.WithLabels(t.Context, pprof.Labels("operator", t.program[node].String())) //nolint:fatcontext // each is made once, from the task's
 	}
+	t.profiled = node
 	pprof.SetGoroutineLabels(t.labels[node])
 }
 

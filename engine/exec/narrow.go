@@ -91,6 +91,7 @@ func Selecting[T any](keep func(T) bool) Selector {
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 	keep = checkRepeatableSelector(t, node, keep)
 	out := newOutput(t, node, typ, to)
+	out.extents = nil
 	return Stream{Wants: to.Wants, Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
@@ -118,7 +119,8 @@ func Limit(t *Task, n int64, to Stream) Stream {
 // returns to another stream. It releases both batches. So f may return the batch that it was given, after it has retained it. It may also
 // return nil for no rows.
 func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.Record, error), to Stream) Stream {
-	d, rows, more := typ.codec.NewDecoder(), typ.Make(vectorRows), true
+	d, rows, more := typ.codec.NewDecoder(), typ.newBuffer(vectorRows), true
+	var level int64
 	e := newInnerEncoder(t, node, from, batchBytes, func(rec arrow.Record) error {
 		if !more {
 			return nil
@@ -134,16 +136,20 @@ func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.
 		if err := d.Reset(got); err != nil {
 			return t.blame(err, nil)
 		}
+		due := t.countMade(&level, int(batch.SizeOf(got)))
 		for at := 0; at < d.Len() && more; at += vectorRows {
 			n := min(vectorRows, d.Len()-at)
 			t.advance()
 			t.op = node
 			d.Read(rows.First, at, n)
 			more = to.Consume(Vector{rows.First, noRows[:n]})
+			rows.used(n)
+		}
+		if due {
+			t.dropViews()
 		}
 		return nil
 	})
-	e.flushOnLoaded()
 	return Stream{Consume: t.each(from, func(one Vector) bool {
 		e.add(one.First)
 		if t.Search != nil { // a failure has to belong to the current record

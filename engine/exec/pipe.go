@@ -141,7 +141,6 @@ func (p *pipe) read() bool {
 		p.extend(data[:first])
 		p.emit(string(p.partial))
 		p.partial = p.partial[:0]
-		p.task.decoded += int64(end - first) // the other lines are views of one string
 		for line := range strings.Lines(string(data[first+1 : end+1])) {
 			p.emit(line[:len(line)-1])
 		}

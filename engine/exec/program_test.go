@@ -216,8 +216,8 @@ func TestLargeItemsMakeSmallBatches(t *testing.T) {
 	if err := b.source(0, 1024); err != nil {
 		t.Fatal(err)
 	}
-	if got := rowsOf[string](t, b.ports[out]); b.read != 5 || !slices.Equal(got, items) {
-		t.Errorf("%d items of %d batches, want 1024 of four and the end", len(got), b.read-1)
+	if got := rowsOf[string](t, b.ports[out]); b.read != 9 || !slices.Equal(got, items) {
+		t.Errorf("%d items of %d batches, want 1024 of eight and the end", len(got), b.read-1)
 	}
 }
 

@@ -81,7 +81,8 @@ func vectors(t *Task, src Source, typ *Type, f func(first unsafe.Pointer, from, 
 
 // next returns the next batch of src.
 func (t *Task) next(src Source) (arrow.Record, error) {
-	t.op, t.row = t.root, -1
+	t.dropViews()
+	t.op, t.row, t.dropped = t.root, -1, t.views.made
 	rec, err := src.Next()
 	if err == io.EOF { //nolint:errorlint // see vectors
 		return nil, err
@@ -121,21 +122,8 @@ func recordVectors(
 			return false, nil
 		}
 	}
+	typ.clearShort(rows, d.Len())
 	return true, nil
-}
-
-// countDecoded counts the bytes of a batch. A dictionary counts with the first batch that has it.
-func (t *Task) countDecoded(rec arrow.Record) {
-	t.decoded += batch.SizeOf(rec)
-	for i, column := range rec.Columns() {
-		if coded, ok := column.(*array.Dictionary); ok && t.dictionaries[i] != coded.Data().Dictionary() {
-			if t.dictionaries == nil {
-				t.dictionaries = map[int]arrow.ArrayData{}
-			}
-			t.dictionaries[i] = coded.Data().Dictionary()
-			t.decoded += batch.SizeOfArray(t.dictionaries[i])
-		}
-	}
 }
 
 // tryDecode calls decode, which runs methods of the job's types, and returns their error or panic.

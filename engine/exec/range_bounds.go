@@ -75,7 +75,7 @@ func writeRanges(t *Task, node int, port Port, typ *Type, key SortKey, bounds Re
 	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
 	place := t.place(node)
 	var scratch []byte
-	s := collect(t, typ, loosely, func(first unsafe.Pointer, n int) { t.check(out.addRows(first, n)) }, out.write)
+	s := collect(t, node, typ, func(first unsafe.Pointer, n int) { t.check(out.addRows(first, n)) }, out.write)
 	return Stream{Finish: s.Finish, Consume: func(v Vector) bool {
 		for i, row := range v.Rows {
 			t.advance()

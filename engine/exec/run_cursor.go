@@ -64,6 +64,9 @@ func (c *runCursor) decode(most int) (n int, err error) {
 		}
 	}
 	n = min(most, c.decoder.Len()-c.from)
+	if n < c.n { // the rest would keep the batch before in memory
+		c.typ.Clear(c.recs.At(n), c.n-n)
+	}
 	c.decoder.Read(c.recs.First, c.from, n)
 	c.from += n
 	return n, nil
@@ -82,6 +85,7 @@ func (c *runCursor) nextBatch() (bool, error) {
 	if err != nil {
 		return false, err
 	}
+	c.task.countRun(batch.SizeOf(rec))
 	c.batch, c.from = rec, 0
 	return true, c.decoder.Reset(rec)
 }

@@ -11,15 +11,14 @@ import (
 func RoundRobin(t *Task, node int, port Port, typ *Type, partitions int) Stream {
 	out := newBatcher(t, node, port, typ.codec)
 	next := uint32(t.Ordinal % partitions)
-	return collect(t, typ, exactly, func(first unsafe.Pointer, n int) {
+	return collectExactly(t, typ, out, func(n int) {
 		for range n {
 			out.parts = append(out.parts, next)
 			if next++; next == uint32(partitions) {
 				next = 0
 			}
 		}
-		t.check(out.addRows(first, n))
-	}, out.write)
+	})
 }
 
 // Scatter returns the stream that sends records to the partitions of their keys' hashes, without combining them.
@@ -27,7 +26,7 @@ func Scatter(t *Task, node int, port Port, partitions int, in *Side) Stream {
 	out, keyer := newBatcher(t, node, port, in.Type.codec), in.newKeyer()
 	var keys batch.Vector
 	var seen frequent
-	return collect(t, in.Type, loosely, func(first unsafe.Pointer, n int) {
+	return collect(t, node, in.Type, func(first unsafe.Pointer, n int) {
 		keyer.normalise(&keys, first, n)
 		seen.add(&keys)
 		out.partition(&keys, partitions)

@@ -29,6 +29,7 @@ type sorter struct {
 
 	vector  layout.Values   // where up to vectorRows records are decoded
 	some    []mergesort.Row // their rows
+	copied  int64           // the most bytes that decoding a record of held copies, by the averages of the batches
 	scratch []byte          // a key
 	loaded  byte            // see batch.Sizer.Load
 }
@@ -66,6 +67,7 @@ func (s *sorter) add(rec arrow.Record) error {
 		return s.task.blame(err, nil)
 	}
 	s.readKeys(b)
+	s.copied = max(s.copied, s.runs.typ.copiedBytes(rec))
 	s.takePending()
 	n, held := b.bytes(), s.bytes
 	s.bytes += b.bytes()
@@ -177,7 +179,8 @@ func (s *sorter) sorted() *mergesort.Lists {
 
 // decode decodes the next rows to vector and returns their number; zero after the last row.
 func (s *sorter) decode(rows *mergesort.Lists) int {
-	n := rows.Read(s.some)
+	n := rows.Read(s.some[:copiedRows(s.copied)])
+	s.task.countRun(int64(n) * s.copied)
 	if typ := s.runs.typ; typ.small() {
 		sum := byte(0)
 		for _, row := range s.some[:n] { // in a loop of their own, the cache misses overlap
@@ -230,6 +233,7 @@ func (s *sorter) spill(batches int) error {
 }
 
 func (s *sorter) releaseBatches(batches []heldBatch) {
+	s.runs.typ.Clear(s.vector.First, vectorRows) // each record may be of another batch
 	var n int64
 	for i := range batches {
 		n += batches[i].taken

@@ -55,7 +55,6 @@ type input struct {
 func (in *input) Next() (arrow.Record, error) {
 	t := in.task
 	t.source = in.Source
-	t.releaseLoaded()
 	began := time.Now()
 	rec, err := in.Source.Next()
 	t.metrics.ReadNanos += time.Since(began).Nanoseconds()
@@ -63,6 +62,9 @@ func (in *input) Next() (arrow.Record, error) {
 		read := m.BytesRead()
 		t.Progress.Bytes.Add(read - in.read)
 		t.metrics.BytesIn += read - in.read
+		if _, ok := in.Source.(Indirect); ok { // a function may have kept parts of the content
+			t.views.read += read - in.read
+		}
 		in.read = read
 	}
 	if rec == nil && err == nil {

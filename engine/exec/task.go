@@ -95,13 +95,14 @@ type Task struct {
 	failure error   // of the last call of Run or Guard
 	run             // the state of the run in progress
 
-	counters               map[string]int64
+	counters               map[string]*int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
 	steps                  int64                   // finished so far
 	published              int64                   // those of them that Progress.Steps has
-	decoded                int64                   // bytes of the batches and texts of which records may be views
-	dictionaries           map[int]arrow.ArrayData // the last of each column that decoded has
+	views                  views                   // bytes of which records may be views
+	dropped                int64                   // views.made at the last dropViews
+	dictionaries           map[int]arrow.ArrayData // the last of each column that views has
 	unreadable             []FailedRecord          // quarantined by sources
 	sideCache              map[int]any             // what operators have built from side inputs, cached until the attempt ends, by node
 	sideBytes              int64                   // taken from the share for sideCache
@@ -112,6 +113,7 @@ type Task struct {
 type run struct {
 	stage       *plan.Stage             // nil in Guard
 	labels      map[int]context.Context // of the nodes, for profiles
+	profiled    int                     // the node whose label is set
 	root        int                     // the node that records come from
 	op          int                     // the node whose code is running
 	singly      bool                    // functions get no record before the results of the last one were taken
@@ -125,8 +127,7 @@ type run struct {
 	atEnd       []func()                // release what the run holds, however it ends
 	combiners   []*combiner             // of the run, for Task.emptyLargest
 	feeds       []*Feed                 // of the run
-	flushes     []func()                // of consumers, for an Indirect source
-	loaded      int64                   // bytes of its content since the last flush
+	holders     []holder                // see onDropViews
 	checkpoints []checkpoint            // of consumers, for Search
 	tracked     trackedRecords          // for Check
 }

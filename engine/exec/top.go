@@ -53,9 +53,6 @@ type top struct {
 	scratch    []byte // a key
 }
 
-// topViews is how many candidates wait to be copied once there is a cutoff. They are rare then, so each may keep another batch in memory.
-const topViews = 8
-
 // A trim is not worth its fixed costs before the candidates have this number or size.
 const (
 	trimRows  = 1024
@@ -69,7 +66,6 @@ func newTop(t *Task, node int, typ *Type, n int, key SortKey) *top {
 		rec.Retain()
 		return p.candidates.add(rec)
 	})
-	p.out.flushOnLoaded()
 	t.atEnd = append(t.atEnd, func() { p.candidates.release() })
 	return p
 }
@@ -95,9 +91,7 @@ func (p *top) add(rec unsafe.Pointer) {
 	if p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.cutoff) >= 0 {
 		return
 	}
-	if p.out.add(rec); p.trimmed && p.out.n >= topViews {
-		p.task.check(p.out.flush())
-	}
+	p.out.add(rec)
 	if p.count++; p.count/2 >= p.n && (p.count >= trimRows || p.candidates.bytes >= trimBytes) {
 		row := p.task.enterMany(p.node)
 		p.task.check(p.task.withOperator(p.trim()))

@@ -20,6 +20,9 @@ type Type struct {
 	// plain is set if records are small and point to nothing but strings. Others may point to memory that the job's function uses again for
 	// its next result, so they are passed on one at a time.
 	plain bool
+	// extents are the strings and slices of a type that has other pointers than strings.
+	extents []extent
+	copies  bool // decoding allocates
 }
 
 // TypeOf returns the type of records. The error says why there can't be such records.
@@ -35,7 +38,13 @@ func TypeOf(t reflect.Type) (*Type, error) {
 func TypeWith(codec *batch.RowCodec) *Type {
 	t := codec.Type()
 	texts, only := batch.Texts(t)
-	return &Type{Layout: layout.Of(t), codec: codec, size: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= largeBytes}
+	typ := &Type{
+		Layout: layout.Of(t), codec: codec, size: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= largeBytes, copies: batch.RowListed(t) != nil,
+	}
+	if !only {
+		typ.extents = appendExtents(nil, t, 0)
+	}
+	return typ
 }
 
 // Codec returns the codec of the records.
@@ -57,6 +66,14 @@ func (r *Type) small() bool {
 // values returns adjacent records.
 func (r *Type) values(first unsafe.Pointer) layout.Values {
 	return layout.Values{First: first, Stride: r.Size}
+}
+
+// clearShort follows the decoding of a batch with n rows to a vector. The rows of a short batch are cleared, because later batches may be too
+// short to overwrite them. Otherwise each row could keep another batch in memory.
+func (r *Type) clearShort(first unsafe.Pointer, n int) {
+	if n < vectorRows {
+		r.Clear(first, n)
+	}
 }
 
 // textBytes returns the length of the strings that a record has at the offsets texts.

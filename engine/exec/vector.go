@@ -5,6 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/engine/internal/layout"
 	"fletch/internal/keyset"
 )
 
@@ -35,6 +36,30 @@ type Vector struct {
 // cut returns the records from one up to another.
 func (v Vector) cut(typ *Type, from, to int) Vector {
 	return Vector{typ.values(v.First).At(from), v.Rows[from:to]}
+}
+
+// vectorBuffer is the memory of an operator's vectors, which it fills again and again.
+type vectorBuffer struct {
+	layout.Values
+	typ   *Type
+	stale bool // it still has a full vector
+}
+
+func (r *Type) newBuffer(n int) vectorBuffer { return vectorBuffer{Values: r.Make(n), typ: r} }
+
+// used follows the use of the first n records. Later vectors may be too short to overwrite them, and each may keep another batch in memory.
+// So it clears them, except for a full vector, which is usually followed by another one. The next short or empty one clears that too.
+func (b *vectorBuffer) used(n int) {
+	switch {
+	case b.typ.plain && len(b.typ.texts) == 0:
+	case n == vectorRows:
+		b.stale = true
+	case b.stale:
+		b.typ.Clear(b.First, vectorRows)
+		b.stale = false
+	default:
+		b.typ.Clear(b.First, n)
+	}
 }
 
 // noRows are the rows of a vector whose records come from no row of a batch.

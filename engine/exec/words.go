@@ -27,6 +27,7 @@ type wordSplitter struct {
 	out  func(words []string, rows []int32) bool
 	more bool
 	n    int
+	full bool // a full vector has been passed on
 	// A block may add its words to a vector that is nearly full.
 	words [vectorRows + searchBytes]string
 	rows  [vectorRows + searchBytes]int32
@@ -37,7 +38,12 @@ func (s *wordSplitter) vector(lines []string, rows []int32) bool {
 	for i := 0; i < len(lines) && s.more; i++ {
 		s.split(lines[i], rows[i])
 	}
-	return s.more && (s.n == 0 || s.out(s.words[:s.n], s.rows[:s.n]))
+	more := s.more && (s.n == 0 || s.out(s.words[:s.n], s.rows[:s.n]))
+	if s.full { // later lines may have too few words to overwrite these, which are views
+		s.n, s.full = len(s.words), false
+	}
+	clear(s.words[:s.n])
+	return more
 }
 
 // split adds the words of a line. It finds all separators in a block first, which avoids a mispredicted branch for each word.
@@ -90,6 +96,7 @@ func (s *wordSplitter) added(n int) {
 
 func (s *wordSplitter) pass() {
 	s.more = s.more && s.out(s.words[:vectorRows], s.rows[:vectorRows])
+	s.full = true
 	copy(s.rows[:], s.rows[vectorRows:s.n])
 	s.n = copy(s.words[:], s.words[vectorRows:s.n])
 }

@@ -1,0 +1,147 @@
+package exec
+
+import (
+	"reflect"
+	"strings"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+	"github.com/apache/arrow/go/v15/arrow/memory"
+
+	"fletch/engine/batch"
+)
+
+// views counts the bytes of which a task's records may be views: see "Ownership" in the package's comment. Both counts only grow.
+type views struct {
+	read int64 // of decoded batches
+	// made is that of the results of operators, and of spilled runs. Most results are views of what the operator before has passed on, so
+	// of several operators only the one with the most bytes counts.
+	made int64
+}
+
+// since returns how much the records that came after an earlier count may keep in memory.
+func (v views) since(earlier views) int64 { return max(v.read-earlier.read, v.made-earlier.made) }
+
+// countDecoded counts the bytes of a batch. A dictionary counts with the first batch that has it.
+func (t *Task) countDecoded(rec arrow.Record) {
+	t.views.read += batch.SizeOf(rec)
+	for i, column := range rec.Columns() {
+		if coded, ok := column.(*array.Dictionary); ok && t.dictionaries[i] != coded.Data().Dictionary() {
+			if t.dictionaries == nil {
+				t.dictionaries = map[int]arrow.ArrayData{}
+			}
+			t.dictionaries[i] = coded.Data().Dictionary()
+			t.views.read += batch.SizeOfArray(t.dictionaries[i])
+		}
+	}
+}
+
+// countMade counts the bytes of a vector that an operator is about to pass on. Level is that operator's count. If countMade returns true, the
+// caller calls dropViews after the vector.
+func (t *Task) countMade(level *int64, bytes int) (due bool) {
+	*level = max(*level, t.dropped) + int64(bytes)
+	t.views.made = max(t.views.made, *level)
+	if !t.dropIsDue() {
+		return false
+	}
+	t.dropped = t.views.made
+	return true
+}
+
+func (t *Task) dropIsDue() bool { return t.views.made-t.dropped >= batchBytes }
+
+// countRun counts a batch of a spilled run, or copies of the values of held batches. A function of the job may be ranging over them, so
+// nothing can be passed on from here. Instead its next result ends the vector.
+func (t *Task) countRun(bytes int64) {
+	if t.views.made += bytes; t.dropIsDue() {
+		for _, f := range t.feeds {
+			f.bytes = max(f.bytes, vectorBytes)
+		}
+	}
+}
+
+// onDropViews registers the function that makes an operator copy or fold the records that wait for a full vector. It must not call another
+// operator, nor change where batches end: the times of its calls depend on the memory.
+func (t *Task) onDropViews(node int, drop func()) { t.holders = append(t.holders, holder{node, drop}) }
+
+// holder is an operator whose records wait for a full vector.
+type holder struct {
+	node int
+	drop func()
+}
+
+// dropViews calls these functions. The caller restores the current operator and row.
+func (t *Task) dropViews() {
+	profiled := t.profiled
+	for _, h := range t.holders {
+		t.enterMany(h.node)
+		t.label(h.node)
+		h.drop()
+		t.label(profiled)
+	}
+}
+
+// detach replaces n adjacent records, which have been decoded from batches, by copies that are not views of these.
+func (r *Type) detach(first unsafe.Pointer, n int) error {
+	if r.plain {
+		for i := range n {
+			for _, offset := range r.texts {
+				text := (*string)(unsafe.Add(r.values(first).At(i), offset))
+				*text = strings.Clone(*text)
+			}
+		}
+		return nil
+	}
+	b, d := r.codec.NewBuilder(memory.DefaultAllocator), r.codec.NewDecoder()
+	if err := b.Append(first, n); err != nil {
+		return err
+	}
+	rec := b.Record()
+	defer rec.Release()
+	if err := d.Reset(rec); err != nil {
+		return err
+	}
+	return batch.Catch(func() { d.Read(first, 0, n) })
+}
+
+// extent is a string or a slice in a record.
+type extent struct {
+	offset       uintptr
+	elementBytes int
+}
+
+// appendExtents adds the extents of a type. It follows no pointers, as measuring a record must cost much less than making it.
+func appendExtents(all []extent, t reflect.Type, offset uintptr) []extent {
+	switch t.Kind() {
+	case reflect.String:
+		return append(all, extent{offset, 1})
+	case reflect.Slice:
+		return append(all, extent{offset, int(t.Elem().Size())})
+	case reflect.Struct:
+		for f := range t.Fields() {
+			all = appendExtents(all, f.Type, offset+f.Offset)
+		}
+	}
+	return all
+}
+
+// extentBytes returns the size of a record's extents. A slice has its length where a string has it.
+func extentBytes(rec unsafe.Pointer, extents []extent) (bytes int) {
+	for _, e := range extents {
+		bytes += e.elementBytes * len(*(*string)(unsafe.Add(rec, e.offset)))
+	}
+	return bytes
+}
+
+// copiedBytes returns about how much memory decoding one record of a batch takes. Strings take none, but slices, maps and the targets of
+// pointers are copies.
+func (r *Type) copiedBytes(rec arrow.Record) int64 {
+	if !r.copies {
+		return 0
+	}
+	return batch.SizeOf(rec) / max(rec.NumRows(), 1)
+}
+
+// copiedRows returns how many records with so many copied bytes are decoded at a time from the batches that an operator holds.
+func copiedRows(rowBytes int64) int { return int(min(max(batchBytes/max(rowBytes, 1), 1), vectorRows)) }
