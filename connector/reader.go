@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"reflect"
+	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/memory"
@@ -41,7 +42,7 @@ func newReader[T any](t *engine.Task, op *exec.Operator, codec *batch.Codec[T], 
 	// Not the task's allocator, which belongs to its coroutine.
 	e := &emitter[T]{task: t, builder: codec.NewBuilder(memory.DefaultAllocator), send: func(rec arrow.Record) error { return r.send(ctx, rec, nil) }}
 	if _, plain := batch.Texts(reflect.TypeFor[T]()); plain {
-		e.vector = make([]T, 0, vectorRows)
+		e.vector, e.pointed = make([]T, 0, vectorRows), batch.Pointed[T]()
 	} else {
 		e.vector = make([]T, 0, 1) // Read may use the memory that a record points to for its next one
 	}
@@ -97,9 +98,10 @@ type emitter[T any] struct {
 	task    *engine.Task
 	builder *batch.Builder[T]
 	send    func(arrow.Record) error
-	vector  []T   // records that are not encoded yet
-	room    int   // how many of them may wait; it follows their size
-	err     error // the first one, which fails the attempt even if Read ignores it
+	vector  []T            // records that are not encoded yet
+	bytes   int64          // of these
+	pointed func(*T) int64 // nil if records point to nothing, or never wait
+	err     error          // the first one, which fails the attempt even if Read ignores it
 }
 
 func (e *emitter[T]) emit(record T) error {
@@ -107,7 +109,11 @@ func (e *emitter[T]) emit(record T) error {
 		return e.err
 	}
 	e.task.Alive()
-	if e.vector = append(e.vector, record); len(e.vector) < e.room {
+	e.vector, e.bytes = append(e.vector, record), e.bytes+int64(unsafe.Sizeof(record))
+	if e.pointed != nil {
+		e.bytes += e.pointed(&e.vector[len(e.vector)-1])
+	}
+	if len(e.vector) < cap(e.vector) && e.bytes < batchBytes/4 {
 		return nil
 	}
 	return e.flush(false)
@@ -121,7 +127,8 @@ func (e *emitter[T]) flush(last bool) error {
 		return e.err
 	}
 	rows, bytes := e.builder.Len(), e.builder.Bytes()
-	e.vector, e.room = e.vector[:0], min(cap(e.vector), rows*batchBytes/4/max(bytes, 1))
+	clear(e.vector) // later vectors may be too short to overwrite them
+	e.vector, e.bytes = e.vector[:0], 0
 	if rows >= batchRows || bytes >= batchBytes || last && rows > 0 {
 		e.err = e.send(e.builder.Record())
 	}
