@@ -36,7 +36,7 @@ func (x *exit) cause() (what, frames string, class fault.Class) {
 	case x.err != nil:
 		return x.err.Error(), "", fault.Retryable
 	case x.oomKilled:
-		return "the kernel killed it because the jobs of this worker have used up its memory: let functions keep less in memory, or give the worker more with --memory", "", fault.Interrupted
+		return "the kernel killed it because the jobs of this worker have used up its memory: give the worker more with --memory, or run fewer jobs at once", "", fault.Interrupted
 	case x.noThread && x.beforeHello:
 		return "start an executor: this machine has no thread left for it", "", fault.Retryable
 	case x.noThread:

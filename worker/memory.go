@@ -91,8 +91,9 @@ func (a *agent) checkMemory(now time.Time) {
 	for _, t := range worst.job.attempts {
 		stages[t.order.GetTask().GetStage()] = true
 	}
-	what := fmt.Sprintf("the job used %d MiB on this worker, but its share is %d MiB: let its functions keep less in memory (%s), "+
-		"or give the worker more with --memory, or run fewer jobs at once",
+	// The agent sees only the size of the process, not what holds the memory.
+	what := fmt.Sprintf("the job used %d MiB on this worker, but its share is %d MiB, while it ran these operators (%s): "+
+		"give the worker more with --memory, or run fewer jobs at once; a job's memory includes the engine's buffers, its current records and any values that its functions keep",
 		worst.resident>>20, worst.limit>>20, abbreviate(worst.job.operators(stages)))
 	class := fault.User
 	if worst.limit < worst.granted { // the job may have fitted when it started; its next executor starts with the current share
