@@ -28,7 +28,7 @@ type sweepShape struct {
 	flags      []string
 }
 
-// sweepShapes differ from the first one in one respect each.
+// sweepShapes differ from the first one in one respect each. Those with large records have fewer rows.
 func sweepShapes(n int64) []sweepShape {
 	return []sweepShape{
 		{"distinct keys", n, n, nil},
@@ -39,6 +39,9 @@ func sweepShapes(n int64) []sweepShape {
 		{"increasing keys", n, n, []string{"--order", "increasing"}},
 		{"decreasing keys", n, n, []string{"--order", "decreasing"}},
 		{"keys of 200 bytes", max(n/5, 1), max(n/5, 1), []string{"--width", "200"}},
+		{"keys of 100 kB", max(n/2000, 1), max(n/2000, 1), []string{"--width", "100000"}},
+		{"keys in records of 1 MB", max(n/3000, 1), max(n/3000, 1), []string{"--record", "1000000"}},
+		{"1 of 1000 records kept", max(n/3, 1), max(n/3, 1), []string{"--record", "600", "--keep", "1000"}},
 	}
 }
 
@@ -58,7 +61,9 @@ func sweep(ctx context.Context, c Config) (rows []report.Row, err error) {
 			if err != nil {
 				return rows, err
 			}
-			rows = append(rows, slowestMemory(cells))
+			row := slowestMemory(cells)
+			row.Targets = append(row.Targets, fullestMemory(cells))
+			rows = append(rows, row)
 		}
 		more, err := sweepSizes(ctx, c, operator, 2*n/3)
 		if scaling = append(scaling, more...); err != nil {
@@ -82,6 +87,17 @@ func slowestMemory(cells []report.Row) report.Row {
 	slowest.Targets = []report.Target{report.AtMost("time in "+ample.Contestant, slowest.Seconds/ample.Seconds, 3, "times")}
 	slowest.Notes = []string{strings.Join(ratios, ", ")}
 	return slowest
+}
+
+// fullestMemory returns the target for the peak of the cell that has used the most of its memory. The cells are those of sweepMemories.
+func fullestMemory(cells []report.Row) report.Target {
+	fullest := 0
+	for i, cell := range cells {
+		if cell.PeakMB/float64(sweepMemories[i]) > cells[fullest].PeakMB/float64(sweepMemories[fullest]) {
+			fullest = i
+		}
+	}
+	return resident(cells[fullest], sweepMemories[fullest])
 }
 
 // sweepSizes compares n rows with ten times as many, in ample memory and in the least.

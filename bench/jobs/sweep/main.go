@@ -21,6 +21,8 @@ func Job(args []string) (*engine.Job, error) {
 	flags.StringVar(&s.order, "order", "random", "order of the keys: random, increasing or decreasing")
 	flags.StringVar(&s.skew, "skew", "none", "frequencies of the keys: none, zipf, or hot for one key in every other row")
 	flags.IntVar(&s.width, "width", 12, "bytes of a key, at least 8; all but the last 8 are the same in all keys")
+	flags.IntVar(&s.record, "record", 0, "bytes of the record of which a key is the beginning, if that is longer than the key")
+	flags.Int64Var(&s.keep, "keep", 1, "a filter keeps one of so many rows")
 	if err := flags.Parse(args); err != nil {
 		return nil, err
 	}

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"unsafe"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine"
 )
 
@@ -18,13 +20,15 @@ type shape struct {
 	rows, keys  int64
 	order, skew string
 	width       int
+	record      int   // bytes of the record that a key is cut from
+	keep        int64 // one of so many rows passes a filter
 }
 
 // digits is how many bytes at the end of a key hold its number.
 const digits = 8
 
 func (s shape) check() error {
-	if s.rows < 1 || s.keys < 1 || max(s.rows, s.keys) > math.MaxInt32 || s.width < digits ||
+	if s.rows < 1 || s.keys < 1 || s.keep < 1 || max(s.rows, s.keys) > math.MaxInt32 || s.width < digits ||
 		!slices.Contains([]string{"random", "increasing", "decreasing"}, s.order) || !slices.Contains([]string{"none", "zipf", "hot"}, s.skew) {
 		return errors.New("these flags describe no input: see --help")
 	}
@@ -35,13 +39,27 @@ func (s shape) check() error {
 // partitions are larger than it expects.
 func (s shape) generate(job *engine.Job) engine.Dataset[row] {
 	prefix, number := strings.Repeat("k", s.width-digits), s.numbers()
-	return engine.Map(engine.Range(job, 0, s.rows), func(i int64) row {
-		n := number(i)
-		key := append(make([]byte, 0, s.width), prefix...)
+	text := func(n int64) string {
+		b := append(make([]byte, 0, max(s.width, s.record)), prefix...)
 		for shift := 4 * (digits - 1); shift >= 0; shift -= 4 {
-			key = append(key, "0123456789abcdef"[n>>shift&15])
+			b = append(b, "0123456789abcdef"[n>>shift&15])
 		}
-		return engine.Pair(unsafe.String(unsafe.SliceData(key), len(key)), n)
+		return unsafe.String(unsafe.SliceData(b), cap(b))
+	}
+	all := engine.Range(job, 0, s.rows)
+	if s.record <= s.width && s.keep == 1 {
+		return engine.Map(all, func(i int64) row { n := number(i); return engine.Pair(text(n), n) })
+	}
+	records := inBatches(engine.Map(all, func(i int64) row { return engine.Pair(text(number(i)), i) }))
+	kept := engine.Filter(records, func(r row) bool { return r.Value%s.keep == 0 })
+	return engine.Map(kept, func(r row) row { return engine.Pair(r.Key[:s.width], number(r.Value)) })
+}
+
+// inBatches makes the strings of rows views of batches, as they are if they come from a file.
+func inBatches(in engine.Dataset[row]) engine.Dataset[row] {
+	return engine.MapBatches[row, row](in, func(_ *engine.Task, rec arrow.Record) (arrow.Record, error) {
+		rec.Retain()
+		return rec, nil
 	})
 }
 
@@ -69,5 +87,5 @@ func (s shape) numbers() func(i int64) int64 {
 
 // dimension returns the shape of a table that has each of the first n keys once.
 func (s shape) dimension(n int64) shape {
-	return shape{rows: n, keys: n, order: s.order, skew: "none", width: s.width}
+	return shape{rows: n, keys: n, order: s.order, skew: "none", width: s.width, keep: 1}
 }
