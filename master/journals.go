@@ -21,6 +21,7 @@ import (
 func (m *Master) archiveConfig() archive.Config {
 	return archive.Config{
 		Dir: filepath.Join(m.config.Dir, "journals"), Bytes: m.config.HistoryBytes, Age: m.config.HistoryAge, Log: m.config.Log, Logs: m.fetchLogs,
+		HasRoom: m.hasJournalRoom,
 		Ended: func(job string) {
 			if m.tracer != nil && m.leading.Load() != nil {
 				m.tracer.Ended(job)

@@ -123,7 +123,8 @@ type Master struct {
 	decisions       *decisionLog
 	plugins         *plugins.Store
 	program         program
-	quorums         quorums
+	space           space
+	retention       *retention
 	builds          builds
 	peers           peers
 	pid             int64
@@ -151,6 +152,7 @@ func New(config Config) (*Master, error) {
 	m := &Master{
 		config: config, decisions: decisions, peers: peers{creds: config.Credentials}, listener: listener, mux: serve.NewMux(listener, config.Credentials),
 		metrics: newMetrics(), pid: int64(os.Getpid()), dirRemoved: make(chan error, 1), pingTimeout: 500 * time.Millisecond,
+		space: space{jobEnded: make(chan struct{}, 1)}, retention: newRetention(),
 	}
 	m.address = cmp.Or(config.Address, listener.Addr().String())
 	if config.Traces != "" {
@@ -163,8 +165,8 @@ func New(config Config) (*Master, error) {
 		return nil, errors.Join(err, listener.Close())
 	}
 	m.replica, err = replica.Open(replica.Config{
-		Archive: m.archive,
-		ID:      config.ID, Address: m.address, Dir: filepath.Join(config.Dir, "raft"), Cluster: config.Cluster,
+		Archive: m.archive, Ended: m.releaseUploads, Free: m.freeForLog,
+		ID: config.ID, Address: m.address, Dir: filepath.Join(config.Dir, "raft"), Cluster: config.Cluster,
 		Bootstrap: config.Peers, Listener: m.mux.Raft(), Credentials: config.Credentials, Log: config.Log, ElectionTimeout: config.ElectionTimeout,
 	})
 	if err != nil {
@@ -204,7 +206,7 @@ func (m *Master) Run(ctx context.Context) error {
 	g.Go(func() error { return m.mux.Run(inner) })
 	g.Go(func() error { return m.replica.Run(inner) })
 	g.Go(func() error { return m.replica.Leading(inner, m.run) })
-	g.Go(func() error { return m.collectPlugins(inner) })
+	g.Go(func() error { m.tendDisk(inner); return nil })
 	if m.tracer != nil {
 		g.Go(func() error { return m.tracer.Run(inner) })
 	}

@@ -162,6 +162,5 @@ func (s *clusterServer) changeMembers(ctx context.Context, audit state.Audit, ch
 	} else if err != nil {
 		return nil, err
 	}
-	s.quorums.known.Clear()
 	return s.Status(ctx, &api.StatusRequest{})
 }

@@ -23,6 +23,10 @@ type metrics struct {
 	jobsEnded *prometheus.CounterVec
 	applied   prometheus.Histogram
 	requests  *prometheus.CounterVec
+
+	uploadRoom   prometheus.Gauge
+	logShortfall prometheus.Gauge
+	refused      prometheus.Counter
 }
 
 func newMetrics() *metrics {
@@ -39,6 +43,11 @@ func newMetrics() *metrics {
 	m.wanted = gauge("workers_wanted", "Workers that the cluster could use now, for autoscalers; 0 unless this master leads.")
 	m.pending = gauge("pending_tasks", "Tasks that wait for a slot; 0 unless this master leads.")
 	m.slots = gauge("slots", "Slots of the workers that take tasks; 0 unless this master leads.")
+	m.uploadRoom = gauge("upload_room_bytes", "Disk space that is left for the plugins, programs and files of jobs.")
+	m.logShortfall = gauge("log_shortfall_bytes", "Disk space that the log may need and the disk lacks; above 0, free disk space.")
+	m.refused = prometheus.NewCounter(prometheus.CounterOpts{
+		Namespace: "fletch", Subsystem: "master", Name: "uploads_refused_total", Help: "Uploads for which this master's disk had no room.",
+	})
 	m.ended = prometheus.NewCounterVec(prometheus.CounterOpts{
 		Namespace: "fletch", Subsystem: "master", Name: "attempts_ended_total", Help: "Attempts by outcome.",
 	}, []string{"outcome"})
@@ -65,7 +74,7 @@ func newMetrics() *metrics {
 		Namespace: "fletch", Subsystem: "master", Name: "requests_total",
 		Help: "Requests that have changed something, by call and authenticated user; the user is empty if the cluster is open.",
 	}, []string{"call", "user"})
-	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied)
+	m.registry.MustRegister(m.requests, m.ended, m.jobs, m.jobsEnded, m.applied, m.refused)
 	return m
 }
 

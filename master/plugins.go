@@ -7,7 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
-	"sync"
+	"syscall"
 	"time"
 
 	"google.golang.org/grpc"
@@ -16,7 +16,6 @@ import (
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/backoff"
-	"fletch/master/state"
 	"fletch/plugins"
 )
 
@@ -33,13 +32,7 @@ const (
 	// the pause between tries.
 	majorityTimeout = 5 * time.Second
 	majorityPause   = 100 * time.Millisecond
-	// collectInterval is how often unneeded plugins are removed, collectGrace how long they are kept.
-	collectInterval = 10 * time.Minute
-	collectGrace    = time.Hour
 )
-
-// quorums remembers the plugins that a quorum was seen to have.
-type quorums struct{ known sync.Map } // SHA-256 -> true
 
 // HavePlugin tells, on the leader, whether a quorum has the plugin; on another master, whether that master has it.
 func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest) (*api.HavePluginReply, error) {
@@ -51,7 +44,9 @@ func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest
 	switch {
 	case !sameMachine(ctx):
 	case !have: // also if the path is that of a plugin which other masters lack: a caller may never write there
-		reply.File, _ = s.plugins.Place() //nolint:errcheck // without it the plugin is sent
+		if s.uploadRoom() > 0 {
+			reply.File, _ = s.plugins.Place() //nolint:errcheck // without it the plugin is sent
+		}
 	case path != plugins.ThisFile:
 		reply.File = path
 	}
@@ -69,8 +64,11 @@ func sameMachine(ctx context.Context) bool {
 	return from.IsLoopback() || from != nil && from.Equal(hostOf(p.LocalAddr))
 }
 
-// hasPlugin asks another master whether it has a plugin.
+// hasPlugin asks another master whether it has a plugin. The answer is not remembered, because that master may remove the plugin later. The
+// question counts as a use there.
 func (m *Master) hasPlugin(ctx context.Context, peer api.ClusterClient, sha256 string) error {
+	ctx, cancel := context.WithTimeout(ctx, havePluginTimeout) // a master that hangs must not use up the time for the others
+	defer cancel()
 	reply, err := peer.HavePlugin(ctx, &api.HavePluginRequest{Sha256: sha256, Local: true})
 	if err == nil && !reply.GetHave() {
 		err = errors.New("it does not have the plugin")
@@ -83,7 +81,17 @@ func (s *clusterServer) PutPlugin(stream grpc.ClientStreamingServer[api.PluginCh
 	if _, err := s.leader(); err != nil {
 		return err
 	}
-	if err := s.replicatePlugin(stream); err != nil {
+	first, err := stream.Recv()
+	if err != nil {
+		return err
+	}
+	if err := s.replicatePlugin(first, stream); err != nil {
+		if _, stored := s.plugins.Path(first.GetSha256()); stored {
+			s.retention.release(first.GetSha256(), 0) // no job will follow
+		}
+		if _, deposed := s.confirmedLeader(stream.Context()); deposed != nil {
+			return deposed // the client asks the next leader
+		}
 		return err
 	}
 	return stream.SendAndClose(&api.PutPluginReply{})
@@ -104,15 +112,31 @@ func (m *Master) receivePlugin(stream pluginStream) error {
 		return err
 	}
 	if first.GetLeft() != "" {
+		if err := m.admitLeft(first); err != nil {
+			return err
+		}
 		return m.plugins.Take(stream.Context(), first.GetLeft(), first.GetSha256(), first.GetSize())
 	}
 	return m.putPlugin(stream.Context(), first.GetSha256(), first.GetSize(), api.ReadChunks(first.GetData(), stream.Recv))
 }
 
-// putPlugin stores a plugin on this master. If the data directory is gone, it ends the master. Otherwise the master
-// would refuse all new jobs as long as it leads, and its log is gone as well.
+// admitLeft returns an error if a plugin that was left in the store takes more room than there is. Its sender removes it then.
+func (m *Master) admitLeft(plugin *api.PluginChunk) error {
+	if !m.promise(0) {
+		return m.refuseUpload(plugin.GetSize())
+	}
+	return nil
+}
+
+// putPlugin stores a plugin on this master, if there is room. If the data directory is gone, it ends the master.
+// Otherwise the master would refuse all new jobs as long as it leads, and its log is gone as well.
 func (m *Master) putPlugin(ctx context.Context, sha256 string, size int64, r io.Reader) error {
-	err := m.plugins.Put(ctx, sha256, size, r)
+	upload := &admitted{Reader: r, master: m, size: size}
+	err := m.plugins.Put(ctx, sha256, size, upload)
+	upload.settle(size)
+	if errors.Is(err, syscall.ENOSPC) || errors.Is(err, syscall.EDQUOT) {
+		return m.refuseUpload(size)
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		select {
 		case m.dirRemoved <- fmt.Errorf("the data directory %s was removed: %w", m.config.Dir, err):
@@ -126,9 +150,6 @@ func (m *Master) putPlugin(ctx context.Context, sha256 string, size int64, r io.
 // remaining masters in the background. Masters that can't be reached may be starting, so they are tried again for some
 // time.
 func (m *Master) quorum(ctx context.Context, sha256 string, f func(ctx context.Context, peer api.ClusterClient, sha256 string) error) error {
-	if _, known := m.quorums.known.Load(sha256); known {
-		return nil
-	}
 	for began := time.Now(); ; {
 		err := m.tryQuorum(ctx, sha256, f)
 		if !errors.Is(err, api.ErrUnreachable) || time.Since(began) > majorityTimeout {
@@ -180,7 +201,6 @@ func (m *Master) tryQuorum(ctx context.Context, sha256 string, f func(ctx contex
 	if missing > 0 {
 		return fault.WithClass(fault.Retryable, fmt.Errorf("the plugin is not on a majority of the masters: %w", errors.Join(errs...)))
 	}
-	m.quorums.known.Store(sha256, true)
 	return nil
 }
 
@@ -275,10 +295,7 @@ func (m *Master) fetchPlugin(ctx context.Context, sha256 string) error {
 			if err != nil {
 				return err
 			}
-			// A master that hangs must not use up the time for the others.
-			asking, cancel := context.WithTimeout(ctx, havePluginTimeout)
-			defer cancel()
-			if err := m.hasPlugin(asking, peer, sha256); err != nil {
+			if err := m.hasPlugin(ctx, peer, sha256); err != nil {
 				return err
 			}
 			stream, err := peer.GetPlugin(ctx, &api.GetPluginRequest{Sha256: sha256, Local: true})
@@ -297,25 +314,4 @@ func (m *Master) fetchPlugin(ctx context.Context, sha256 string) error {
 		errs = append(errs, fmt.Errorf("master %s: %w", address, err))
 	}
 	return errors.Join(errs...)
-}
-
-// collectPlugins removes plugins that no job needs, until ctx ends.
-func (m *Master) collectPlugins(ctx context.Context) error {
-	ticks := time.NewTicker(collectInterval)
-	defer ticks.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return nil
-		case <-ticks.C:
-		}
-		var needed map[string]bool
-		m.replica.Read(func(s *state.Machine) { needed = s.Plugins() })
-		err := m.plugins.Collect(func(sha256 string) bool { return needed[sha256] }, collectGrace)
-		m.quorums.known.Clear() // the other masters collect as well
-		m.builds.forget(needed)
-		if err != nil {
-			m.config.Log.Warn("could not remove unneeded plugins", "error", err)
-		}
-	}
 }

@@ -20,12 +20,8 @@ type pluginStream = grpc.ClientStreamingServer[api.PluginChunk, api.PutPluginRep
 // in memory until all masters have them. A larger plugin is stored first.
 const maxRelayed = 64 << 20
 
-// replicatePlugin stores the plugin that a stream carries on a quorum.
-func (m *Master) replicatePlugin(stream pluginStream) error {
-	first, err := stream.Recv()
-	if err != nil {
-		return err
-	}
+// replicatePlugin stores the plugin that a stream carries on a quorum. first is the stream's first chunk.
+func (m *Master) replicatePlugin(first *api.PluginChunk, stream pluginStream) error {
 	if first.GetLeft() != "" {
 		return m.replicateLocal(stream.Context(), first)
 	}
@@ -58,6 +54,9 @@ func (m *Master) replicatePlugin(stream pluginStream) error {
 
 // replicateLocal replicates a plugin that a local client has passed as a file to a quorum. All masters check it at the same time.
 func (m *Master) replicateLocal(ctx context.Context, plugin *api.PluginChunk) error {
+	if err := m.admitLeft(plugin); err != nil {
+		return err
+	}
 	g, ctx := errgroup.WithContext(ctx)
 	var own error
 	g.Go(func() error {

@@ -39,6 +39,11 @@ func (s *clusterServer) Submit(ctx context.Context, r *api.SubmitRequest) (*api.
 
 // submit adds a job. It fails if one with its ID is there.
 func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph) ([]string, error) {
+	if err := l.checkLogSpace(); err != nil {
+		return nil, err
+	}
+	uploads := slices.DeleteFunc([]string{r.GetPlugin(), r.GetProgram(), r.GetEnvironment().GetFiles()}, func(sum string) bool { return sum == "" })
+	defer l.retention.hold(uploads...)()
 	c, err := l.submission(ctx, r, graph, l.version(ctx))
 	if err != nil {
 		return nil, err
@@ -58,6 +63,9 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 	}
 	select {
 	case err := <-result:
+		if err == nil {
+			l.replenish(uploads)
+		}
 		return warnings, err
 	case <-l.ctx.Done():
 		return nil, l.notLeader()
@@ -131,7 +139,25 @@ func (l *leader) ensureOnQuorum(ctx context.Context, sha256 string) error {
 			return err
 		}
 	}
+	if l.tryQuorum(ctx, sha256, l.hasPlugin) == nil { // then a slow master that is still receiving it gets no second copy
+		return nil
+	}
 	return l.quorum(ctx, sha256, l.givePlugin)
+}
+
+// replenish makes sure again, in the background, that a quorum has the uploads of a new job. Only the leader has held them while the job's inputs
+// were listed, so masters that are short of space may have removed theirs.
+func (l *leader) replenish(uploads []string) {
+	l.post(func() {
+		l.work.Go(func() error {
+			for _, sum := range uploads {
+				if err := l.ensureOnQuorum(l.ctx, sum); err != nil && l.ctx.Err() == nil {
+					l.config.Log.Debug("an upload of a new job is not on a majority of the masters", "error", err)
+				}
+			}
+			return nil
+		})
+	})
 }
 
 // isSubmitted reports whether a job with this ID was submitted. It returns an error if that is a different job.

@@ -11,6 +11,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -149,6 +150,7 @@ func (s *Store) name(f *os.File, sum string, err error) error {
 	if err := os.Remove(f.Name()); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("store a plugin: %w", err)
 	}
+	s.Path(sum) // its last use is now, however old a linked file is, and however long it took to arrive
 	if s.cache {
 		return nil
 	}
@@ -200,44 +202,75 @@ func (s *Store) Path(sum string) (path string, ok bool) {
 	return path, os.Chtimes(path, time.Now(), time.Time{}) == nil
 }
 
-// Collect removes the plugins that keep does not want, unless they were stored or requested within grace. It also removes what was left
-// for Take before that: the process that left it must have died.
-func (s *Store) Collect(keep func(sum string) bool, grace time.Duration) error {
+// Stored is a plugin in a store, or a file that was left for Take.
+type Stored struct {
+	Name string // the SHA-256 of a plugin
+	Size int64
+	Used time.Time // when it was last stored or requested
+}
+
+// List returns what the store has, the least recently used first.
+func (s *Store) List() ([]Stored, error) {
 	entries, err := os.ReadDir(s.dir)
 	if err != nil {
-		return fmt.Errorf("collect plugins: %w", err)
+		return nil, fmt.Errorf("list plugins: %w", err)
 	}
-	var errs []error
+	var all []Stored
 	for _, e := range entries {
-		name := e.Name()
-		if checkSum(name) == nil && !keep(name) || strings.HasPrefix(name, leftPrefix) {
-			errs = append(errs, s.collect(filepath.Join(s.dir, name), grace))
+		if checkSum(e.Name()) != nil && !strings.HasPrefix(e.Name(), leftPrefix) {
+			continue
+		}
+		if p, err := s.stat(e.Name()); err == nil {
+			all = append(all, p)
+		} else if !errors.Is(err, fs.ErrNotExist) {
+			return nil, fmt.Errorf("list plugins: %w", err)
 		}
 	}
-	return errors.Join(errs...)
+	slices.SortFunc(all, func(a, b Stored) int { return a.Used.Compare(b.Used) })
+	return all, nil
 }
 
-func (s *Store) collect(path string, grace time.Duration) error {
+func (s *Store) stat(name string) (Stored, error) {
+	var info unix.Stat_t
+	err := unix.Lstat(filepath.Join(s.dir, name), &info)
+	return Stored{Name: name, Size: info.Size, Used: time.Unix(info.Atim.Unix())}, err
+}
+
+// Remove removes what List has returned, unless it was requested since.
+func (s *Store) Remove(p Stored) (removed bool, err error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var info unix.Stat_t
-	err := unix.Stat(path, &info)
-	if err == nil && time.Since(time.Unix(info.Atim.Unix())) >= grace {
-		err = os.Remove(path)
+	now, err := s.stat(p.Name)
+	if err == nil && now.Used.Equal(p.Used) {
+		err = os.Remove(filepath.Join(s.dir, p.Name))
+		removed = err == nil
 	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
-		return fmt.Errorf("collect plugins: %w", err)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return false, fmt.Errorf("remove a plugin: %w", err)
 	}
-	return nil
+	return removed, nil
 }
 
-// maxStoredBytes has room for the archive of a job's files: they may be as large as a plugin, and each has a header.
-const maxStoredBytes = MaxBytes + 64<<20
+// Collect removes the plugins that keep does not want, unless they were stored or requested since a time. It also removes what was left
+// for Take before that: the process that left it must have died.
+func (s *Store) Collect(keep func(sum string) bool, since time.Time) error {
+	all, err := s.List()
+	for _, p := range all {
+		if p.Used.Before(since) && (strings.HasPrefix(p.Name, leftPrefix) || !keep(p.Name)) {
+			_, failed := s.Remove(p)
+			err = errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// MaxStoredBytes limits a file in a store. It has room for the archive of a job's files: they may be as large as a plugin, and each has a header.
+const MaxStoredBytes = MaxBytes + 64<<20
 
 // check checks what a plugin is to be stored as.
 func check(sum string, size int64) error {
-	if size < 0 || size > maxStoredBytes {
-		return fault.WithClass(fault.Permanent, fmt.Errorf("the plugin has %d bytes, but a plugin may have at most %d", size, int64(maxStoredBytes)))
+	if size < 0 || size > MaxStoredBytes {
+		return fault.WithClass(fault.Permanent, fmt.Errorf("the plugin has %d bytes, but a plugin may have at most %d", size, int64(MaxStoredBytes)))
 	}
 	return checkSum(sum)
 }

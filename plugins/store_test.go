@@ -93,7 +93,7 @@ func TestStoreRefuses(t *testing.T) {
 		{"too many bytes", nil, sum, size - 1, io.MultiReader(bytes.NewReader(content), iotest.ErrReader(errors.New("it was read on"))), "more than the expected 139999 bytes", fault.Retryable},
 		{"a broken connection", nil, sum, size, io.MultiReader(bytes.NewReader(content[:70_000]), iotest.ErrReader(broken)), "the connection broke", fault.Retryable},
 		{"cancelled", cancelled, sum, size, bytes.NewReader(content), "context canceled", fault.Cancelled},
-		{"too large", nil, sum, maxStoredBytes + 1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
+		{"too large", nil, sum, MaxStoredBytes + 1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
 		{"negative", nil, sum, -1, bytes.NewReader(content), "but a plugin may have at most", fault.Permanent},
 		{"a path", nil, "../" + sum[3:], size, bytes.NewReader(content), "is not a SHA-256", fault.Permanent},
 		{"upper case", nil, strings.ToUpper(sum), size, bytes.NewReader(content), "is not a SHA-256", fault.Permanent},
@@ -156,7 +156,7 @@ func TestStoreSweeps(t *testing.T) {
 		}
 	}
 	s := newStore(t, dir)
-	if err := s.Collect(func(string) bool { return false }, 0); err != nil {
+	if err := s.Collect(func(string) bool { return false }, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	if names := namesIn(t, dir); len(names) != 1 || names[0] != "README" {
@@ -267,7 +267,7 @@ func TestCollect(t *testing.T) {
 		t.Fatal(err)
 	}
 	needed := func(sum string) bool { return sum == sums[0] }
-	if err := s.Collect(needed, grace); err != nil {
+	if err := s.Collect(needed, time.Now().Add(-grace)); err != nil {
 		t.Fatal(err)
 	}
 	for i, want := range []bool{true, true, false, true} {
@@ -278,11 +278,30 @@ func TestCollect(t *testing.T) {
 	if names := namesIn(t, dir); slices.Contains(names, filepath.Base(forgotten)) || !slices.Contains(names, filepath.Base(fresh)) {
 		t.Errorf("the directory has %v, want %s but not %s", names, fresh, forgotten)
 	}
-	if err := s.Collect(needed, 0); err != nil {
+	if err := s.Collect(needed, time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	if names := namesIn(t, dir); len(names) != 1 || names[0] != sums[0] {
 		t.Errorf("the directory has %v, want what is needed alone", names)
+	}
+}
+
+func TestRemoveSparesWhatWasRequested(t *testing.T) {
+	s, sum := newStore(t, t.TempDir()), sumOf(content)
+	if err := s.Put(t.Context(), sum, int64(len(content)), bytes.NewReader(content)); err != nil {
+		t.Fatal(err)
+	}
+	for _, requested := range []bool{true, false} {
+		listed, err := s.List()
+		if err != nil || len(listed) != 1 || listed[0].Size != int64(len(content)) {
+			t.Fatalf("%v, %v", listed, err)
+		}
+		if requested {
+			s.Path(sum)
+		}
+		if removed, err := s.Remove(listed[0]); err != nil || removed == requested {
+			t.Errorf("requested %t: removed %t, %v", requested, removed, err)
+		}
 	}
 }
 

@@ -71,6 +71,7 @@ func (a *agent) loop() error {
 	if err := a.adopt(a.dir.restart); err != nil {
 		return err
 	}
+	a.collectFiles() // the disk may be full of what an earlier process has kept
 	close(a.ready)
 	ticks := time.NewTicker(a.config.waits.poll)
 	defer ticks.Stop()

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"google.golang.org/grpc"
 
@@ -43,7 +44,7 @@ func (a *agent) fetch(ctx context.Context, f file) error {
 	err := a.check(path, f, fetched)
 	if errors.Is(err, plugins.ErrDamaged) {
 		// The next attempt fetches it again.
-		a.warn("remove a damaged file", store.Collect(func(other string) bool { return other != f.sha256 }, 0))
+		a.warn("remove a damaged file", store.Collect(func(other string) bool { return other != f.sha256 }, time.Now()))
 	}
 	if err != nil && f.archive { // the cause would show its SHA-256, with which other jobs could ask for it
 		return errors.New("this worker's copy of the job's files is damaged or can't be read")

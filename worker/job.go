@@ -9,7 +9,6 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
-	"fletch/plugins"
 )
 
 // job is a job that has attempts, an executor or outputs on this worker.
@@ -257,23 +256,12 @@ func (a *agent) clear(j *job) {
 			a.warn("close the log of a job's profiles", profiles.end())
 		}
 	}
-	needed := map[string]bool{}
-	for _, other := range a.jobs {
-		for _, f := range other.files() {
-			needed[f.sha256] = true
-		}
-	}
 	a.group.Go(func() error {
 		a.warn("remove a job's directory", os.RemoveAll(j.dir))
-		for _, store := range []*plugins.Store{a.plugins, a.archives} {
-			a.warn("remove unneeded plugins and files", store.Collect(func(sha256 string) bool { return needed[sha256] }, pluginsFor))
-		}
 		return nil
 	})
+	a.collectFiles()
 }
-
-// pluginsFor is how long a plugin is kept after the last job that needs it.
-const pluginsFor = time.Hour
 
 var errJobEnded = fault.WithClass(fault.Cancelled, errors.New("the job has ended"))
 

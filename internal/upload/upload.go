@@ -8,6 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"fletch/api"
 	"fletch/engine/plan"
 	"fletch/internal/describe"
 	"fletch/plugins"
@@ -45,6 +46,12 @@ func Submit(ctx context.Context, cluster Cluster, config describe.Config, final 
 		return err
 	}
 	err = submit(job)
+	if _, gone := errors.AsType[*api.NotFound](err); gone { // masters that are short of space keep an upload only briefly
+		if job, err = send(ctx, cluster, config); err != nil {
+			return err
+		}
+		err = submit(job)
+	}
 	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
 		config.Submitted = resume.Submitted
 		if job.Description, err = describe.Job(ctx, config); err != nil {

@@ -33,6 +33,8 @@ type Config struct {
 	Known func() map[string]bool
 	// Logs calls add with each line that a job has logged. After an error it is tried again, unless this is the last time. Default: there are no logs.
 	Logs func(ctx context.Context, job string, last bool, add func(journal.LogLine) error) error
+	// HasRoom reports whether this many bytes may be written. What is refused is missing from the journals and logs. Default: anything may.
+	HasRoom func(bytes int) bool
 	// Ended is called with each job that has ended. Default: do nothing.
 	Ended func(job string)
 	Log   *slog.Logger
@@ -42,6 +44,9 @@ func (c Config) withDefaults() Config {
 	c.Bytes, c.Age = cmp.Or(c.Bytes, 1<<30), cmp.Or(c.Age, 30*24*time.Hour)
 	if c.Ended == nil {
 		c.Ended = func(string) {}
+	}
+	if c.HasRoom == nil {
+		c.HasRoom = func(int) bool { return true }
 	}
 	return c
 }
@@ -207,7 +212,7 @@ func (a *Archive) write(all []observed) {
 	}
 	a.mu.Unlock()
 	for job, e := range changed {
-		ended, err := e.flush()
+		ended, err := e.flush(a.config.HasRoom)
 		if err != nil {
 			a.config.Log.Warn("can't write the journal of a job", "job", job, "error", err)
 		}

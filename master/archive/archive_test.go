@@ -401,3 +401,49 @@ func TestContinue(t *testing.T) {
 		}
 	}
 }
+
+// TestNoRoom lets a job end while nothing may be written.
+func TestNoRoom(t *testing.T) {
+	dir := t.TempDir()
+	m := start(t, Config{Dir: dir, HasRoom: func(int) bool { return false }, Logs: func(_ context.Context, _ string, _ bool, add func(journal.LogLine) error) error {
+		return add(journal.LogLine{Text: "a line"})
+	}})
+	defer m.stop()
+	m.apply(t, newLog(), len(newLog()))
+	m.Sync()
+	for _, err := range []error{m.storeLogs(t.Context(), "life", true), m.Adopt("other", strings.NewReader("a journal\n"))} {
+		if !errors.Is(err, errNoRoom) {
+			t.Errorf("error %v", err)
+		}
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) > 0 {
+		t.Errorf("%v were written (%v)", files, err)
+	}
+}
+
+// TestShrink frees space before the master knows its jobs.
+func TestShrink(t *testing.T) {
+	dir, now := t.TempDir(), time.Now()
+	for i, job := range []string{"new", "old", "oldest", "running"} {
+		path, at := filepath.Join(dir, job+journalSuffix), now.Add(-time.Duration(i)*time.Hour)
+		line := fmt.Sprintf("%-99s\n", fmt.Sprintf(`{"event":"written","index":1,"ended":%t}`, job != "running"))
+		if err := errors.Join(os.WriteFile(path, []byte(line), 0o600), os.Chtimes(path, at, at)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	a, err := Open(Config{Dir: dir})
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, step := range []struct {
+		bytes, keep int64
+		gone        string
+	}{{1, 0, "oldest"}, {1000, 100, "old"}, {1000, 0, "new"}} {
+		if freed := a.Shrink(step.bytes, step.keep); freed != 100 || a.entry(step.gone) != nil {
+			t.Errorf("%+v: %d bytes were freed", step, freed)
+		}
+	}
+	if files, err := os.ReadDir(dir); err != nil || len(files) != 1 {
+		t.Errorf("%v are left (%v)", files, err)
+	}
+}

@@ -147,7 +147,7 @@ func (e *entry) gap() {
 }
 
 // flush writes the pending lines to the file, and whether some are missing. It returns whether the job has ended with them.
-func (e *entry) flush() (ended bool, err error) {
+func (e *entry) flush(hasRoom func(bytes int) bool) (ended bool, err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if len(e.mu.pending) == 0 && (e.mu.size == 0 || e.mu.partial == e.mu.last.Partial) {
@@ -160,6 +160,9 @@ func (e *entry) flush() (ended bool, err error) {
 	}
 	lines := append(append(e.mu.pending, line...), '\n')
 	e.mu.pending = nil
+	if !hasRoom(len(lines)) {
+		return false, e.failed(errNoRoom)
+	}
 	f, err := os.OpenFile(e.path, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return false, e.failed(err)

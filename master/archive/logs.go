@@ -76,7 +76,7 @@ func (a *Archive) storeLogs(ctx context.Context, job string, last bool) (err err
 			err = errors.Join(err, os.Remove(f.Name()))
 		}
 	}()
-	w := bufio.NewWriter(f)
+	w := bufio.NewWriterSize(limited{f, a.config.HasRoom}, 64<<10)
 	size, left := 0, 0
 	err = a.config.Logs(ctx, job, last, func(l journal.LogLine) error {
 		line := journal.Log(nil, l)

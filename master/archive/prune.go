@@ -1,6 +1,8 @@
 package archive
 
 import (
+	"errors"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -21,16 +23,46 @@ func (a *Archive) prune(now time.Time) {
 	if known == nil {
 		return
 	}
+	total := int64(0)
+	for _, k := range a.stored(func(job string) bool { ended, isKnown := known[job]; return ended || !isKnown }) {
+		_, isKnown := known[k.job]
+		age := now.Sub(k.at)
+		if total += k.bytes; total > a.config.Bytes || age > a.config.Age || !isKnown && age > pruneInterval {
+			a.remove(k)
+		}
+	}
+}
+
+// Shrink removes the journals and logs of the oldest ended jobs, until it has freed enough bytes or at most keep bytes are left. It returns what it has
+// freed. It needs neither Run nor the master's state.
+func (a *Archive) Shrink(bytes, keep int64) (freed int64) {
+	ended := a.stored(func(job string) bool { e := a.entry(job); return e != nil && e.hasEnded() })
+	total := int64(0)
+	for _, k := range ended {
+		total += k.bytes
+	}
+	for _, k := range slices.Backward(ended) {
+		if freed >= bytes || total-freed <= keep {
+			break
+		}
+		a.remove(k)
+		freed += k.bytes
+	}
+	return freed
+}
+
+// stored returns the files of the selected jobs, the latest job first.
+func (a *Archive) stored(selected func(job string) bool) []*storedJob {
 	files, err := os.ReadDir(a.config.Dir)
 	if err != nil {
 		a.config.Log.Warn("can't look for old journals", "error", err)
-		return
+		return nil
 	}
 	jobs := map[string]*storedJob{}
 	for _, f := range files {
 		info, err := f.Info()
 		job := jobOf(f.Name())
-		if ended, isKnown := known[job]; err != nil || isKnown && !ended {
+		if err != nil || !selected(job) {
 			continue
 		}
 		if jobs[job] == nil {
@@ -42,19 +74,7 @@ func (a *Archive) prune(now time.Time) {
 			jobs[job].at = info.ModTime()
 		}
 	}
-	var latest []*storedJob
-	for _, k := range jobs {
-		latest = append(latest, k)
-	}
-	slices.SortFunc(latest, func(x, y *storedJob) int { return y.at.Compare(x.at) })
-	total := int64(0)
-	for _, k := range latest {
-		_, isKnown := known[k.job]
-		age := now.Sub(k.at)
-		if total += k.bytes; total > a.config.Bytes || age > a.config.Age || !isKnown && age > pruneInterval {
-			a.remove(k)
-		}
-	}
+	return slices.SortedFunc(maps.Values(jobs), func(x, y *storedJob) int { return y.at.Compare(x.at) })
 }
 
 func (a *Archive) remove(k *storedJob) {
@@ -62,7 +82,7 @@ func (a *Archive) remove(k *storedJob) {
 	delete(a.mu.jobs, k.job)
 	a.mu.Unlock()
 	for _, f := range k.files {
-		if err := os.Remove(filepath.Join(a.config.Dir, f)); err != nil {
+		if err := os.Remove(filepath.Join(a.config.Dir, f)); err != nil && !errors.Is(err, os.ErrNotExist) {
 			a.config.Log.Warn("can't remove an old journal", "job", k.job, "error", err)
 		}
 	}

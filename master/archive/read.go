@@ -68,7 +68,7 @@ func (a *Archive) Adopt(job string, from io.Reader) (err error) {
 	if err != nil {
 		return err
 	}
-	_, err = io.Copy(f, from)
+	_, err = io.Copy(limited{f, a.config.HasRoom}, from)
 	if err = errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}

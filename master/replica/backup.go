@@ -72,7 +72,7 @@ func (r *Replica) Logged() (s state.Snapshot, err error) {
 		return s, errors.New("this master has no state: ask one that has kept its directory")
 	}
 	for index++; index <= last; index++ {
-		if err := replay(m, log, index); err != nil {
+		if _, err := replay(m, log, index); err != nil {
 			return s, fmt.Errorf("read entry %d of the log: %w", index, err)
 		}
 	}
@@ -93,15 +93,15 @@ func (s *snapshots) loadNewest() (*state.Machine, uint64, error) {
 	return m, meta.Index, errors.Join(err, content.Close())
 }
 
-// replay applies one entry of the log.
-func replay(m *state.Machine, log *disk, index uint64) error {
+// replay applies one entry of the log, and reports whether it has commands.
+func replay(m *state.Machine, log *disk, index uint64) (bool, error) {
 	var entry raft.Log
 	if err := log.read(index, &entry); err != nil || entry.Type != raft.LogCommand {
-		return err
+		return false, err
 	}
 	commands, err := decodeEntry(entry.Data)
 	for _, c := range commands {
 		m.Apply(c) //nolint:errcheck // the log also has the commands that were refused
 	}
-	return err
+	return true, err
 }

@@ -11,6 +11,7 @@ import (
 
 	"fletch/internal/trust"
 	"fletch/master/archive"
+	"fletch/master/state"
 )
 
 // Config configures a replica. ID, Address, Dir, Cluster and Listener are required.
@@ -33,6 +34,11 @@ type Config struct {
 	Credentials *trust.Credentials
 	// Archive receives the commands that were applied, and must run as long as the replica; nil if there is none.
 	Archive *archive.Archive
+	// Ended is called with each job that ends, as the job was just before, while the state is locked. Default: do nothing.
+	Ended func(*state.Job)
+	// Free removes about this many bytes of other files, and reports whether it has removed any. It is called when a write finds the disk
+	// full and the reserve empty. Default: nothing is removed.
+	Free func(bytes int64) bool
 	// Log receives what happens. Default: nothing is logged.
 	Log *slog.Logger
 	// ElectionTimeout is how long a follower waits for a silent leader before it stands for election: between this time
@@ -42,6 +48,8 @@ type Config struct {
 	// WriteDeadline is how long the disk may take to read or write the log. After that Run fails, because a leader with
 	// a hanging disk would block the cluster. Default: 10 s.
 	WriteDeadline time.Duration
+
+	reserve *reserve // set by withDefaults
 }
 
 // Server is a member of the cluster.
@@ -62,6 +70,13 @@ func (c Config) withDefaults() (Config, error) {
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
+	if c.Ended == nil {
+		c.Ended = func(*state.Job) {}
+	}
+	if c.Free == nil {
+		c.Free = func(int64) bool { return false }
+	}
+	c.reserve = &reserve{dir: c.Dir, free: c.Free}
 	errs := []error{validName("ID", c.ID), validName("cluster identity", c.Cluster)}
 	if c.Address == "" {
 		errs = append(errs, errors.New("the replica's address is missing"))

@@ -17,6 +17,7 @@ const (
 	identityName = "replica.json"
 	logDir       = "log"
 	snapshotDir  = "snapshots"
+	reserveName  = "reserve"
 )
 
 // format is the version of the directory's layout, the log's entries and the snapshots. They share one number, because

@@ -19,7 +19,7 @@ import (
 func openSmallLog(t *testing.T, dir string) (*disk, error) {
 	t.Helper()
 	f := newFailure()
-	log, err := openFiles(dir, 8<<10, discard, f)
+	log, err := openFiles(dir, 8<<10, discard, f, nil)
 	if err != nil {
 		return nil, err
 	}

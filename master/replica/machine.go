@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"github.com/hashicorp/raft"
 
@@ -31,14 +32,16 @@ type machine struct {
 	// state could differ from that of the other replicas.
 	failure *failure
 	growth  *growth
+	index   atomic.Uint64 // of the last entry with commands that was applied
+	ended   func(*state.Job)
 
 	archive *archive.Archive // nil if there is none
 	applied []archive.Applied
 	own     bool // the next snapshot to restore is this master's own: the archive has what it covers
 }
 
-func newMachine(f *failure, l limits, a *archive.Archive) *machine {
-	m := &machine{failure: f, growth: newGrowth(l), archive: a}
+func newMachine(f *failure, l limits, config Config) *machine {
+	m := &machine{failure: f, growth: newGrowth(l), archive: config.Archive, ended: config.Ended}
 	m.mu.changed = make(chan struct{})
 	m.setStateLocked(state.New())
 	return m
@@ -47,11 +50,16 @@ func newMachine(f *failure, l limits, a *archive.Archive) *machine {
 // setStateLocked replaces the state.
 func (m *machine) setStateLocked(s *state.Machine) {
 	m.mu.state = s
-	if m.archive != nil {
-		s.Observe(func(c state.Command, changes []state.Change, err error) {
+	s.Observe(func(c state.Command, changes []state.Change, err error) {
+		for _, change := range changes {
+			if change.Before != nil && change.After.Status.Ended() {
+				m.ended(change.Before)
+			}
+		}
+		if m.archive != nil {
 			m.applied = append(m.applied, archive.Applied{Command: c, Changes: changes, Err: err})
-		})
-	}
+		}
+	})
 }
 
 func (m *machine) read(f func(*state.Machine)) {
@@ -83,6 +91,7 @@ func (m *machine) ApplyBatch(logs []*raft.Log) []any {
 			continue
 		}
 		answers[i] = m.apply(commands)
+		m.index.Store(log.Index)
 		if len(m.applied) > 0 {
 			m.archive.Observe(log.Index, m.applied)
 			m.applied = nil

@@ -22,6 +22,7 @@ const metaName = "meta.json"
 // that the disk has changed could take back a vote, or crash the process.
 type meta struct {
 	failure *failure // see files
+	reserve *reserve
 	path    string
 	mu      sync.Mutex
 	metaValue
@@ -88,7 +89,7 @@ func (m *meta) change(f func(*metaValue)) error {
 	defer m.mu.Unlock()
 	next := m.metaValue
 	f(&next)
-	if err := sealed.Write(m.path, next); err != nil {
+	if err := m.reserve.spend(0, func() error { return sealed.Write(m.path, next) }); err != nil {
 		return err
 	}
 	m.metaValue = next

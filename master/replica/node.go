@@ -3,7 +3,6 @@ package replica
 import (
 	"errors"
 	"fmt"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
@@ -57,13 +56,13 @@ func newNode(r *Replica, log store) *node {
 }
 
 // boot starts raft in another goroutine, because a failing disk ends the goroutine that uses it.
-func (n *node) boot() error {
+func (n *node) boot(files *snapshots) error {
 	var err error
 	var work sync.WaitGroup
 	work.Go(func() {
 		if err = n.disk.verify(); err == nil {
 			n.undamaged = true
-			n.raft, err = n.start()
+			n.raft, err = n.start(files)
 		}
 	})
 	work.Wait()
@@ -80,7 +79,7 @@ func (n *node) boot() error {
 	return err
 }
 
-func (n *node) start() (*raft.Raft, error) {
+func (n *node) start(files *snapshots) (*raft.Raft, error) {
 	config := raft.DefaultConfig()
 	config.LocalID = raft.ServerID(n.config.ID)
 	config.HeartbeatTimeout, config.ElectionTimeout = n.config.ElectionTimeout, n.config.ElectionTimeout
@@ -92,10 +91,6 @@ func (n *node) start() (*raft.Raft, error) {
 	config.NoLegacyTelemetry = true
 	config.Logger = n.log
 
-	files, err := openSnapshots(filepath.Join(n.config.Dir, snapshotDir))
-	if err != nil {
-		return nil, fmt.Errorf("open the snapshots: %w", err)
-	}
 	if err := n.bootstrap(config, files); err != nil {
 		return nil, fmt.Errorf("start the cluster: %w", err)
 	}

@@ -4,7 +4,7 @@
 //
 // The committer packs commands into entries. Raft writes the entries to the disk and, through the stream, to the other
 // masters. The disk layer below raft-wal adds deadlines, and a codec adds checksums. The machine applies what is
-// committed.
+// committed. The reserve holds the disk space that the log and the snapshots will need.
 //
 // The replica stops when it cannot trust something: a write that fails or hangs, a damaged entry, or one of a newer
 // version. Run returns, the process must exit, and the other masters continue without it. This package is not an API.
@@ -15,6 +15,7 @@ import (
 	"errors"
 	"fmt"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -30,6 +31,7 @@ type Replica struct {
 	machine   *machine
 	committer *committer
 	stream    *stream
+	logged    atomic.Pointer[loggedNeeds] // nil until Needed has read the files
 	// transferTimeout is how long a new leader waits for a transfer of leadership that started in an earlier term.
 	transferTimeout time.Duration
 
@@ -58,12 +60,15 @@ func open(config Config, l limits) (*Replica, error) {
 	}
 	f := newFailure()
 	r := &Replica{
-		config: config, directory: d, failure: f, machine: newMachine(f, l, config.Archive), committer: newCommitter(), stream: newStream(config),
+		config: config, directory: d, failure: f, machine: newMachine(f, l, config), committer: newCommitter(), stream: newStream(config),
 		transferTimeout: 2 * transportTimeout, started: make(chan struct{}), stopped: make(chan struct{}),
 	}
 	g := &r.stream.generation
 	g.number.Store(d.identity.Generation)
-	g.blank, g.store = r.blank, d.setGeneration
+	g.blank = r.blank
+	g.store = func(number uint64) error {
+		return config.reserve.spend(0, func() error { return d.setGeneration(number) })
+	}
 	return r, nil
 }
 

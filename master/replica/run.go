@@ -4,12 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"path/filepath"
 	"sync"
 	"time"
 
 	"github.com/hashicorp/raft"
 	wal "github.com/hashicorp/raft-wal"
-	"golang.org/x/sys/unix"
 
 	"fletch/internal/backoff"
 )
@@ -28,12 +28,17 @@ func (r *Replica) run(ctx context.Context, open func(Config, *failure) (store, e
 
 func (r *Replica) runNode(ctx context.Context, open func(Config, *failure) (store, error)) error {
 	defer close(r.stopped)
+	// This comes first, because it removes an unfinished snapshot, whose space the log may need.
+	files, err := openSnapshots(filepath.Join(r.config.Dir, snapshotDir), r.config.reserve)
+	if err != nil {
+		return fmt.Errorf("open the snapshots: %w", err)
+	}
 	log, err := open(r.config, r.failure)
 	if err != nil {
 		return fmt.Errorf("open the log: %w", err)
 	}
 	n := newNode(r, log)
-	if err := n.boot(); err != nil {
+	if err := n.boot(files); err != nil {
 		return errors.Join(err, n.stop())
 	}
 	return errors.Join(r.serve(ctx, n), n.stop())
@@ -108,7 +113,14 @@ func (r *Replica) takeSnapshots(ctx context.Context) {
 
 // takeSnapshot returns true if the state has a snapshot now, or ctx has ended.
 func (r *Replica) takeSnapshot(ctx context.Context) bool {
-	err := r.ask(ctx, func(running *raft.Raft) raft.Future { return running.Snapshot() })
+	err := r.ask(ctx, func(running *raft.Raft) raft.Future {
+		config := running.ReloadableConfig()
+		config.TrailingLogs = r.machine.growth.trailing()
+		if err := running.ReloadConfig(config); err != nil {
+			r.config.Log.Warn("could not set how many entries the log keeps", "why", err)
+		}
+		return running.Snapshot()
+	})
 	if err == nil || errors.Is(err, raft.ErrNothingNewToSnapshot) || ctx.Err() != nil {
 		return true
 	}
@@ -122,7 +134,7 @@ func (r *Replica) withAdvice(err error) error {
 	switch {
 	case errors.Is(err, errDamaged), errors.Is(err, wal.ErrCorrupt):
 		return fmt.Errorf("%w; the other masters have the same state: move the directory away, and add this master again under a new ID", err)
-	case errors.Is(err, unix.ENOSPC), errors.Is(err, unix.EDQUOT):
+	case isFull(err):
 		return fmt.Errorf("%w; no data is lost: free disk space, and start this master again", err)
 	}
 	return err

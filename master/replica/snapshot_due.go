@@ -24,6 +24,7 @@ type growth struct {
 		sync.Mutex
 		bytes, entries int64
 		last           int64 // bytes of the last snapshot
+		compact        bool  // the next snapshot is to free as much of the log as possible
 	}
 }
 
@@ -38,10 +39,34 @@ func (g *growth) add(bytes int) {
 	if g.mu.bytes < max(g.limits.bytes, g.mu.last) && g.mu.entries < g.limits.entries {
 		return
 	}
+	g.signal()
+}
+
+// compact asks for a snapshot that replaces the whole log, unless nothing was applied since the last one.
+func (g *growth) compact() {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mu.entries > 0 {
+		g.mu.compact = true
+		g.signal()
+	}
+}
+
+func (g *growth) signal() {
 	select {
 	case g.due <- struct{}{}:
 	default:
 	}
+}
+
+// trailing returns how many entries the log is to keep before the next snapshot.
+func (g *growth) trailing() uint64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mu.compact {
+		return 1 // without any, raft-wal creates a file before it removes the others
+	}
+	return g.limits.trailing
 }
 
 // begin restarts the count: a snapshot of everything applied so far is being written.
@@ -55,5 +80,5 @@ func (g *growth) begin() {
 func (g *growth) end(bytes int64) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.mu.last = bytes
+	g.mu.last, g.mu.compact = bytes, false
 }

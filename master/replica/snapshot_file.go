@@ -32,12 +32,16 @@ type sink struct {
 }
 
 func newSink(store *snapshots, name string, header []byte) (*sink, error) {
-	f, err := os.OpenFile(filepath.Join(store.dir, name+".tmp"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	var f *os.File
+	err := store.reserve.spend(0, func() (err error) {
+		f, err = os.OpenFile(filepath.Join(store.dir, name+".tmp"), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+		return err
+	})
 	if err != nil {
 		return nil, err
 	}
 	from, pipe := io.Pipe()
-	s := &sink{store: store, name: name, file: f, to: bufio.NewWriterSize(f, 256<<10), pipe: pipe}
+	s := &sink{store: store, name: name, file: f, to: bufio.NewWriterSize(reservedWriter{f, store.reserve}, 256<<10), pipe: pipe}
 	s.check.Go(func() {
 		err := checkFrames(from)
 		s.found = errors.Join(err, from.CloseWithError(err)) // makes a Write after the end fail even if err is nil

@@ -218,7 +218,7 @@ func TestSnapshotRefusesDamage(t *testing.T) {
 
 // A snapshot that fails its check never becomes a file that counts.
 func TestSnapshotsAreCheckedAsTheyAreWritten(t *testing.T) {
-	store, err := openSnapshots(filepath.Join(t.TempDir(), snapshotDir))
+	store, err := openSnapshots(filepath.Join(t.TempDir(), snapshotDir), nil)
 	if err != nil {
 		t.Fatal(err)
 	}

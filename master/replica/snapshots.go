@@ -28,10 +28,13 @@ const snapshotSuffix = ".snapshot"
 // snapshots are the files of a directory, as a raft.SnapshotStore. Each file has a frame with raft's data about the
 // snapshot, followed by the records of the state. A file gets its final name once it is complete on the disk and
 // checked.
-type snapshots struct{ dir string }
+type snapshots struct {
+	dir     string
+	reserve *reserve
+}
 
 // openSnapshots creates the directory, and removes files that a crash left unfinished.
-func openSnapshots(dir string) (*snapshots, error) {
+func openSnapshots(dir string, r *reserve) (*snapshots, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
@@ -44,7 +47,7 @@ func openSnapshots(dir string) (*snapshots, error) {
 			return nil, err
 		}
 	}
-	return &snapshots{dir: dir}, nil
+	return &snapshots{dir: dir, reserve: r}, nil
 }
 
 // snapshotName returns a name whose order is raft's order of snapshots.

@@ -52,7 +52,7 @@ func TestLogIsSynced(t *testing.T) {
 func TestSnapshotIsSynced(t *testing.T) {
 	content := encodeSnapshot(t, fullState(t))
 	disktest.Syncs(t, func(dir string) error {
-		files, err := openSnapshots(dir)
+		files, err := openSnapshots(dir, nil)
 		if err != nil {
 			return err
 		}

@@ -19,6 +19,7 @@ master:
   # Neither the number of masters nor their storage can be changed by an upgrade.
   replicas: 3
   storage:
+    # For the log, the history, and the plugins and files of unfinished jobs. Masters refuse uploads that do not fit.
     size: 10Gi
     # Default: the cluster's default class.
     className: ""

@@ -83,33 +83,19 @@ func (r *trial) gone() []*daemon {
 	return slices.DeleteFunc(slices.Clone(r.masters), func(m *daemon) bool { return len(m.ended) == 0 })
 }
 
-// noQuorum waits until two of the masters have ended.
-func (r *trial) noQuorum() {
-	r.t.Helper()
-	harness.Await(r.t, func() error {
-		if n := len(r.gone()); n < 2 {
-			return fmt.Errorf("of the masters %d have ended", n)
-		}
-		return nil
-	})
-}
-
-// fullMasters fills the masters' disks when they have to store a vote. A master that can't ends. The cluster has no leader until there is
-// room.
+// fullMasters fills the masters' disks when they have to store a vote. They take the space from their reserves, and the job continues.
 func (r *trial) fullMasters() {
 	j := r.begin()
 	r.fillMasters(r.t)
 	fletch.Kill(r.t, r.Leader(r.t).PID)
-	r.noQuorum()
-	r.Complains(r.t, 3, "lead", "job", "list", "--timeout", "1s")
-	r.freeMasters(r.t)
-	if said := r.Logs(); !strings.Contains(said, "error: replica in ") || !strings.Contains(said, "meta.json.tmp: no space left on device") {
-		r.t.Error("the master that could not write its vote has not said so")
-	}
+	harness.Eventually(r.t, "the leader has ended", func() bool { return len(r.gone()) > 0 })
 	r.up(r.t)
 	j.pass()
 	if again := j.finish(); again != 0 {
 		r.t.Errorf("%d attempts were made again", again)
+	}
+	if gone := r.gone(); len(gone) > 0 {
+		r.t.Errorf("%s has ended", gone[0].name)
 	}
 }
 
@@ -160,11 +146,23 @@ func (r *trial) fullAtAFile() {
 	})
 }
 
-// fullLogs fills the masters' disks almost completely while their logs grow. When there is room again, the job continues.
+// takeReserve fills a master's disk, including the space of its reserve.
+func (d *daemon) takeReserve(t *testing.T) {
+	t.Helper()
+	reserve := filepath.Join(d.disk.dir, "data", "raft", "reserve")
+	harness.Eventually(t, "the master has no reserve", func() bool { // it may be quicker to take the space back
+		harness.Must(t, os.RemoveAll(reserve))
+		d.disk.fill(t)
+		_, err := os.Stat(reserve)
+		return err != nil
+	})
+}
+
+// fullLogs takes almost all space of the masters while their logs grow. When there is room again, the job continues.
 func (r *trial) fullLogs(room int64, meanwhile func()) {
 	j := r.begin()
 	for _, m := range r.masters {
-		m.disk.fill(r.t)
+		m.takeReserve(r.t)
 		m.disk.giveBack(r.t, room)
 	}
 	r.fillLogs()

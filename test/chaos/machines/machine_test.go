@@ -146,7 +146,7 @@ func (d *disk) filler() string { return filepath.Join(d.dir, "filler") }
 // fill uses up the remaining room.
 func (d *disk) fill(t *testing.T) {
 	t.Helper()
-	f, err := os.Create(d.filler())
+	f, err := os.OpenFile(d.filler(), os.O_CREATE|os.O_WRONLY|os.O_APPEND, 0o600)
 	harness.Must(t, err)
 	defer f.Close()
 	for piece := make([]byte, 1<<20); len(piece) > 0; {
