@@ -11,15 +11,16 @@ import (
 // settings says how the files of a split are read.
 type settings struct {
 	*options
-	ctx     context.Context
-	cells   []*node // the columns wanted of each file
-	maxLine int     // the longest record, in bytes
-	sample  bool    // see engine.Task.Sampled
-	memory  input.Memory
-	start   input.Start[chunk]
-	do      func(f func() error) error // runs f, which may block
-	alive   func()                     // see engine.Task.Alive
-	reject  rejecter                   // see engine.Task.Reject; nil: no record is quarantined
+	ctx       context.Context
+	cells     []*node // the columns wanted of each file
+	maxLine   int     // the longest record, in bytes
+	sample    bool    // see engine.Task.Sampled
+	memory    input.Memory
+	start     input.Start[chunk]
+	do        func(f func() error) error // runs f, which may block
+	alive     func()                     // see engine.Task.Alive
+	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
+	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
 
 	readSize int // bytes to read at once
 	// lookBack is how many bytes before a range are read first to find the range's first record.
@@ -98,6 +99,7 @@ func (b *blockReader) next() (block, error) {
 func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
 	if p.head != nil {
+		b.reportEscapes()
 		b.head, b.guess = p.head, p.guess
 		b.scanner.delimiter, b.scanner.wanted = p.head.delimiter, p.head.wanted
 		if s.in.Offset == 0 {
@@ -116,6 +118,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 	if err = b.scan(&found, p.last); err != nil {
 		return block{}, err
 	}
+	b.scanner.weighEscapes(found.text, found.end, p.last)
 	b.bytes += int64(found.end)
 	b.rest, b.incomplete = found.text[found.end:], found.end == 0
 	switch {
@@ -152,6 +155,14 @@ func (b *blockReader) scan(found *block, last bool) error {
 		found.end, found.wrong = b.scanner.resume(found.text, wrong.next, limit, last)
 	}
 	return nil
+}
+
+// reportEscapes draws the conclusion from the evidence of a range. It waits for the range's end, because a later record may refute it.
+func (b *blockReader) reportEscapes() {
+	if b.scanner.escapes > 0 && b.onEscapes != nil {
+		b.onEscapes()
+	}
+	b.scanner.escapes = 0
 }
 
 // reserve returns how much to read after rest, at least n bytes, and takes the memory for it.
@@ -234,6 +245,7 @@ func (b *blockReader) read(n int) {
 
 // close waits for a read in progress.
 func (b *blockReader) close() error {
+	b.reportEscapes()
 	if b.pending {
 		b.join() //nolint:errcheck // after close, neither the result nor its error matters
 		b.pending = false

@@ -157,7 +157,7 @@ func (b *boundary) nextIfQuoted(at, from int64, keep bool) (next int64, err erro
 	if b.noQuotes {
 		return impossible, nil
 	}
-	c := quoteFinder{delimiter: b.scanner.delimiter}
+	c := quoteFinder{delimiter: b.scanner.delimiter, escape: b.scanner.escape, guessEscapes: b.scanner.guessEscapes}
 	for pos := at; pos-at <= int64(b.maxLine); {
 		text := b.cached(pos)
 		if len(text) == 0 && keep && pos < from+maxPeekBytes {
@@ -201,9 +201,9 @@ func (b *boundary) nextAfterField(at int64) (next int64, err error) {
 		if err != nil {
 			return 0, err
 		}
-		l := b.scanner.split(text, 0, false)
+		l := b.scanner.split(text, 0, b.scanner.escape)
 		switch {
-		case bytes.Contains(text[:l.end], []byte(`\"`)):
+		case b.scanner.guessEscapes && bytes.Contains(text[:l.end], []byte(`\"`)):
 			return unknown, nil
 		case l.end == len(text) && !b.eof && l.end <= b.maxLine:
 			continue
@@ -261,19 +261,24 @@ func (b *boundary) seek(at int64) error {
 
 // quoteFinder looks for the quote that ends a field.
 type quoteFinder struct {
-	delimiter byte
-	before    byte // the byte before the current quotes
-	odd       bool // the quotes in a row at the end of the text so far are odd in number; stays true after the closing quote
-	spaced    bool // only spaces followed the closing quote so far
-	returned  bool // the last of them is a carriage return
+	delimiter, escape byte // see scanner
+	guessEscapes      bool
+
+	before   byte // the byte before the current quotes
+	escaped  bool // the text so far ends in an escape character that is not escaped itself
+	odd      bool // the quotes in a row at the end of the text so far are odd in number; stays true after the closing quote
+	spaced   bool // only spaces followed the closing quote so far
+	returned bool // the last of them is a carriage return
 }
 
 // add looks at more text. mark is the offset of the delimiter or newline after the field, or says why there is none.
 func (c *quoteFinder) add(text []byte) (mark int, end bool) {
 	for i := 0; i < len(text); i++ {
 		switch at := text[i]; {
+		case at == '"' && c.escaped:
+			c.escaped = false
 		case at == '"' && !c.spaced:
-			if c.before == '\\' {
+			if c.guessEscapes && c.before == '\\' {
 				return unknown, true
 			}
 			c.odd = !c.odd
@@ -287,6 +292,12 @@ func (c *quoteFinder) add(text []byte) (mark int, end bool) {
 			quote := bytes.IndexByte(text[i:], '"')
 			if quote < 0 {
 				quote = len(text) - i
+			}
+			if c.escape != 0 {
+				if c.escaped { // whether this character is an escape or not, it escapes nothing
+					quote = 1
+				}
+				c.escaped = !c.escaped && endsInEscape(text[i:i+quote], c.escape)
 			}
 			i += quote - 1
 			c.before = text[i]

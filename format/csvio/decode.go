@@ -38,6 +38,13 @@ type decoder func(f fields) (*array.Data, *badField)
 // newDecoder returns the decoder of a column. Its caller handles nulls. Types that CSV holds as JSON are left to
 // jsontext.
 func newDecoder(f arrow.Field, o *options) decoder {
+	if id := f.Type.ID(); o.exact && (arrow.IsInteger(id) || arrow.IsFloating(id)) {
+		return exactly(decoderOf(f, o), f.Type, o)
+	}
+	return decoderOf(f, o)
+}
+
+func decoderOf(f arrow.Field, o *options) decoder {
 	switch t := f.Type.(type) {
 	case *arrow.Int8Type:
 		return decodeNumbers(t, o, t.String(), shortIntegers[int8], parseSigned[int8], signed[int8])

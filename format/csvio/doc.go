@@ -50,7 +50,7 @@
 //   - In a field that does not begin with a quote, a quote is a plain character: 3" nail. Spaces may surround a field's
 //     quotes.
 //   - A quote in a quoted field may have a backslash before it instead of being doubled, if its record does not parse with
-//     doubled quotes.
+//     doubled quotes. But two backslashes stay two, so Read warns of such files and names the option Escape.
 //   - A first line such as sep=; names the delimiter.
 //
 // Ambiguous input is an error that names the option to use: Delimiter, NoHeader, SkipLines for text above the header,

@@ -11,8 +11,8 @@ import (
 )
 
 // checkEncoding says why files in an encoding can't be read. Fields are found before characters are decoded, so the
-// encoding must keep ASCII characters and the delimiter.
-func checkEncoding(e encoding.Encoding, delimiter byte) error {
+// encoding must keep ASCII characters, the delimiter and the escape character, which may be zero.
+func checkEncoding(e encoding.Encoding, delimiter, escape byte) error {
 	ascii := make([]byte, utf8.RuneSelf)
 	for i := range ascii {
 		ascii[i] = byte(i)
@@ -20,13 +20,24 @@ func checkEncoding(e encoding.Encoding, delimiter byte) error {
 	if got, err := e.NewDecoder().Bytes(ascii); err != nil || !bytes.Equal(got, ascii) {
 		return errors.New("csvio.Encoding needs an encoding that contains ASCII: files in UTF-16 are read without the option, others must be converted to UTF-8")
 	}
-	for first := utf8.RuneSelf; first <= 0xff; first++ {
-		got, err := e.NewDecoder().Bytes([]byte{byte(first), delimiter})
-		if err == nil && utf8.RuneCount(got) == 1 && !bytes.ContainsRune(got, utf8.RuneError) {
-			return fmt.Errorf("the delimiter %q may be half of a character in this encoding: convert the files to UTF-8", delimiter)
-		}
+	switch {
+	case endsCharacter(e, delimiter):
+		return fmt.Errorf("the delimiter %q may be half of a character in this encoding: convert the files to UTF-8", delimiter)
+	case escape != 0 && endsCharacter(e, escape):
+		return fmt.Errorf("the escape character %q may be half of a character in this encoding: convert the files to UTF-8", escape)
 	}
 	return nil
+}
+
+// endsCharacter reports whether c is the second byte of any character in an encoding.
+func endsCharacter(e encoding.Encoding, c byte) bool {
+	for first := utf8.RuneSelf; first <= 0xff; first++ {
+		got, err := e.NewDecoder().Bytes([]byte{byte(first), c})
+		if err == nil && utf8.RuneCount(got) == 1 && !bytes.ContainsRune(got, utf8.RuneError) {
+			return true
+		}
+	}
+	return false
 }
 
 // decoded returns a field in UTF-8. It returns nil if the field is ASCII or there is no encoding.
@@ -39,21 +50,4 @@ func (o *options) decoded(field []byte) []byte {
 		return nil
 	}
 	return text
-}
-
-// inUTF8 converts all fields found in a text to UTF-8. It returns the text, followed by the converted fields.
-func (s *scanner) inUTF8(text []byte, o *options) []byte {
-	all := text[:len(text):len(text)]
-	for _, spans := range s.spans {
-		for row, f := range spans[:s.rows] {
-			if decoded := o.decoded(f.of(text)); decoded != nil {
-				spans[row] = span{uint32(len(all)), uint32(len(all) + len(decoded))}
-				all = append(all, decoded...)
-			}
-		}
-	}
-	if len(all) == len(text) {
-		return text
-	}
-	return pad(slices.Grow(all, padding))
 }

@@ -23,6 +23,10 @@ func (s *scanner) scanPlain(text []byte, start, limit int) (next int) {
 	}
 	lines := text[start:min(limit, start+fastPathBytes)]
 	isQuoted := !s.noQuotes && bytes.IndexByte(lines, '"') >= 0
+	if isQuoted && s.escape != 0 && bytes.IndexByte(lines, s.escape) >= 0 {
+		return start
+	}
+	s.sawQuotes = s.sawQuotes || isQuoted
 	marks := s.findMarks(lines, isQuoted)
 	for len(marks) > 1 && lines[marks[len(marks)-1]] != '\n' {
 		marks = marks[:len(marks)-1]

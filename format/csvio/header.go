@@ -175,7 +175,10 @@ func (s *scanner) parseAnyWidth(text []byte, start int, eof bool) (l looseRecord
 // namesOf returns the column names in a header.
 func (o *options) namesOf(text []byte, header looseRecord, isUTF8 bool) (names []string) {
 	for _, f := range header.fields {
-		name := f.of(text)
+		name := o.unescaped(text, f)
+		if name == nil {
+			name = f.of(text)
+		}
 		if decoded := o.decoded(name); decoded != nil && !isUTF8 {
 			name = decoded
 		}

@@ -33,12 +33,21 @@ type options struct {
 	comment     byte // zero: there are no comments
 	partial     bool // see Partial
 	encoding    encoding.Encoding
+	escape      byte // zero: see scanner.guessEscapes
+	exact       bool // see ExactNumbers
 }
 
 // signature returns the Options of the source.
 func (o *options) signature() string {
-	return fmt.Sprintf("%d %t %d %t %t %d %q %#v %d %t %v",
+	text := fmt.Sprintf("%d %t %d %t %t %d %q %#v %d %t %v",
 		o.delimiter, o.noHeader, o.skipLines, o.noQuotes, o.emptyLines, o.decimalMark, o.timeLayouts, o.nulls, o.comment, o.partial, o.encoding)
+	if o.escape != 0 {
+		text += fmt.Sprintf(" escape %d", o.escape)
+	}
+	if o.exact {
+		text += " exact"
+	}
+	return text
 }
 
 func newOptions(pattern string, set []Option) *options {
@@ -53,8 +62,10 @@ func newOptions(pattern string, set []Option) *options {
 	}
 	refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
 	refuse(o.partial && o.noHeader, "csvio.Partial needs the names in the files' headers: remove it or csvio.NoHeader")
+	refuse(o.escape == o.delimiter, "%q can't be both the delimiter and the escape character: choose another one for csvio.Delimiter or csvio.Escape", o.escape)
+	refuse(o.escape != 0 && o.noQuotes, "csvio.Escape applies only within quotes: remove it or csvio.NoQuotes")
 	if o.encoding != nil {
-		o.Err = errors.Join(o.Err, checkEncoding(o.encoding, o.delimiter))
+		o.Err = errors.Join(o.Err, checkEncoding(o.encoding, o.delimiter, o.escapeChar()))
 	}
 	return o
 }
@@ -93,6 +104,21 @@ func SkipLines(n int) Option {
 // whatever it holds. Databases and logs write such files.
 func NoQuotes() Option { return func(o *options) { o.noQuotes = true } }
 
+// Escape names the character that escapes a quote or itself in a quoted field. Spark writes files so by default: with Escape('\\'),
+// "3\" nail" is 3" nail and "C:\\" is C:\. Before any other character and outside of quotes, c is a plain character. Doubled quotes are
+// still read.
+//
+// Escape('"') means RFC 4180, in which a backslash is always a plain character. Without the option, Read warns if a file seems to have
+// backslash escapes.
+func Escape(c rune) Option {
+	return func(o *options) {
+		if c <= ' ' || c >= utf8.RuneSelf {
+			o.Err = errors.Join(o.Err, fmt.Errorf("the escape character is %q: it must be an ASCII character, but not a space or a line end", c))
+		}
+		o.escape = byte(c)
+	}
+}
+
 // EmptyLines reads an empty line of a single-column file as a record with an empty field. Without this option, empty
 // lines are ignored.
 func EmptyLines() Option { return func(o *options) { o.emptyLines = true } }
@@ -108,6 +134,10 @@ func DecimalMark(c rune) Option {
 		o.decimalMark = c
 	}
 }
+
+// ExactNumbers refuses a field that would lose something as an integer or a float, as postal codes, phone numbers and long IDs do: 01067,
+// +4930123, 30 123 456, 12E3 for an integer, or more digits than the float has. Use it if the types were chosen from a sample of the input.
+func ExactNumbers() Option { return func(o *options) { o.exact = true } }
 
 // Null lists words that mean no value, such as NULL or NA. A field with such a word is read as an empty one. Matching
 // is case-sensitive. For strings and bytes, a word in quotes is text. A string that is not Optional always keeps the

@@ -82,8 +82,11 @@ func (r *reader) batch(b *block) (arrow.Record, *badRecord, error) {
 	for _, cell := range b.head.spaces {
 		s.trimLeft(b.text, cell)
 	}
+	if s.escape != 0 {
+		b.text = s.rewrite(b.text, r.records.unescaped)
+	}
 	if r.records.encoding != nil && !b.head.isUTF8 {
-		b.text = s.inUTF8(b.text, r.records.options)
+		b.text = s.rewrite(b.text, func(text []byte, f span) []byte { return r.records.decoded(f.of(text)) })
 	}
 	for {
 		rec, wrong := r.records.batch(b.text, s, b.head.dirColumns)

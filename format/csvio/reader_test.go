@@ -253,7 +253,7 @@ func TestLikeEncodingCSV(t *testing.T) {
 					lookBack:  rapid.Int64Range(1, 100).Draw(t, "lookBack"),
 					memory:    rapid.SampledFrom([]int64{1 << 20, 1 << 20, 50, 0}).Draw(t, "memory"),
 					cuts:      rapid.SliceOfN(rapid.Int64Range(1, int64(len(content))+1), 0, 8).Draw(t, "cuts"),
-					options:   rapid.SampledFrom([][]Option{nil, nil, nil, {NoQuotes()}, {EmptyLines()}, {SkipLines(2)}}).Draw(t, "options"),
+					options:   rapid.SampledFrom([][]Option{nil, nil, nil, {NoQuotes()}, {EmptyLines()}, {SkipLines(2)}, {Escape('\\')}, {Escape('\\')}, {Escape('"')}}).Draw(t, "options"),
 				})
 			})
 		})

@@ -24,13 +24,14 @@ type looseRecord struct {
 //
 //   - In a field that does not begin with a quote, a quote is a plain character: 3" nail.
 //   - Spaces may surround a field's quotes.
-//   - A quote in a quoted field may have a backslash before it instead of being doubled. The record is read so if
-//     doubled quotes yield the wrong number of fields, or quotes that are plain characters.
+//   - Without the option Escape, a quote in a quoted field may have a backslash before it instead of being doubled. The record
+//     is read so if doubled quotes yield the wrong number of fields, or quotes that are plain characters.
 //   - Fields may be missing at the end.
 //   - A line of spaces is an empty line.
 //
 // If a record's quoting is malformed, it ends with its first line, so that a surplus quote damages no other record.
 func (s *scanner) repair(text []byte, start int, eof bool) (next int, wrong *badRecord) {
+	s.sawQuotes = true
 	fits := func(l *looseRecord) bool { return s.fits(text, start, l) }
 	l, complete := s.parse(text, start, eof, fits, func(l *looseRecord) bool { return len(l.fields) >= s.columns() })
 	switch {
@@ -51,34 +52,35 @@ func (s *scanner) isEnough(text []byte, start int, eof bool) bool {
 	return eof || len(text)-start > s.maxLine+1 // the additional byte may be a carriage return
 }
 
-// parse finds the fields of the record at start. It first takes doubled quotes as escaped. If the result does not fit,
+// parse finds the fields of the record at start. If it has to guess, it first takes doubled quotes as escaped. If the result does not fit,
 // it takes quotes after a backslash as escaped. If the first result fits but has quotes that are plain characters, the
 // second one is preferred if it is a whole record. complete is false if more text may change the result.
 func (s *scanner) parse(text []byte, start int, eof bool, fits, whole func(*looseRecord) bool) (l looseRecord, complete bool) {
 	all := s.isEnough(text, start, eof)
-	l = s.split(text, start, false)
+	l = s.split(text, start, s.escape)
 	if l.end == len(text) && !all {
 		return l, false
 	}
 	doubled := fits(&l)
-	if l.quotes == 0 && doubled || !bytes.Contains(text[start:l.end], []byte(`\"`)) {
+	if !s.guessEscapes || l.quotes == 0 && doubled || !bytes.Contains(text[start:l.end], []byte(`\"`)) {
 		return l, true
 	}
-	l = s.split(text, start, true)
+	l = s.split(text, start, '\\')
 	switch {
 	case l.end == len(text) && !all:
 		return l, false
 	case l.quotes == 0 && fits(&l) && (whole(&l) || !doubled):
 		if !s.readOnly {
 			doubleQuotes(text[start:l.end])
+			s.escapes = certain
 		}
 		return l, true
 	}
-	return s.split(text, start, false), true
+	return s.split(text, start, 0), true
 }
 
-// split finds the fields of the record at start. escape says that a backslash escapes a quote.
-func (s *scanner) split(text []byte, start int, escape bool) looseRecord {
+// split finds the fields of the record at start. escape is the character that escapes a quote, or zero.
+func (s *scanner) split(text []byte, start int, escape byte) looseRecord {
 	l := looseRecord{start: start, fields: s.fields[:0]}
 	for at := afterBOM(text, start); ; at++ {
 		field := span{from: uint32(at)}
@@ -110,7 +112,7 @@ func (s *scanner) split(text []byte, start int, escape bool) looseRecord {
 
 // closeQuote finds the end of the field whose first quote is at open. mark is the offset of the delimiter or newline
 // after the field.
-func (s *scanner) closeQuote(text []byte, open int, escape bool) (field span, mark int, wrong string) {
+func (s *scanner) closeQuote(text []byte, open int, escape byte) (field span, mark int, wrong string) {
 	field.from = uint32(open + 1)
 	var flag uint32
 	for at := open + 1; ; at++ {
@@ -121,13 +123,15 @@ func (s *scanner) closeQuote(text []byte, open int, escape bool) (field span, ma
 		at += i
 		within := text[open+1 : at]
 		switch {
-		case escape && (len(within)-len(bytes.TrimRight(within, `\`)))%2 == 1:
-			flag = doubled
+		case escape != 0 && endsInEscape(within, escape):
 			continue
 		case at+1 < len(text) && text[at+1] == '"':
 			flag = doubled
 			at++
 			continue
+		}
+		if escape != 0 && bytes.IndexByte(within, escape) >= 0 {
+			flag = doubled
 		}
 		field.to = uint32(at) | flag
 		mark = s.spaces(text, at+1)

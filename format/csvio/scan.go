@@ -15,7 +15,7 @@ import (
 const padding = 16
 
 // span is the place of a field in a text, without its quotes and without the carriage return that ends a line. The top
-// bit of to is set if the field has doubled quotes in it.
+// bit of to is set if the field has doubled quotes in it, or the character that the option Escape names.
 type span struct{ from, to uint32 }
 
 const doubled = 1 << 31
@@ -38,14 +38,19 @@ type scanner struct {
 	comment    byte // see Comment
 	readOnly   bool // only the beginnings of records are wanted, so the text must not be changed
 	maxLine    int  // the longest record, in bytes
+	escape     byte // see options.escapeChar
+	// guessEscapes is set if no option says whether a backslash escapes a quote. See parse and weighEscapes.
+	guessEscapes bool
 	// Of the file that the text is from:
 	delimiter byte
 	wanted    []int // by column: the index of its fields in spans, or ignored or surplus
+	escapes   evidence
 
 	// Of the last text:
-	rows   int
-	starts []uint32 // where each record begins
-	spans  [][]span // by wanted column and row
+	sawQuotes bool // false only if its records have none
+	rows      int
+	starts    []uint32 // where each record begins
+	spans     [][]span // by wanted column and row
 
 	fields []span   // see looseRecord
 	marks  []uint16 // see findMarks
@@ -61,6 +66,7 @@ const (
 func newScanner(r *settings, columns int) *scanner {
 	return &scanner{
 		noQuotes: r.noQuotes, emptyLines: r.emptyLines, comment: r.comment, maxLine: r.maxLine, delimiter: r.delimiter, spans: make([][]span, columns),
+		escape: r.escapeChar(), guessEscapes: r.escape == 0 && !r.noQuotes,
 	}
 }
 
@@ -77,7 +83,7 @@ type badRecord struct {
 // text, the last record may be incomplete and is left. end is where the first record that is left begins. A bad record
 // ends the scan.
 func (s *scanner) scan(text []byte, limit int, eof bool) (end int, wrong *badRecord) {
-	s.rows = 0
+	s.rows, s.sawQuotes = 0, false
 	return s.resume(text, 0, limit, eof)
 }
 
@@ -117,7 +123,7 @@ func (s *scanner) grow() {
 // record begins, or a number below zero if this one is incomplete.
 //
 // It steps from mark to mark: delimiters, newlines and quotes. Within quotes it searches only for the next quote. It
-// leaves records that differ from RFC 4180 to repair.
+// leaves records that differ from RFC 4180 to repair, also those with escapes.
 func (s *scanner) record(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	if s.isComment(text, start) {
 		return s.skipComment(text, start, eof)
@@ -138,7 +144,8 @@ func (s *scanner) record(text []byte, start int, eof bool) (next int, wrong *bad
 		case mark == '"' && s.noQuotes:
 			continue
 		case mark == '"' && at == from:
-			if at, field.to = s.quoted(text, at); at < 0 {
+			s.sawQuotes = true
+			if at, field.to = s.quoted(text, at); at < 0 || s.escape != 0 && bytes.IndexByte(text[from:at], s.escape) >= 0 {
 				return s.repair(text, start, eof)
 			}
 			field.from++
@@ -293,13 +300,36 @@ func (s *scanner) trimLeft(text []byte, cell int) {
 	}
 }
 
+// rewrite replaces each field found in a text by what convert returns, unless that is nil. It returns the text, followed by the new fields.
+func (s *scanner) rewrite(text []byte, convert func(text []byte, f span) []byte) []byte {
+	all := text[:len(text):len(text)]
+	for _, spans := range s.spans {
+		for row, f := range spans[:s.rows] {
+			field := convert(text, f)
+			if field == nil {
+				continue
+			}
+			all = append(all, '\n')                  // the last record may have no end
+			if f.from > 0 && text[f.from-1] == '"' { // see dropNulls
+				all = append(all, '"')
+			}
+			spans[row] = span{uint32(len(all)), uint32(len(all) + len(field))}
+			all = append(all, field...)
+		}
+	}
+	if len(all) == len(text) {
+		return text
+	}
+	return pad(slices.Grow(all, padding))
+}
+
 // dropNonRecords removes rows that are not records: the header repeated in concatenated files, or rows of a spreadsheet
 // without a value. The row at from must have failed to decode, because strings may hold either. If that row is of one
 // of these kinds, dropNonRecords removes it and all later rows of its kind.
 func (s *scanner) dropNonRecords(text []byte, from int, header string) bool {
 	kind := func(row int) (repeated, empty bool) {
 		start := int(s.starts[row])
-		l := s.split(text, start, false)
+		l := s.split(text, start, s.escape)
 		if l.wrong != "" {
 			return false, false
 		}

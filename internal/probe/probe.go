@@ -78,6 +78,8 @@ type Request struct {
 	Arrays  bool          // the records of a JSON file may be arrays, so one at its beginning is a record
 	// Reject is like engine.Task.Reject.
 	Reject func(file string, offset int64, record []byte, why error) (quarantined bool, err error)
+	// Escapes is a result, once the reader is closed: a CSV file seems to have backslash escapes, and no option says whether it does.
+	Escapes bool
 
 	held atomic.Int64
 }
