@@ -65,6 +65,8 @@
 //   - If quotes are plain characters, those at the beginning of two fields may turn everything between them into one text.
 //     For files without quoting, use NoQuotes.
 //
+// A number drops the leading zeros of 01067, and a float rounds digits that it can't keep. ExactNumbers makes these errors.
+//
 // A record that can't be read fails the job with the file, the line and the column, unless --max-failed-records
 // quarantines it. If a record's quoting is malformed, the record ends with its line. So each of its further lines that
 // does not parse counts as another failed record. To find the line number, the file is read a second time.
