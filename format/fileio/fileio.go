@@ -32,7 +32,6 @@ type File struct {
 func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
 	return process(job, "fileio.Read", newOptions(pattern, set), func(_ *engine.Task, s *source, file File, r io.Reader, emit func(File)) (err error) {
 		if file.Content, err = s.load(s.visitHold, r, file.Size); err == nil {
-			s.loaded += int64(len(file.Content))
 			emit(file)
 		}
 		return err

@@ -37,7 +37,6 @@ type source struct {
 	closed  func()
 	members *selection
 	bytes   int64 // read from earlier files
-	loaded  int64 // see Loaded
 
 	file    *stored // nil before the first one
 	at      entry
@@ -161,12 +160,6 @@ func (s *source) decompressed(h *input.Hold, name string, r io.Reader) (io.Reade
 // reserve adds n bytes to h. A lack of memory fails the task, because the result must not depend on the amount of memory.
 func (s *source) reserve(h *input.Hold, n int64, purpose string) error {
 	return s.file.fail(h.Await(n, s.Position(0)+purpose))
-}
-
-// Loaded implements exec.Indirect.
-func (s *source) Loaded() (n int64) {
-	n, s.loaded = s.loaded, 0
-	return n
 }
 
 // Verify implements exec.Indirect. Closing the file shows whether it has changed.
