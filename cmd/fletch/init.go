@@ -6,12 +6,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
+	"fletch/cmd/fletch/internal/look"
 	"fletch/cmd/fletch/scaffold"
 	"fletch/internal/terminal"
 )
 
 func initCommand() *cli.Command {
-	var how lookSettings
+	how := lookSettings{Config: look.Config{OtherFiles: true}} // the job has --input
 	return &cli.Command{
 		Name:      "init",
 		Usage:     "make a directory with a new job",

@@ -2,13 +2,11 @@ package main
 
 import (
 	"bufio"
-	"context"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"strconv"
-	"strings"
-	"unicode/utf8"
 
 	"github.com/urfave/cli/v2"
 	"golang.org/x/term"
@@ -19,48 +17,8 @@ import (
 )
 
 const pathHelp = `PATH is a file, a directory or a glob in quotes, on a disk or in a store. The format and its
-options are detected from the content and the name.`
-
-// lookSettings override what is detected about an input.
-type lookSettings struct {
-	look.Config
-	delimiter, recordsAt string
-	skipLines            int
-}
-
-func (s *lookSettings) section() config.Section {
-	return config.Section{Settings: []config.Setting{
-		{Name: "format", Usage: "read the input as `FORMAT`: " + strings.Join(look.Formats, ", "), Value: config.Choice(&s.Format, look.Formats...), FlagOnly: true},
-		{Name: "delimiter", Usage: "CSV: fields are separated by `CHARACTER`; \\t is a tab", Value: config.Text(&s.delimiter), FlagOnly: true},
-		{Name: "header", Usage: "CSV: whether the first row has the names of the columns, `yes|no`", Value: config.Choice(&s.Header, "yes", "no"), FlagOnly: true},
-		{Name: "skip-lines", Usage: "CSV: the table begins after `N` lines", Value: config.Count(&s.skipLines, 0, 10_000), FlagOnly: true},
-		{Name: "records-at", Usage: "JSON: the records are in the array at `NAMES`, such as data.items; . is the top", Value: config.Text(&s.recordsAt), FlagOnly: true},
-	}}
-}
-
-// open examines an input.
-func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*look.Input, error) {
-	if pattern == "" || pattern == "-" {
-		return nil, usagef("%s reads its input more than once: name a file, a directory or a glob", c.Command.HelpName)
-	}
-	if d := strings.Replace(s.delimiter, `\t`, "\t", 1); c.IsSet("delimiter") {
-		if len(d) != 1 || d[0] >= utf8.RuneSelf || strings.ContainsAny(d, "\"\r\n") {
-			return nil, usagef("--delimiter is %q: it must be one ASCII character, but not a quote or a line end", s.delimiter)
-		}
-		s.Delimiter = d[0]
-	}
-	if c.IsSet("skip-lines") {
-		s.SkipLines = &s.skipLines
-	}
-	if s.recordsAt != "" {
-		s.RecordsAt = strings.FieldsFunc(s.recordsAt, func(r rune) bool { return r == '.' })
-	}
-	in, err := look.Open(ctx, pattern, s.Config)
-	if cause := context.Cause(ctx); cause != nil {
-		return nil, cause
-	}
-	return in, err
-}
+options are detected from the content and the name. A note states each guess that drops or
+changes data, and the flag that overrides it.`
 
 func schemaCommand() *cli.Command {
 	var how lookSettings
@@ -136,17 +94,19 @@ Example:
 		}
 		records, skipped, failed := in.Head(ctx, how.Records)
 		w := bufio.NewWriter(c.App.Writer) // Flush returns the error of any write
+		screen := 0
 		if out.json {
 			for _, r := range records {
 				fmt.Fprintln(terminal.JSON(w), r.JSON())
 			}
 		} else if len(records) > 0 || failed == nil {
-			fmt.Fprint(w, in.Table(records, screenWidth(c.App.Writer)))
+			screen = screenWidth(c.App.Writer)
+			fmt.Fprint(w, in.Table(records, screen))
 		}
 		if err := w.Flush(); err != nil {
 			return err
 		}
-		printNotes(c, append(in.Guesses, skipped))
+		printNotes(c, slices.Concat(in.Guesses, in.LeftOut(records, screen), []string{skipped}))
 		return failed
 	}, config.Section{Settings: []config.Setting{
 		{Name: "records", Short: "n", Usage: "show `N` records (default: 10)", Value: config.Count(&how.Records, 0, 1_000_000), FlagOnly: true},

@@ -24,7 +24,7 @@ func newInput(from *look.Input) (*input, error) {
 		return nil, err
 	}
 	in := &input{Source: source, Flag: InputFlag(from), KeyType: "string", Low: `"a"`, High: `"b"`}
-	in.Charmap = slices.Contains(from.Options, "csvio.Encoding(charmap.Windows1252)")
+	in.Charmap = slices.ContainsFunc(from.Options, func(option string) bool { return strings.HasPrefix(option, "csvio.Encoding(charmap.") })
 	for _, f := range source.Fields {
 		if f.GoName != "" && (f.Type == "string" || f.Type == "Optional[string]") {
 			if in.Key = f.GoName; f.Optional {

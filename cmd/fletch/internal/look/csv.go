@@ -1,47 +1,21 @@
 package look
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"strconv"
-
-	"github.com/apache/arrow/go/v15/arrow/array"
 
 	"fletch/format/csvio"
 	"fletch/internal/probe"
 	"fletch/internal/units"
 )
 
-// table is a sample of CSV files as text.
-type table struct {
-	names  []string
-	values [][]string // by column, without the spaces around them; a file that lacks the column adds none
-	rows   int
-	// Readers skip such rows unless they fit the types.
-	emptyRows, headerRows int
-}
-
 // inferCSV finds the options and the columns of CSV files.
 func (in *Input) inferCSV(ctx context.Context, first head) error {
-	d := detectDialect(first, in.config)
-	rows := d.rows(first, dialectRows)
-	switch {
-	case len(rows) == 0 && first.eof:
-		return fmt.Errorf("input %s has no rows, so it has no columns", in.Pattern)
-	case len(rows) == 0:
-		return fmt.Errorf("input %s has no complete row in its first %s: if it is not CSV, give --format", in.Pattern, units.Memory(headBytes))
-	}
-	if d.skipLines > 0 && in.config.SkipLines == nil {
-		in.note("The lines above line %d were taken for a title. If they are not, give --skip-lines.", d.skipLines+1)
-	}
-	if !d.header && in.config.Header == "" {
-		in.note("The first row was taken for a record. If it has the names of the columns, give --header yes.")
-	}
-	if d.windows {
-		in.note("The text is not UTF-8. Windows-1252 is a guess: check the letters with accents.")
-	}
-	parts, err := in.sample(ctx, d.asText)
+	d, parts, err := in.sampleCSV(ctx, first)
 	if err != nil {
 		return err
 	}
@@ -49,21 +23,28 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if len(t.names) == 0 {
 		return fmt.Errorf("input %s has no row that can be read as CSV", in.Pattern)
 	}
-	if d.header && !t.nameColumns() {
+	width := len(t.names)
+	if d.header && !t.nameColumns(in.config.Strings == "*") {
 		in.note("Some columns have the same name, so all are read by their position.")
-		d.header, d.skipLines = false, rows[0].End
+		d.header, d.skipLines = false, d.rows(first, dialectRows)[0].End
 	}
-	options := d.options()
+	named, options := len(t.names), d.options()
 	if !d.header {
 		options.add(csvio.NoHeader(), "NoHeader()")
-		if n := slices.IndexFunc(t.values, func(values []string) bool { return len(values) < t.rows }); n > 0 {
-			in.note("Some files have more than %s. Those are left out.", units.Plural(n, "column"))
-			t.names, t.values = t.names[:n], t.values[:n]
-		}
+		in.noteColumns(t.numberColumns(), "Only some files have %s, which can't be read without a header. To see all, name those files alone.")
 	}
 	in.Record = &probe.Column{Type: probe.Struct, Inner: in.typeColumns(t, d, &options)}
-	in.Sampled = t.records(in.Record.Inner)
+	in.Sampled = in.countRecords(t)
 	in.count(parts)
+	if named < width && in.Estimated {
+		in.note("The columns after column %d have no name and, in the sample, no value. They are left out: to keep them, give --strings '*'.", named)
+	}
+	if width == 1 && !d.emptyLines && d.hasEmptyLines(first) {
+		in.note("Empty lines are skipped. If they are records, give --empty-lines.")
+	}
+	if (in.Estimated || in.config.OtherFiles) && slices.ContainsFunc(in.Record.Inner, func(c *probe.Column) bool { return isNumber(c.Type) }) {
+		options.add(csvio.ExactNumbers(), "ExactNumbers()")
+	}
 	if d.header {
 		if in.addDirectories(); in.partial {
 			options.add(csvio.Partial(), "Partial()")
@@ -72,10 +53,65 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	in.reader, in.Options = probe.With(options.values...), options.code
 	if !d.header { // the first record then sets the number of fields, and it may have fewer than a header that is skipped
 		if _, _, err := in.Head(ctx, 1); err != nil {
-			in.Failure = fmt.Sprintf("A job fails at %v", err)
+			in.Failure = failureNote(err)
 		}
 	}
 	return nil
+}
+
+// sampleCSV detects the dialect, and reads a sample with it. The reader tells whether the sample has escapes, as it would warn a job.
+func (in *Input) sampleCSV(ctx context.Context, first head) (dialect, []part, error) {
+	d, parts, err := in.sampleWith(ctx, first, in.config)
+	if err == nil && slices.ContainsFunc(parts, func(p part) bool { return p.escapes }) {
+		config := in.config
+		config.Escape = new(byte('\\'))
+		if escaped, again, err := in.sampleWith(ctx, first, config); err == nil && failures(again) <= failures(parts) {
+			d, parts = escaped, again
+			d.guess(`In quoted fields, a backslash was taken to escape a quote or a backslash. If it is a plain character, give --escape ''.`)
+		} else {
+			d.guess(escapesNote)
+		}
+	}
+	if err != nil {
+		return d, nil, err
+	}
+	in.Guesses = append(in.Guesses, d.guesses...)
+	if in.config.Encoding == "" && slices.ContainsFunc(parts, func(p part) bool { return p.encoding != "" && p.encoding != cmp.Or(d.encoding, utf8Name) }) {
+		in.note("Only some of the files are in UTF-8, so letters may be wrong. Name the files of one encoding alone, or give --encoding.")
+	}
+	return d, parts, in.accept(parts)
+}
+
+const escapesNote = `Some quoted fields seem to have backslash escapes, which are not all undone. If all fields have them, give --escape '\'.`
+
+func (in *Input) sampleWith(ctx context.Context, first head, config Config) (dialect, []part, error) {
+	d := detectDialect(first, config, in.Files == 1)
+	switch rows := d.rows(first, dialectRows); {
+	case d.delimiter == d.comment || d.delimiter == d.escape:
+		return d, nil, fmt.Errorf("the delimiter is %q, so --comment and --escape must be other characters: change them, or give --delimiter", d.delimiter)
+	case len(rows) == 0 && first.eof:
+		return d, nil, fmt.Errorf("input %s has no rows, so it has no columns", in.Pattern)
+	case len(rows) == 0:
+		return d, nil, fmt.Errorf("input %s has no complete row in its first %s: if it is not CSV, give --format", in.Pattern, units.Memory(headBytes))
+	}
+	headers := 0
+	if d.header {
+		headers = 1
+	}
+	parts, err := in.readSample(ctx, headers, d.asText)
+	return d, parts, err
+}
+
+// hasEmptyLines reports whether there are empty lines between the rows.
+func (d dialect) hasEmptyLines(h head) bool {
+	d.comment = 0
+	rows := probe.With(d.options().values...).Rows(h.text, h.eof, math.MaxInt)
+	for i := 1; i < len(rows); i++ {
+		if rows[i].Line > rows[i-1].End {
+			return true
+		}
+	}
+	return false
 }
 
 // asText returns what reads all rows of a file as strings. By their position, columns are read whatever their names are, and much faster
@@ -94,85 +130,21 @@ func (d dialect) asText(h head) (probe.Format, *probe.Column) {
 	return probe.With(append(d.options().values, csvio.NoHeader())...), record
 }
 
-func newTable(parts []part, header bool) *table {
-	t := &table{}
-	for _, p := range parts {
-		var names []string // of the file's columns
-		var columns []int  // where they are in the table
-		for _, rec := range p.batches {
-			row := make([]string, rec.NumCols())
-			for i := range int(rec.NumRows()) {
-				for k, c := range rec.Columns() {
-					row[k] = trim(c.(*array.String).Value(i))
-				}
-				switch {
-				case columns != nil:
-					t.add(row, names, columns)
-				case header:
-					names, columns = slices.Clone(row), t.addColumns(row)
-				default:
-					columns = t.addColumns(make([]string, len(row)))
-					t.add(row, names, columns)
-				}
-			}
-		}
-	}
-	return t
-}
-
-// addColumns returns where the columns of a file are in the table.
-func (t *table) addColumns(names []string) []int {
-	columns := align(t.names, names)
-	for i, at := range columns {
-		if at < 0 {
-			columns[i] = len(t.names)
-			t.names, t.values = append(t.names, names[i]), append(t.values, nil)
-		}
-	}
-	return columns
-}
-
-func (t *table) add(row, names []string, columns []int) {
-	switch {
-	case len(row) > 1 && filled(row) == 0:
-		t.emptyRows++
-	case len(row) > 1 && slices.Equal(row, names):
-		t.headerRows++
-	default:
-		t.rows++
-		for i, at := range columns {
-			t.values[at] = append(t.values[at], row[i])
-		}
-	}
-}
-
-// nameColumns drops the columns that are only a delimiter at the end of each line. It reports whether the others can be told apart by their
-// names, and otherwise renames them.
-func (t *table) nameColumns() (unique bool) {
-	all, n := t.names, len(t.names)
-	for n > 1 && all[n-1] == "" && filled(t.values[n-1]) == 0 {
-		n--
-	}
-	t.names, t.values = all[:n], t.values[:n]
-	unique = n == len(all) || !slices.Contains(t.names, "")
-	taken := uniqueNames{}
-	for i, name := range t.names {
-		renamed := taken.add(name)
-		if unique = unique && renamed == name; name != "" {
-			t.names[i] = renamed
-		}
-	}
-	return unique
-}
-
-// records returns how many records a job with these columns gets of the table.
-func (t *table) records(columns []*probe.Column) int64 {
+// countRecords returns how many records a job gets of a table, and notes the rows that it skips.
+func (in *Input) countRecords(t *table) int64 {
 	n := t.rows
-	if every(columns, func(c *probe.Column) bool { return c.Type == probe.String || c.Optional }) {
+	if every(in.Record.Inner, func(c *probe.Column) bool { return c.Type == probe.String || c.Optional }) {
 		n += t.emptyRows
+	} else if t.emptyRows > 0 {
+		in.note("Rows without any value are skipped; the sample has %d. To keep them, give --strings '*'.", t.emptyRows)
 	}
-	if every(columns, func(c *probe.Column) bool { return c.Type == probe.String }) {
+	switch {
+	case t.headerRows == 0:
+	case every(in.Record.Inner, func(c *probe.Column) bool { return c.Type == probe.String }):
 		n += t.headerRows
+		in.note("Rows that repeat the header are records, because all columns are strings; the sample has %d.", t.headerRows)
+	default:
+		in.note("Rows that repeat the header are skipped; the sample has %d. To keep them, give --strings '*'.", t.headerRows)
 	}
 	return int64(n)
 }

@@ -2,26 +2,30 @@ package look
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
-	"regexp"
+	"math"
 	"slices"
 	"strings"
 	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
-
 	"fletch/format/csvio"
 	"fletch/internal/probe"
+	"fletch/storage/content"
 )
 
 // dialect says how the records of CSV files are found.
 type dialect struct {
-	delimiter byte
-	noQuotes  bool
-	comments  bool
-	skipLines int
-	header    bool
-	windows   bool // the text is in Windows-1252
+	delimiter  byte
+	noQuotes   bool
+	escape     byte // see csvio.Escape; zero: the option is not given
+	comment    byte
+	skipLines  int
+	emptyLines bool
+	header     bool
+	encoding   string // one of Encodings
+
+	guesses []string // see Input.Guesses
 }
 
 // dialectRows is how many records decide the dialect.
@@ -35,14 +39,20 @@ func (d dialect) options() (all csvOptions) {
 	if d.noQuotes {
 		all.add(csvio.NoQuotes(), "NoQuotes()")
 	}
-	if d.comments {
-		all.add(csvio.Comment('#'), "Comment('#')")
+	if d.escape != 0 && !d.noQuotes {
+		all.add(csvio.Escape(rune(d.escape)), "Escape(%q)", d.escape)
+	}
+	if d.comment != 0 {
+		all.add(csvio.Comment(rune(d.comment)), "Comment(%q)", d.comment)
 	}
 	if d.skipLines > 0 {
 		all.add(csvio.SkipLines(d.skipLines), "SkipLines(%d)", d.skipLines)
 	}
-	if d.windows {
-		all.add(csvio.Encoding(charmap.Windows1252), "Encoding(charmap.Windows1252)")
+	if d.emptyLines {
+		all.add(csvio.EmptyLines(), "EmptyLines()")
+	}
+	if e, ok := charmaps[d.encoding]; ok {
+		all.add(csvio.Encoding(e.value), "Encoding(charmap.%s)", e.code)
 	}
 	return all
 }
@@ -87,36 +97,95 @@ func commonWidth(rows []probe.Row) (width int, share float64) {
 	return width, float64(counts[width]) / float64(max(all, 1))
 }
 
-func detectDialect(h head, c Config) dialect {
-	d := dialect{delimiter: c.Delimiter, windows: !isUTF8(h.text)}
+// detectDialect completes what the configuration gives. alone says that no other file will be read with the dialect.
+func detectDialect(h head, c Config, alone bool) dialect {
+	d := dialect{delimiter: c.Delimiter, noQuotes: c.Quotes == "no", emptyLines: c.EmptyLines, encoding: c.Encoding}
 	if c.SkipLines != nil {
 		d.skipLines = *c.SkipLines
 	}
-	if d.delimiter == 0 {
-		d.delimiter = d.detectDelimiter(h)
+	if c.Escape != nil {
+		d.escape = cmp.Or(*c.Escape, '"')
 	}
-	d.noQuotes = d.hasPlainQuotes(h)
-	d.comments = d.delimiter != '#' && hasComments(d.rows(h, dialectRows))
+	if c.Comment != nil {
+		d.comment = *c.Comment
+	}
+	if d.encoding == "" && encodingOf(h.text) == windowsName {
+		d.encoding = windowsName
+		d.guess("The text is not UTF-8. Windows-1252 is a guess: if letters are wrong, give --encoding.")
+	}
+	if d.delimiter == 0 {
+		d.chooseDelimiter(h)
+	}
+	if c.Quotes == "" && (c.Escape == nil || *c.Escape == 0) && d.hasPlainQuotes(h) {
+		d.noQuotes = true
+		d.guess("Quotes were taken for plain characters. If they enclose fields, give --quotes yes.")
+	}
+	if c.Comment == nil && d.delimiter != '#' && bytes.IndexByte(h.text, '#') >= 0 {
+		d.chooseComment(h, alone && c.SkipLines == nil)
+	}
 	rows := d.rows(h, dialectRows)
 	if title := titleRows(rows); c.SkipLines == nil && title > 0 {
 		d.skipLines, rows = rows[title].Line, rows[title:]
 	}
-	d.header = c.Header == "yes" || c.Header == "" && hasHeader(rows)
+	if d.skipLines > 0 && c.SkipLines == nil {
+		d.guess("The lines above line %d were taken for a title, and are skipped. If they belong to the table, give --skip-lines 0.", d.skipLines+1)
+	}
+	d.chooseHeader(rows, c.Header)
 	if !d.header && len(rows) > 0 && len(d.rows(h, 1)) == 0 { // the reader would count the columns in a row without values
 		d.skipLines = rows[0].Line
 	}
 	return d
 }
 
-// isUTF8 reports whether at least as many bytes continue a character as are invalid, because UTF-8 may be damaged, too.
-func isUTF8(text []byte) bool {
+func (d *dialect) guess(format string, args ...any) {
+	d.guesses = append(d.guesses, fmt.Sprintf(format, args...))
+}
+
+// chooseComment decides whether the lines that begin with # are comments. If mayTitle is set, it may skip them as a title instead.
+func (d *dialect) chooseComment(h head, mayTitle bool) {
+	rows := d.rows(h, math.MaxInt)
+	first, body := slices.IndexFunc(rows, isMarked), slices.IndexFunc(rows, func(r probe.Row) bool { return !isMarked(r) })
+	switch {
+	case !hasComments(rows):
+		if i := slices.IndexFunc(rows, func(r probe.Row) bool { return isMarked(r) && strings.HasPrefix(r.Fields[0], "# ") }); i >= 0 {
+			d.guess("Lines that begin with #, such as line %d, were not taken for comments. If they are, give --comment '#'.", rows[i].Line+1)
+		}
+	case mayTitle && !h.eof && !slices.ContainsFunc(rows[body:], isMarked): // records that were not seen may begin with #
+		d.skipLines = rows[body].Line
+	default:
+		d.comment = '#'
+		d.guess("Lines that begin with #, such as line %d, were taken for comments, and are skipped. If they are records, give --comment ''.", rows[first].Line+1)
+	}
+}
+
+func (d *dialect) chooseHeader(rows []probe.Row, given string) {
+	header, sure := hasHeader(rows)
+	switch d.header = header; {
+	case given != "":
+		d.header = given == "yes"
+	case !header:
+		d.guess("The first row was taken for a record. If it has the names of the columns, give --header yes.")
+	case !sure:
+		d.guess("The first row was taken for the names of the columns. If it is a record, give --header no.")
+	}
+}
+
+// encodingOf returns the likely encoding of a text, or nothing if it is ASCII or has a byte order mark. It is UTF-8 if at least as many
+// bytes continue a character as are invalid, because UTF-8 may be damaged, too.
+func encodingOf(text []byte) string {
 	valid := bytes.ToValidUTF8(text, nil)
-	return len(text)-len(valid) <= len(valid)-utf8.RuneCount(valid)
+	switch invalid, continuing := len(text)-len(valid), len(valid)-utf8.RuneCount(valid); {
+	case invalid > continuing:
+		return windowsName
+	case continuing > 0 && !bytes.HasPrefix(text, []byte(content.Mark)):
+		return utf8Name
+	}
+	return ""
 }
 
 // isTable reports whether a text is CSV even if its name does not say so.
 func isTable(h head) bool {
-	d := detectDialect(h, Config{})
+	d := detectDialect(h, Config{}, false)
 	rows := d.rows(h, dialectRows)
 	width, share := commonWidth(rows)
 	// Sentences and logs have commas, too.
@@ -124,32 +193,48 @@ func isTable(h head) bool {
 	return width > 1 && len(rows) > max(10*d.skipLines, 1) && share >= 0.95 && !prose
 }
 
-// detectDelimiter returns the delimiter with which the most records have the same number of fields. Of equally good ones, the comma is the
+// chooseDelimiter takes the delimiter with which the most records have the same number of fields. Of equally good ones, the comma is the
 // least likely, because it also occurs in numbers and sentences.
-func (d dialect) detectDelimiter(h head) byte {
-	if bytes.Contains(bytes.ToLower(h.text[:min(len(h.text), 8)]), []byte("sep=")) { // the reader takes the one that the file names
-		return ','
+func (d *dialect) chooseDelimiter(h head) {
+	if d.delimiter = ','; bytes.Contains(bytes.ToLower(h.text[:min(len(h.text), 8)]), []byte("sep=")) { // the reader takes the one that the file names
+		return
 	}
-	best, most := byte(','), 0.0
-	for _, d.delimiter = range []byte("\t;|,") {
-		for _, d.noQuotes = range []bool{false, true} {
-			rows := d.rows(h, dialectRows)
-			width, share := commonWidth(rows)
-			if width == 1 && len(rows[0].Fields) > 1 { // rows may lack their last fields
-				width, share = 2, (1-share)/2
-			}
-			if d.noQuotes {
-				share /= 2
-			}
-			if width > 1 && share > most && (!d.noQuotes || d.hasPlainQuotes(h)) {
-				best, most = d.delimiter, share
-			}
+	most, rival := 0.0, byte(0)
+	for _, delimiter := range []byte("\t;|,") {
+		switch share := d.shareWith(delimiter, h); {
+		case share > most:
+			d.delimiter, most, rival = delimiter, share, 0
+		case share == most && share > 0:
+			rival = delimiter
 		}
 	}
-	if d.delimiter, d.noQuotes = ',', false; most > 0 && best == ',' && isColumnOfFractions(d.rows(h, dialectRows)) {
-		return ';'
+	switch {
+	case rival != 0:
+		d.guess("The delimiter %q is a guess, because %q fits as well. To change it, give --delimiter.", d.delimiter, rival)
+	case most > 0 && d.delimiter == ',' && isColumnOfFractions(d.rows(h, dialectRows)):
+		d.delimiter = ';'
+		d.guess("The file was taken for one column of numbers with decimal commas. If commas separate its fields, give --delimiter ','.")
 	}
-	return best
+}
+
+// shareWith returns how well a delimiter fits, from zero to one.
+func (d dialect) shareWith(delimiter byte, h head) (most float64) {
+	d.delimiter = delimiter
+	given := d.noQuotes
+	for _, d.noQuotes = range []bool{given, true} {
+		rows := d.rows(h, dialectRows)
+		width, share := commonWidth(rows)
+		if width == 1 && len(rows[0].Fields) > 1 { // rows may lack their last fields
+			width, share = 2, (1-share)/2
+		}
+		if d.noQuotes != given {
+			share /= 2
+		}
+		if width > 1 && share > most && (d.noQuotes == given || d.hasPlainQuotes(h)) {
+			most = share
+		}
+	}
+	return most
 }
 
 // isColumnOfFractions recognises a single column of numbers with decimal commas.
@@ -181,75 +266,4 @@ func (d dialect) hasPlainQuotes(h head) bool {
 		}
 	}
 	return wrong > 0 && 2*wrong >= quotes
-}
-
-// hasComments reports whether lines begin with # and none of them looks like a record.
-func hasComments(rows []probe.Row) bool {
-	width, _ := commonWidth(rows)
-	marked := slices.DeleteFunc(slices.Clone(rows), func(r probe.Row) bool { return r.Fields == nil || !strings.HasPrefix(r.Fields[0], "#") })
-	return len(marked) > 0 && len(marked) < len(rows) &&
-		every(marked, func(r probe.Row) bool {
-			return len(r.Fields) != width || strings.HasPrefix(r.Fields[0], "# ") && width > 1
-		})
-}
-
-// titleRows returns how many rows at the beginning are too narrow to belong to the table.
-func titleRows(rows []probe.Row) int {
-	if len(rows) == 0 {
-		return 0
-	}
-	widths := make([]int, len(rows))
-	for i, r := range rows {
-		widths[i] = filled(r.Fields)
-	}
-	slices.Sort(widths)
-	usual := widths[len(widths)/2]
-	for i, r := range rows {
-		texts := len(slices.DeleteFunc(slices.Clone(r.Fields), func(field string) bool { return trim(field) == "" }))
-		// A row above the header may name groups of columns.
-		groups := 2*texts < usual && i+1 < len(rows) && every(rows[i+1].Fields, func(field string) bool { return !isNull(trim(field)) && !isValue(field) })
-		if len(r.Fields) >= usual && (2*filled(r.Fields) > usual && !groups || slices.ContainsFunc(r.Fields, isValue)) {
-			return i
-		}
-	}
-	return 0
-}
-
-var (
-	valuePattern = regexp.MustCompile(`^([-+]?[.,]?\d[-+\d.,:/ TZ]*(e[-+]?\d+)?|(?i:true|false))$`)
-	yearPattern  = regexp.MustCompile(`^(19|20)\d\d([-/].*)?$`)
-)
-
-// isValue reports whether a field looks like a number, a time or a bool, and so not like a name.
-func isValue(field string) bool { return valuePattern.MatchString(trim(field)) }
-
-// hasHeader reports whether the first row has names. It does unless some of its fields are values like those below them, and none is a
-// word above a column of values.
-func hasHeader(rows []probe.Row) bool {
-	if len(rows) == 0 {
-		return true
-	}
-	data := false
-	for i, name := range rows[0].Fields {
-		var below, values, years int
-		for _, r := range rows[1:] {
-			if i < len(r.Fields) && !isNull(trim(r.Fields[i])) {
-				below++
-				if isValue(r.Fields[i]) {
-					values++
-				}
-				if yearPattern.MatchString(r.Fields[i]) {
-					years++
-				}
-			}
-		}
-		switch name = trim(name); {
-		case !isValue(name) && !isNull(name) && below > 0 && 10*values >= 9*below:
-			return true
-		case yearPattern.MatchString(name) && below > 0 && years == 0 && i > 0: // such as country,2025,2026
-		case isValue(name):
-			data = true
-		}
-	}
-	return !data
 }

@@ -12,29 +12,79 @@ import (
 	"fletch/internal/probe"
 )
 
-// trim removes what csvio takes for spaces.
-func trim(field string) string {
-	return strings.TrimFunc(field, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
+// textColumn is a column of CSV with its values in the sample.
+type textColumn struct {
+	*probe.Column
+	known     []string // the values from which the type is inferred; without any, it is string
+	nulls     []string // the different fields that may mean no value
+	keepsText bool     // no word in it is guessed to mean no value
 }
 
-// isNull reports whether a field is empty, or a word that programs write for no value.
-func isNull(field string) bool {
-	switch field {
-	case "", "NULL", "null", "Null", "(null)", `\N`, "NA", "N/A", "n/a", "#N/A", "<NA>", "NaT", "None", "nil":
-		return true
+func textNames(columns []*textColumn) (names []string) {
+	for _, c := range columns {
+		names = append(names, c.Name)
 	}
-	return false
+	return names
 }
 
-// maxIntegerDigits is how many digits a spreadsheet or a float64 keeps. A longer number is more often an ID than an amount.
-const maxIntegerDigits = 15
+// typeColumns returns the columns of a table, and adds the options that their values need.
+func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.Column {
+	columns, typed := make([]*textColumn, len(t.names)), make([]*probe.Column, len(t.names))
+	for i, name := range t.names {
+		typed[i] = &probe.Column{Name: name, Type: probe.String, Optional: len(t.values[i]) < t.rows}
+		columns[i], in.partial = in.newTextColumn(typed[i], t.values[i]), in.partial || typed[i].Optional
+	}
+	mark := in.chooseMark(columns, d.delimiter, options)
+	in.chooseLayout(columns, options)
+	var rounded, mixed, zoned, versions []string
+	for _, c := range columns {
+		if len(c.known) == 0 {
+			continue
+		}
+		switch c.Type = typeOfTexts(c.known, mark, options.values); {
+		case c.Type == probe.Float && !areExact(probe.Float, c.known, options.values...):
+			c.Type, rounded = probe.String, append(rounded, c.Name)
+		case c.Type == probe.String && areMostlyNumbers(c.known, options.values...):
+			mixed = append(mixed, c.Name)
+		case c.Type == probe.Time && slices.ContainsFunc(c.known, offsetPattern.MatchString):
+			zoned = append(zoned, c.Name)
+		case c.Type == probe.Date && versionPattern.MatchString(c.known[0]):
+			versions = append(versions, c.Name)
+		}
+	}
+	in.noteColumns(rounded, roundedNote)
+	in.noteColumns(mixed, "The type of %s is string because of a few words among the numbers, as in a row of totals or units. If the words mean "+
+		"no value, name them with --null.")
+	in.noteColumns(zoned, zonedNote)
+	in.noteColumns(versions, "The values of %s are taken for dates. If they are versions, keep the text with --strings.")
+	in.chooseNulls(columns, options)
+	return typed
+}
 
-// isIdentifier reports whether a text would lose something as a number, as postal codes, phone numbers and long IDs do.
-func isIdentifier(text string) bool {
-	rest := strings.TrimLeft(text, "+-")
-	digits := len(rest) - len(strings.TrimLeft(rest, "0123456789"))
-	whole := !strings.ContainsAny(rest, ".,")
-	return digits > maxIntegerDigits || digits > 1 && rest[0] == '0' || whole && (strings.HasPrefix(text, "+") || strings.Contains(rest, " "))
+func (in *Input) newTextColumn(column *probe.Column, values []string) *textColumn {
+	c := &textColumn{Column: column, keepsText: in.isString(column.Name)}
+	for _, v := range values {
+		switch isNull := in.config.isNull(v); {
+		case isNull && !slices.Contains(c.nulls, v):
+			c.nulls = append(c.nulls, v)
+		case !isNull && !c.keepsText:
+			c.known = append(c.known, v)
+		}
+	}
+	return c
+}
+
+// typeOfTexts returns the narrowest type that reads all values. Numbers that have the decimal mark are floats.
+func typeOfTexts(values []string, mark byte, options []csvio.Option) probe.Type {
+	switch {
+	case every(values, func(v string) bool { return strings.EqualFold(v, "true") || strings.EqualFold(v, "false") }):
+		return probe.Bool
+	case !areNumbers(values, options...):
+		return timeTypeOf(values, options...)
+	case !contains(values, string(mark)+"eE") && areExact(probe.Int, values, options...):
+		return probe.Int
+	}
+	return probe.Float
 }
 
 // parses reports whether the reader takes all values for a type.
@@ -42,131 +92,13 @@ func parses(t probe.Type, values []string, options ...csvio.Option) bool {
 	return probe.With(options...).Parses(arrow.Field{Type: leaves[t]}, values)
 }
 
-func areNumbers(values []string, options ...csvio.Option) bool {
-	return parses(probe.Float, values, options...) && !slices.ContainsFunc(values, isIdentifier) &&
-		slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, "0123456789") }) // not only Nan and Inf
-}
-
-// timeTypeOf returns the type of values that are all dates or times, and otherwise that of strings.
-func timeTypeOf(values []string, options ...csvio.Option) probe.Type {
-	switch {
-	case !parses(probe.Time, values, options...) || slices.ContainsFunc(values, func(v string) bool { return strings.Trim(v, "0123456789") == "" }):
-		return probe.String
-	case !slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, ":Z") }) && parses(probe.Date, values, options...):
-		return probe.Date
-	}
-	return probe.Time
-}
-
-// typeColumns returns the columns of a table, and adds the options that their values need.
-func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.Column {
-	columns, known := make([]*probe.Column, len(t.names)), make([][]string, len(t.names))
-	for i, name := range t.names {
-		if name == "" && !d.header {
-			name = "column" + strconv.Itoa(i+1)
-		}
-		columns[i] = &probe.Column{Name: name, Type: probe.String}
-		known[i] = slices.DeleteFunc(slices.Clone(t.values[i]), isNull)
-	}
-	mark := in.chooseMark(columns, known, d, options)
-	in.chooseLayout(columns, known, options)
-	var nulls []string
-	for i, c := range columns {
-		if len(known[i]) > 0 {
-			c.Type = typeOfTexts(known[i], mark, options.values)
-		}
-		if len(t.values[i]) < t.rows {
-			c.Optional, in.partial = true, true
-		}
-		for _, v := range t.values[i] {
-			if isNull(v) && (c.Type != probe.String || v == `\N`) { // in a string, the other words may be meant
-				if c.Optional = true; v != "" && !slices.Contains(nulls, v) {
-					nulls = append(nulls, v)
-				}
-			}
-		}
-	}
-	if len(nulls) > 0 {
-		options.add(csvio.Null(nulls...), "Null(%s)", quoteAll(nulls))
-	}
-	return columns
-}
-
-// typeOfTexts returns the narrowest type that reads all values. Numbers that have the decimal mark are floats, unless it is unknown.
-func typeOfTexts(values []string, mark byte, options []csvio.Option) probe.Type {
-	switch {
-	case every(values, func(v string) bool { return strings.EqualFold(v, "true") || strings.EqualFold(v, "false") }):
-		return probe.Bool
-	case !areNumbers(values, options...):
-		return timeTypeOf(values, options...)
-	case mark == 0 && contains(values, ".,"):
-		return probe.String
-	case !contains(values, string(mark)+"eE") && parses(probe.Int, values, options...):
-		return probe.Int
-	}
-	return probe.Float
-}
-
 func contains(values []string, characters string) bool {
 	return slices.ContainsFunc(values, func(v string) bool { return strings.ContainsAny(v, characters) })
 }
 
-// chooseMark returns the decimal mark that the most columns prove. It is zero if the file may be from a locale that has either one.
-func (in *Input) chooseMark(columns []*probe.Column, known [][]string, d dialect, options *csvOptions) byte {
-	var points, commas int
-	var either []string
-	grouped := false // a column needs to be told that the mark is a point
-	for i, values := range known {
-		if !contains(values, ".,") {
-			continue
-		}
-		point, comma := areNumbers(values, csvio.DecimalMark('.')), areNumbers(values, csvio.DecimalMark(','))
-		needs := point && !areNumbers(values)
-		switch grouped = grouped || needs; {
-		case point && !comma:
-			points++
-		case comma && !point && contains(values, ","):
-			commas++
-		case point && (needs || d.delimiter == ';'):
-			either = append(either, columns[i].Name)
-		}
-	}
-	switch {
-	case commas > points:
-		options.add(csvio.DecimalMark(','), "DecimalMark(',')")
-		return ','
-	case points > 0 && grouped:
-		options.add(csvio.DecimalMark('.'), "DecimalMark('.')")
-	case points == 0 && len(either) > 0:
-		in.note("Nothing tells whether a point or a comma is the decimal mark, so columns such as %q are strings. To read them as numbers, give Read the "+
-			"option csvio.DecimalMark('.') or csvio.DecimalMark(',').", either[0])
-		if d.delimiter == ';' {
-			return 0
-		}
-	}
-	return '.'
-}
-
-// chooseLayout adds the layout of dates that end in the year, if a column proves whether the day or the month comes first.
-func (in *Input) chooseLayout(columns []*probe.Column, known [][]string, options *csvOptions) {
-	var either []string
-	for i, values := range known {
-		if len(values) == 0 || !contains(values[:1], "/-.") || parses(probe.Time, values) {
-			continue
-		}
-		layouts := []string{"02/01/2006", "01/02/2006", "02-01-2006", "01-02-2006", "02.01.2006"} // nobody writes the month first with points
-		switch layouts = slices.DeleteFunc(layouts, func(l string) bool { return !parses(probe.Time, values, csvio.TimeLayout(l)) }); len(layouts) {
-		case 1:
-			options.add(csvio.TimeLayout(layouts[0]), "TimeLayout(%q)", layouts[0])
-			return
-		case 2:
-			either = append(either, columns[i].Name)
-		}
-	}
-	if len(either) > 0 {
-		in.note("Nothing tells whether the day or the month comes first, so columns such as %q are strings. To read them as dates, give Read the "+
-			"option csvio.TimeLayout.", either[0])
-	}
+// trim removes what csvio takes for spaces.
+func trim(field string) string {
+	return strings.TrimFunc(field, func(r rune) bool { return unicode.IsSpace(r) || r == '\u200b' || r == '\ufeff' })
 }
 
 func quoteAll(texts []string) string {

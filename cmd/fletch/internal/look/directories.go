@@ -32,7 +32,7 @@ func (in *Input) addDirectories() {
 	}
 	for i, at := range align(namesOf(in.Record.Inner), names) {
 		if all := values[strings.ToLower(names[i])]; at < 0 && !in.Record.Scalar() {
-			c := directoryColumn(names[i], all)
+			c := in.directoryColumn(names[i], all)
 			if len(all) < in.Files {
 				c.Optional, in.partial = true, true
 			}
@@ -41,11 +41,11 @@ func (in *Input) addDirectories() {
 	}
 }
 
-func directoryColumn(name string, values []string) *probe.Column {
+func (in *Input) directoryColumn(name string, values []string) *probe.Column {
 	c := &probe.Column{Name: name, Type: probe.String, Stored: "directory", Optional: slices.Contains(values, where.NullDirectory)}
 	known := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return v == where.NullDirectory || where.MayBeNull(v) })
 	switch {
-	case len(known) == 0:
+	case in.isString(name), len(known) == 0:
 	case every(known, func(v string) bool { _, err := strconv.Atoi(v); return err == nil && !isIdentifier(v) }):
 		c.Type, c.Optional = probe.Int, len(known) < len(values)
 	case every(known, func(v string) bool { _, err := time.Parse(time.DateOnly, v); return err == nil }):

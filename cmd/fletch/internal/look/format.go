@@ -87,6 +87,7 @@ func (in *Input) detectFormat(ctx context.Context) (head, error) {
 	named := in.namedFormat(h.file.Path)
 	if in.Format = cmp.Or(in.Format, named, Text); in.Format == Text && named == "" && isTable(h) {
 		in.Format = CSV
+		in.note("The input was taken for CSV, because its lines have equally many fields. To read whole lines, give --format text.")
 	}
 	return h, err
 }
@@ -96,7 +97,7 @@ func (in *Input) namedFormat(name string) string {
 	switch c := in.config; {
 	case c.Format != "":
 		return c.Format
-	case c.Delimiter != 0 || c.Header != "" || c.SkipLines != nil:
+	case c.impliesCSV():
 		return CSV
 	case c.RecordsAt != nil:
 		return JSON

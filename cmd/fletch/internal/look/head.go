@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -41,8 +42,14 @@ func (in *Input) Head(ctx context.Context, n int) (records []Value, skipped stri
 			}
 		}
 		skipped, err = cmp.Or(skipped, skippedNote(p.rejected)), p.err
+		if p.escapes && !slices.Contains(in.Guesses, escapesNote) {
+			in.note("%s", escapesNote)
+		}
 	}
-	return records, skipped, err
+	if skipped != "" && in.Failure == "" && (in.Format == CSV || in.Format == JSON) {
+		skipped += ". The types are those of a sample: to read a column as text, name it with --strings."
+	}
+	return records, skipped, advise(err)
 }
 
 // fields returns the values in a struct.

@@ -19,18 +19,6 @@ import (
 	"fletch/storage"
 )
 
-// Config overrides what would be detected.
-type Config struct {
-	Format    string // one of Formats
-	Delimiter byte   // of CSV
-	Header    string // whether CSV files have one: "yes" or "no"
-	SkipLines *int   // above the header or the first record of CSV files
-	// RecordsAt are the names that lead to the records of JSON files. If it is empty but not nil, the records are at the top.
-	RecordsAt []string
-	// Records is how many records from the beginning the sample must include.
-	Records int
-}
-
 // Input is what is known about the files of a pattern.
 type Input struct {
 	Pattern string
@@ -44,27 +32,35 @@ type Input struct {
 	Estimated bool // Rows is
 	// Sampled is the number of records from which the types of CSV and JSON were inferred.
 	Sampled int64
-	// Guesses are sentences about what is uncertain.
+	// Guesses are sentences about what is uncertain. They quote no record.
 	Guesses []string
 	// Failure is a sentence about what the sample has that fails a job. It may be empty.
 	Failure string
 
-	config  Config
-	files   []plan.FileRange // each as a whole
-	reader  probe.Format
-	arrays  bool // see probe.Request.Arrays
-	partial bool // some files lack columns
+	config   Config
+	files    []plan.FileRange // each as a whole
+	reader   probe.Format
+	arrays   bool     // see probe.Request.Arrays
+	partial  bool     // some files lack columns
+	inferred []string // the names of the columns whose types were inferred
 }
 
 // Open examines the files that a pattern names.
 func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 	in := &Input{Pattern: pattern, config: config}
+	if err := in.examine(ctx); err != nil {
+		return nil, advise(err)
+	}
+	return in, in.checkStrings()
+}
+
+func (in *Input) examine(ctx context.Context) error {
 	if err := in.list(ctx); err != nil {
-		return nil, err
+		return err
 	}
 	first, err := in.detectFormat(ctx)
 	if err != nil {
-		return nil, err
+		return err
 	}
 	switch in.Format {
 	case Parquet, Arrow:
@@ -76,7 +72,7 @@ func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
 	default:
 		err = in.countLines(ctx)
 	}
-	return in, err
+	return err
 }
 
 // countLines samples text, whose records need no inference.
@@ -146,19 +142,6 @@ func (in *Input) estimate(bytes float64) {
 	rows := float64(in.Rows) * max(float64(in.Bytes)/max(bytes, 1), 1)
 	unit := math.Pow10(max(int(math.Log10(rows+1))-2, 0))
 	in.Rows, in.Estimated = int64(math.Round(rows/unit)*unit), true
-}
-
-func (in *Input) note(format string, args ...any) {
-	in.Guesses = append(in.Guesses, fmt.Sprintf(format, args...))
-}
-
-// Notes returns the guesses and the failure.
-func (in *Input) Notes() []string {
-	notes := append([]string{}, in.Guesses...)
-	if in.Failure != "" {
-		notes = append(notes, in.Failure)
-	}
-	return notes
 }
 
 // spread returns up to n elements that are evenly spaced, with the first and the last one. n is at least 2.

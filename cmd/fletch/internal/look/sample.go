@@ -20,7 +20,7 @@ const (
 	sampleBytes = 4 << 20
 	sampleFiles = 16
 	// maxShown is how many records a sample grows to, so that it includes those that Head shows.
-	maxShown = 10_000
+	maxShown = 100_000
 	// maxRejects is how many records that can't be read are skipped in one file.
 	maxRejects = 1000
 )
@@ -31,6 +31,9 @@ type part struct {
 	rows     int
 	stored   float64 // the bytes of the file that hold them
 	complete bool    // the file ends with them
+	rejects  int     // the number of records that were skipped
+	escapes  bool    // see probe.Request.Escapes
+	encoding string  // of the file's head: see encodingOf
 	rejected error   // why a record that was skipped can't be read
 	err      error   // that ended it
 }
@@ -41,18 +44,18 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 	if !record.Scalar() {
 		fields = fields[0].Type.(*arrow.StructType).Fields()
 	}
-	rejects := 0
-	reader, err := format.Open(&probe.Request{
+	request := &probe.Request{
 		Context: ctx, File: h.file, Schema: arrow.NewSchema(fields, nil), Scalar: record.Scalar(), Arrays: in.arrays,
 		Reject: func(file string, offset int64, _ []byte, why error) (bool, error) {
-			if rejects++; rejects == 1 && h.file.Blocks {
+			if p.rejects++; p.rejects == 1 && h.file.Blocks {
 				p.rejected = fmt.Errorf("%s row %d: %w", file, offset+1, why)
-			} else if rejects == 1 {
+			} else if p.rejects == 1 {
 				p.rejected = fmt.Errorf("%s byte %d: %w", file, offset, why)
 			}
-			return rejects <= maxRejects, nil
+			return p.rejects <= maxRejects, nil
 		},
-	})
+	}
+	reader, err := format.Open(request)
 	if err != nil {
 		return part{err: err}
 	}
@@ -70,42 +73,79 @@ func (in *Input) read(ctx context.Context, format probe.Format, record *probe.Co
 		p.stored = float64(reader.(exec.Measured).BytesRead()) * float64(h.stored) / float64(max(len(h.text), 1))
 	}
 	p.err = errors.Join(p.err, reader.Close())
+	p.escapes = request.Escapes
 	return p
 }
 
-// sample reads a sample, and notes what in it can't be read. That is an error if nothing else can. asText returns what reads a file before
-// its types are known, or nil if it has no records.
-func (in *Input) sample(ctx context.Context, asText func(head) (probe.Format, *probe.Column)) ([]part, error) {
+// textReader returns what reads a file before its types are known, or nil if it has no records.
+type textReader func(head) (probe.Format, *probe.Column)
+
+// sample reads a sample of files without headers, and accepts it.
+func (in *Input) sample(ctx context.Context, asText textReader) ([]part, error) {
+	parts, err := in.readSample(ctx, 0, asText)
+	if err != nil {
+		return nil, err
+	}
+	return parts, in.accept(parts)
+}
+
+// readSample reads a sample of files that each begin with so many rows that are not records.
+func (in *Input) readSample(ctx context.Context, headers int, asText textReader) ([]part, error) {
 	files, shown := in.files, min(in.config.Records, maxShown)
 	if in.Bytes > sampleBytes || len(files) > in.maxFiles() {
-		// Head reads the files in order, and should not meet a value that the types were not made for.
 		first := min(shown, sampleFiles, len(files))
 		files = slices.Concat(files[:first], spread(files[first:], sampleFiles))
 	}
 	share := sampleBytes / float64(max(sizeOf(files), 1))
-	parts, err := each(files, func(f plan.FileRange) (part, error) {
+	read := func(f plan.FileRange, records int) (part, error) {
 		h, err := readHead(ctx, f, headBytes)
 		format, record := asText(h)
 		if err != nil || format == nil {
 			return part{stored: float64(f.Size), complete: true}, err
 		}
-		rows := 1
-		if f.Path == files[0].Path {
-			rows += shown
+		p := in.read(ctx, format, record, h, headers+records, int64(share*float64(f.Size))+1)
+		p.encoding = encodingOf(h.text)
+		return p, context.Cause(ctx)
+	}
+	parts, err := each(files, func(f plan.FileRange) (part, error) { return read(f, 1) })
+	// Head reads the files in order, and must not meet a value or a column that the types were not made for.
+	for i := 0; i < len(in.files) && shown > 0 && err == nil; i++ {
+		f := in.files[i]
+		at := slices.IndexFunc(files, func(sampled plan.FileRange) bool { return sampled.Path == f.Path })
+		if at < 0 {
+			at, parts = len(parts), append(parts, part{})
 		}
-		return in.read(ctx, format, record, h, rows, int64(share*float64(f.Size))+1), context.Cause(ctx)
-	})
+		if p := &parts[at]; !p.complete && p.err == nil && p.rows < headers+shown {
+			*p, err = read(f, shown)
+		}
+		shown -= max(parts[at].rows-headers, 0)
+	}
+	return parts, err
+}
+
+// failures returns how many records and files of a sample can't be read.
+func failures(parts []part) (n int) {
+	for _, p := range parts {
+		if n += p.rejects; p.err != nil {
+			n++
+		}
+	}
+	return n
+}
+
+// accept notes what in a sample can't be read. That is an error if nothing else can.
+func (in *Input) accept(parts []part) error {
 	var failed, rejected error
 	for _, p := range parts {
 		in.Sampled, failed, rejected = in.Sampled+int64(p.rows), cmp.Or(failed, p.err), cmp.Or(rejected, p.rejected)
 	}
 	if first := cmp.Or(failed, rejected); first != nil && in.Sampled == 0 {
-		return nil, fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", first, titles[in.Format])
+		return fmt.Errorf("%w\n\nthe input was read as %s; --format names another format", first, titles[in.Format])
 	}
 	if in.Failure = skippedNote(rejected); failed != nil {
-		in.Failure = fmt.Sprintf("A job fails at %v", failed)
+		in.Failure = failureNote(failed)
 	}
-	return parts, err
+	return nil
 }
 
 // count sets the number of rows by that in a sample.
@@ -123,5 +163,7 @@ func skippedNote(why error) string {
 	if why == nil {
 		return ""
 	}
-	return fmt.Sprintf("Records that can't be read were skipped. They fail a job unless --max-failed-records allows them. One is at %v", why)
+	return fmt.Sprintf("Records that can't be read were skipped. They fail a job that does not quarantine them. One is at %v", advise(why))
 }
+
+func failureNote(why error) string { return fmt.Sprintf("A job fails at %v", advise(why)) }

@@ -3,6 +3,7 @@ package look
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -21,10 +22,36 @@ const (
 	minCell = 40
 	// defaultWidth stands in for that of a terminal.
 	defaultWidth = 200
+	gap          = "  " // between columns
 )
 
 // Table returns records as a table. Its lines are cut off at the width of the screen, unless that is zero.
 func (in *Input) Table(records []Value, screen int) string {
+	rows := in.cells(records)
+	return layOut(rows, cellWidth(rows, screen), screen)
+}
+
+// hiddenColumns returns the names of the columns that Table cuts off at the edge of the screen.
+func (in *Input) hiddenColumns(records []Value, screen int) []string {
+	if screen == 0 {
+		return nil
+	}
+	rows := in.cells(records)
+	names, end := slices.Clone(rows[0]), -len(gap)
+	for i, width := range shorten(rows, cellWidth(rows, screen)) {
+		if end += len(gap) + width; end > screen {
+			return names[i:]
+		}
+	}
+	return nil
+}
+
+func cellWidth(rows [][]string, screen int) int {
+	return max(cmp.Or(screen, defaultWidth)/len(rows[0]), minCell)
+}
+
+// cells returns the names of the columns, followed by the records.
+func (in *Input) cells(records []Value) [][]string {
 	rows := [][]string{namesOf(in.Record.Readable())}
 	if in.Record.Scalar() {
 		rows[0] = []string{in.Record.Name}
@@ -40,7 +67,7 @@ func (in *Input) Table(records []Value, screen int) string {
 		}
 		rows = append(rows, cells)
 	}
-	return layOut(rows, max(cmp.Or(screen, defaultWidth)/len(rows[0]), minCell), screen)
+	return rows
 }
 
 func (v Value) cell() string {
@@ -80,8 +107,8 @@ func (s *Source) Summary(read string) string {
 		titles[s.Format], units.Plural(s.Files, "file"), units.Bytes(s.Bytes), count, layOut(rows, defaultWidth/2, 0), read, strings.Join(sentences, "\n"))
 }
 
-// layOut aligns cells. It cuts each off at a width, and each line at another one unless that is zero.
-func layOut(rows [][]string, cellWidth, lineWidth int) string {
+// shorten escapes the cells and cuts each off at a width. It returns the widths of the columns.
+func shorten(rows [][]string, cellWidth int) []int {
 	widths := make([]int, len(rows[0]))
 	for _, row := range rows {
 		for i, cell := range row {
@@ -90,13 +117,19 @@ func layOut(rows [][]string, cellWidth, lineWidth int) string {
 			row[i], widths[i] = shown, max(widths[i], size)
 		}
 	}
+	return widths
+}
+
+// layOut aligns cells. It cuts each off at a width, and each line at another one unless that is zero.
+func layOut(rows [][]string, cellWidth, lineWidth int) string {
+	widths := shorten(rows, cellWidth)
 	var table strings.Builder
 	for _, row := range rows {
 		for i, cell := range row {
 			_, size := cut(cell, cellWidth)
 			row[i] += strings.Repeat(" ", widths[i]-size)
 		}
-		line := strings.TrimRight(strings.Join(row, "  "), " ")
+		line := strings.TrimRight(strings.Join(row, gap), " ")
 		if lineWidth > 0 {
 			line, _ = cut(line, lineWidth)
 		}
