@@ -27,6 +27,7 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if d.header && !t.nameColumns(in.config.Strings == "*") {
 		in.note("Some columns have the same name, so all are read by their position.")
 		d.header, d.skipLines = false, d.rows(first, dialectRows)[0].End
+		t.addRepeatedHeaders()
 	}
 	named, options := len(t.names), d.options()
 	if !d.header {
@@ -119,7 +120,9 @@ func (d dialect) hasEmptyLines(h head) bool {
 func (d dialect) asText(h head) (probe.Format, *probe.Column) {
 	rows, width := d.rows(h, 20), 1
 	if len(rows) > 0 {
-		d.skipLines, width = rows[0].Line, max(len(rows[0].Fields), 1)
+		if width = max(len(rows[0].Fields), 1); d.header || width > 1 { // else blank lines above the first row may be records
+			d.skipLines = rows[0].Line
+		}
 	} else if h.eof {
 		return nil, nil
 	}
@@ -139,12 +142,12 @@ func (in *Input) countRecords(t *table) int64 {
 		in.note("Rows without any value are skipped; the sample has %d. To keep them, give --strings '*'.", t.emptyRows)
 	}
 	switch {
-	case t.headerRows == 0:
+	case len(t.headers) == 0:
 	case every(in.Record.Inner, func(c *probe.Column) bool { return c.Type == probe.String }):
-		n += t.headerRows
-		in.note("Rows that repeat the header are records, because all columns are strings; the sample has %d.", t.headerRows)
+		n += len(t.headers)
+		in.note("Rows that repeat the header are records, because all columns are strings; the sample has %d.", len(t.headers))
 	default:
-		in.note("Rows that repeat the header are skipped; the sample has %d. To keep them, give --strings '*'.", t.headerRows)
+		in.note("Rows that repeat the header are skipped; the sample has %d. To keep them, give --strings '*'.", len(t.headers))
 	}
 	return int64(n)
 }

@@ -14,7 +14,8 @@ type table struct {
 	values [][]string // by column, without the spaces around them; a file that lacks the column adds none
 	rows   int
 	// Readers skip such rows unless they fit the types.
-	emptyRows, headerRows int
+	emptyRows int
+	headers   [][]string // the rows that repeat the header
 }
 
 func newTable(parts []part, header bool) *table {
@@ -60,7 +61,7 @@ func (t *table) add(row, names []string, columns []int) {
 	case len(row) > 1 && filled(row) == 0:
 		t.emptyRows++
 	case len(row) > 1 && slices.Equal(row, names):
-		t.headerRows++
+		t.headers = append(t.headers, names)
 	default:
 		t.rows++
 		for i, at := range columns {
@@ -86,6 +87,17 @@ func (t *table) nameColumns(keepAll bool) (unique bool) {
 		}
 	}
 	return unique
+}
+
+// addRepeatedHeaders makes records of the rows that repeat the header, as they are for a reader that skips the header as a title.
+func (t *table) addRepeatedHeaders() {
+	for _, row := range t.headers {
+		t.rows++
+		for i := range min(len(row), len(t.values)) {
+			t.values[i] = append(t.values[i], row[i])
+		}
+	}
+	t.headers = nil
 }
 
 // numberColumns names the columns that have no name by their position. It drops those that some files lack, and returns their names.

@@ -95,6 +95,8 @@ func TestInference(t *testing.T) {
 		{"again.csv", "a,b,\n1,2,\na,b,\n,,\n3,4,\n", "a int64, b int64", `{"a":3,"b":4}`},
 		{"years.csv", "town,2025,2026\nA,1,2\n", "town string, 2025 int64, 2026 int64", `{"town":"A","2025":1,"2026":2}`},
 		{"twice.csv", "a,a\n1,x\n", "a int64, a_2 string csvio.SkipLines(1) csvio.NoHeader()", `{"a":1,"a_2":"x"}`},
+		{"twice-again.csv", "a,a\n1,x\na,a\n", "a string, a_2 string csvio.SkipLines(1) csvio.NoHeader()", `{"a":"a","a_2":"a"}`},
+		{"blank-first.csv", " \n1\n2\n", "column1 Optional[int64] csvio.NoHeader()", `{"column1":2}`},
 		{"index.csv", ",-\n0,x\n", " int64, - string", `{"":0,"-":"x"}`},
 		{"quotes.tsv", "1\t\"a\n2\tb\"\n", `column1 int64, column2 string csvio.Delimiter('\t') csvio.NoQuotes() csvio.NoHeader()`, `{"column1":2,"column2":"b\""}`},
 		{"lines.csv", "a,b\n1,\"x\ny, z\"\n", "a int64, b string", `{"a":1,"b":"x\ny, z"}`},
