@@ -3,6 +3,7 @@
 package cluster
 
 import (
+	"flag"
 	"os"
 	"path/filepath"
 	"slices"
@@ -10,31 +11,31 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"fletch/test/harness"
 )
 
-// lastRelease is the commit of version 1.7.0.
-const lastRelease = "e85ef1ec"
+// lastRelease is the commit of version 1.8.0.
+const lastRelease = "39442aeb"
 
-// readersWait is how long a task waits for the blocks of a worker that is away, whatever --lost-after says. On a busy machine, the job that
-// runs meanwhile may take longer, and then the worker's tasks run again.
-const readersWait = 30 * time.Second
+var release = flag.String("release", lastRelease, "the commit that TestUpgrade and TestRollback start from")
 
 // TestUpgrade is a rolling upgrade from the last release: one process after the other is shut down gracefully and started from this tree, the
 // workers first. Each time a job is half done, and it must end before the next process stops, so it waits for at most one restart. A second
 // job is submitted and must end while the process is away. The clients and plugins of the two versions take turns.
+//
+// No finished task may run again. A task that reads from an absent worker gives up after a fixed time, so none may begin before the worker is back:
+// a worker has three slots, which leaves one of the four waiting tasks on another worker.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
-	released, sources := fletch.Released(t, lastRelease)
+	released, sources := fletch.Released(t, *release)
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	current := plugin(t, "unruly")
-	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 2, Memory: "512MiB", Slots: 4})
+	before := released.Cluster(t, harness.Size{Masters: 3, Workers: 3, Memory: "768MiB", Slots: 3})
 	after := before.By(fletch)
-	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; !strings.Contains(old, "1.7.0") || strings.Contains(now, "1.7.0") {
-		t.Fatalf("this is no upgrade from 1.7.0:\n%s%s", old, now)
+	if old, now := before.Run(t, 0, "version").Stdout, after.Run(t, 0, "version").Stdout; strings.Fields(old)[1] == strings.Fields(now)[1] {
+		t.Fatalf("this is no upgrade:\n%s%s", old, now)
 	}
 	type user struct {
 		*harness.Cluster
@@ -45,20 +46,19 @@ func TestUpgrade(t *testing.T) {
 	for i, p := range slices.Concat(before.Workers, before.Masters) {
 		one, other := users[i%2], users[1-i%2]
 		output := filepath.Join(dir, p.ID)
-		id := one.Detach(t, "--single-attempts", "--partitions", "3", one.job, "--wait", output+".free", "--output", output)
+		id := one.Detach(t, "--single-attempts", "--partitions", "3", one.job, "--wait", p.ID, "--output", output)
 		harness.Eventually(t, "the job is half done", func() bool { return halfDone(one.Job(t, id)) })
-		stopped := time.Now()
 		harness.Must(t, syscall.Kill(p.PID, syscall.SIGTERM))
-		harness.Must(t, os.WriteFile(output+".free", nil, 0o600)) // a worker finishes what it runs
+		touchInExecutors(t, filepath.Join(before.Dir, p.ID), p.ID) // a worker finishes what it runs
 		fletch.Gone(t, p.PID)
 		other.Run(t, 0, "submit", "--quiet", other.job, "--output", output+".meanwhile")
 		harness.Must(t, after.Up())
-		outwaited := i < len(before.Workers) && time.Since(stopped) >= readersWait
+		touchInExecutors(t, filepath.Join(before.Dir, "*"), p.ID)
 		one.Run(t, 0, "job", "wait", "--quiet", id)
 
 		wantDigits(t, output)
 		wantDigits(t, output+".meanwhile")
-		if j := one.Job(t, id); repeated(j) > 0 && !outwaited {
+		if j := one.Job(t, id); repeated(j) > 0 {
 			t.Errorf("%s was restarted: %d attempts of the job were made again: %+v", p.ID, repeated(j), j.Events)
 		}
 	}
@@ -74,11 +74,23 @@ func TestUpgrade(t *testing.T) {
 	}
 }
 
-// TestRollback passes through the mixtures that TestUpgrade does not: a new master with a worker of the last release, which can't perform steps
-// by itself, and the master's return to that release.
+// touchInExecutors creates a file in the working directory of each executor of the workers whose directories match a pattern.
+func touchInExecutors(t *testing.T, workers, name string) {
+	t.Helper()
+	dirs, err := filepath.Glob(filepath.Join(workers, "work", "executor*"))
+	harness.Must(t, err)
+	for _, dir := range dirs {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); !os.IsNotExist(err) { // it may have ended
+			harness.Must(t, err)
+		}
+	}
+}
+
+// TestRollback passes through the mixtures that TestUpgrade does not: a new master with a worker of the last release, and the master's return
+// to that release.
 func TestRollback(t *testing.T) {
 	t.Parallel()
-	released, sources := fletch.Released(t, lastRelease)
+	released, sources := fletch.Released(t, *release)
 	dir := t.TempDir()
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8})
