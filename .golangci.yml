@@ -2,7 +2,7 @@ version: "2"
 
 run:
   timeout: 30m # .ci/run gives the linters what the tests leave of the processor
-  build-tags: [machines, integration]
+  build-tags: [machines, integration, libraries]
 
 linters:
   default: none

@@ -28,7 +28,7 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-integration race race-core safeguards machines kernel packages kubernetes fuzz soak bench generate check
+.PHONY: help example build install uninstall dist image fmt lint test test-integration race race-core safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -102,6 +102,9 @@ race-core: ## Run the tests of the concurrent core with the race detector
 safeguards: ## Show for each safeguard which test fails without it
 	go test -tags=integration -count=1 -v ./test/safeguards -all
 
+libraries: ## Build and run a plugin that imports the latest versions of popular libraries
+	go test -tags=integration,libraries -count=1 -vet=off -timeout=30m ./test/cli -run='^TestLibraries$$'
+
 machines: ## Cut networks and fill disks while jobs run: SEED=1
 	go test -tags=machines -count=1 -v -timeout=30m ./test/chaos/machines -seed=$(or $(SEED),1)
 
@@ -123,8 +126,8 @@ fuzz: ## Fuzz each decoder for FUZZTIME=10s
 
 COMMA := ,
 SPACE := $(subst ,, )
-RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store calls postgres resume ingest schedules history jobs properties)
-STORMS = $(filter-out schedules history jobs properties,$(RUNS))
+RUNS = $(or $(subst $(COMMA),$(SPACE),$(RUN)),kills failpoints failover fencing slow restarts flips store calls postgres resume ingest schedules history jobs properties upgrade)
+STORMS = $(filter-out schedules history jobs properties upgrade,$(RUNS))
 
 soak: NEW_SEED := $(or $(SEED),$(shell date +%s))
 soak: export RAPID_SEED = $(NEW_SEED)
@@ -137,6 +140,7 @@ soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failov
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Jobs|JobsQuarantine|Resume)$$' -jobs=200)
+	$(if $(filter upgrade,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback)$$' -release=e85ef1ec)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 
