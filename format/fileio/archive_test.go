@@ -159,6 +159,22 @@ func TestGlobWithoutMatchWarns(t *testing.T) {
 	}
 }
 
+// Fletch 1.8 matched the stored names, so its jobs must not lose members silently. The second name is in Shift JIS.
+func TestGlobOfStoredNameWarns(t *testing.T) {
+	for stored, warnings := range map[string]int{`in\a.csv`: 1, "\x95\\.csv": 1, `in\a.txt`: 0, "\x82.csv": 0} {
+		dir := directory(t, map[string]string{"x": changedZip(t, func(*zip.FileHeader) {}, "top.csv", "1", stored, "2")})
+		job := engine.NewJob("test")
+		textio.Write(described(fileio.Read(job, dir, fileio.Members("*.csv"))), t.TempDir()+"/out")
+		done, err := local.Run(t.Context(), job, local.Config{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if len(done.Warnings) != warnings {
+			t.Errorf("%q: %v", stored, done.Warnings)
+		}
+	}
+}
+
 func TestZipOfPipe(t *testing.T) {
 	archive := changedZip(t, func(h *zip.FileHeader) { h.SetMode(fs.ModeNamedPipe) }, "-", "piped", "fifo", "")
 	expect(t, directory(t, map[string]string{"x": archive}), with(fileio.Members()), "x:-=piped")

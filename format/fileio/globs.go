@@ -2,6 +2,7 @@ package fileio
 
 import (
 	"path"
+	"slices"
 	"strings"
 
 	"github.com/bmatcuk/doublestar/v4"
@@ -39,6 +40,11 @@ func (s *selection) wants(member string) bool {
 		}
 	}
 	return wanted
+}
+
+// matchesAny reports whether one of the globs matches a name.
+func (s *selection) matchesAny(name string) bool {
+	return slices.ContainsFunc(s.globs, func(glob string) bool { return matches(glob, path.Clean(name)) })
 }
 
 // matches reports whether a glob matches a name. An escaped backslash also matches a slash, which it has become in a zip from Windows.

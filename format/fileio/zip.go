@@ -109,7 +109,11 @@ func (a *zipArchive) next() (name string, size int64, err error) {
 		a.member, a.unread = a.unread[0], a.unread[1:]
 		// What zip has read from a pipe or a device is stored with that mode, and is content like any other.
 		if m := a.member; m.Mode()&fs.ModeSymlink == 0 && (m.Mode().IsRegular() || m.UncompressedSize64 > 0) {
-			return memberName(&m.FileHeader), int64(min(m.UncompressedSize64, math.MaxInt64)), nil
+			if name = memberName(&m.FileHeader); name != m.Name && a.members.matchesAny(m.Name) && !a.members.matchesAny(name) {
+				a.task.Warn("fileio skips zip members whose names match a glob only as they are stored, before they are converted to UTF-8 and " +
+					"backslashes to slashes: to read them, match the converted names, for example with **/ before the glob")
+			}
+			return name, int64(min(m.UncompressedSize64, math.MaxInt64)), nil
 		}
 	}
 	return "", 0, io.EOF
