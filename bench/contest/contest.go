@@ -49,6 +49,7 @@ type Judge interface {
 type Score struct {
 	Contestant string
 	Usage
+	Rounds []time.Duration // the wall time of each timed round, in order
 }
 
 // Run lets every contestant run once to warm up. This fills the page cache and proves that all results are correct.
@@ -89,7 +90,11 @@ func (c Contest) Run(ctx context.Context) (scores []Score, err error) {
 		fmt.Fprintln(c.Progress)
 	}
 	for i, contestant := range c.Contestants {
-		scores = append(scores, Score{Contestant: contestant.Name, Usage: summary(r.usages[i], c.Rounds)})
+		score := Score{Contestant: contestant.Name, Usage: summary(r.usages[i], c.Rounds)}
+		for _, u := range r.usages[i][:c.Rounds] {
+			score.Rounds = append(score.Rounds, u.Wall)
+		}
+		scores = append(scores, score)
 	}
 	return scores, nil
 }

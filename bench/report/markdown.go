@@ -13,6 +13,7 @@ const fletch = "fletch"
 // WriteMarkdown writes the times and memory peaks as a Markdown table. It has a line for each benchmark and a column for
 // each contestant, the last contestant first. A contestant named "NAME, VARIANT" gets a separate line, and uses the column of NAME.
 // The first two columns have Fletch's time divided by that of DuckDB and of the benchmark's fastest peer, in bold if Fletch is slower.
+// From minRounds on, the lowest and the highest ratio of a single round follow.
 func WriteMarkdown(w io.Writer, rows []Row) error {
 	const toDuckDB, toFastest = "/ duckdb", "/ fastest peer"
 	var lines, columns []string
@@ -47,16 +48,30 @@ func WriteMarkdown(w io.Writer, rows []Row) error {
 	return err
 }
 
+// minRounds is the least number of rounds whose range says something about the next run.
+const minRounds = 7
+
 // relativeToPeers formats the time of r divided by that of the fastest peer in its benchmark. Without peers it returns "".
 func relativeToPeers(r Row, rows []Row) string {
-	ratio := 0.0
-	for _, other := range rows {
-		if other.Peer && other.Benchmark == r.Benchmark {
-			ratio = max(ratio, r.Seconds/other.Seconds)
+	var fastest *Row
+	for i, other := range rows {
+		if other.Peer && other.Benchmark == r.Benchmark && (fastest == nil || other.Seconds < fastest.Seconds) {
+			fastest = &rows[i]
 		}
 	}
-	if ratio > 1 {
-		return number("**%.2f**", ratio)
+	if fastest == nil {
+		return ""
 	}
-	return number("%.2f", ratio)
+	text := number("%.2f", r.Seconds/fastest.Seconds)
+	if r.Seconds > fastest.Seconds {
+		text = "**" + text + "**"
+	}
+	var ratios []float64
+	for round := range min(len(r.Rounds), len(fastest.Rounds)) {
+		ratios = append(ratios, r.Rounds[round]/fastest.Rounds[round])
+	}
+	if len(ratios) >= minRounds {
+		text += fmt.Sprintf(" (%.2f–%.2f)", slices.Min(ratios), slices.Max(ratios))
+	}
+	return text
 }

@@ -14,8 +14,8 @@ var withPeers = []Row{
 	{Benchmark: "count", Contestant: "fletch", Seconds: 4},
 	{Benchmark: "count", Contestant: "fletch, tuned", Seconds: 2},
 	{Benchmark: "q1", Contestant: "duckdb", Peer: true, Seconds: 0.5},
-	{Benchmark: "q1", Contestant: "polars", Peer: true, Seconds: 0.1},
-	{Benchmark: "q1", Contestant: "fletch", Seconds: 0.3},
+	{Benchmark: "q1", Contestant: "polars", Peer: true, Seconds: 0.1, Rounds: []float64{0.1, 0.2, 0.1, 0.1, 0.1, 0.1, 0.1}},
+	{Benchmark: "q1", Contestant: "fletch", Seconds: 0.3, Rounds: []float64{0.3, 0.4, 0.3, 0.35, 0.3, 0.3, 0.3}},
 }
 
 const markdown = `
@@ -27,7 +27,7 @@ const markdown = `
 | Parked |  |  | 2900 B |  |  |  |
 | count | 0.50 | 0.50 | 4.00 s | 10.00 s | 8.00 s | 1.00 s |
 | count, tuned | 0.25 | 0.25 | 2.00 s |  |  |  |
-| q1 | 0.60 | **3.00** | 300 ms | 100 ms | 500 ms |  |
+| q1 | 0.60 | **3.00** (2.00–3.50) | 300 ms | 100 ms | 500 ms |  |
 `
 
 func TestMarkdown(t *testing.T) {

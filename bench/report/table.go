@@ -17,6 +17,7 @@ type Row struct {
 	Contestant string             `json:"contestant"`
 	Peer       bool               `json:"peer,omitempty"`          // the contestant is a program that a user could take instead of Fletch
 	Seconds    float64            `json:"seconds,omitempty"`       // median
+	Rounds     []float64          `json:"rounds,omitempty"`        // the seconds of each
 	Rate       float64            `json:"mb_per_s,omitempty"`      // of input; 1 MB is 10^6 bytes
 	CoreRate   float64            `json:"mb_per_s_core,omitempty"` // input per second of CPU time, user and system
 	PeakMB     float64            `json:"peak_mb,omitempty"`

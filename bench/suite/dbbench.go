@@ -72,41 +72,48 @@ func (f format) table(ctx context.Context, c Config, kind string) (string, error
 }
 
 // groupBy lets Fletch and its peers answer the group-by questions.
-func (f format) groupBy(ctx context.Context, c Config) (rows []report.Row, err error) {
-	file, err := f.table(ctx, c, "groupby")
-	if err != nil {
-		return nil, err
-	}
-	for i, q := range groupBys {
-		more, err := query(ctx, c, fmt.Sprintf("q%d from %s: %s", i+1, f, q.about), q.judge(), "groupby", file, "--question", strconv.Itoa(i+1))
-		if err != nil {
-			return rows, err
-		}
-		rows = append(rows, more...)
-	}
-	return rows, nil
+func (f format) groupBy(ctx context.Context, c Config) ([]report.Row, error) {
+	return inTurn(ctx, c, each(groupBys, f.groupByNumber)...)
 }
 
 // join lets Fletch and its peers answer the join questions.
-func (f format) join(ctx context.Context, c Config) (rows []report.Row, err error) {
-	x, err := f.table(ctx, c, "x")
-	if err != nil {
-		return nil, err
+func (f format) join(ctx context.Context, c Config) ([]report.Row, error) {
+	return inTurn(ctx, c, each(joins, f.joinNumber)...)
+}
+
+func each(questions []question, numbered func(int) measurement) (all []measurement) {
+	for i := range questions {
+		all = append(all, numbered(i+1))
 	}
-	for i, q := range joins {
+	return all
+}
+
+func (f format) groupByNumber(n int) measurement {
+	return func(ctx context.Context, c Config) ([]report.Row, error) {
+		file, err := f.table(ctx, c, "groupby")
+		if err != nil {
+			return nil, err
+		}
+		q := groupBys[n-1]
+		return query(ctx, c, fmt.Sprintf("q%d from %s: %s", n, f, q.about), q.judge(), "groupby", file, "--question", strconv.Itoa(n))
+	}
+}
+
+func (f format) joinNumber(n int) measurement {
+	return func(ctx context.Context, c Config) ([]report.Row, error) {
+		q := joins[n-1]
+		x, err := f.table(ctx, c, "x")
+		if err != nil {
+			return nil, err
+		}
 		y, err := f.table(ctx, c, q.with)
 		if err != nil {
-			return rows, err
+			return nil, err
 		}
 		// Checking one of these results takes longer than making it, so only those of the warm-up are checked.
 		judge := &firstResults{judge: q.judge(), left: 1 + len(peers(c, "join", x))}
-		more, err := query(ctx, c, fmt.Sprintf("join %d from %s: %s", i+1, f, q.about), judge, "join", x, "--with", y, "--question", strconv.Itoa(i+1))
-		if err != nil {
-			return rows, err
-		}
-		rows = append(rows, more...)
+		return query(ctx, c, fmt.Sprintf("join %d from %s: %s", n, f, q.about), judge, "join", x, "--with", y, "--question", strconv.Itoa(n))
 	}
-	return rows, nil
 }
 
 // firstResults is a Judge that shows only the first results to another one.

@@ -83,6 +83,9 @@ func rowsOf(name string, bytes int64, scores []contest.Score) []report.Row {
 			PeakMB:     float64(s.PeakBytes) / 1e6,
 			Speed:      map[string]float64{},
 		}
+		for _, wall := range s.Rounds {
+			rows[i].Rounds = append(rows[i].Rounds, wall.Seconds())
+		}
 		if s.CPU > 0 {
 			rows[i].CoreRate = float64(bytes) / 1e6 / s.CPU.Seconds()
 		}

@@ -50,10 +50,30 @@ func (c Config) scaled(n float64) int64 { return max(1, int64(n/1e9*float64(c.By
 // benchmark is an entry of the suite.
 type benchmark struct {
 	about string
-	run   func(context.Context, Config) ([]report.Row, error)
+	run   measurement
+}
+
+// measurement runs contests. If one fails, it returns the rows measured before together with the error.
+type measurement func(context.Context, Config) ([]report.Row, error)
+
+func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Row, err error) {
+	for _, measure := range all {
+		more, err := measure(ctx, c)
+		if rows = append(rows, more...); err != nil {
+			return rows, err
+		}
+	}
+	return rows, nil
+}
+
+// headline measures what the README shows. Its two joins are the best and the worst of the ten, compared with the fastest peer.
+func headline(ctx context.Context, c Config) ([]report.Row, error) {
+	return inTurn(ctx, c, tpchPeers, wordCount, sortInMemory,
+		fromCSV.groupByNumber(5), fromParquet.groupByNumber(5), fromCSV.joinNumber(5), fromParquet.joinNumber(5))
 }
 
 var benchmarks = map[string]benchmark{
+	"headline":         {"the rows of the README: TPC-H, a word count, a sort, two group-bys and two joins", headline},
 	"wordcount":        {"word count of Zipf text", wordCount},
 	"terasort":         {"2 GB of lines sorted by 10-byte keys in little memory, against GNU sort, which compares whole lines", teraSort},
 	"sort":             {"1 GB sorted by whole lines in plenty of memory, against all peers", sortInMemory},
@@ -111,22 +131,18 @@ func List() string {
 }
 
 // Run runs the named benchmarks in order. If one fails, Run returns the rows measured before together with the error.
-func Run(ctx context.Context, c Config, names []string) (rows []report.Row, err error) {
+func Run(ctx context.Context, c Config, names []string) ([]report.Row, error) {
 	var errs []error
+	var all []measurement
 	for _, name := range names {
-		if _, ok := benchmarks[name]; !ok {
+		b, ok := benchmarks[name]
+		if !ok {
 			errs = append(errs, fmt.Errorf("there is no benchmark %q: choose from\n%s", name, List()))
 		}
+		all = append(all, b.run)
 	}
 	if err := errors.Join(errs...); err != nil {
 		return nil, err
 	}
-	for _, name := range names {
-		more, err := benchmarks[name].run(ctx, c)
-		rows = append(rows, more...)
-		if err != nil {
-			return rows, err
-		}
-	}
-	return rows, nil
+	return inTurn(ctx, c, all...)
 }

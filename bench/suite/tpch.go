@@ -189,10 +189,14 @@ func (db database) means(rows []report.Row) []report.Row {
 	means := make([]report.Row, len(rows)/tpch.Queries)
 	for i := range means {
 		means[i] = report.Row{Benchmark: db.name + ", geometric mean", Contestant: rows[i].Contestant, Peer: rows[i].Peer, Seconds: 1}
+		means[i].Rounds = slices.Repeat([]float64{1}, len(rows[i].Rounds))
 	}
 	for i, r := range rows {
 		mean := &means[i%len(means)]
 		mean.Seconds *= math.Pow(r.Seconds, 1.0/tpch.Queries)
+		for round, seconds := range r.Rounds {
+			mean.Rounds[round] *= math.Pow(seconds, 1.0/tpch.Queries)
+		}
 		mean.PeakMB = max(mean.PeakMB, r.PeakMB)
 	}
 	return means
