@@ -203,6 +203,7 @@ func decodeArray(element *codec, from []byte, to reflect.Value) error {
 	}
 	to.Set(reflect.MakeSlice(to.Type(), word(3), word(3)))
 	from = from[arrayHeaderBytes:]
+	var inexact error
 	for i := range to.Len() {
 		if len(from) < 4 || word(0) > len(from)-4 {
 			return errMalformed
@@ -211,10 +212,12 @@ func decodeArray(element *codec, from []byte, to reflect.Value) error {
 		if n := word(0); n >= 0 {
 			value = from[4:][:n]
 		}
-		if err := element.read(value, to.Index(i)); err != nil {
+		if err := element.read(value, to.Index(i)); errors.Is(err, errJSONNull) {
+			inexact = err
+		} else if err != nil {
 			return err
 		}
 		from = from[4+len(value):]
 	}
-	return nil
+	return inexact
 }

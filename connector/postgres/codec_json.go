@@ -11,6 +11,7 @@ import (
 
 const jsonbVersion = 1
 
+// errJSONNull is the only error after which a value is completely decoded, as encoding/json has it.
 var errJSONNull = errors.New("a value is JSON's null, which the Go type can't tell from NULL or from its zero value: " +
 	"use json.RawMessage, or select NULLIF(column::jsonb, 'null') in a query")
 

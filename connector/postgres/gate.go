@@ -11,7 +11,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"fletch/connector"
-	"fletch/engine"
 )
 
 // A task that copies rows keeps its reader's connection while it waits for one to write with. If readers took all that the server allows,
@@ -44,7 +43,6 @@ var errNoRoom = errors.New("other readers need the remaining connections")
 
 // gate admits the readers of a source in this process. Those that have to wait take turns, so that one asks the server and none starves.
 type gate struct {
-	job     *engine.Job   // nil outside a job
 	turn    chan struct{} // has a value while a waiting reader tries to enter; capacity 1, never closed
 	crowded time.Time     // when a try has last failed because of other readers; the turn guards it
 	reading atomic.Int32
@@ -52,18 +50,18 @@ type gate struct {
 
 func newGate() *gate { return &gate{turn: make(chan struct{}, 1)} }
 
-// enter returns a transaction that has adopted a snapshot. The caller must call leave, which closes it.
-func (g *gate) enter(ctx context.Context, url string, snap snapshot) (reader session, leave func(), err error) {
+// enter returns a transaction that has adopted a snapshot. The caller must call leave, which closes it. Its task may need that many writers.
+func (g *gate) enter(ctx context.Context, url string, snap snapshot, writers int) (reader session, leave func(), err error) {
 	config, err := configure(url)
 	if err != nil {
 		return session{}, nil, err
 	}
 	err = errNoRoom
 	if len(g.turn) == 0 {
-		reader, err = g.try(ctx, config, snap)
+		reader, err = g.try(ctx, config, snap, writers)
 	}
 	if mayPass(err) {
-		reader, err = g.wait(ctx, config, snap)
+		reader, err = g.wait(ctx, config, snap, writers)
 	}
 	if err != nil {
 		return session{}, nil, classify(err)
@@ -81,7 +79,7 @@ func mayPass(err error) bool {
 }
 
 // wait tries until its patience ends. The time in which other readers work does not count, because their ends make room.
-func (g *gate) wait(ctx context.Context, config *pgx.ConnConfig, snap snapshot) (session, error) {
+func (g *gate) wait(ctx context.Context, config *pgx.ConnConfig, snap snapshot, writers int) (session, error) {
 	began := time.Now()
 	defer keepAlive(ctx)()
 	select {
@@ -91,7 +89,7 @@ func (g *gate) wait(ctx context.Context, config *pgx.ConnConfig, snap snapshot) 
 		return session{}, context.Cause(ctx)
 	}
 	for {
-		reader, err := g.try(ctx, config, snap)
+		reader, err := g.try(ctx, config, snap, writers)
 		if errors.Is(err, errNoRoom) || code(err) == codeNoConnection && g.reading.Load() > 0 {
 			g.crowded = time.Now()
 		}
@@ -119,13 +117,13 @@ func keepAlive(ctx context.Context) (stop func()) {
 	}
 }
 
-func (g *gate) try(ctx context.Context, config *pgx.ConnConfig, snap snapshot) (session, error) {
+func (g *gate) try(ctx context.Context, config *pgx.ConnConfig, snap snapshot, writers int) (session, error) {
 	reader, err := tryBegin(ctx, config, beginReader)
 	if err != nil {
 		return session{}, err
 	}
 	if err = snap.adopt(ctx, reader); err == nil {
-		err = g.checkRoom(ctx, reader)
+		err = checkRoom(ctx, reader, writers)
 	}
 	if err != nil {
 		reader.close()
@@ -135,8 +133,7 @@ func (g *gate) try(ctx context.Context, config *pgx.ConnConfig, snap snapshot) (
 }
 
 // checkRoom marks the reader before it counts, so that of two that start at once, at least one sees the other.
-func (g *gate) checkRoom(ctx context.Context, reader session) error {
-	writers := g.writers()
+func checkRoom(ctx context.Context, reader session, writers int) error {
 	if writers == 0 {
 		return nil
 	}
@@ -148,17 +145,4 @@ func (g *gate) checkRoom(ctx context.Context, reader session) error {
 		return err
 	}
 	return errNoRoom
-}
-
-// writers returns how many connections a task may need besides its reader's. Which sinks share its stage and its server is not known here.
-func (g *gate) writers() (n int) {
-	if g.job == nil {
-		return 0
-	}
-	for _, op := range g.job.Program() {
-		if op.Sink != nil && op.Connector != nil {
-			n++
-		}
-	}
-	return n
 }

@@ -34,7 +34,7 @@ func Query(sql string, args ...any) Relation {
 // Read returns the rows of a table or a query, in no particular order. It reads only the columns that T has fields for. All rows are from
 // one snapshot, whatever is written meanwhile. If that snapshot is lost, the job discards what it has read, and begins with a new one.
 func Read[T any](job *engine.Job, url string, from Relation, options ...ReadOption) engine.Dataset[T] {
-	inJob := readOption(func(s *source) error { s.gate.job = job; return nil })
+	inJob := readOption(func(s *source) error { s.job = job; return nil })
 	return connector.Read(job, newSource[T](url, from, append(slices.Clip(options), inJob)...))
 }
 
@@ -47,6 +47,7 @@ type source struct {
 	splitBy     string
 	connections int
 	gate        *gate
+	job         *engine.Job // nil outside a job
 }
 
 // split is the rows of a snapshot that meet a condition.
@@ -139,9 +140,32 @@ func (s *source) planIn(ctx context.Context, holder session) ([]connector.Split[
 	return splits, nil
 }
 
+// sinks returns the types of the records that the job writes to connectors. Which of them share the source's stage or server is not known here.
+func (s *source) sinks() (records []reflect.Type) {
+	if s.job == nil {
+		return nil
+	}
+	for _, op := range s.job.Program() {
+		if op.Sink != nil && op.Connector != nil {
+			records = append(records, op.Out.Type)
+		}
+	}
+	return records
+}
+
+// writtenTypes returns the types of the fields that the job writes to connectors.
+func (s *source) writtenTypes() (types []reflect.Type) {
+	for _, record := range s.sinks() {
+		if record.Kind() == reflect.Struct {
+			types = append(types, each(appendFields(nil, record, nil), func(f field) reflect.Type { return f.typ })...)
+		}
+	}
+	return types
+}
+
 // read decodes each row of a split into the record that a pointer points to, and calls emit.
 func (s *source) read(ctx context.Context, part split, record any, emit func() error) error {
-	reader, leave, err := s.gate.enter(ctx, s.url, part.Snapshot)
+	reader, leave, err := s.gate.enter(ctx, s.url, part.Snapshot, len(s.sinks()))
 	if err != nil {
 		return err
 	}
@@ -166,7 +190,7 @@ func (s *source) readIn(ctx context.Context, reader session, part split, record 
 	if err != nil {
 		return err
 	}
-	if err := sel.scan(ctx, reader, part.Range, record, emit); err != nil {
+	if err := sel.scan(ctx, reader, part.Range, s.writtenTypes(), record, emit); err != nil {
 		return err
 	}
 	_, err = sel.verifyNames(ctx, reader, verified) // the scan has resolved the names again, and so have the functions that it has called

@@ -4,10 +4,14 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
+
+	"fletch/connector"
 )
 
 // selection is a source whose names and types have been resolved.
@@ -75,7 +79,9 @@ func (sel *selection) statement(condition string) string {
 }
 
 // scan uses a SELECT with binary results, because COPY takes no parameters.
-func (sel *selection) scan(ctx context.Context, in session, condition string, record any, emit func() error) error {
+//
+// If a field can't hold JSON's null, that is an error only if the job writes fields of its type, and so may store another value.
+func (sel *selection) scan(ctx context.Context, in session, condition string, written []reflect.Type, record any, emit func() error) error {
 	ctx, cancel := context.WithCancel(ctx)
 	rows, err := in.Query(ctx, sel.statement(condition), slices.Concat([]any{pgx.QueryResultFormats{pgx.BinaryFormatCode}}, sel.args)...)
 	if err != nil {
@@ -84,15 +90,21 @@ func (sel *selection) scan(ctx context.Context, in session, condition string, re
 	}
 	defer rows.Close()
 	defer cancel() // first, or Close would read all remaining rows
-	values := valuesOf(record, sel.columns)
+	values, warned := valuesOf(record, sel.columns), make([]bool, len(sel.columns))
 	for rows.Next() {
 		row := rows.RawValues()
 		if len(row) != len(values) {
 			return errMalformed
 		}
 		for i := range sel.columns {
-			if err := sel.columns[i].codec.read(row[i], values[i]); err != nil {
-				return sel.columns[i].fail(err)
+			c := &sel.columns[i]
+			switch err := c.codec.read(row[i], values[i]); {
+			case err == nil:
+			case !errors.Is(err, errJSONNull) || slices.Contains(written, c.field.typ):
+				return c.fail(err)
+			case !warned[i]:
+				warned[i] = true
+				connector.Warn(ctx, c.fail(err).Error())
 			}
 		}
 		if err := emit(); err != nil {

@@ -118,6 +118,32 @@ func TestRowsShareNothing(t *testing.T) {
 	}
 }
 
+// readsNull checks that JSON's null is read with a warning, unless the job writes it to a table.
+func readsNull[V any](d *database, typ, expression, want string) {
+	d.t.Helper()
+	from, job := Query("SELECT "+expression+"::"+typ+" AS v"), engine.NewJob("read")
+	texts := d.table("text")
+	Write(engine.Map(Read[cell[V]](job, d.url, from), func(c cell[V]) cell[string] { return cell[string]{string(recordText(c.V))} }), d.url, texts)
+	result, err := local.Run(d.t.Context(), job, local.Config{})
+	if err != nil || len(result.Warnings) != 1 || !strings.Contains(result.Warnings[0], "JSON's null") {
+		d.t.Fatalf("%s: the warnings are %q: %v", expression, result.Warnings, err)
+	}
+	d.expect("TABLE "+texts, want)
+
+	job = engine.NewJob("copy")
+	Write(Read[cell[V]](job, d.url, from), d.url, d.table(typ))
+	_, err = local.Run(d.t.Context(), job, local.Config{})
+	refused(d.t, err, "JSON's null")
+}
+
+func TestJSONNull(t *testing.T) {
+	t.Parallel()
+	d := newDatabase(t)
+	readsNull[map[string]any](d, "jsonb", "'null'", "null")
+	readsNull[*struct{ A int }](d, "json", "' null'", `{"A":0}`)
+	readsNull[[]int](d, "jsonb[]", "ARRAY['null', '7']", "[0,7]")
+}
+
 func unreadable[V any](d *database, expression, want string) {
 	d.t.Helper()
 	source := newSource[cell[V]](d.url, Query("SELECT "+expression+" AS v"))
@@ -148,9 +174,6 @@ func TestNoSilentLoss(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t, "CREATE DOMAIN price AS numeric(6, 2) CHECK (VALUE > 0)", "CREATE DOMAIN flags AS bit(2)", "CREATE TYPE mood AS ENUM ('glad')",
 		"CREATE DOMAIN clock AS time(0)")
-	unreadable[map[string]any](d, "'null'::jsonb", "JSON's null")
-	unreadable[*int](d, "' null'::json", "JSON's null")
-	unreadable[[]any](d, "ARRAY['null'::jsonb]", "JSON's null")
 	unreadable[string](d, "NULL::text", "a value is NULL")
 	unreadable[[]int](d, "ARRAY[1, NULL]", "a value is NULL")
 	unreadable[int8](d, "128", "128 is out of range")
