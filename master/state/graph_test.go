@@ -1,6 +1,7 @@
 package state
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
@@ -27,6 +28,7 @@ type fataler interface {
 //	semi IN IN         a join of two exchanges, whose left input may filter the right one
 //	row N IN           an exchange into N partitions in turn
 //	sample IN          an exchange into one partition, of a sample
+//	checkpoint IN      a checkpoint, of which no earlier run has stored anything
 //
 // A side follows the inputs of a node behind a plus sign, such as "map 1 +0".
 func parseGraph(t fataler, text string) (*plan.Graph, map[int][]plan.Split) {
@@ -74,6 +76,11 @@ func parseGraph(t fataler, text string) (*plan.Graph, map[int][]plan.Split) {
 		case "sample":
 			n.Kind, n.Order, n.Inputs = plan.Exchange, plan.UsesOrder, args
 			n.Exchange = &plan.Shuffle{Partitioning: plan.ByNothing, Thin: true}
+		case "checkpoint":
+			n.Kind, n.Inputs, n.Exchange = plan.Exchange, args, &plan.Shuffle{Partitioning: plan.ByInput}
+			n.Checkpoint = &plan.Checkpoint{Name: fmt.Sprint("c", i)}
+			g.Checkpoints, g.Earlier = &plan.Checkpoints{Dir: "checkpoints"}, cmp.Or(g.Earlier, &plan.Earlier{})
+			g.Earlier.Stored = append(g.Earlier.Stored, plan.Stored{Node: i, ID: n.Checkpoint.Name})
 		case "write":
 			n.Kind, n.Inputs, n.Sink = plan.Sink, args, &plan.Location{Path: fmt.Sprintf("out/%d", i)}
 		}
@@ -116,7 +123,7 @@ func nextPlan(t fataler, j *Job) Plan {
 }
 
 // fittingResult returns what an attempt would report: the bytes for the partitions of each exchange (1 each, if nil), a
-// part of each sink for each partition, one row, and one tick of a counter. It is empty if the attempt's task is
+// part of each sink and checkpoint for each partition, one row, and one tick of a counter. It is empty if the attempt's task is
 // unknown.
 func fittingResult(j *Job, id AttemptID, bytes []int64) plan.Result {
 	var r plan.Result
@@ -129,7 +136,7 @@ func fittingResult(j *Job, id AttemptID, bytes []int64) plan.Result {
 		lo, hi = t.Index, t.Index+1
 	}
 	for i, out := range j.Stages[id.Stage].Outputs {
-		if j.Graph.Nodes[out].Kind == plan.Exchange {
+		if n := &j.Graph.Nodes[out]; n.Kind == plan.Exchange && n.Checkpoint == nil {
 			sizes := bytes
 			if sizes == nil {
 				sizes = slices.Repeat([]int64{1}, j.Stages[id.Stage].OutputPartitions[i])

@@ -49,6 +49,31 @@ func TestReplanFences(t *testing.T) {
 	apply(Replan{Job: "a", Number: 2, Splits: splits("four")}, true)
 }
 
+// TestReplanRestartsReaders loses the plan of a source that is joined with files. The join must not keep what it has made from the old
+// snapshot, and needs the blocks of the files again, which were lost after it had read them.
+func TestReplanRestartsReaders(t *testing.T) {
+	g, splits := parseGraph(t, "read 1\nshuffle 1 0\nread 1\nshuffle 1 2\njoin 1 3\nwrite 4")
+	g.Nodes[0].Source, g.Nodes[0].Connector, splits[0] = &plan.Input{}, &plan.Connector{Name: "in"}, []plan.Split{{Opaque: []string{"old"}}}
+	d := drive(t, g, splits)
+	d.finish(0, 1, 2)
+	d.apply(Lose{Worker: d.worker.Worker, Epoch: d.worker.Epoch})
+	j := d.apply(Replan{Job: "a", Splits: []plan.Split{{Opaque: []string{"new"}}}}).Job
+	for _, s := range j.Stages {
+		if s.Committed > 0 {
+			t.Errorf("stage %d does not run again", s.ID)
+		}
+	}
+}
+
+// TestListedTwice repeats the command, as a new leader may. The job keeps the splits that its tasks read.
+func TestListedTwice(t *testing.T) {
+	g, splits := parseGraph(t, "read 2\nwrite 0")
+	d := drive(t, g, splits)
+	if before := d.job(); d.apply(Listed{Job: "a", Listing: plan.Listing{Splits: map[int][]plan.Split{0: splits[0][:1]}}}).Job != before {
+		t.Error("the second listing has changed the job")
+	}
+}
+
 // TestEndsUnlisted cancels a job that has no stages yet. A snapshot gives back the same job.
 func TestEndsUnlisted(t *testing.T) {
 	m := New()
