@@ -20,6 +20,7 @@ import (
 //	words | Filter | ...               a step that is assumed to keep a quarter, as is a shuffle that combines
 //	cogroup a b | write c              the groups of two shuffles, by key
 //	words | Map with a b | ...         sides, which are shuffles
+//	words | checkpoint x | ...         a checkpoint named x
 //
 // A shuffle takes hash, row, range or one, combine, ordered, sample and a number of partitions; any other first word of a
 // step is a narrow operator of that name. What they do about order is what the engine's operators do that are like them;
@@ -131,6 +132,8 @@ func describe(n *Node, words []string) (err error) {
 				n.Exchange.Partitions, err = strconv.Atoi(w)
 			}
 		}
+	case "checkpoint":
+		n.Kind, n.Op, n.Exchange, n.Checkpoint = Exchange, "Checkpoint", &Shuffle{Partitioning: ByInput}, &Checkpoint{Name: words[1]}
 	case "join":
 		n.Kind, n.Op, n.Order = Join, "Join", LosesOrder
 	case "lookup":
