@@ -92,6 +92,29 @@ func TestEveryDamageIsFound(t *testing.T) {
 	}
 }
 
+func TestPieceThatIsNotReusable(t *testing.T) {
+	d := emptyDir(t)
+	w, err := d.Create(testPiece, numbers)
+	must(t, err)
+	_, err = w.Finish(false)
+	must(t, errors.Join(err, w.Commit()))
+	if _, ok, err := d.Reusable(t.Context(), testPiece, numbers, func() {}); ok || err != nil {
+		t.Errorf("another run may take it: %t, %v", ok, err)
+	}
+}
+
+// TestExpireLoop checks that the state to which a loop would go back stays, as do the states of other loops.
+func TestExpireLoop(t *testing.T) {
+	d, stay := emptyDir(t), []string{LoopName(1, 10, 0), LoopName(1, 11, 0), LoopName(12, 9, 0)}
+	for _, name := range append(stay, LoopName(1, 9, 0)) {
+		must(t, d.folder.Put(t.Context(), name, nil))
+	}
+	must(t, d.ExpireLoop(t.Context(), 1, 10))
+	if left, err := d.list(t.Context(), loopPrefix, func(string) bool { return true }); !slices.Equal(left, stay) {
+		t.Errorf("%v are left: %v", left, err)
+	}
+}
+
 // FuzzPiece also gives any value a valid footer.
 func FuzzPiece(f *testing.F) {
 	d, path, _ := newPiece(f)

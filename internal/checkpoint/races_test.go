@@ -1,0 +1,101 @@
+package checkpoint
+
+import (
+	"context"
+	"iter"
+	"strings"
+	"sync"
+	"testing"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// These tests let one run act in the middle of a step of another one, after that has checked that the directory is its own.
+
+const pausingScheme = "pausing"
+
+func init() { storage.Register(pausingScheme, pausing{}) }
+
+// pausing provides local directories that call the hook of a context before each Put and List.
+type pausing struct{ storage.Provider }
+
+type hookKey struct{}
+
+func (pausing) Folder(ctx context.Context, root, _ string) (storage.Folder, error) {
+	folder, err := storage.FolderAt(ctx, strings.TrimPrefix(root, pausingScheme+"://"))
+	return pausingFolder{folder, ctx.Value(hookKey{}).(func(string))}, err
+}
+
+type pausingFolder struct {
+	storage.Folder
+	before func(method string)
+}
+
+func (f pausingFolder) Put(ctx context.Context, name string, content []byte) error {
+	f.before("Put")
+	return f.Folder.Put(ctx, name, content)
+}
+
+func (f pausingFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[storage.Info, error] {
+	f.before("List")
+	return f.Folder.List(ctx, prefix, wanted)
+}
+
+// pausedAt returns the context for a step of a run. It calls meanwhile before the step first calls a method of its directory.
+func pausedAt(t *testing.T, g *plan.Graph, method string, meanwhile func()) context.Context {
+	g.Checkpoints.Dir = pausingScheme + "://" + g.Checkpoints.Dir
+	once := sync.OnceFunc(meanwhile)
+	return context.WithValue(t.Context(), hookKey{}, func(called string) {
+		if called == method {
+			once()
+		}
+	})
+}
+
+func wantError(t *testing.T, err error, text string) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), text) {
+		t.Errorf("the error is %v, want %q", err, text)
+	}
+}
+
+func succeeds() error { return nil }
+
+func TestCommitDuringBegin(t *testing.T) {
+	dir := t.TempDir()
+	first, second := begun(t, dir, "first"), listed(t, dir, "second")
+	ctx := pausedAt(t, second, "Put", func() { must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil)) })
+	wantError(t, Begin(ctx, second), "only if it has failed")
+}
+
+func TestBeginDuringCommit(t *testing.T) {
+	dir := t.TempDir()
+	first := begun(t, dir, "first")
+	ctx := pausedAt(t, first, "Put", func() { begun(t, dir, "second") })
+	commit := func() error { t.Error("both runs commit"); return nil }
+	wantError(t, Commit(ctx, first, "first", tableSink, commit, func(error) bool { return true }), "has taken over")
+}
+
+func TestBeginDuringCleanup(t *testing.T) {
+	dir := t.TempDir()
+	first := begun(t, dir, "first")
+	must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil))
+	must(t, Cleanup(pausedAt(t, first, "List", func() { begun(t, dir, "second") }), first, "first", true))
+	if listed(t, dir, "third").Commits(tableSink) {
+		t.Error("if the second run fails, its successor commits what the first one has committed")
+	}
+}
+
+func TestAppendAfterListing(t *testing.T) {
+	dir := t.TempDir()
+	staged, err := storage.NewOutput(storage.OutputID("first", fileSink), *begun(t, dir, "first").Nodes[fileSink].Sink)
+	must(t, err)
+	w, err := staged.Create("attempt", 0)
+	must(t, err)
+	part, err := w.Commit()
+	must(t, err)
+	second := listed(t, dir, "second")
+	must(t, staged.Publish([]plan.Part{part}))
+	wantError(t, Release(t.Context(), second), "has just appended")
+}
