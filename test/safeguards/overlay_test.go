@@ -79,5 +79,8 @@ func (s *safeguard) insert(text, id string) (string, error) {
 		kind = "bool"
 	}
 	switched := fmt.Sprintf("func() %s { if safeguardOff == %q { return %s }; return %s }()", kind, id, s.off, expression)
+	if s.off == skipped {
+		switched = fmt.Sprintf("if safeguardOff != %q { %s }", id, expression)
+	}
 	return strings.Replace(text, whole, before+switched+after, 1), nil
 }

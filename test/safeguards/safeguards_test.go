@@ -22,11 +22,14 @@ import (
 type safeguard struct {
 	name string // what it refuses or does
 	// text occurs once in the file. Its part between « and » is an expression, a condition or an error, and off replaces it when the
-	// safeguard is switched off.
+	// safeguard is switched off. If that part is a statement, off is skipped.
 	text, off string
 	// tests are those that must fail then: TestName of the file's package, or another/package.TestName.
 	tests string
 }
+
+// skipped is safeguard.off for a statement that does not run.
+const skipped = ""
 
 // file has one or more safeguards.
 type file struct {

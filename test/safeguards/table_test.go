@@ -23,12 +23,27 @@ var quick = []file{
 	}},
 	{"master/state/loss.go", []safeguard{
 		{"readers keep what was made of other records", `if «l.job.Stages[i].OrderDependent» && `, "false", "TestScripts/order"},
+		{"one origin for two results of a stage", `«counted.Restarts++»`, skipped, "TestOriginChanges"},
 	}},
 	{"master/state/plan.go", []safeguard{
 		{"tasks of a lost plan", `if «j.Graph.Nodes[s.Root].Connector != nil» && !slices.EqualFunc(`, "false", "TestReplanFences"},
 	}},
 	{"master/state/listing.go", []safeguard{
 		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
+		{"readers keep what was made of a lost plan", `«l.restartReaders(s.ID)»`, skipped, "TestReplanRestartsReaders"},
+		{"lost blocks that those readers need again", `«l.restoreInvariants(len(j.Stages) - 1)»`, skipped, "TestReplanRestartsReaders"},
+	}},
+	{"master/state/checkpoint.go", []safeguard{
+		{"the quarantine of a job that starts over", `«after.Quarantined = nil»`, skipped, "TestStartOverForgetsQuarantine"},
+	}},
+	{"master/state/orders.go", []safeguard{
+		{"single pieces after a volatile stage", `«j.reuse.Volatile(out) != ""»`, "false", "TestWhatPiecesDependOn"},
+		{"single pieces that lack quarantined records", `«len(j.quarantinedBefore(out, s.ID)) > 0»`, "false", "TestWhatPiecesDependOn"},
+	}},
+	{"master/state/move.go", []safeguard{
+		{"a move from an earlier holder", `«t.Holder == p.Holder»`, "true", "TestStaleMove"},
+		{"a move of a replaced output", `«t.Winner == p.Attempt»`, "true", "TestStaleMove"},
+		{"a move to an epoch that is over", `«m.workers.fence(c.To)»`, "nil", "TestStaleMove"},
 	}},
 	{"master/state/finish.go", []safeguard{
 		{"a commit of a job that has tasks to run", `if «j.NextStep != StepCommit» {`, "false", "TestScripts/success"},
@@ -45,6 +60,22 @@ var quick = []file{
 	}},
 	{"internal/checkpoint/piece.go", []safeguard{
 		{"a piece under another name", `return «x.Name == name» && `, "true", "TestEveryDamageIsFound"},
+		{"a piece that only its own run may use", `«!p.index.Reusable»`, "false", "TestPieceThatIsNotReusable"},
+	}},
+	{"internal/checkpoint/seal.go", []safeguard{
+		{"a damaged copy of a quarantine", `«crc32.Checksum(lines, castagnoli) != part.CRC32C»`, "false", "TestDamagedQuarantine"},
+	}},
+	{"internal/checkpoint/begin.go", []safeguard{
+		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
+		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
+	}},
+	{"internal/checkpoint/commit.go", []safeguard{
+		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
+		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/steps.TestResumeAfterAFailedCommit"},
+	}},
+	{"internal/checkpoint/cleanup.go", []safeguard{
+		{"a resumed job that begins during a clean-up", `; «latest != job» {`, "false", "TestBeginDuringCleanup"},
+		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
 	{"shuffle/index.go", []safeguard{
 		{"a damaged index", `if «checksum(b) != f.crc» {`, "false", "TestEveryFlippedByteIsFound"},
@@ -225,6 +256,10 @@ var quick = []file{
 	{"internal/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
+	{"internal/steps/commit.go", []safeguard{
+		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
+		{"new records without the list of their files", `&& «j.Graph.Consumes() == ""» {`, "false", "TestCommitNeedsTheConsumedFiles"},
+	}},
 	{"worker/directory.go", []safeguard{
 		{"another process's directory", `case «!locked»:`, "false", "TestDirectory"},
 	}},
@@ -234,8 +269,14 @@ var quick = []file{
 	}},
 }
 
-// slow has the safeguards whose tests wait for a long time before they fail.
+// slow has the safeguards whose tests wait for a long time before they fail, or whose packages quick does not build.
 var slow = []file{
+	{"engine/plan/reuse.go", []safeguard{
+		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
+		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},
+		{"a checkpoint beside a new result of a volatile stage", `if «n.stages[i]» || `, "false", "TestCheckpointsMustAgree"},
+		{"an order-dependent stage before a checkpoint", `case «s.OrderDependent»:`, "false", "TestCheckpointsMustAgree"},
+	}},
 	{"plugins/preflight.go", []safeguard{
 		{"a plugin that was damaged on the disk", `case «wantSHA256 != "" && fileSHA256 != wantSHA256»:`, "false", "TestNoPlugin/other_plugin"},
 	}},
