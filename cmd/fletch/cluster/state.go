@@ -8,8 +8,10 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"syscall"
 
 	"fletch/cmd/fletch/userdir"
+	"fletch/fault"
 )
 
 // state describes a cluster's processes. It is stored as JSON in the cluster's directory:
@@ -66,19 +68,40 @@ func (s *state) save(dir string) error {
 	if err != nil {
 		return err
 	}
-	path := stateFile(dir)
-	f, err := os.OpenFile(path+".new", os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(text, '\n'))
-	if err = errors.Join(err, f.Sync(), f.Close()); err == nil {
+	path, text := stateFile(dir), append(text, '\n')
+	if err = write(path+".new", os.O_CREATE|os.O_TRUNC, text); err == nil {
 		err = os.Rename(path+".new", path)
+	}
+	if fault.IsDiskFull(err) && overwrite(path, text) == nil { // the masters can start on a full disk, and free space
+		return nil
 	}
 	if err != nil {
 		return fmt.Errorf("write %s: %w", path, err)
 	}
 	return nil
+}
+
+// overwrite replaces a JSON text within the disk space that its file has. Spaces cover the rest of a longer text, so that one write is enough.
+func overwrite(path string, text []byte) error {
+	info, err := os.Stat(path)
+	if err != nil {
+		return err
+	}
+	const block = 4 << 10
+	size := int(info.Size())
+	if len(text) > (size+block-1)/block*block { // the write could fail halfway
+		return syscall.ENOSPC
+	}
+	return write(path, 0, fmt.Appendf(text, "%*s", max(0, size-len(text)), ""))
+}
+
+func write(path string, flags int, text []byte) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|flags, 0o600)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // all returns the processes in the order in which they are stopped: workers first.
