@@ -202,6 +202,9 @@ func explainLandlock(path string) string {
 	if !confined || err != nil {
 		return ""
 	}
+	if dir, err := filepath.EvalSymlinks(filepath.Dir(path)); err == nil { // the hidden paths have no symbolic links
+		path = filepath.Join(dir, filepath.Base(path))
+	}
 	hide := filepath.SplitList(list)
 	for _, hidden := range hide {
 		if within(path, hidden) {

@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -28,7 +29,7 @@ func TestLandlock(t *testing.T) {
 	} {
 		write(t, filepath.Join(dir, name), text)
 	}
-	if err := os.Symlink("state", dir+"/link"); err != nil {
+	if err := errors.Join(os.Symlink("state", dir+"/link"), os.Symlink("..", dir+"/data/up")); err != nil {
 		t.Fatal(err)
 	}
 	sandbox := Sandbox{
@@ -39,7 +40,7 @@ func TestLandlock(t *testing.T) {
 	tries := []struct{ what, want string }{
 		{"read DIR/state/secret", hidden},
 		{"read DIR/state/work/other/block", hidden},
-		{"read DIR/link/secret", denied},
+		{"read DIR/link/secret", hidden},
 		{"read DIR/alone", "Fletch hides DIR/alone"},
 		{"read PARENT/rootDIR/state/secret", denied},
 		{"read PARENT/environ", denied},
@@ -51,6 +52,7 @@ func TestLandlock(t *testing.T) {
 		{"rename DIR/state/secret DIR/data/moved", denied},
 		{"link DIR/state/secret DIR/data/linked", "cross-device link"},
 		{"write DIR/new", "jobs can't use new entries of that directory itself: use a subdirectory"},
+		{"write DIR/data/up/new", "use a subdirectory"},
 		{"read DIR/state/work/own/block", "of this job"},
 		{"read DIR/state/plugins/a", "the code"},
 		{"read DIR/file", "of the user"},
