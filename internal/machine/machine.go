@@ -53,7 +53,7 @@ func Disk(dir string) (bytes, free int64) {
 	if err := unix.Statfs(dir, &s); err != nil {
 		return 0, 0
 	}
-	return int64(s.Blocks) * s.Bsize, int64(s.Bavail) * s.Bsize
+	return int64(s.Blocks) * s.Frsize, int64(s.Bavail) * s.Frsize // Bsize is the best size of a write, which may be larger
 }
 
 // CPUTime returns the CPU time that this process has used.

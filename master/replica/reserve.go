@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	host "fletch/internal/machine"
 )
 
 // reserve is a file that holds the disk space into which the log and the snapshots will grow. Neither this master's other files,
@@ -85,12 +87,11 @@ func (u usage) wanted() int64 {
 func (r *reserve) path() string { return filepath.Join(r.dir, reserveName) }
 
 func (r *reserve) measure() (u usage) {
-	var disk unix.Statfs_t
-	if unix.Statfs(r.dir, &disk) != nil || disk.Blocks == 0 {
+	if u.Size, u.Free = host.Disk(r.dir); u.Size == 0 {
 		u.Size, u.Free = math.MaxInt64, math.MaxInt64 // unknown: the writes report what is wrong
 		return u
 	}
-	u.Size, u.Free, u.Held = int64(disk.Blocks)*disk.Bsize, int64(disk.Bavail)*disk.Bsize, r.held()
+	u.Held = r.held()
 	eachFile(filepath.Join(r.dir, logDir), func(f fs.FileInfo) { u.log += f.Size() })
 	eachFile(filepath.Join(r.dir, snapshotDir), func(f fs.FileInfo) {
 		if u.snapshots += f.Size(); strings.HasSuffix(f.Name(), snapshotSuffix) {
