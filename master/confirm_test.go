@@ -17,8 +17,14 @@ import (
 // own, which are not affected.
 func (c *cluster) interceptPings(m *Master, before func(context.Context) error) {
 	c.t.Helper()
+	c.intercept(m, api.Cluster_Ping_FullMethodName, before)
+}
+
+// intercept is interceptPings for any unary method.
+func (c *cluster) intercept(m *Master, name string, before func(context.Context) error) {
+	c.t.Helper()
 	intercept := grpc.WithChainUnaryInterceptor(func(ctx context.Context, method string, request, reply any, conn *grpc.ClientConn, call grpc.UnaryInvoker, options ...grpc.CallOption) error {
-		if method == api.Cluster_Ping_FullMethodName {
+		if method == name {
 			if err := before(ctx); err != nil {
 				return err
 			}

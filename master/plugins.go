@@ -38,7 +38,7 @@ const (
 func (s *clusterServer) HavePlugin(ctx context.Context, r *api.HavePluginRequest) (*api.HavePluginReply, error) {
 	path, have := s.file(r.GetSha256())
 	if l := s.leading.Load(); l != nil && have && !r.GetLocal() {
-		have = s.quorum(ctx, r.GetSha256(), s.hasPlugin) == nil
+		have = s.tryQuorum(ctx, r.GetSha256(), s.hasPlugin) == nil // an upload is faster than waiting for a master that is down
 	}
 	reply := &api.HavePluginReply{Have: have}
 	switch {

@@ -2,6 +2,7 @@ package master
 
 import (
 	"bytes"
+	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
@@ -11,6 +12,7 @@ import (
 	"path/filepath"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -271,6 +273,23 @@ func TestStartWithoutReserve(t *testing.T) {
 	}
 	if _, err := c.client().Submit(t.Context(), &api.SubmitRequest{Id: "new", Graph: twoStages(t.TempDir(), 1)}); err == nil || !strings.Contains(err.Error(), "takes no jobs") {
 		t.Errorf("a new job without space for the log's next file: %v", err)
+	}
+}
+
+// TestHavePluginAsksOnce checks that a client does not wait for masters that are down. It can upload the plugin to the others meanwhile.
+func TestHavePluginAsksOnce(t *testing.T) {
+	t.Parallel()
+	c := newCluster(t, 3)
+	m := c.leader().master
+	data, sum := content("plugin", 10)
+	if err := m.putPlugin(t.Context(), sum, int64(len(data)), bytes.NewReader(data)); err != nil {
+		t.Fatal(err)
+	}
+	var questions atomic.Int32
+	c.intercept(m, api.Cluster_HavePlugin_FullMethodName, func(context.Context) error { questions.Add(1); return api.ErrUnreachable })
+	reply, err := c.client().HavePlugin(t.Context(), &api.HavePluginRequest{Sha256: sum})
+	if err != nil || reply.GetHave() || questions.Load() > 2 {
+		t.Errorf("after %d questions to two masters: %v, %v", questions.Load(), reply, err)
 	}
 }
 
