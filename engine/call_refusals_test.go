@@ -77,7 +77,7 @@ func TestRefusedRequestFailsSoon(t *testing.T) {
 		var first atomic.Pointer[int64]
 		s, began := refusing(time.Second, func(r int64) bool { first.CompareAndSwap(nil, &r); return r == *first.Load() }), time.Now()
 		_, failures, _, err := callRange(t.Context(), t, 320, s, options{})
-		if err != nil || len(failures) != 1 || !strings.Contains(failures[0], "keeps refusing this request") || time.Since(began) > 30*time.Second {
+		if err != nil || len(failures) != 1 || !strings.Contains(failures[0], "keeps refusing this request") || time.Since(began) > 90*time.Second {
 			t.Errorf("the failures %q after %v: %v", failures, time.Since(began), err)
 		}
 	})
@@ -133,6 +133,21 @@ func TestThrottlingLosesNothing(t *testing.T) {
 			})
 		}
 	}
+}
+
+// TestLargeRequestOutlastsQuota has a request that needs more than is left of a minute's quota. All others fit, and end within seconds.
+func TestLargeRequestOutlastsQuota(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		var large atomic.Pointer[int64]
+		began := time.Now()
+		s := refusing(time.Second, func(r int64) bool {
+			large.CompareAndSwap(nil, &r)
+			return r == *large.Load() && time.Since(began) < time.Minute
+		})
+		if _, failures, _, err := callRange(t.Context(), t, 320, s, options{}); err != nil || len(failures) > 0 {
+			t.Errorf("the failures %q after %v: %v", failures, time.Since(began), err)
+		}
+	})
 }
 
 // TestThrottlingPausesAll has a service with a quota for each ten seconds. No call may arrive while it has asked for a pause.

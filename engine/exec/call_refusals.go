@@ -13,9 +13,9 @@ const (
 	fewCalls = 16
 	// persistent is the number of refusals from which a call makes room for untried ones, which show whether the service still works.
 	persistent = 3
-	// The least time for which an isolated call is retried after all others have ended. If the service has throttled other calls, the
-	// time outlasts a limit per minute.
-	minPatience, minPatienceIfThrottled = 5 * time.Second, 2 * time.Minute
+	// The least time for which an isolated call is retried after all others have ended. It outlasts a quota per minute, of which the
+	// others may have left too little for a large request.
+	minPatience, minPatienceIfThrottled = 65 * time.Second, 2 * time.Minute
 )
 
 // refusals tells a service that throttles all calls of a line from one that always refuses certain requests, such as those that are too

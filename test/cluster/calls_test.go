@@ -120,11 +120,18 @@ func TestRefusedRequestFailsAlone(t *testing.T) {
 	job, c, service, dir := plugin(t, "enrich"), sharedCluster(t), mockapi.Start(t), t.TempDir()
 	input, _ := mockapi.Input(t, 600)
 	var first atomic.Pointer[string]
+	var answered atomic.Int32
 	service.SetStatus(func(_ int, id string) int {
-		first.CompareAndSwap(nil, &id)
-		return map[bool]int{false: http.StatusOK, true: http.StatusTooManyRequests}[id == *first.Load()]
+		if first.CompareAndSwap(nil, &id); id == *first.Load() {
+			return http.StatusTooManyRequests
+		}
+		answered.Add(1)
+		return http.StatusOK
 	})
-	c.Run(t, 0, "submit", job, "--input", input, "--url", service.URL, "--rate", "400", noTimeout, "--output", dir+"/out", "--failed", dir+"/failed")
+	id := c.Detach(t, job, "--input", input, "--url", service.URL, "--rate", "400", noTimeout, "--output", dir+"/out", "--failed", dir+"/failed")
+	harness.Eventually(t, "the other requests to be answered", func() bool { return answered.Load() >= 599 })
+	service.SetRetryAfter("7200") // saves a minute of retries, and would fail the job if the request were not known to be at fault
+	c.Run(t, 0, "job", "wait", id)
 	results, failed := concatenated(t, dir+"/out"), concatenated(t, dir+"/failed")
 	if strings.Count(results, "\n") != 599 || strings.Count(failed, "\n") != 1 || !strings.Contains(failed, "keeps refusing this request") {
 		t.Errorf("%d results, and the failures %s", strings.Count(results, "\n"), failed)

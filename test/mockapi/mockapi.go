@@ -33,6 +33,7 @@ type Service struct {
 	calls          []Call
 	inFlight, peak int
 	status         func(n int, id string) int
+	retryAfter     string
 	holdFrom       int           // the number of the first call that waits for released
 	released       chan struct{} // nil if no call is held
 }
@@ -60,6 +61,9 @@ func (s *Service) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.peak = max(s.peak, s.inFlight); s.status != nil {
 		code = s.status(n, id)
 	}
+	if s.retryAfter != "" {
+		w.Header().Set("Retry-After", s.retryAfter)
+	}
 	s.mu.Unlock()
 	if held {
 		select {
@@ -80,6 +84,13 @@ func (s *Service) SetStatus(f func(n int, id string) int) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.status = f
+}
+
+// SetRetryAfter sets the header Retry-After of later responses.
+func (s *Service) SetRetryAfter(value string) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.retryAfter = value
 }
 
 // Hold makes the calls from the nth on, counted from 0, wait for Release.
