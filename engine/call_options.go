@@ -22,7 +22,7 @@ type CallOptions[T any] struct {
 	// Attempts is how often a call is made before it fails for good. The pauses begin at about 0.2 s and double, up to 30 s. Default: 6.
 	Attempts int
 	// MaxFailed is the share of the different requests that may fail for good, up to 1. If more do, the job fails, as soon as that is
-	// clear. Unless it is 1, the job also fails if all requests without a saved result do, except in a run that repeats an earlier one.
+	// clear. Unless it is 1, the job also fails if all requests without a saved result do and that looks like an outage: see docs/guide/calls.md.
 	// Default: 0.5 if the failures reach an output, and otherwise none.
 	MaxFailed float64
 

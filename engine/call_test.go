@@ -9,6 +9,7 @@ import (
 	"log/slog"
 	"maps"
 	"math/big"
+	"net/http"
 	"os"
 	"path/filepath"
 	"reflect"
@@ -25,6 +26,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
+	"fletch/engine/httpcall"
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
@@ -760,6 +762,26 @@ func TestReusedResultsHideNoOutage(t *testing.T) {
 		_, _, _, err := callRange(t.Context(), t, c.requests, s, opts)
 		if (err != nil) != c.fails || c.fails && !strings.Contains(err.Error(), "requests without a saved result have failed") {
 			t.Errorf("%s: %v", c.name, err)
+		}
+	}
+}
+
+// TestBadRequestsAreNoOutage has jobs whose input has grown by requests that all fail.
+func TestBadRequestsAreNoOutage(t *testing.T) {
+	for _, c := range []struct {
+		added  int64
+		status int
+		fails  bool
+	}{{1, 400, false}, {4, 403, false}, {5, 403, true}, {1, 401, true}, {20, 404, false}} {
+		opts := options{Name: "text", Saved: t.TempDir(), Tasks: 2}
+		if _, _, _, err := callRange(t.Context(), t, 30, new(service), opts); err != nil {
+			t.Fatal(err)
+		}
+		s := &service{fail: func(context.Context, int64, int) error {
+			return httpcall.Check(&http.Response{StatusCode: c.status, Body: http.NoBody})
+		}}
+		if _, _, _, err := callRange(t.Context(), t, 30+c.added, s, opts); (err != nil) != c.fails {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }

@@ -16,8 +16,9 @@ type CallError struct {
 	Err   error
 	Final bool          // there is no retry
 	After time.Duration // if it is positive, the service has asked for a pause
-	// Unauthorized says that the service has rejected the credentials, so the request is not to blame.
-	Unauthorized bool
+	// Unauthorized says that the service has rejected the credentials, so the request is not to blame. OfRequest says that the request is,
+	// so the service works.
+	Unauthorized, OfRequest bool
 }
 
 func (e *CallError) Error() string { return e.Err.Error() }

@@ -7,7 +7,7 @@ import (
 )
 
 // CallTally counts the different requests of one task. Its columns are part of the fingerprints of checkpoints and can't change. So each task
-// writes a second record, whose First is reuseRecord, with tally.reused in Requests and tally.repeated in Failed.
+// writes the other counts of a tally as further records, which have the count in Requests and a negative First.
 type CallTally struct {
 	Requests, Failed int64
 	// First is the number of the first request that has failed, and Error its error.
@@ -15,24 +15,43 @@ type CallTally struct {
 	Error string
 }
 
-const reuseRecord = -1
+// The values of First in these records.
+const (
+	reusedRecord = -1 - iota
+	explainedRecord
+	unauthorizedRecord
+)
+
+// minOutage is the number of failures from which an outage is more likely than a few bad requests.
+const minOutage = 5
 
 // tally counts different requests.
 type tally struct {
 	CallTally
-	reused   int64 // requests that had a saved result
-	repeated int64 // failures that an earlier run over the same input may have had too
+	reused       int64 // requests that had a saved result
+	explained    int64 // failures for which the request is to blame, or which an earlier run over the same input may have had too
+	unauthorized int64 // failures for which the credentials are to blame
 }
 
 func (a *tally) add(b CallTally) {
-	if b.First == reuseRecord {
-		a.reused, a.repeated = a.reused+b.Requests, a.repeated+b.Failed
-		return
+	switch b.First {
+	case reusedRecord:
+		a.reused += b.Requests
+	case explainedRecord:
+		a.explained += b.Requests
+	case unauthorizedRecord:
+		a.unauthorized += b.Requests
+	default:
+		if b.Failed > 0 && (a.Failed == 0 || b.First < a.First) {
+			a.First, a.Error = b.First, b.Error
+		}
+		a.Requests, a.Failed = a.Requests+b.Requests, a.Failed+b.Failed
 	}
-	if b.Failed > 0 && (a.Failed == 0 || b.First < a.First) {
-		a.First, a.Error = b.First, b.Error
-	}
-	a.Requests, a.Failed = a.Requests+b.Requests, a.Failed+b.Failed
+}
+
+// isOutage reports whether the service seems to have stopped working. Saved results don't show that it works.
+func (a *tally) isOutage() bool {
+	return a.Failed == a.Requests-a.reused && a.explained == 0 && (a.Failed >= minOutage || a.unauthorized == a.Failed)
 }
 
 // WriteTally returns the stream that counts outcomes.
@@ -48,14 +67,18 @@ func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
 			}
 		default:
 			all.add(CallTally{1, 1, o.number, errorText(o.err)})
-			if marked, ok := errors.AsType[*CallError](o.err); o.earlier && (!ok || !marked.Unauthorized) {
-				all.repeated++
+			switch marked, ok := errors.AsType[*CallError](o.err); {
+			case ok && marked.Unauthorized:
+				all.unauthorized++
+			case ok && marked.OfRequest || o.earlier: // a run that repeats another one calls only for the requests that have failed
+				all.explained++
 			}
 		}
 		return true
 	}, Finish: func() error {
-		reuse := CallTally{Requests: all.reused, Failed: all.repeated, First: reuseRecord}
-		return writeInner(t, c.Tally, port, c.Tallies, unsafe.Pointer(&all.CallTally), unsafe.Pointer(&reuse))
+		count := func(record, n int64) unsafe.Pointer { return unsafe.Pointer(&CallTally{Requests: n, First: record}) }
+		return writeInner(t, c.Tally, port, c.Tallies, unsafe.Pointer(&all.CallTally),
+			count(reusedRecord, all.reused), count(explainedRecord, all.explained), count(unauthorizedRecord, all.unauthorized))
 	}}
 }
 
@@ -70,8 +93,7 @@ func (c *Call) checkTally(t *Task) {
 	case all.Failed == 0:
 	case float64(all.Failed) > share*float64(all.Requests):
 		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %s", tooManyFailures(all.Failed, fmt.Sprint(all.Requests), share), all.Error)}))
-	case all.Failed == all.Requests-all.reused && all.repeated == 0 && share < 1:
-		// Saved results don't show that the service still works. But a run that repeats another one calls only for the requests that have failed.
+	case share < 1 && all.isOutage():
 		t.check(c.fatal(t, &OperatorError{Err: fmt.Errorf("all %d requests without a saved result have failed (if that is expected, set MaxFailed to 1); "+
 			"one of them with: %s", all.Failed, all.Error)}))
 	case !t.Sampled:

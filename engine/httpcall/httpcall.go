@@ -118,6 +118,8 @@ func Check(resp *http.Response) error {
 		return err
 	case code == http.StatusUnauthorized:
 		return &exec.CallError{Err: err, Final: true, Unauthorized: true}
+	case code == http.StatusNotFound || code == http.StatusGone || code == http.StatusUnprocessableEntity: // some services answer a bad key with 400
+		return &exec.CallError{Err: err, Final: true, OfRequest: true}
 	case code == http.StatusRequestTimeout || code == http.StatusTooEarly:
 		return err
 	case code/100 == 5 && code != http.StatusNotImplemented && code != http.StatusHTTPVersionNotSupported:
