@@ -204,7 +204,7 @@ linters:
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped]
+          allow: [fletch/internal/outage, fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:

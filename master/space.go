@@ -139,9 +139,9 @@ func (m *Master) tendDisk(ctx context.Context) {
 		if err := m.tidy(); err != nil {
 			problem = err.Error()
 		}
-		switch {
-		case problem == said:
-		case problem == "":
+		switch problem {
+		case said:
+		case "":
 			m.config.Log.Info("the disk has room again")
 		default:
 			m.config.Log.Warn(problem, "dir", m.config.Dir)

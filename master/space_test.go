@@ -186,7 +186,7 @@ func TestConcurrentUploads(t *testing.T) {
 		r, w := io.Pipe()
 		uploads.Go(func() {
 			errs[i] = m.putPlugin(t.Context(), sum, size, r)
-			r.CloseWithError(errTest) //nolint:errcheck // it never fails
+			r.CloseWithError(errTest)
 		})
 		if _, err := w.Write(data[:1]); err == nil {
 			rest = append(rest, func() error { _, err := w.Write(data[1:]); return errors.Join(err, w.Close()) })
@@ -258,7 +258,7 @@ func TestStartWithoutReserve(t *testing.T) {
 	log := filepath.Join(m.config.Dir, "raft", "log", "*.wal")
 	m.master.replica.Apply(t.Context(), state.Cleaned{Job: strings.Repeat("x", 2*mib)})
 	var files []string
-	eventually(t, "the log has a second file", func() bool { files, _ = filepath.Glob(log); return len(files) == 2 }) //nolint:errcheck // the pattern is valid
+	eventually(t, "the log has a second file", func() bool { files, _ = filepath.Glob(log); return len(files) == 2 })
 	m.stop()
 	if err := errors.Join(os.Truncate(files[1], 0), os.Remove(filepath.Join(m.config.Dir, "raft", "reserve"))); err != nil {
 		t.Fatal(err)

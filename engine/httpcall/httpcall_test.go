@@ -77,7 +77,7 @@ func TestConflict(t *testing.T) {
 		{"Accept", `{"code": "idempotency_key_in_use"}`, "in progress"},
 	} {
 		req := &http.Request{Header: http.Header{c.header: {"value"}}}
-		if got := handling(Check(&http.Response{StatusCode: 409, Request: req, Body: io.NopCloser(strings.NewReader(c.body))})); got != c.want {
+		if got := handling(Check(&http.Response{StatusCode: http.StatusConflict, Request: req, Body: io.NopCloser(strings.NewReader(c.body))})); got != c.want {
 			t.Errorf("%+v: %s", c, got)
 		}
 	}

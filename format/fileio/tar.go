@@ -79,7 +79,7 @@ func (a *tarArchive) header() (*tar.Header, error) {
 	// The end marker is two blocks of zeros, but some programs write only one. Added zeros must not complete anything else.
 	a.stream.zeros = tarBlockBytes
 	h, err := a.tar.Next()
-	if a.stream.zeros < tarBlockBytes && err != io.EOF { //nolint:errorlint // see unended
+	if a.stream.zeros < tarBlockBytes && err != io.EOF {
 		err = errTarCut
 	}
 	a.stream.zeros = 0

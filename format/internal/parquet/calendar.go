@@ -130,7 +130,7 @@ var fixedZone = regexp.MustCompile(`^(?:UTC|GMT|UT)?([+-])(\d\d?)(?::?(\d\d))?(?
 // javaZones has the common names that mean another zone to Java: its abbreviations, and zones that the time zone database has merged, although
 // some systems keep their own history.
 var javaZones = map[string]string{
-	"AET": "Australia/Sydney", "BET": "America/Sao_Paulo", "CST": "America/Chicago", "CTT": "Asia/Shanghai", "ECT": "Europe/Paris",
+	"AET": "Australia/Sydney", "BET": "America/Sao_Paulo", "CST": "America/Chicago", "CTT": "Asia/Shanghai", "ECT": "Europe/Paris", //nolint:misspell // Java's name
 	"IST": "Asia/Kolkata", "JST": "Asia/Tokyo", "PST": "America/Los_Angeles", "UT": "UTC", "Z": "UTC",
 
 	"Europe/Amsterdam": "Europe/Brussels", "Europe/Luxembourg": "Europe/Brussels", "Europe/Copenhagen": "Europe/Berlin", "Europe/Oslo": "Europe/Berlin",

@@ -97,7 +97,8 @@ func (in *Input) chooseMark(columns []*textColumn, delimiter byte, options *csvO
 	m := marksOf(columns)
 	hasPoints := func(c *textColumn) bool { return contains(c.known, ".") }
 	sure := m.commaIsSure(delimiter)
-	mark, guessed, unknown := byte('.'), []*textColumn(nil), []*textColumn(nil)
+	mark := byte('.')
+	var guessed, unknown []*textColumn
 	switch {
 	case len(m.commas) > len(m.points) && sure:
 		mark, guessed, unknown = ',', slices.Concat(m.either, m.dotted), m.points
