@@ -140,7 +140,7 @@ soak: ## Run the randomized tests for an hour, with a new seed: RUN=kills,failov
 	$(if $(filter schedules,$(RUNS)),go test ./test/sim -count=1 -timeout=0 -v -run='^TestSchedules$$' -schedules=10000)
 	$(if $(filter history,$(RUNS)),go test ./test/history -count=1 -timeout=0 -v -duration=10m)
 	$(if $(filter jobs,$(RUNS)),go test ./local -count=1 -timeout=0 -v -run='^TestRandom(Jobs|JobsQuarantine|Resume)$$' -jobs=200)
-	$(if $(filter upgrade,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback)$$' -release=e85ef1ec)
+	$(if $(filter upgrade,$(RUNS)),go test -tags=integration ./test/cluster -count=1 -timeout=0 -v -run='^Test(Upgrade|Rollback|EnvironmentAndLastRelease)$$' -release=e85ef1ec)
 	$(if $(filter properties,$(RUNS)),RAPID_CHECKS=1000 go test -count=1 -vet=off -timeout=0 \
 		$$(git grep -lE 'pgregory.net/rapid|fletch/test/seed' -- '*_test.go' ':!test' ':!bench' ':!local' | xargs dirname | sort -u | sed 's|^|./|'))
 

@@ -22,7 +22,8 @@ func TestPostgres(t *testing.T) { t.Run("postgres", postgresStorms) }
 const copiedRows = 100_000
 
 // A gate is a sequence, which no snapshot hides and no crash resets. While its value is 1, those who pass it wait. The gate "committing"
-// is inside the statement COMMIT, so the transaction succeeds even if its client is killed there.
+// is inside the statement COMMIT, so the transaction succeeds even if its client is killed there. The connector runs deferred triggers before
+// that statement, so one of them defers the gate again.
 var postgresSchema = []string{
 	"CREATE SEQUENCE reading", "CREATE SEQUENCE inserting", "CREATE SEQUENCE committing",
 	`CREATE FUNCTION pass(gate regclass) RETURNS bool LANGUAGE plpgsql AS
@@ -33,8 +34,12 @@ var postgresSchema = []string{
 	fmt.Sprintf("CREATE POLICY reading ON items USING (CASE WHEN id = %d THEN pass('reading') ELSE true END)", copiedRows*2/3),
 	"CREATE TABLE copied (LIKE items, CHECK (name <> 'refused'))",
 	"CREATE TRIGGER inserting AFTER INSERT ON copied EXECUTE FUNCTION hold()",
-	"CREATE CONSTRAINT TRIGGER committing AFTER INSERT ON copied INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION hold()",
-	"GRANT ALL ON items, copied, reading, inserting, committing TO public", "GRANT CREATE ON SCHEMA public TO public",
+	"CREATE TABLE commits ()",
+	"CREATE CONSTRAINT TRIGGER committing AFTER INSERT ON commits INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION hold()",
+	`CREATE FUNCTION defer() RETURNS trigger LANGUAGE plpgsql AS
+		'BEGIN SET CONSTRAINTS committing DEFERRED; INSERT INTO commits DEFAULT VALUES; RETURN NULL; END'`,
+	"CREATE CONSTRAINT TRIGGER deferring AFTER INSERT ON copied INITIALLY DEFERRED FOR EACH ROW WHEN (NEW.id = 1) EXECUTE FUNCTION defer()",
+	"GRANT ALL ON items, copied, commits, reading, inserting, committing TO public", "GRANT CREATE ON SCHEMA public TO public",
 }
 
 // copier is a cluster and a database, in one test.

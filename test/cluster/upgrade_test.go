@@ -15,10 +15,10 @@ import (
 	"fletch/test/harness"
 )
 
-// lastRelease is the commit of version 1.8.0.
-const lastRelease = "39442aeb"
+// The commits of versions 1.7.0 and 1.8.0. make soak tests the earlier one.
+const release17, lastRelease = "e85ef1ec", "39442aeb"
 
-var release = flag.String("release", lastRelease, "the commit that TestUpgrade and TestRollback start from")
+var release = flag.String("release", lastRelease, "the commit of the release that tests mix with this tree")
 
 // TestUpgrade is a rolling upgrade from the last release: one process after the other is shut down gracefully and started from this tree, the
 // workers first. Each time a job is half done, and it must end before the next process stops, so it waits for at most one restart. A second
