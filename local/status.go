@@ -14,8 +14,9 @@ import (
 // StatusEnv names the variable that holds the number of a file descriptor. Main writes to it what the parent process needs to know if this
 // process ends unexpectedly, such as by os.Exit in the job's code. Before the job runs, it writes a line "output" with the quoted path of
 // each output of files, and a line "connector" with the quoted name of each other one. Once it can be resumed, it writes a line
-// "checkpoints" with the quoted directory. Before it publishes the first one, it writes a line "publishing" with the job's ID. If an output is -, it writes a line
-// "printing" at that time. Just before it exits, it writes a line "ended" with the exit code.
+// "checkpoints" with the quoted directory. Before it publishes the first one, it writes a line "publishing" with the job's ID, and another without an
+// ID if the job is cancelled after its commit has rolled back. If an output is -, it writes a line "printing" before it publishes.
+// Just before it exits, it writes a line "ended" with the exit code.
 const StatusEnv = "FLETCH_STATUS_FD"
 
 // Status is what a process that called Main has reported.

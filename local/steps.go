@@ -3,6 +3,7 @@ package local
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -12,6 +13,7 @@ import (
 	"fletch/internal/backoff"
 	"fletch/internal/mask"
 	"fletch/internal/steps"
+	"fletch/internal/terminal"
 	"fletch/master/state"
 	"fletch/storage"
 )
@@ -97,7 +99,11 @@ func (p *prepared) retry(ctx context.Context, name string, timeout time.Duration
 		}
 		if cause := mask.Own().Text(steps.Cause(err).Error()); cause != shown && now.Sub(shownAt) >= warnEvery && ctx.Err() == nil {
 			shown, shownAt = cause, now
-			p.config.Log.Warn("could not "+name+", trying again", "for", until.Sub(now).Round(time.Second), "error", cause)
+			if left := until.Sub(now).Round(time.Second); p.config.progress != nil {
+				fmt.Fprintf(p.config.progress, "could not %s, trying again for %v: %s\n", name, left, terminal.Line(cause))
+			} else {
+				p.config.Log.Warn("could not "+name+", trying again", "for", left, "error", cause)
+			}
 		}
 		if pauses.Wait(ctx) != nil {
 			return interrupted(ctx, err)
@@ -160,6 +166,7 @@ func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
 		return err
 	})
 	if fault.ClassOf(err) == fault.Cancelled && l.tries.Uncommitted > 0 { // the last try has rolled back, so this is from interrupted
+		l.config.status.publishing("")
 		l.stepErr = err
 		return state.Cancel{Job: l.id, Reason: err.Error(), At: time.Now()}.AfterRollback()
 	}

@@ -38,7 +38,7 @@ func (b *blocker) lasts(ctx context.Context, in session) (is bool, err error) {
 	return is, err
 }
 
-// lockError is a lock timeout.
+// lockError is a lock timeout. Its text leaves out the server's error, which reads as if the job had failed.
 type lockError struct {
 	by    *blocker // nil if it is not known, as when there was no free connection to ask
 	cause error
@@ -46,9 +46,9 @@ type lockError struct {
 
 func (e *lockError) Error() string {
 	if e.by == nil {
-		return fmt.Sprintf("waiting for a lock of another session: %v", e.cause)
+		return "waiting for a lock of another session"
 	}
-	return fmt.Sprintf("waiting for a lock of %v: %v", e.by, e.cause)
+	return fmt.Sprintf("waiting for a lock of %v", e.by)
 }
 
 func (e *lockError) Unwrap() error { return e.cause }
