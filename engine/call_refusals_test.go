@@ -83,6 +83,28 @@ func TestRefusedRequestFailsSoon(t *testing.T) {
 	})
 }
 
+// TestRefusedRequestFailsSoonInRerun leaves only the refused request to call for. Saved results of another input are no evidence against it.
+func TestRefusedRequestFailsSoonInRerun(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := options{Name: "rerun", Saved: t.TempDir()}
+		run := func(requests int64) time.Duration {
+			began := time.Now()
+			_, failures, _, err := callRange(t.Context(), t, requests, refusing(time.Second, func(r int64) bool { return r >= 39 }), opts)
+			if err != nil || len(failures) != int(requests-39) {
+				t.Fatalf("the failures %q: %v", failures, err)
+			}
+			return time.Since(began)
+		}
+		run(40)
+		if took := run(40); took < time.Minute || took > 90*time.Second {
+			t.Errorf("the rerun took %v", took)
+		}
+		if took := run(41); took < 59*time.Minute {
+			t.Errorf("the run over another input took %v", took)
+		}
+	})
+}
+
 // TestLastRefusedRequestStallsNoOtherJob has a job without evidence, as on a worker that has only the bad request left.
 func TestLastRefusedRequestStallsNoOtherJob(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -62,8 +62,8 @@ type dispatcher struct {
 	room    int64 // the limit of bytes
 	result  *layout.Layout
 
-	compared, sameInput bool // see compareInput
-	warnedOfKeys        bool
+	sameInput    bool // see compareInput
+	warnedOfKeys bool
 
 	// The goroutines of the calls use the rest.
 	saver    *saver           // nil if no results are saved
@@ -115,6 +115,9 @@ func (d *dispatcher) run() (err error) {
 		}
 		t.Share.Give(d.bytes)
 	}()
+	if err := d.compareInput(); err != nil {
+		return err
+	}
 	watch := time.AfterFunc(watchEvery, d.inbox.wake)
 	defer watch.Stop()
 	for watched := d.began; ; {
@@ -219,9 +222,6 @@ func (d *dispatcher) finish(c *call) error {
 	}
 	if c.err != nil {
 		if err := d.tolerate(c); err != nil {
-			return err
-		}
-		if err := d.compareInput(); err != nil {
 			return err
 		}
 		d.warnOfPanic(c.err)

@@ -27,14 +27,16 @@ func (d *dispatcher) tolerate(c *call) error {
 	return nil
 }
 
-// compareInput finds out whether an earlier run had the same input. Only a task with failures needs to know.
+// compareInput finds out whether an earlier run had the same input. Only a task with calls needs to know.
 func (d *dispatcher) compareInput() error {
-	if d.saver == nil || d.compared {
+	if d.saver == nil || d.next == nil {
 		return nil
 	}
 	t := d.task
 	isNew, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (bool, error) { return d.saver.store.IsNew(t.Context, d.numbers.digest) }))
-	d.compared, d.sameInput = true, !isNew
+	if d.sameInput = err == nil && !isNew; d.sameInput && !t.Calls.marked.Load() { // otherwise the marker may be that of this run
+		t.Calls.rerun.Store(true)
+	}
 	return t.withOperator(err)
 }
 

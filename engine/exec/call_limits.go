@@ -195,10 +195,12 @@ func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
 
 // pause handles a call's refusal, usually by pausing all calls that share its limits. It returns for how long the call has to wait by itself
 // instead, or an error if waiting is no longer worthwhile.
-func (d *dispatcher) pause(l *callLimits, pause time.Duration, err error) (alone time.Duration, _ error) {
-	v := l.line.refusals.judge(&l.refused, refusal{
-		now: time.Now(), pause: pause, calls: int(l.line.users.Load()), drained: d.drained.Load(), stalled: d.stalled.Load(),
-	})
+func (d *dispatcher) pause(c *call, l *callLimits, pause time.Duration, err error) (alone time.Duration, _ error) {
+	f := refusal{now: time.Now(), pause: pause, calls: int(l.line.users.Load()), drained: d.drained.Load(), stalled: d.stalled.Load()}
+	if d.task.Calls.rerun.Load() && l.line.turns == nil { // the saved results may be those of other keys
+		f.saved = d.task.Calls.reused.Load()
+	}
+	v := l.line.refusals.judge(&l.refused, f)
 	if l.refused.count == persistent {
 		d.refused.Add(1)
 	}
@@ -214,7 +216,9 @@ func (d *dispatcher) pause(l *callLimits, pause time.Duration, err error) (alone
 		return 0, err
 	}
 	if d.task.Calls.pauseLogged.due() {
-		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", pause, "error", errorText(err), "alone", v == waitAlone)
+		refused, failsIn := l.line.refusals.outlook(&l.refused, f.now)
+		d.task.Log.Info("the service has asked for a pause", "calls", d.Name, "pause", pause, "error", errorText(err), "alone", v == waitAlone,
+			"request", beginning(textOf(d.request.Interface(c.requests.First))), "refused_calls", refused, "fails_in", failsIn.Round(time.Second))
 	}
 	if v == waitAlone {
 		return pause, nil

@@ -1,6 +1,7 @@
 package exec
 
 import (
+	"cmp"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -24,6 +25,8 @@ const (
 // A call gets a strike for its first refusal, and for each later one if another call has succeeded in between. Throttling causes strikes too,
 // so a call is isolated only once it has twice as many as any call that has succeeded in the end. An isolated call pauses no others. It fails
 // only after the others have ended, because a large request may need a quota that they keep using.
+//
+// In a rerun, the calls that would have been the evidence have saved results. These count as having overtaken the few calls that are left.
 type refusals struct {
 	inFlight atomic.Int64
 
@@ -31,6 +34,7 @@ type refusals struct {
 		sync.Mutex
 		successes     int64
 		refused       int64     // calls that were refused at least once
+		waiting       int       // those of them that have not ended
 		isolated      int       // calls that are isolated now
 		silentSince   time.Time // since when all attempts were refused; zero if the latest one was not
 		mostOvertaken int64     // of any isolated call
@@ -50,6 +54,7 @@ type refusedCall struct {
 	// The line's counts at the first refusal. Calls in flight count as successes, because they began too early to be evidence.
 	successesBefore, refusedBefore int64
 	overtaken                      int64 // by how many successes, at the latest refusal
+	saved                          int64 // see refusal; zero unless the call is one of a few that are left
 	inSilence                      int   // refusals since overtaken has last risen
 }
 
@@ -60,6 +65,7 @@ type refusal struct {
 	calls int // of the line that have not ended
 	// drained says that the task has started all its calls, and stalled that it can't start one for this or another reason.
 	drained, stalled bool
+	saved            int64 // results of an earlier run over the same input
 }
 
 // verdict is what follows from a refusal.
@@ -79,6 +85,9 @@ func (r *refusals) judge(c *refusedCall, f refusal) verdict {
 	defer r.mu.Unlock()
 	if r.mu.silentSince.IsZero() {
 		r.mu.silentSince = f.now
+	}
+	if c.saved = 0; f.drained && f.calls <= fewCalls && c.count >= persistent && f.pause <= ratelimit.MaxPause {
+		c.saved = f.saved
 	}
 	r.countLocked(c, f.now)
 	c.asked += min(f.pause, 2*ratelimit.MaxPause)
@@ -102,6 +111,7 @@ func (r *refusals) judge(c *refusedCall, f refusal) verdict {
 func (r *refusals) countLocked(c *refusedCall, now time.Time) {
 	if c.count++; c.count == 1 {
 		r.mu.refused++
+		r.mu.waiting++
 		c.first, c.strikes, c.successesBefore, c.refusedBefore = now, 1, r.mu.successes+r.inFlight.Load(), r.mu.refused
 	}
 	if overtaken := r.mu.successes - c.successesBefore; overtaken > c.overtaken {
@@ -112,7 +122,7 @@ func (r *refusals) countLocked(c *refusedCall, now time.Time) {
 	if 8*(r.mu.refused-c.refusedBefore) > c.overtaken { // so many others are refused that throttling may just have begun
 		enough += 2
 	}
-	if r.isolateLocked(c, c.strikes >= enough); c.isolated {
+	if r.isolateLocked(c, c.strikes >= enough || c.saved > 0); c.isolated {
 		r.mu.mostOvertaken = max(r.mu.mostOvertaken, c.overtaken)
 	}
 }
@@ -133,8 +143,20 @@ func (r *refusals) patienceLocked(c *refusedCall) time.Duration {
 	if r.mu.mostStrikes > 0 {
 		least, overtaken = minPatienceIfThrottled, c.overtaken
 	}
-	n := time.Duration(1 + overtaken)
+	n := time.Duration(1 + overtaken + c.saved)
 	return max(least, 4*r.mu.longestSilence, ratelimit.MaxPause/n/n)
+}
+
+// outlook returns how many calls are being refused, and about when c fails if the service answers no call until then.
+func (r *refusals) outlook(c *refusedCall, now time.Time) (refused int, failsIn time.Duration) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	patience := ratelimit.MaxPause
+	if c.isolated {
+		patience = min(patience, r.patienceLocked(c))
+	}
+	silence := now.Sub(cmp.Or(r.mu.silentSince, now))
+	return r.mu.waiting, max(0, min(patience-silence, ratelimit.MaxPause-c.asked))
 }
 
 // answered records an attempt that the service has not refused.
@@ -153,9 +175,10 @@ func (r *refusals) answered(c *refusedCall, succeeded bool) {
 
 // forget is called when a call has ended.
 func (r *refusals) forget(c *refusedCall) {
-	if c.isolated {
+	if c.count > 0 {
 		r.mu.Lock()
 		defer r.mu.Unlock()
+		r.mu.waiting--
 		r.isolateLocked(c, false)
 	}
 }

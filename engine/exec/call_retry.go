@@ -114,7 +114,7 @@ func (d *dispatcher) attempt(c *call, limits *callLimits) (alone time.Duration, 
 	defer d.task.Calls.unsaved.Add(-1)
 	err = d.invoke(c, limits.line)
 	if refusal, ok := errors.AsType[*CallError](err); ok && !refusal.Final {
-		alone, err = d.pause(limits, refusal.After, err)
+		alone, err = d.pause(c, limits, refusal.After, err)
 		return alone, err == nil, err
 	}
 	if limits.line.refusals.answered(&limits.refused, err == nil); err == nil {

@@ -127,6 +127,7 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 			case found:
 				if first {
 					t.Calls.begun.Add(1)
+					t.Calls.reused.Add(1)
 				}
 				t.Progress.Calls.Reused.Add(1)
 				x.pass(outcome{number: number, first: first, earlier: true, result: result})

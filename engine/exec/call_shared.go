@@ -21,6 +21,8 @@ type SharedCalls struct {
 	begun, failed atomic.Int64
 	unsaved       atomic.Int64 // calls that have begun, and have neither failed nor given their results to a saver
 	marked        atomic.Bool  // a task has called SavedStore.MarkAnswered
+	reused        atomic.Int64 // different requests that had a saved result
+	rerun         atomic.Bool  // an earlier run had the same input
 
 	retryLogged, pauseLogged logThrottle
 
