@@ -20,7 +20,12 @@ func (a *analysis) calls() (list []*report.Advice) {
 		started, waited := float64(max(c.Started, 1)), float64(c.LimitWaitNanos)/1e3
 		limited := waited > matters*elapsed*min(float64(concurrency), started)
 		retries := float64(c.Retried) > matters*started
-		if limited {
+		switch {
+		case limited && c.Retried > 0: // each pause ends in a retry, and the counts don't tell pauses from limits
+			list = append(list, say("limit", f.ID, 0, "The calls of stage %d wait %s on average, for pauses that the service asked for or for a rate limit. "+
+				"More concurrency or more workers will not help. If the job's log shows pauses, the service refuses calls, and a higher limit will not help either. "+
+				"Otherwise raise the limit if the service allows it.", f.ID, duration(waited/started)))
+		case limited:
 			list = append(list, say("limit", f.ID, 0, "A rate limit bounds the calls of stage %d to %s: a call waits %s on average for a limit, or for a pause "+
 				"that the service asked for. More concurrency or more workers will not help. Raise the limit if the service allows it, or run fewer jobs that share it.",
 				f.ID, callRate(c, elapsed), duration(waited/started)))
