@@ -2,6 +2,7 @@ package look
 
 import (
 	"fmt"
+	"go/format"
 	"regexp"
 	"slices"
 	"strings"
@@ -182,5 +183,12 @@ func TestWithFlags(t *testing.T) {
 		if got := withFlags(message); got != want {
 			t.Errorf("got  %s\nwant %s", got, want)
 		}
+	}
+}
+
+func TestCommentSurvivesGofmt(t *testing.T) {
+	code, err := format.Source([]byte("package p\n\n" + comment("Give --escape ''.") + "type Record struct{}\n"))
+	if err != nil || !strings.Contains(string(code), `--escape "".`) {
+		t.Errorf("%s: %v", code, err)
 	}
 }

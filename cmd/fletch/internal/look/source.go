@@ -168,6 +168,7 @@ func (in *Input) Basis() string {
 // comment returns a text as the lines of a comment.
 func comment(text string) string {
 	const width = 120
+	text = strings.ReplaceAll(text, " ''", ` ""`) // gofmt turns two apostrophes in a doc comment into a typographic quote
 	out, line := "", "//"
 	for word := range strings.FieldsSeq(escape(text)) {
 		if len(line)+len(word) > width && len(line) > len("//") {
