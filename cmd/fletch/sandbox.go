@@ -44,7 +44,7 @@ func landlockHides(version int) string {
 	if version < confine.LandlockSignals {
 		text += " and kill other processes"
 	}
-	return text
+	return text + "; they can't create entries directly in a directory above the worker's files, so put outputs and saved results in an existing subdirectory"
 }
 
 // checkSandbox finds out how a worker would confine jobs on this machine. It returns what the sandbox hides if that is Landlock, or why there is none.

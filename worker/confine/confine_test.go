@@ -428,6 +428,15 @@ func TestPossible(t *testing.T) {
 	}
 }
 
+func TestExplainReplacesAdvice(t *testing.T) {
+	t.Setenv(hiddenVariable, "/no-such-data/worker")
+	denied := &fs.PathError{Op: "mkdir", Path: "/no-such-data/saved", Err: syscall.EACCES}
+	text := Explain(fmt.Errorf("the job may not read and write it: grant the permission, or name another directory: %w", denied)).Error()
+	if !strings.HasPrefix(text, "the job may not read and write it: mkdir ") || !strings.Contains(text, "use a subdirectory") {
+		t.Error(text)
+	}
+}
+
 func TestExplain(t *testing.T) {
 	if err := Explain(&fs.PathError{Op: "open", Path: "/tmp/file", Err: syscall.EROFS}); !strings.Contains(err.Error(), "TMPDIR") {
 		t.Errorf("a read-only /tmp: %v", err)

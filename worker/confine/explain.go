@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -24,14 +25,29 @@ func Explain(err error) error {
 		return fmt.Errorf("%w: a job's temporary files belong in TMPDIR, which os.TempDir returns", err)
 	case errors.Is(err, fs.ErrNotExist), errors.Is(err, fs.ErrPermission), errors.Is(err, unix.EROFS):
 		if dir := hiddenAbove(path.Path); dir != "" {
-			return fmt.Errorf("%w: Fletch hides %s from jobs", err, dir)
+			return &deniedError{err, fmt.Sprintf("Fletch hides %s from jobs", dir)}
 		}
 		if why := explainLandlock(path.Path); why != "" && errors.Is(err, fs.ErrPermission) {
-			return fmt.Errorf("%w: %s", err, why)
+			return &deniedError{err, why}
 		}
 	}
 	return err
 }
+
+// deniedError is an error that the sandbox has caused.
+type deniedError struct {
+	err error
+	why string
+}
+
+// permissionAdvice matches the advice of package storage for a denied access. No permission overrides the sandbox.
+var permissionAdvice = regexp.MustCompile(`: grant the permission[^:]*`)
+
+func (e *deniedError) Error() string {
+	return permissionAdvice.ReplaceAllString(e.err.Error(), "") + ": " + e.why
+}
+
+func (e *deniedError) Unwrap() error { return e.err }
 
 // hiddenAbove returns the hidden directory that a path is in, or an empty string.
 func hiddenAbove(path string) string {
