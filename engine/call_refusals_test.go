@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"log/slog"
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -14,6 +15,7 @@ import (
 	"time"
 
 	"fletch/engine"
+	"fletch/local"
 )
 
 var errTooMany = errors.New("too many requests")
@@ -193,6 +195,20 @@ func TestThrottlingPausesAll(t *testing.T) {
 		}}
 		if _, failures, _, err := callRange(t.Context(), t, 1000, s, options{Limits: limited(t, 100)}); err != nil || len(failures) > 0 || early > 0 {
 			t.Errorf("%d calls during pauses, and the failures %q: %v", early, failures, err)
+		}
+	})
+}
+
+func TestLogNamesRefusedRequest(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		job, s := engine.NewJob("calls"), refusing(time.Second, func(int64) bool { return true })
+		got, _ := engine.Call(engine.Range(job, 13, 14), s.call, options{MaxFailed: 1})
+		var log strings.Builder
+		if _, err := local.CollectWith(t.Context(), got, local.Config{Log: slog.New(slog.NewTextHandler(&log, nil))}); err != nil {
+			t.Fatal(err)
+		}
+		if !strings.Contains(log.String(), "request=13 refused_calls=1 fails_in=59m59s") {
+			t.Errorf("the log is %.500s", &log)
 		}
 	})
 }
