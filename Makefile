@@ -16,7 +16,7 @@ export AWS_EC2_METADATA_DISABLED := true
 export NO_GCE_CHECK := true
 
 MODULES := . bench test/released test/browser
-LINTER = go tool -modfile=$(CURDIR)/tools/go.mod golangci-lint
+LINTER = GOMEMLIMIT=6GiB $(GO) tool -modfile=$(CURDIR)/tools/go.mod golangci-lint
 
 FUZZTIME ?= 10s
 SIZE     ?= 1GB
@@ -28,7 +28,7 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-integration race race-core safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
+.PHONY: help example build install uninstall dist image fmt lint test test-integration test-bench race race-core safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -74,7 +74,7 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 		{ echo 'state, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # Randomized tests get a fixed seed, so that they fail only because of a change.
-test test-integration race race-core safeguards: export RAPID_SEED ?= 1
+test test-integration test-bench race race-core safeguards: export RAPID_SEED ?= 1
 
 # lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
 # and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.
@@ -88,19 +88,37 @@ test: ## Run the quick tests, which need only Go, gcc, make and git
 # The files with this tag. Some share their package with quick tests, so their tests are selected by name.
 INTEGRATION = $(shell grep -rl --include='*_test.go' --exclude-dir=bench '^//go:build integration' .)
 
+# The names of the tests in some files, as a pattern for -run.
+TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
+
+# A package here runs whole clusters, so each gets a core, and the longest start first.
 test-integration: ## Run the tests that break clusters, or need a browser, Python or a server; installs what is missing
 	test/install-tools.sh
-	@$(TEST) -tags=integration -run "^($$(grep -ohP '^func \KTest\w+' $(INTEGRATION) | sort -u | paste -sd'|'))$$" $(sort $(dir $(INTEGRATION)))
-	for module in bench test/browser; do (cd $$module && $(TEST) -tags=integration ./...); done
+	@$(TEST) -p=$$(nproc) -tags=integration -run $(call TESTS_IN,$(INTEGRATION)) ./test/chaos ./test/cluster $(sort $(dir $(INTEGRATION)))
+	cd bench && $(TEST) -tags=integration -skip=$(CONTESTS) ./...
+	cd test/browser && $(TEST) -tags=integration ./...
+
+# These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
+CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount)$$'
+
+test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
+	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...
+
+race race-core: export GORACE := atexit_sleep_ms=0
 
 race: ## Run the tests of the main module with the race detector; needs what test-integration needs
 	$(TEST) -race -tags=integration -timeout=2h ./...
 
+# The detector makes tests that mostly move bytes ten times slower. make race has them.
+BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$'
+
 race-core: ## Run the tests of the concurrent core with the race detector
-	$(TEST) -race ./engine/coro ./engine/budget ./shuffle/... ./worker ./worker/attempt ./master ./master/replica ./client ./serve ./internal/queue
+	RAPID_CHECKS=20 $(TEST) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client ./serve \
+		./internal/queue ./internal/ratelimit ./internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
+	@$(TEST) -race -run $(call TESTS_IN,engine/call*_test.go) ./engine
 
 safeguards: ## Show for each safeguard which test fails without it
-	go test -tags=integration -count=1 -v ./test/safeguards -all
+	go test -tags=integration -count=1 -v -timeout=30m ./test/safeguards -switch
 
 libraries: ## Build and run a plugin that imports the latest versions of popular libraries
 	go test -tags=integration,libraries -count=1 -vet=off -timeout=30m ./test/cli -run='^TestLibraries$$'
@@ -154,7 +172,7 @@ generate: ## Generate code
 # The sums of all files, tracked or not, tell what generate changes, whatever else is uncommitted.
 SUMS = git ls-files -z --cached --others --exclude-standard | sort -zu | xargs -0 sha256sum 2>/dev/null || true
 
-check: lint ## Run lint, generate, test, test-integration and race-core; what has to pass before a commit
+check: lint ## Run what continuous integration runs, and generate, test-bench and safeguards
 	before=$$($(SUMS)); $(MAKE) generate; \
 	diff <(echo "$$before") <($(SUMS)) || { echo 'generated code was out of date: commit what changed'; exit 1; }
-	$(MAKE) test test-integration race-core
+	$(MAKE) test test-integration race-core test-bench safeguards

@@ -4,6 +4,7 @@
 package cluster
 
 import (
+	"runtime"
 	"testing"
 
 	"fletch/test/harness"
@@ -14,8 +15,8 @@ const submitter = "UNRULY_SUBMITTER"
 
 var fletch = harness.New(append([]string{submitter + "=1"}, harness.Patient...)...)
 
-// TestMain runs more tests at once than there are cores, because they mostly wait for processes.
-func TestMain(m *testing.M) { fletch.Main(m, 8) }
+// TestMain runs more tests at once than there are cores, because they wait for processes half of the time.
+func TestMain(m *testing.M) { fletch.Main(m, min(2*runtime.GOMAXPROCS(0), 8)) }
 
 // size is the size of the clusters.
 var size = harness.Size{Masters: 3, Workers: 2, Memory: "1GiB", Slots: 8}

@@ -113,7 +113,9 @@ func BuildFletch(path string, flags ...string) error {
 
 func buildFletch(sources, path string, flags ...string) error {
 	args := slices.Concat([]string{"-C", sources, "run", "-exec=cp", "-ldflags=-s -w"}, flags, []string{"fletch/cmd/fletch", path})
-	if out, err := exec.Command("go", args...).CombinedOutput(); err != nil { //nolint:noctx // go test has a deadline
+	cmd := exec.Command("go", args...) //nolint:noctx // go test has a deadline
+	cmd.Env = append(os.Environ(), "GOGC=400")
+	if out, err := cmd.CombinedOutput(); err != nil {
 		return fmt.Errorf("build fletch: %w\n%s", err, out)
 	}
 	return nil

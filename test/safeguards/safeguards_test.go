@@ -37,18 +37,20 @@ type file struct {
 	safeguards []safeguard
 }
 
-var all = flag.Bool("all", false, "switch off also the safeguards whose tests take long to fail")
+var switchOff = flag.Bool("switch", false, "switch each safeguard off, which takes minutes; otherwise only check that it is still in its file")
 
 func TestEachSafeguardIsNeeded(t *testing.T) {
-	table := quick
-	if *all {
-		table = slices.Concat(quick, slow)
-	}
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)
 	}
 	b := binaries{root: root, dir: t.TempDir()}
+	if !*switchOff {
+		if _, err := overlay(root, b.dir, table); err != nil {
+			t.Error(err)
+		}
+		return
+	}
 	if err := b.build(t.Context(), table); err != nil {
 		t.Fatal(err)
 	}

@@ -2,8 +2,7 @@
 
 package safeguards
 
-// quick has the safeguards with quick tests.
-var quick = []file{
+var table = []file{
 	{"master/state/fence.go", []safeguard{
 		{"an attempt of a replaced stage attempt", `case «id.StageAttempt != t.StageAttempt»:`, "false", "TestScripts/fencing"},
 		{"a second winner", `case «t.Committed»:`, "false", "TestScripts/fencing"},
@@ -267,10 +266,6 @@ var quick = []file{
 		{"a copy of a worker's restart state", `if «state.Fingerprint != here» {`, "false", "TestInvalidRestartState/copied_directory"},
 		{"an output that was cut after the shutdown", `if «info.Size() != bytes» {`, "false", "TestInvalidRestartState/output_cut"},
 	}},
-}
-
-// slow has the safeguards whose tests wait for a long time before they fail, or whose packages quick does not build.
-var slow = []file{
 	{"engine/plan/reuse.go", []safeguard{
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},

@@ -13,7 +13,7 @@ func tool(t testing.TB, name string) string {
 	t.Helper()
 	// Modules that replace this one may start the server, too.
 	root := output(t, "go", "list", "-m", "-f", "{{.Dir}}", "fletch")
-	return output(t, "go", "tool", "-modfile="+filepath.Join(root, "tools", name, "go.mod"), "-n", name)
+	return output(t, "env", "GOGC=400", "go", "tool", "-modfile="+filepath.Join(root, "tools", name, "go.mod"), "-n", name)
 }
 
 // output returns what a command prints, without what it says about its work, such as downloads.
