@@ -66,7 +66,7 @@ func inTurn(ctx context.Context, c Config, all ...measurement) (rows []report.Ro
 	return rows, nil
 }
 
-// headline measures what the README shows. Its two joins are the best and the worst of the ten, compared with the fastest peer.
+// headline measures what the README shows. The join from Parquet is the worst of the ten, compared with the fastest peer.
 func headline(ctx context.Context, c Config) ([]report.Row, error) {
 	return inTurn(ctx, c, tpchPeers, wordCount, sortInMemory,
 		fromCSV.groupByNumber(5), fromParquet.groupByNumber(5), fromCSV.joinNumber(5), fromParquet.joinNumber(5))
