@@ -113,9 +113,8 @@ race: ## Run the tests of the main module with the race detector; needs what tes
 BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$'
 
 race-core: ## Run the tests of the concurrent core with the race detector
-	RAPID_CHECKS=20 $(TEST) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client ./serve \
+	$(TEST) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client ./serve \
 		./internal/queue ./internal/ratelimit ./internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
-	@$(TEST) -race -run $(call TESTS_IN,engine/call*_test.go) ./engine
 
 safeguards: ## Show for each safeguard which test fails without it
 	go test -tags=integration -count=1 -v -timeout=30m ./test/safeguards -switch
