@@ -77,6 +77,9 @@ type usage struct {
 // growth returns how much the log grows between two snapshots.
 func (u usage) growth() int64 { return max(defaultLimits.bytes, u.state) }
 
+// tight reports whether the log depends on its reserve, which has no space for entries that a snapshot has replaced.
+func (u usage) tight() bool { return u.Room() < u.growth()+2*segmentBytes }
+
 // wanted returns the size of a full reserve. It shrinks as the log grows, so that the sum stays the same.
 func (u usage) wanted() int64 {
 	log := u.growth() + 2*segmentBytes         // the first file is partly obsolete, and the last one partly empty

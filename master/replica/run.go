@@ -55,7 +55,7 @@ func (r *Replica) serve(ctx context.Context, n *node) error {
 	defer cancel()
 	var work sync.WaitGroup
 	work.Go(func() {
-		r.committer.run(inner, n.raft, func(f raft.Future) error {
+		r.committer.run(inner, n.raft, r.awaitSnapshot, func(f raft.Future) error {
 			return r.ask(context.WithoutCancel(ctx), func(*raft.Raft) raft.Future { return f })
 		})
 	})
@@ -115,17 +115,32 @@ func (r *Replica) takeSnapshots(ctx context.Context) {
 func (r *Replica) takeSnapshot(ctx context.Context) bool {
 	err := r.ask(ctx, func(running *raft.Raft) raft.Future {
 		config := running.ReloadableConfig()
-		config.TrailingLogs = r.machine.growth.trailing()
+		config.TrailingLogs = r.machine.growth.trailing(r.config.reserve.measure().tight())
 		if err := running.ReloadConfig(config); err != nil {
 			r.config.Log.Warn("could not set how many entries the log keeps", "why", err)
 		}
 		return running.Snapshot()
 	})
-	if err == nil || errors.Is(err, raft.ErrNothingNewToSnapshot) || ctx.Err() != nil {
-		return true
+	taken := err == nil || errors.Is(err, raft.ErrNothingNewToSnapshot) || ctx.Err() != nil
+	r.machine.growth.tried(taken)
+	if !taken {
+		r.config.Log.Warn("could not write a snapshot of the state, so the log keeps growing", "why", err)
 	}
-	r.config.Log.Warn("could not write a snapshot of the state, so the log keeps growing", "why", err)
-	return false
+	return taken
+}
+
+// awaitSnapshot holds back new entries while a snapshot is due on a nearly full disk. Otherwise a burst could use up the reserve first, and
+// raft-wal removes no file while it waits for the space of the next one.
+func (r *Replica) awaitSnapshot(ctx context.Context) {
+	written := r.machine.growth.writing()
+	if written == nil || !r.config.reserve.measure().tight() {
+		return
+	}
+	select {
+	case <-written:
+	case <-ctx.Done():
+	case <-time.After(r.config.WriteDeadline):
+	}
 }
 
 // withAdvice adds to an error what an operator can do.

@@ -25,6 +25,9 @@ type growth struct {
 		bytes, entries int64
 		last           int64 // bytes of the last snapshot
 		compact        bool  // the next snapshot is to free as much of the log as possible
+
+		writing chan struct{} // nil unless a snapshot is due or being written; closed by tried
+		failing bool          // the last try has failed
 	}
 }
 
@@ -39,7 +42,7 @@ func (g *growth) add(bytes int) {
 	if g.mu.bytes < max(g.limits.bytes, g.mu.last) && g.mu.entries < g.limits.entries {
 		return
 	}
-	g.signal()
+	g.signalLocked()
 }
 
 // compact asks for a snapshot that replaces the whole log, unless nothing was applied since the last one.
@@ -48,22 +51,43 @@ func (g *growth) compact() {
 	defer g.mu.Unlock()
 	if g.mu.entries > 0 {
 		g.mu.compact = true
-		g.signal()
+		g.signalLocked()
 	}
 }
 
-func (g *growth) signal() {
+func (g *growth) signalLocked() {
+	if g.mu.writing == nil && !g.mu.failing {
+		g.mu.writing = make(chan struct{})
+	}
 	select {
 	case g.due <- struct{}{}:
 	default:
 	}
 }
 
-// trailing returns how many entries the log is to keep before the next snapshot.
-func (g *growth) trailing() uint64 {
+// writing returns a channel that is closed when the snapshot that is due has shortened the log, or has failed. It is nil if none is due, and
+// while snapshots fail.
+func (g *growth) writing() <-chan struct{} {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.mu.compact {
+	return g.mu.writing
+}
+
+// tried follows each try to take a snapshot.
+func (g *growth) tried(succeeded bool) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mu.writing != nil {
+		close(g.mu.writing)
+	}
+	g.mu.writing, g.mu.failing = nil, !succeeded
+}
+
+// trailing returns how many entries the log is to keep before the next snapshot. See usage.tight.
+func (g *growth) trailing(tight bool) uint64 {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	if g.mu.compact || tight {
 		return 1 // without any, raft-wal creates a file before it removes the others
 	}
 	return g.limits.trailing
