@@ -30,12 +30,12 @@ type Source[T, S any] struct {
 	// Read passes the records of a split to emit, and stops at emit's first error. emit copies the record, and is not safe for concurrent use.
 	//
 	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost. That
-	// also holds after Release, because a job that loses a worker may have to read a split again.
+	// also holds after the context of Plan has ended, because a job that loses a worker may have to read a split again.
 	Read func(ctx context.Context, split S, emit func(T) error) error
 
-	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, after the plan's
-	// context has ended, unless that process is killed. At the end of a job on a cluster, it has about a second. Its error is only logged.
-	// Release may be nil.
+	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, when the job
+	// has ended or the plan is lost, unless that process is killed. It has about a second on a cluster, and its error is only logged. Release
+	// may be nil.
 	Release func(ctx context.Context, splits []S) error
 
 	// Concurrency is the most calls of Read that run at once in the whole job. Zero means one for each free slot.

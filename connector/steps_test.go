@@ -102,32 +102,40 @@ func TestRolledBackStepsAreRepeated(t *testing.T) {
 	d.want(t, 10, 0)
 }
 
-// The commit waits for the release, so the job would never end if it kept its plan.
+// The commit waits for the end of the plan's context, so the job would never end if that lasted. Release has to wait for the job's end,
+// because a connector may delete there what Read needs.
 func TestPlanEndsWithItsStages(t *testing.T) {
 	for _, sorted := range []bool{false, true} {
 		source, d := numbers(20_000, 6), &table{}
-		sink, read := d.sink(), source.Read
-		commit, released := sink.Commit, make(chan struct{})
-		var ended atomic.Bool
-		source.Release = func(context.Context, []span) error {
-			ended.Store(true)
-			close(released)
-			return nil
+		sink, plan, read := d.sink(), source.Plan, source.Read
+		commit := sink.Commit
+		var lasting context.Context
+		var committed, released atomic.Bool
+		source.Plan = func(ctx context.Context) ([]connector.Split[span], error) {
+			lasting = ctx
+			return plan(ctx)
 		}
 		source.Read = func(ctx context.Context, s span, emit func(row) error) error {
 			err := read(ctx, s, emit)
-			if ended.Load() {
-				t.Error("a split is read after the release")
+			if lasting.Err() != nil {
+				t.Error("the plan has ended while a split is read")
 			}
 			return err
 		}
 		sink.Commit = func(ctx context.Context, id string, receipts []string) error {
-			<-released
+			<-lasting.Done()
+			defer committed.Store(true)
 			return commit(ctx, id, receipts)
+		}
+		source.Release = func(context.Context, []span) error {
+			released.Store(committed.Load())
+			return nil
 		}
 		if err := run(t.Context(), source, sink, sorted); err != nil {
 			t.Fatal(err)
 		}
-		d.want(t, 20_000, 0)
+		if d.want(t, 20_000, 0); !released.Load() {
+			t.Error("Release was not called after the commit")
+		}
 	}
 }

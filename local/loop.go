@@ -45,9 +45,7 @@ type loop struct {
 	history advice.History
 	logged  map[string]bool // the texts of events that are in the log, and that the progress need not repeat
 
-	stepErr   error          // why a step has failed the job
-	released  map[int]bool   // the sources whose current plans are released
-	releasing sync.WaitGroup // releases them
+	stepErr error // why a step has failed the job
 
 	slots   int           // for attempts that compute or wait for memory
 	storing atomic.Int32  // attempts that only wait until their parts are stored
@@ -83,7 +81,9 @@ func (l *loop) loop(ctx context.Context) error {
 	defer ticks.Stop()
 	cancelled := ctx.Done()
 	for err == nil && !l.job().Status.Ended() {
-		l.releaseRead(ctx)
+		for _, source := range l.job().Releasable() {
+			l.steps.EndPlan(source)
+		}
 		if l.job().NextStep != state.NoStep {
 			err = l.performStep(ctx)
 			continue

@@ -147,8 +147,6 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		stores:  make(chan struct{}, 1),
 		history: advice.History{MemoryBytes: p.config.MemoryBytes / 50}, // a loop may have any number of attempts
 		logged:  map[string]bool{},
-
-		released: map[int]bool{},
 	}
 	l.record(written)
 	return l.run(ctx)
@@ -187,7 +185,6 @@ func (l *loop) run(ctx context.Context) (report.Job, error) {
 	g.Go(func() error { return l.scheduler.Run(serving) })
 	err := l.loop(ctx)
 	l.freeing.Wait()
-	l.releasing.Wait()
 	stop(errors.New("the job has ended"))
 	stuck := g.Wait()
 	var s *coro.StuckError

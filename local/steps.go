@@ -119,26 +119,10 @@ func interrupted(ctx context.Context, last error) error {
 	return fault.WithClass(fault.Cancelled, context.Cause(ctx))
 }
 
-// releaseRead releases the plans of the sources that have been read.
-func (l *loop) releaseRead(ctx context.Context) {
-	for _, source := range l.job().Releasable() {
-		if l.released[source] {
-			continue
-		}
-		l.released[source] = true
-		l.releasing.Go(func() {
-			if err := l.steps.Release(ctx, source); err != nil {
-				l.config.Log.Warn("could not release the plan of a source", "error", mask.Own().Text(err.Error()))
-			}
-		})
-	}
-}
-
 // replan plans a source again whose plan is lost, and returns the command that says so.
 func (l *loop) replan(ctx context.Context, source int, why error) state.Command {
 	c := state.Replan{Job: l.id, Source: source, Number: l.job().Replans, Reason: mask.Own().Text(why.Error())}
 	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", c.Reason)
-	delete(l.released, source)
 	err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
 		c.Splits, err = l.steps.Plan(ctx, source)
 		return err

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"fletch/engine/exec"
@@ -17,9 +16,6 @@ type planned struct {
 	op     *exec.Operator
 	end    context.CancelFunc // of its context
 	splits []plan.Split
-
-	releasing atomic.Bool
-	released  chan struct{} // closed by the first call of release, when it returns
 }
 
 // plans are the current plans of a job's sources.
@@ -33,18 +29,15 @@ func (j *Job) shared() *plans {
 	return j.plans.Load()
 }
 
-// How long a plan may take to be released. The job waits for one that is lost, but not for one that it has read.
-const (
-	releaseTimeout     = 5 * time.Second
-	releaseReadTimeout = 30 * time.Second
-)
+// releaseTimeout is how long a lost plan may take to be released.
+const releaseTimeout = 5 * time.Second
 
-// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, Release or Close.
+// Plan returns the splits of a connector's source, at least one. The plan lasts until the next one of the source, EndPlan or Close.
 func (j *Job) Plan(ctx context.Context, source int) ([]plan.Split, error) {
 	j.swap(source, nil).release(ctx, releaseTimeout) //nolint:errcheck // it is lost, so there may be nothing to release
 	lasting, end := context.WithCancel(context.WithoutCancel(ctx))
 	defer context.AfterFunc(ctx, end)()
-	p := &planned{op: j.Program[source], end: end, released: make(chan struct{})}
+	p := &planned{op: j.Program[source], end: end}
 	if err := call(ctx, p.op, func() (err error) { p.splits, err = p.op.Steps.Plan(lasting); return err }); err != nil {
 		end()
 		return nil, named(&p.op.Node, err)
@@ -65,16 +58,17 @@ func (j *Job) swap(source int, p *planned) *planned {
 	return p
 }
 
-// Release ends the plan of a source that has been read, if this process holds it. A task that reads it again may find it lost.
-func (j *Job) Release(ctx context.Context, source int) error {
+// EndPlan ends the context of a source's plan, if this process holds it. The connector's Release is not called yet, because a job that loses
+// what it has read calls Read again.
+func (j *Job) EndPlan(source int) {
 	all := j.shared()
 	all.mu.Lock()
-	p := all.bySource[source]
-	all.mu.Unlock()
-	return p.release(context.WithoutCancel(ctx), releaseReadTimeout) // the job may end at any moment, and Close then waits for it
+	defer all.mu.Unlock()
+	if p := all.bySource[source]; p != nil {
+		p.end()
+	}
 }
 
-// release ends a plan. A later call only waits for the first one.
 func (p *planned) release(ctx context.Context, limit time.Duration) error {
 	if p == nil {
 		return nil
@@ -82,14 +76,6 @@ func (p *planned) release(ctx context.Context, limit time.Duration) error {
 	p.end()
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	if p.releasing.Swap(true) {
-		select {
-		case <-p.released:
-		case <-ctx.Done():
-		}
-		return nil
-	}
-	defer close(p.released)
 	return named(&p.op.Node, call(ctx, p.op, func() error { return p.op.Steps.Release(ctx, p.splits) }))
 }
 

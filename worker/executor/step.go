@@ -51,7 +51,8 @@ func perform(ctx context.Context, job *steps.Job, m *api.Step, result *api.StepR
 		result.Listing = api.ListingOf(plan.Listing{Splits: map[int][]plan.Split{int(m.GetSource()): splits}})
 		return err
 	case api.Step_RELEASE:
-		return job.Release(ctx, int(m.GetSource()))
+		job.EndPlan(int(m.GetSource()))
+		return nil
 	case api.Step_BEGIN:
 		err := outputs.Begin(ctx)
 		result.Staged, _ = outputs.Staged()
@@ -145,12 +146,8 @@ func (x *executor) startStep(name string, m *api.Step) {
 	job := x.code.steps
 	go func() {
 		defer stop(nil)
-		ended := Perform(ctx, job, name, m)
-		if err := ended.GetError(); err != nil && m.GetKind() == api.Step_RELEASE {
-			fmt.Fprintln(os.Stderr, "could not release the plan of a source:", err.GetMessage()) // the agent adds it to the job's log
-		}
 		select {
-		case x.performed <- ended:
+		case x.performed <- Perform(ctx, job, name, m):
 		case <-x.serving.Done():
 		}
 	}()
