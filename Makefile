@@ -28,7 +28,8 @@ SCALE    ?= 1
 PREFIX   ?= /usr/local
 DESTDIR  ?=
 
-.PHONY: help example build install uninstall dist image fmt lint test test-integration test-bench race race-core safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
+.PHONY: help example build install uninstall dist image fmt lint test test-integration test-peers test-browser test-bench race race-core race-cluster race-services
+.PHONY: safeguards libraries machines kernel packages kubernetes fuzz soak bench generate check
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-17s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -74,7 +75,7 @@ lint: ## Check formatting, the linters' rules and that go.mod is tidy
 		{ echo 'state, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # Randomized tests get a fixed seed, so that they fail only because of a change.
-test test-integration test-bench race race-core safeguards: export RAPID_SEED ?= 1
+test test-integration test-peers test-browser test-bench race race-cluster race-services safeguards: export RAPID_SEED ?= 1
 
 # lint runs vet. Go's cache of test results does not see the sources of programs that a test builds, hence -count=1. Tests wait for timers
 # and processes half of the time, so two packages share a core. Those in test/ wait the longest, so they start first.
@@ -95,7 +96,15 @@ TESTS_IN = "^($$(grep -ohP '^func \KTest\w+' $(1) | sort -u | paste -sd'|'))$$"
 test-integration: ## Run the tests that break clusters, or need a browser, Python or a server; installs what is missing
 	test/install-tools.sh
 	@$(TEST) -p=$$(nproc) -tags=integration -run $(call TESTS_IN,$(INTEGRATION)) ./test/chaos ./test/cluster $(sort $(dir $(INTEGRATION)))
+	$(TOGETHER) test-peers test-browser
+
+# Runs targets that each keep only about one core busy.
+TOGETHER = +@$(MAKE) --no-print-directory --keep-going --output-sync --jobs=$$(nproc)
+
+test-peers:
 	cd bench && $(TEST) -tags=integration -skip=$(CONTESTS) ./...
+
+test-browser:
 	cd test/browser && $(TEST) -tags=integration ./...
 
 # These check that the benchmarks run. TestTPCH is not among them, because it checks the engine's answers against DuckDB's.
@@ -104,17 +113,28 @@ CONTESTS = '^Test(SmallContests|Iterate|Sweep|WordCount)$$'
 test-bench: ## Run the contests of the benchmarks on tiny inputs; needs what test-integration needs
 	cd bench && $(TEST) -tags=integration -run=$(CONTESTS) ./...
 
-race race-core: export GORACE := atexit_sleep_ms=0
+race race-cluster race-services: export GORACE := atexit_sleep_ms=0
 
 race: ## Run the tests of the main module with the race detector; needs what test-integration needs
 	$(TEST) -race -tags=integration -timeout=2h ./...
 
 # The detector makes tests that mostly move bytes ten times slower. make race has them.
-BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$'
+BULK = 'Damage|Flipped|^TestSpill|^TestPlaces$$|^TestManyCoroutines$$|^TestUploadsLeaveRoomForTheLog$$|^TestBurstOnSmallDisk$$|^TestCallKeepsOrder$$'
 
-race-core: ## Run the tests of the concurrent core with the race detector
-	$(TEST) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client ./serve \
-		./internal/queue ./internal/ratelimit ./internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
+race-core: ## Run the tests of the concurrent core with the race detector; installs PostgreSQL if it is missing
+	test/install-tools.sh postgres
+	$(TOGETHER) race-cluster race-services
+
+race-cluster:
+	$(TEST) -p=$$(nproc) -race -skip=$(BULK) ./worker ./master ./master/replica ./worker/attempt ./shuffle/... ./engine/coro ./engine/budget ./client \
+		./serve ./internal/queue
+
+# The timers of a synctest bubble share one context of the detector, which crashes if two cores fire timers that are already due. Rate limits
+# set such timers, hence -cpu=1. The detector does not need goroutines to run in parallel to find their races.
+race-services:
+	@$(TEST) -p=1 -race -cpu=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
+	$(TEST) -p=1 -race -skip=$(BULK) ./internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
+	@$(TEST) -race -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it
 	go test -tags=integration -count=1 -v -timeout=30m ./test/safeguards -switch

@@ -77,6 +77,9 @@ func (s *service) call(ctx context.Context, request int64) (string, error) {
 }
 
 func pause(ctx context.Context, d time.Duration) error {
+	if d <= 0 { // in a bubble, the race detector crashes if two cores read timers that are already due
+		return ctx.Err()
+	}
 	select {
 	case <-time.After(d):
 		return nil
