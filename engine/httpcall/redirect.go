@@ -54,8 +54,9 @@ func checkTarget(req *http.Request, resp *http.Response) error {
 		return nil
 	}
 	accept := strings.ToLower(strings.Join(req.Header.Values("Accept"), ","))
-	becameGet := !onlyReads(req) && onlyReads(resp.Request)
-	if strings.Contains(accept, "html") || !becameGet && (accept == "" || strings.Contains(accept, "/*")) {
+	samePath := strings.TrimSuffix(req.URL.Path, "/") == strings.TrimSuffix(resp.Request.URL.Path, "/")
+	diverted := !onlyReads(req) && (onlyReads(resp.Request) || !samePath)
+	if strings.Contains(accept, "html") || !diverted && (accept == "" || strings.Contains(accept, "/*")) {
 		return nil
 	}
 	return engine.Final(fmt.Errorf("%w: the redirect leads to a web page of %s, perhaps to log in: check the credentials, or add text/html to the header Accept",

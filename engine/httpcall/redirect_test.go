@@ -20,6 +20,10 @@ func TestRedirects(t *testing.T) {
 			http.Redirect(w, r, origins[steps[2]]+"/"+steps[3]+"?key=hunter2", code)
 			return
 		}
+		if path, ok := strings.CutSuffix(r.URL.Path, "/"); ok {
+			http.Redirect(w, r, path, http.StatusPermanentRedirect)
+			return
+		}
 		if steps[1] == "page" {
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		}
@@ -47,6 +51,9 @@ func TestRedirects(t *testing.T) {
 		{"POST", "/303/home/page", "text/html", "GET crawler key=true "},
 		{"POST", "/303/other/end", "", "final"},
 		{"POST", "/307/home/end", "", "POST crawler key=true data"},
+		{"POST", "/307/home/page", "", "final"},
+		{"POST", "/307/home/page", "text/html", "POST crawler key=true data"},
+		{"POST", "/page/", "", "POST crawler key=true data"},
 		{"PUT", "/308/other/end", "", "final"},
 	} {
 		var data io.Reader
