@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -103,6 +105,23 @@ func TestRefusedRequestFailsSoonInRerun(t *testing.T) {
 		}
 		if took := run(41); took < 59*time.Minute {
 			t.Errorf("the run over another input took %v", took)
+		}
+	})
+}
+
+// TestResultsWithoutMarkersAreNoEvidence has the saved results of version 1.8, and a new request while the quota is used up.
+func TestResultsWithoutMarkersAreNoEvidence(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		opts := options{Name: "old", Saved: t.TempDir()}
+		callRange(t.Context(), t, 40, new(service), opts)
+		markers, _ := filepath.Glob(opts.Saved + "/old/1/.answered-*")
+		if len(markers) != 1 || os.Remove(markers[0]) != nil {
+			t.Fatalf("the markers are %q", markers)
+		}
+		began := time.Now()
+		s := refusing(time.Second, func(int64) bool { return time.Since(began) < 10*time.Minute })
+		if _, failures, _, err := callRange(t.Context(), t, 41, s, opts); err != nil || len(failures) > 0 {
+			t.Errorf("the failures %q after %v: %v", failures, time.Since(began), err)
 		}
 	})
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"fletch/engine/coro"
@@ -33,8 +34,10 @@ func (d *dispatcher) compareInput() error {
 		return nil
 	}
 	t := d.task
-	isNew, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (bool, error) { return d.saver.store.IsNew(t.Context, d.numbers.digest) }))
-	if d.sameInput = err == nil && !isNew; d.sameInput && !t.Calls.marked.Load() { // otherwise the marker may be that of this run
+	inputs, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() ([]uint64, error) { return d.saver.store.Answered(t.Context) }))
+	found := slices.Contains(inputs, d.numbers.digest)
+	// Results without markers may be of any input, so they make neither the job nor a request fail.
+	if d.sameInput = found || len(inputs) == 0; found && !t.Calls.marked.Load() { // otherwise the marker may be that of this run
 		t.Calls.rerun.Store(true)
 	}
 	return t.withOperator(err)

@@ -26,7 +26,7 @@ type SavedSpec struct {
 	Warn                func(text string)
 }
 
-// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them, except for IsNew.
+// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them, except for Answered.
 type SavedStore interface {
 	// Read returns results in any order, among them all whose keys lie in a range for which wanted is true.
 	Read(ctx context.Context, wanted func(first, last uint64) bool) SavedReader
@@ -34,8 +34,8 @@ type SavedStore interface {
 	Save(ctx context.Context, rec arrow.Record) error
 	// MarkAnswered records that the service has answered requests of the input with a digest.
 	MarkAnswered(ctx context.Context, input uint64) error
-	// IsNew reports whether all results are known to be from runs over other inputs.
-	IsNew(ctx context.Context, input uint64) (bool, error)
+	// Answered returns the digests that are marked.
+	Answered(ctx context.Context) ([]uint64, error)
 	// Close tidies up. Nothing is lost without it.
 	Close(ctx context.Context) error
 }

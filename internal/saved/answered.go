@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -18,8 +19,8 @@ func markerSuffix(input uint64) string { return fmt.Sprintf("-%016x", input) }
 
 // MarkAnswered records that the service has answered requests of an input, and deletes the oldest markers if there are too many.
 func (s *Store) MarkAnswered(ctx context.Context, input uint64) error {
-	names, found, err := s.markers(ctx, input)
-	if err != nil || found {
+	names, inputs, err := s.markers(ctx)
+	if err != nil || slices.Contains(inputs, input) {
 		return err
 	}
 	if err = s.folder.Put(ctx, fmt.Sprintf("%s%016x%s", markerPrefix, time.Now().UnixNano(), markerSuffix(input)), nil); err == nil && len(names) >= maxMarkers {
@@ -32,21 +33,22 @@ func (s *Store) MarkAnswered(ctx context.Context, input uint64) error {
 	return nil
 }
 
-// IsNew reports whether all results were saved for other inputs than this one. It returns false for the directories of version 1.8, which
-// have no markers. Unlike the other methods, it may be called concurrently with them.
-func (s *Store) IsNew(ctx context.Context, input uint64) (bool, error) {
-	names, found, err := s.markers(ctx, input)
-	return len(names) > 0 && !found, err
+// Answered returns the inputs that have markers. The directories of version 1.8 have none. Unlike the other methods, it may be called
+// concurrently with them.
+func (s *Store) Answered(ctx context.Context) ([]uint64, error) {
+	_, inputs, err := s.markers(ctx)
+	return inputs, err
 }
 
-// markers returns the names of all markers, and whether one of them is that of an input.
-func (s *Store) markers(ctx context.Context, input uint64) (names []string, found bool, _ error) {
-	suffix := markerSuffix(input)
+// markers returns the names of all markers, and their inputs.
+func (s *Store) markers(ctx context.Context) (names []string, inputs []uint64, _ error) {
 	for file, err := range s.folder.List(ctx, markerPrefix, func(string) bool { return true }) {
 		if err != nil {
-			return nil, false, fmt.Errorf("list saved results: %w", err)
+			return nil, nil, fmt.Errorf("list saved results: %w", err)
 		}
-		names, found = append(names, file.Name), found || strings.HasSuffix(file.Name, suffix)
+		if input, err := strconv.ParseUint(file.Name[strings.LastIndexByte(file.Name, '-')+1:], 16, 64); err == nil {
+			names, inputs = append(names, file.Name), append(inputs, input)
+		}
 	}
-	return names, found, nil
+	return names, inputs, nil
 }

@@ -1,17 +1,20 @@
 package saved
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestMarkers(t *testing.T) {
 	onBoth(t, func(t *testing.T, root string) {
 		s := open(t, root)
-		if must(s.IsNew(t.Context(), 1)) {
-			t.Error("an input is new in a directory without markers")
+		if inputs := must(s.Answered(t.Context())); len(inputs) > 0 {
+			t.Errorf("a directory without markers has the inputs %x", inputs)
 		}
 		for range 2 {
-			check(t, s.MarkAnswered(t.Context(), 1))
+			check(t, s.MarkAnswered(t.Context(), 1<<63))
 		}
-		if must(s.IsNew(t.Context(), 1)) || !must(s.IsNew(t.Context(), 2)) || len(files(t, s)) != 1 {
+		if !slices.Equal(must(s.Answered(t.Context())), []uint64{1 << 63}) || len(files(t, s)) != 1 {
 			t.Errorf("the files are %q", files(t, s))
 		}
 	})
@@ -25,7 +28,7 @@ func TestOldestMarkerIsDeleted(t *testing.T) {
 		check(t, s.folder.Put(t.Context(), markerPrefix+"7fffffffffffffff"+markerSuffix(2+input), nil))
 	}
 	check(t, s.MarkAnswered(t.Context(), 1))
-	if !must(s.IsNew(t.Context(), 0)) || must(s.IsNew(t.Context(), 1)) || len(files(t, s)) != maxMarkers {
+	if inputs := must(s.Answered(t.Context())); slices.Contains(inputs, 0) || !slices.Contains(inputs, 1) || len(files(t, s)) != maxMarkers {
 		t.Errorf("%d files are left", len(files(t, s)))
 	}
 }
