@@ -54,6 +54,14 @@ func (a *tally) isOutage() bool {
 	return a.Failed == a.Requests-a.reused && a.explained == 0 && (a.Failed >= minOutage || a.unauthorized == a.Failed)
 }
 
+// blameOf returns what the marks of an error say about its cause. There are several if a function passes an error of httpcall to Final.
+func blameOf(err error) (unauthorized, ofRequest bool) {
+	for mark, ok := errors.AsType[*CallError](err); ok; mark, ok = errors.AsType[*CallError](mark.Err) {
+		unauthorized, ofRequest = unauthorized || mark.Unauthorized, ofRequest || mark.OfRequest
+	}
+	return unauthorized, ofRequest
+}
+
 // WriteTally returns the stream that counts outcomes.
 func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
 	var all tally
@@ -67,10 +75,10 @@ func (c *Call) WriteTally(t *Task, port Port, _ int) Stream {
 			}
 		default:
 			all.add(CallTally{1, 1, o.number, errorText(o.err)})
-			switch marked, ok := errors.AsType[*CallError](o.err); {
-			case ok && marked.Unauthorized:
+			switch unauthorized, ofRequest := blameOf(o.err); {
+			case unauthorized:
 				all.unauthorized++
-			case ok && marked.OfRequest || o.earlier: // a run that repeats another one calls only for the requests that have failed
+			case ofRequest || o.earlier: // a run that repeats another one calls only for the requests that have failed
 				all.explained++
 			}
 		}
