@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -87,41 +85,33 @@ func TestRefusedRequestFailsSoon(t *testing.T) {
 	})
 }
 
-// TestRefusedRequestFailsSoonInRerun leaves only the refused request to call for. Saved results of another input are no evidence against it.
-func TestRefusedRequestFailsSoonInRerun(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		opts := options{Name: "rerun", Saved: t.TempDir()}
-		run := func(requests int64) time.Duration {
-			began := time.Now()
-			_, failures, _, err := callRange(t.Context(), t, requests, refusing(time.Second, func(r int64) bool { return r >= 39 }), opts)
-			if err != nil || len(failures) != int(requests-39) {
-				t.Fatalf("the failures %q: %v", failures, err)
+// TestRefusedRequestsFailSoonInRerun leaves only requests that refusals have failed to call for, also in a run over a longer input.
+func TestRefusedRequestsFailSoonInRerun(t *testing.T) {
+	for _, bad := range []int64{1, 30} {
+		bubble(t, fmt.Sprint(bad), func(t *testing.T) {
+			opts := options{Name: "rerun", Saved: t.TempDir()}
+			for run, requests := range []int64{400, 400, 401} {
+				began := time.Now()
+				s := refusing(time.Second, func(r int64) bool { return r < bad })
+				_, failures, _, err := callRange(t.Context(), t, requests, s, opts)
+				if took := time.Since(began); err != nil || len(failures) != int(bad) || run > 0 && (took < time.Minute || took > 90*time.Second) {
+					t.Fatalf("run %d has %d failures after %v: %v", run, len(failures), took, err)
+				}
 			}
-			return time.Since(began)
-		}
-		run(40)
-		if took := run(40); took < time.Minute || took > 90*time.Second {
-			t.Errorf("the rerun took %v", took)
-		}
-		if took := run(41); took < 59*time.Minute {
-			t.Errorf("the run over another input took %v", took)
-		}
-	})
+		})
+	}
 }
 
-// TestResultsWithoutMarkersAreNoEvidence has the saved results of version 1.8, and a new request while the quota is used up.
-func TestResultsWithoutMarkersAreNoEvidence(t *testing.T) {
+// TestRerunWaitsForQuota has a few requests left from a run that the service has cut short, and still no quota. Nothing speaks against them.
+func TestRerunWaitsForQuota(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		opts := options{Name: "old", Saved: t.TempDir()}
-		callRange(t.Context(), t, 40, new(service), opts)
-		markers, _ := filepath.Glob(opts.Saved + "/old/1/.answered-*")
-		if len(markers) != 1 || os.Remove(markers[0]) != nil {
-			t.Fatalf("the markers are %q", markers)
-		}
+		opts := options{Name: "rerun", Saved: t.TempDir(), Tasks: 2}
+		var calls atomic.Int64
+		callRange(t.Context(), t, 40, refusing(2*time.Hour, func(int64) bool { return calls.Add(1) > 30 }), opts)
 		began := time.Now()
 		s := refusing(time.Second, func(int64) bool { return time.Since(began) < 10*time.Minute })
-		if _, failures, _, err := callRange(t.Context(), t, 41, s, opts); err != nil || len(failures) > 0 {
-			t.Errorf("the failures %q after %v: %v", failures, time.Since(began), err)
+		if results, _, _, err := callRange(t.Context(), t, 40, s, opts); err != nil || len(results) != 40 || len(s.calls) != 10 {
+			t.Errorf("%d results, %d of them new, after %v: %v", len(results), len(s.calls), time.Since(began), err)
 		}
 	})
 }

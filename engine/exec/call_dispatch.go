@@ -62,7 +62,7 @@ type dispatcher struct {
 	room    int64 // the limit of bytes
 	result  *layout.Layout
 
-	sameInput    bool // see compareInput
+	earlier      earlierRuns
 	warnedOfKeys bool
 
 	// The goroutines of the calls use the rest.
@@ -115,7 +115,7 @@ func (d *dispatcher) run() (err error) {
 		}
 		t.Share.Give(d.bytes)
 	}()
-	if err := d.compareInput(); err != nil {
+	if err := d.readMarkers(); err != nil {
 		return err
 	}
 	watch := time.AfterFunc(watchEvery, d.inbox.wake)
@@ -248,7 +248,7 @@ func (d *dispatcher) finish(c *call) error {
 
 // answer passes on the outcome of request i of a call for one record of the input.
 func (d *dispatcher) answer(c *call, i int, number int64, first bool) error {
-	t, o := d.task, outcome{number: number, first: first, earlier: c.err != nil && d.sameInput, request: c.requests.At(i), err: c.err}
+	t, o := d.task, outcome{number: number, first: first, earlier: c.err != nil && d.earlier.sameInput, request: c.requests.At(i), err: c.err}
 	t.advance()
 	switch counts := &t.Progress.Calls; {
 	case c.err != nil:

@@ -4,10 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"math"
-	"slices"
 	"strings"
-
-	"fletch/engine/coro"
 )
 
 // tolerate returns an error if the job fails because a call has failed.
@@ -26,21 +23,6 @@ func (d *dispatcher) tolerate(c *call) error {
 		return d.fatal(t, &OperatorError{Err: fmt.Errorf("%s: %w", tooManyFailures(failed, fmt.Sprint("a sample of ", begun), d.tolerance), c.err)})
 	}
 	return nil
-}
-
-// compareInput finds out whether an earlier run had the same input. Only a task with calls needs to know.
-func (d *dispatcher) compareInput() error {
-	if d.saver == nil || d.next == nil {
-		return nil
-	}
-	t := d.task
-	inputs, err := coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() ([]uint64, error) { return d.saver.store.Answered(t.Context) }))
-	found := slices.Contains(inputs, d.numbers.digest)
-	// Results without markers may be of any input, so they make neither the job nor a request fail.
-	if d.sameInput = found || len(inputs) == 0; found && !t.Calls.marked.Load() { // otherwise the marker may be that of this run
-		t.Calls.rerun.Store(true)
-	}
-	return t.withOperator(err)
 }
 
 // warnOfKeys warns once if the function uses idempotency keys that an edit of the job would change.

@@ -197,10 +197,11 @@ func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
 // instead, or an error if waiting is no longer worthwhile.
 func (d *dispatcher) pause(c *call, l *callLimits, pause time.Duration, err error) (alone time.Duration, _ error) {
 	f := refusal{now: time.Now(), pause: pause, calls: int(l.line.users.Load()), drained: d.drained.Load(), stalled: d.stalled.Load()}
-	if d.task.Calls.rerun.Load() && l.line.turns == nil { // the saved results may be those of other keys
-		f.saved = d.task.Calls.reused.Load()
-	}
+	l.refused.known = d.earlier.hasRefused(c)
 	v := l.line.refusals.judge(&l.refused, f)
+	if v == failAlone || v == failLate {
+		d.saver.refuse(c)
+	}
 	if l.refused.count == persistent {
 		d.refused.Add(1)
 	}

@@ -26,7 +26,7 @@ const (
 // so a call is isolated only once it has twice as many as any call that has succeeded in the end. An isolated call pauses no others. It fails
 // only after the others have ended, because a large request may need a quota that they keep using.
 //
-// In a rerun, the calls that would have been the evidence have saved results. These count as having overtaken the few calls that are left.
+// In a rerun, the calls that would have been the evidence have saved results. So a call is isolated at once if refusals have failed it before.
 type refusals struct {
 	inFlight atomic.Int64
 
@@ -50,11 +50,11 @@ type refusedCall struct {
 	first          time.Time
 	asked          time.Duration // the sum of the pauses
 	isolated       bool
+	known          bool // refusals have failed it in an earlier run
 
 	// The line's counts at the first refusal. Calls in flight count as successes, because they began too early to be evidence.
 	successesBefore, refusedBefore int64
 	overtaken                      int64 // by how many successes, at the latest refusal
-	saved                          int64 // see refusal; zero unless the call is one of a few that are left
 	inSilence                      int   // refusals since overtaken has last risen
 }
 
@@ -65,7 +65,6 @@ type refusal struct {
 	calls int // of the line that have not ended
 	// drained says that the task has started all its calls, and stalled that it can't start one for this or another reason.
 	drained, stalled bool
-	saved            int64 // results of an earlier run over the same input
 }
 
 // verdict is what follows from a refusal.
@@ -85,9 +84,6 @@ func (r *refusals) judge(c *refusedCall, f refusal) verdict {
 	defer r.mu.Unlock()
 	if r.mu.silentSince.IsZero() {
 		r.mu.silentSince = f.now
-	}
-	if c.saved = 0; f.drained && f.calls <= fewCalls && c.count >= persistent && f.pause <= ratelimit.MaxPause {
-		c.saved = f.saved
 	}
 	r.countLocked(c, f.now)
 	c.asked += min(f.pause, 2*ratelimit.MaxPause)
@@ -122,7 +118,7 @@ func (r *refusals) countLocked(c *refusedCall, now time.Time) {
 	if 8*(r.mu.refused-c.refusedBefore) > c.overtaken { // so many others are refused that throttling may just have begun
 		enough += 2
 	}
-	if r.isolateLocked(c, c.strikes >= enough || c.saved > 0); c.isolated {
+	if r.isolateLocked(c, c.strikes >= enough || c.known); c.isolated {
 		r.mu.mostOvertaken = max(r.mu.mostOvertaken, c.overtaken)
 	}
 }
@@ -143,8 +139,10 @@ func (r *refusals) patienceLocked(c *refusedCall) time.Duration {
 	if r.mu.mostStrikes > 0 {
 		least, overtaken = minPatienceIfThrottled, c.overtaken
 	}
-	n := time.Duration(1 + overtaken + c.saved)
-	return max(least, 4*r.mu.longestSilence, ratelimit.MaxPause/n/n)
+	if n := time.Duration(1 + overtaken); !c.known {
+		least = max(least, ratelimit.MaxPause/n/n)
+	}
+	return max(least, 4*r.mu.longestSilence)
 }
 
 // outlook returns how many calls are being refused, and about when c fails if the service answers no call until then.

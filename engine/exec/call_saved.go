@@ -26,16 +26,15 @@ type SavedSpec struct {
 	Warn                func(text string)
 }
 
-// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them, except for Answered.
+// SavedStore holds the saved results of a range of keys. Its methods block, and one goroutine at a time calls them, except for Marked.
 type SavedStore interface {
 	// Read returns results in any order, among them all whose keys lie in a range for which wanted is true.
 	Read(ctx context.Context, wanted func(first, last uint64) bool) SavedReader
 	// Save stores results durably. The batch still belongs to the caller.
 	Save(ctx context.Context, rec arrow.Record) error
-	// MarkAnswered records that the service has answered requests of the input with a digest.
-	MarkAnswered(ctx context.Context, input uint64) error
-	// Answered returns the digests that are marked.
-	Answered(ctx context.Context) ([]uint64, error)
+	// Mark stores markers of a kind, and Marked returns the digests of those that exist.
+	Mark(ctx context.Context, kind string, digests ...uint64) error
+	Marked(ctx context.Context, kind string) ([]uint64, error)
 	// Close tidies up. Nothing is lost without it.
 	Close(ctx context.Context) error
 }
@@ -127,7 +126,6 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 			case found:
 				if first {
 					t.Calls.begun.Add(1)
-					t.Calls.reused.Add(1)
 				}
 				t.Progress.Calls.Reused.Add(1)
 				x.pass(outcome{number: number, first: first, earlier: true, result: result})

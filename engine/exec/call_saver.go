@@ -39,6 +39,7 @@ type saver struct {
 		written     sync.Cond // a write has ended
 		record      unsafe.Pointer
 		builder     *batch.RowBuilder
+		refused     []uint64  // digests whose markers are still to be written
 		writing     time.Time // when the current write began; zero if there is none
 		hurried     bool      // the task is ending, and the process may follow
 		closed      bool
@@ -145,14 +146,20 @@ func (s *saver) write(ctx context.Context, last bool) {
 		defer rec.Release()
 	}
 	s.mu.writing, s.mu.closed = time.Now(), last
-	failed := s.mu.storeFailed
+	failed, refused := s.mu.storeFailed, s.mu.refused
+	s.mu.refused = nil
 	s.mu.Unlock()
 
 	ctx, cancel := context.WithTimeout(ctx, saveTimeout)
 	defer cancel()
 	var err error
 	if rec != nil && !failed {
-		err = s.save(ctx, rec)
+		if err = s.store.Save(ctx, rec); err == nil {
+			err = s.markAnswered(ctx)
+		}
+	}
+	if len(refused) > 0 && !failed && err == nil {
+		err = s.store.Mark(ctx, refusedMarker, refused...)
 	}
 	if last && !failed && err == nil {
 		err = s.store.Close(s.task.Context)
@@ -165,16 +172,6 @@ func (s *saver) write(ctx context.Context, last bool) {
 		s.failLocked(err)
 	}
 	s.mu.written.Broadcast()
-}
-
-// save saves results. One task of the process also marks the input as answered.
-func (s *saver) save(ctx context.Context, rec arrow.Record) error {
-	err := s.store.Save(ctx, rec)
-	if marked := &s.task.Calls.marked; err == nil && !marked.Swap(true) {
-		err = s.store.MarkAnswered(ctx, s.numbers.digest)
-		marked.Store(err == nil)
-	}
-	return err
 }
 
 func (s *saver) failLocked(err error) {

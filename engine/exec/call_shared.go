@@ -20,9 +20,7 @@ type SharedCalls struct {
 	// begun counts the different requests that were called for or reused, and failed those of them that have failed for good.
 	begun, failed atomic.Int64
 	unsaved       atomic.Int64 // calls that have begun, and have neither failed nor given their results to a saver
-	marked        atomic.Bool  // a task has called SavedStore.MarkAnswered
-	reused        atomic.Int64 // different requests that had a saved result
-	rerun         atomic.Bool  // an earlier run had the same input
+	marked        atomic.Bool  // a task has marked the input as answered
 
 	retryLogged, pauseLogged logThrottle
 
