@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"fletch/fault"
 	"fletch/master/state"
@@ -30,8 +31,13 @@ func (r *Replica) Apply(ctx context.Context, commands ...state.Command) []Outcom
 		}
 		sent = append(sent, &proposal{payload: payload, commands: 1, done: make(chan struct{})})
 	}
+	ended := r.awaitSnapshot(ctx)
 	for _, p := range sent {
-		r.committer.propose(p)
+		if ended != nil { // a command must not reach the log in a later term
+			p.answer(nil, ended)
+		} else {
+			r.committer.propose(p)
+		}
 	}
 	for _, p := range sent {
 		answers, err := r.await(ctx, p)
@@ -45,6 +51,22 @@ func (r *Replica) Apply(ctx context.Context, commands ...state.Command) []Outcom
 		places = places[p.commands:]
 	}
 	return outcomes
+}
+
+// awaitSnapshot holds back new entries while a snapshot is due on a nearly full disk. Otherwise a burst could use up the reserve first, and
+// raft-wal removes no file while it waits for the space of the next one. It fails only if ctx ends meanwhile.
+func (r *Replica) awaitSnapshot(ctx context.Context) error {
+	written := r.machine.growth.writing()
+	if written == nil || !r.config.reserve.measure().tight() {
+		return nil
+	}
+	select {
+	case <-written:
+	case <-r.stopped:
+	case <-time.After(r.config.WriteDeadline):
+	case <-ctx.Done():
+	}
+	return context.Cause(ctx)
 }
 
 // fits reports whether another command fits into the proposal.

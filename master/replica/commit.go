@@ -88,9 +88,8 @@ type flight struct {
 	batch  []*proposal
 }
 
-// run proposes entries until ctx ends. Then it waits for those under way and refuses the rest. pace returns when the log
-// can take the next entry, and wait waits for a future.
-func (c *committer) run(ctx context.Context, r *raft.Raft, pace func(context.Context), wait func(raft.Future) error) {
+// run proposes entries until ctx ends. Then it waits for those under way and refuses the rest. wait waits for a future.
+func (c *committer) run(ctx context.Context, r *raft.Raft, wait func(raft.Future) error) {
 	flights := make(chan flight, entriesInFlight-1) // closed by this goroutine
 	finished := make(chan struct{})
 	go func() {
@@ -111,7 +110,6 @@ func (c *committer) run(ctx context.Context, r *raft.Raft, pace func(context.Con
 			return
 		}
 		for more := true; more && ctx.Err() == nil; {
-			pace(ctx)
 			var batch []*proposal
 			if batch, more = c.take(); len(batch) > 0 {
 				flights <- flight{future: c.send(r, batch), batch: batch}

@@ -55,7 +55,7 @@ func (r *Replica) serve(ctx context.Context, n *node) error {
 	defer cancel()
 	var work sync.WaitGroup
 	work.Go(func() {
-		r.committer.run(inner, n.raft, r.awaitSnapshot, func(f raft.Future) error {
+		r.committer.run(inner, n.raft, func(f raft.Future) error {
 			return r.ask(context.WithoutCancel(ctx), func(*raft.Raft) raft.Future { return f })
 		})
 	})
@@ -127,20 +127,6 @@ func (r *Replica) takeSnapshot(ctx context.Context) bool {
 		r.config.Log.Warn("could not write a snapshot of the state, so the log keeps growing", "why", err)
 	}
 	return taken
-}
-
-// awaitSnapshot holds back new entries while a snapshot is due on a nearly full disk. Otherwise a burst could use up the reserve first, and
-// raft-wal removes no file while it waits for the space of the next one.
-func (r *Replica) awaitSnapshot(ctx context.Context) {
-	written := r.machine.growth.writing()
-	if written == nil || !r.config.reserve.measure().tight() {
-		return
-	}
-	select {
-	case <-written:
-	case <-ctx.Done():
-	case <-time.After(r.config.WriteDeadline):
-	}
 }
 
 // withAdvice adds to an error what an operator can do.
