@@ -98,6 +98,9 @@ func TestRefusedRequestsFailSoonInRerun(t *testing.T) {
 					t.Fatalf("run %d has %d failures after %v: %v", run, len(failures), took, err)
 				}
 			}
+			if _, _, _, err := callRange(t.Context(), t, 401, refusing(2*time.Hour, func(int64) bool { return true }), opts); err == nil {
+				t.Error("the job has succeeded although the quota is used up")
+			}
 		})
 	}
 }

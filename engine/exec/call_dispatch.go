@@ -62,11 +62,11 @@ type dispatcher struct {
 	room    int64 // the limit of bytes
 	result  *layout.Layout
 
-	earlier      earlierRuns
 	warnedOfKeys bool
 
 	// The goroutines of the calls use the rest.
 	saver    *saver           // nil if no results are saved
+	earlier  earlierRuns      // set before the first call
 	bucket   ratelimit.Bucket // pauses all calls of the operator
 	program  Program
 	began    time.Time

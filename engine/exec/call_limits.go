@@ -197,7 +197,7 @@ func (d *dispatcher) awaitTurn(c *call, line *callLine) error {
 // instead, or an error if waiting is no longer worthwhile.
 func (d *dispatcher) pause(c *call, l *callLimits, pause time.Duration, err error) (alone time.Duration, _ error) {
 	f := refusal{now: time.Now(), pause: pause, calls: int(l.line.users.Load()), drained: d.drained.Load(), stalled: d.stalled.Load()}
-	l.refused.known = d.earlier.hasRefused(c)
+	l.refused.known = pause <= ratelimit.MaxPause && d.earlier.hasRefused(c) // a longer pause means that the quota is used up
 	v := l.line.refusals.judge(&l.refused, f)
 	if v == failAlone || v == failLate {
 		d.saver.refuse(c)

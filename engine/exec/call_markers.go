@@ -46,15 +46,20 @@ func (e *earlierRuns) hasRefused(c *call) bool {
 	})
 }
 
-// refuse has a marker written for a call that has failed after refusals. Its first request stands for a batch.
+// maxRefusedMarkers is how many requests a task marks. Each marker is a request to a store, which delays the saving of results.
+const maxRefusedMarkers = 100
+
+// refuse has markers written for the requests of a call that has failed after refusals.
 func (s *saver) refuse(c *call) {
 	if s == nil {
 		return
 	}
-	digest, _ := keyPrefix(c.keys[0])
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.mu.refused = append(s.mu.refused, digest)
+	for _, key := range c.keys[:min(len(c.keys), maxRefusedMarkers-s.mu.markers)] {
+		digest, _ := keyPrefix(key)
+		s.mu.refused, s.mu.markers = append(s.mu.refused, digest), s.mu.markers+1
+	}
 }
 
 // markAnswered marks the input as answered, unless another task of the process does.

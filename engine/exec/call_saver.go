@@ -40,6 +40,7 @@ type saver struct {
 		record      unsafe.Pointer
 		builder     *batch.RowBuilder
 		refused     []uint64  // digests whose markers are still to be written
+		markers     int       // how many digests refuse has taken
 		writing     time.Time // when the current write began; zero if there is none
 		hurried     bool      // the task is ending, and the process may follow
 		closed      bool
