@@ -30,11 +30,12 @@ type Source[T, S any] struct {
 	// Read passes the records of a split to emit, and stops at emit's first error. emit copies the record, and is not safe for concurrent use.
 	//
 	// A split may be read several times, also concurrently. Each call must emit the same records, in any order, or return ErrPlanLost. That
-	// also holds after the context of Plan has ended, because a job that loses a worker may have to read a split again.
+	// also holds after the context of Plan has ended, because a job that loses a worker may have to read a split again, and after a process
+	// that was stopped has called Release.
 	Read func(ctx context.Context, split S, emit func(T) error) error
 
-	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, when the job
-	// has ended or the plan is lost, unless that process is killed. It has about a second on a cluster, and its error is only logged. Release
+	// Release frees what a plan holds in another system, such as a cursor. The process that has made the plan calls it once, when the plan
+	// is lost, or the job or that process ends, unless it is killed. It has about a second on a cluster, and its error is only logged. Release
 	// may be nil.
 	Release func(ctx context.Context, splits []S) error
 

@@ -109,21 +109,23 @@ func TestPlanEndsWithItsStages(t *testing.T) {
 		source, d := numbers(20_000, 6), &table{}
 		sink, plan, read := d.sink(), source.Plan, source.Read
 		commit := sink.Commit
-		var lasting context.Context
+		var ended <-chan struct{}
 		var committed, released atomic.Bool
 		source.Plan = func(ctx context.Context) ([]connector.Split[span], error) {
-			lasting = ctx
+			ended = ctx.Done()
 			return plan(ctx)
 		}
 		source.Read = func(ctx context.Context, s span, emit func(row) error) error {
 			err := read(ctx, s, emit)
-			if lasting.Err() != nil {
+			select {
+			case <-ended:
 				t.Error("the plan has ended while a split is read")
+			default:
 			}
 			return err
 		}
 		sink.Commit = func(ctx context.Context, id string, receipts []string) error {
-			<-lasting.Done()
+			<-ended
 			defer committed.Store(true)
 			return commit(ctx, id, receipts)
 		}
