@@ -22,7 +22,8 @@ type settings struct {
 	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
 	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
 
-	readSize int // bytes to read at once
+	peeked   *peeked // wraps the task's memory
+	readSize int     // bytes to read at once
 	// lookBack is how many bytes before a range are read first to find the range's first record.
 	lookBack int64
 }

@@ -230,7 +230,7 @@ func TestBoundaryOfPunctuation(t *testing.T) {
 		in.Length = in.Size - in.Offset
 		s := newRangeReader(&settings{
 			options: newOptions("", []Option{NoHeader()}), ctx: context.Background(), maxLine: 1000, memory: inputtest.Ample(),
-			alive: func() {}, readSize: 1000, lookBack: 100,
+			alive: func() {}, peeked: &peeked{Memory: inputtest.Ample()}, readSize: 1000, lookBack: 100,
 		}, in)
 		before := storagetest.BytesRead(in)
 		p, err := s.next(nil, 1000)

@@ -4,18 +4,26 @@ import (
 	"bytes"
 	"context"
 	"fmt"
+	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/format/internal/input"
 	"fletch/format/internal/input/inputtest"
 	"fletch/storage/storagetest"
 )
 
+type countedMemory interface {
+	input.Memory
+	Used() int64
+}
+
 // readWithin reads a file of two columns with limited memory, and checks that all memory is returned.
-func readWithin(t *testing.T, m *inputtest.Memory, maxLine int, ranges ...plan.FileRange) ([][]string, error) {
+func readWithin(t *testing.T, m countedMemory, maxLine int, ranges ...plan.FileRange) ([][]string, error) {
 	t.Helper()
 	l, err := layoutOf(textColumns(2))
 	if err != nil {
@@ -56,6 +64,38 @@ func TestLongRecordsInMemory(t *testing.T) {
 		faulttest.Want(t, err, fault.User, words, "are needed at once", "--memory")
 		if n := storagetest.BytesRead(in) - before; n > 6<<20 {
 			t.Errorf("%s%d bytes were read", words, n)
+		}
+	}
+}
+
+// growing is memory that other tasks leave to this one once it has waited.
+type growing struct{ *inputtest.Memory }
+
+func (g growing) Hold(n int64) error {
+	g.Limit = 1 << 30
+	return g.Memory.Hold(n)
+}
+
+// A range without quotes is read ahead if the memory allows. That must leave long records their memory, and the same bytes if the
+// search for the first record has to wait and starts again.
+func TestReadingAheadYieldsMemory(t *testing.T) {
+	var text []byte
+	var want [][]string
+	for i := range 16 {
+		want = append(want, []string{strconv.Itoa(i), strings.Repeat(string(rune('a'+i)), 1_500_000)})
+		text = append(append(text, strings.Join(want[i], ",")...), '\n')
+	}
+	first := storagetest.Put("ahead", text)
+	second := first
+	const cut = 3_010_000 // shortly after the beginning of the third record
+	first.Length, second.Offset, second.Length = cut, cut, first.Length-cut
+	const maxLine = 8 << 20 // which is how far it reads ahead
+	for name, m := range map[string]countedMemory{
+		"little": &inputtest.Memory{Limit: maxLine + chunkBytes}, "growing": growing{&inputtest.Memory{Limit: maxLine + chunkBytes}},
+	} {
+		got, err := readWithin(t, m, maxLine, second, first)
+		if err != nil || !slices.EqualFunc(got, slices.Concat(want[3:], want[:3]), slices.Equal) {
+			t.Errorf("%s: %d records, error %.200v", name, len(got), err)
 		}
 	}
 }

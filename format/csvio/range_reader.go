@@ -102,7 +102,7 @@ func (s *rangeReader) open(buf []byte, n int) error {
 	if err != nil {
 		return err
 	}
-	s.file = &peekedFile{File: f, memory: s.memory}
+	s.file = &peekedFile{File: f, peeked: s.peeked}
 	s.in.Offset, s.end = f.Range()
 	if len(buf) < headroom+n+padding {
 		buf = input.Unzeroed(headroom + n + padding)

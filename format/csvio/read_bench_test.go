@@ -120,7 +120,7 @@ func BenchmarkBoundary(b *testing.B) {
 			for b.Loop() {
 				s := newRangeReader(&settings{
 					options: newOptions("", nil), ctx: context.Background(), maxLine: 16 << 20, memory: inputtest.Ample(),
-					alive: func() {}, readSize: chunkBytes, lookBack: lookBackBytes,
+					alive: func() {}, peeked: &peeked{Memory: inputtest.Ample()}, readSize: chunkBytes, lookBack: lookBackBytes,
 				}, in)
 				if _, err := s.next(nil, chunkBytes); err != nil {
 					b.Fatal(err)

@@ -24,6 +24,8 @@ type reader struct {
 func newReader(files []plan.FileRange, schema *arrow.Schema, l *layout, how settings) *reader {
 	how.cells, how.readSize, how.lookBack = l.cells, chunkBytes, lookBackBytes
 	how.maxLine = min(how.maxLine, maxLineLimit)
+	how.peeked = &peeked{Memory: how.memory}
+	how.memory = how.peeked
 	return &reader{blocks: newBlockReader(files, &how), records: newRecords(schema, l, how.options), hold: input.NewHold(how.memory)}
 }
 
