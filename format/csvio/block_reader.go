@@ -21,6 +21,7 @@ type settings struct {
 	alive     func()                     // see engine.Task.Alive
 	reject    rejecter                   // see engine.Task.Reject; nil: no record is quarantined
 	onEscapes func()                     // is called for a range that seems to have escapes although no option says so; may be nil
+	onComment func()                     // is called for a range with a comment that may be a record; may be nil
 
 	peeked   *peeked // wraps the task's memory
 	readSize int     // bytes to read at once
@@ -100,7 +101,7 @@ func (b *blockReader) next() (block, error) {
 func (b *blockReader) take(p chunk) (block, error) {
 	s := b.current
 	if p.head != nil {
-		b.reportEscapes()
+		b.reportDoubts()
 		b.head, b.guess = p.head, p.guess
 		b.scanner.delimiter, b.scanner.wanted = p.head.delimiter, p.head.wanted
 		if s.in.Offset == 0 {
@@ -158,12 +159,15 @@ func (b *blockReader) scan(found *block, last bool) error {
 	return nil
 }
 
-// reportEscapes draws the conclusion from the evidence of a range. It waits for the range's end, because a later record may refute it.
-func (b *blockReader) reportEscapes() {
+// reportDoubts says what may be misread in a range. It waits for the range's end, because a later record may refute the evidence of escapes.
+func (b *blockReader) reportDoubts() {
 	if b.scanner.escapes > 0 && b.onEscapes != nil {
 		b.onEscapes()
 	}
-	b.scanner.escapes = 0
+	if b.scanner.hidesRecord && b.onComment != nil {
+		b.onComment()
+	}
+	b.scanner.escapes, b.scanner.hidesRecord = 0, false
 }
 
 // reserve returns how much to read after rest, at least n bytes, and takes the memory for it.
@@ -246,7 +250,7 @@ func (b *blockReader) read(n int) {
 
 // close waits for a read in progress.
 func (b *blockReader) close() error {
-	b.reportEscapes()
+	b.reportDoubts()
 	if b.pending {
 		b.join() //nolint:errcheck // after close, neither the result nor its error matters
 		b.pending = false

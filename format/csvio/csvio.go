@@ -41,7 +41,7 @@ func newSource(typ reflect.Type, o *options) form.Source {
 		return newReader(files, codec.Schema(), l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
 			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
-			onEscapes: func() { t.Warn(o.escapeWarning()) },
+			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },
 		}), nil
 	}
 	return source

@@ -164,6 +164,18 @@ func TestPanicsNameThePlace(t *testing.T) {
 	faulttest.Want(t, err, fault.User, "/a.csv byte 11", "divide by zero")
 }
 
+func TestWarningOfComments(t *testing.T) {
+	for want, text := range []string{"# by, hand\ntag,n\n# of tags\ngo,1\n", "tag,n\ngo,1\n#golang,2\n"} {
+		job := engine.NewJob("comments")
+		tags := csvio.Read[struct{ Tag, N string }](job, write(t, map[string]string{"a.csv": text}), csvio.Comment('#'))
+		csvio.Write(tags, filepath.Join(t.TempDir(), "out"))
+		done, err := local.Run(t.Context(), job, local.Config{})
+		if err != nil || len(done.Warnings) != want || want > 0 && !strings.Contains(done.Warnings[0], "as many fields as a record") {
+			t.Errorf("the warnings are %q, error %v", done.Warnings, err)
+		}
+	}
+}
+
 func TestWarningOfEscapes(t *testing.T) {
 	dir := write(t, map[string]string{"a.csv": "value\n\"C:\\\\a,b\"\n"})
 	for want, options := range [][]csvio.Option{{csvio.Escape('\\')}, nil} {

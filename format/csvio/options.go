@@ -165,7 +165,8 @@ func TimeLayout(layout string) Option {
 	}
 }
 
-// Comment ignores lines that begin with c, an ASCII character such as '#', also above the header.
+// Comment ignores lines that begin with c, an ASCII character such as '#', also above the header. The job warns if such a line
+// among the records has as many fields as they have.
 func Comment(c rune) Option {
 	return func(o *options) {
 		if c <= ' ' || c >= utf8.RuneSelf || c == '"' {
@@ -217,3 +218,9 @@ func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }
 // Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
 // text, a sql.Null from a column with nulls.
 func Natural() Option { return func(o *options) { o.natural = true } }
+
+// commentWarning is for files in which the option Comment may drop records.
+func (o *options) commentWarning() string {
+	return fmt.Sprintf("csvio.Read: lines of %s that begin with %q are skipped as comments, but some have as many fields as a record: "+
+		"if they are records, replace the option csvio.Comment by csvio.SkipLines", o.Patterns[0], o.comment)
+}

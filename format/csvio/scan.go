@@ -42,9 +42,10 @@ type scanner struct {
 	// guessEscapes is set if no option says whether a backslash escapes a quote. See parse and weighEscapes.
 	guessEscapes bool
 	// Of the file that the text is from:
-	delimiter byte
-	wanted    []int // by column: the index of its fields in spans, or ignored or surplus
-	escapes   evidence
+	delimiter   byte
+	wanted      []int // by column: the index of its fields in spans, or ignored or surplus
+	escapes     evidence
+	hidesRecord bool // a comment has as many fields as a record
 
 	// Of the last text:
 	sawQuotes bool // false only if its records have none
@@ -233,6 +234,7 @@ func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong
 	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its chunks end
 		return 0, &badRecord{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
 	case ended:
+		s.hidesRecord = s.hidesRecord || s.columns() > 1 && bytes.Count(text[start:start+end], []byte{s.delimiter}) == s.columns()-1
 		return min(start+end+1, len(text)), nil
 	}
 	return -1, nil
