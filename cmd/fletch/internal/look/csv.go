@@ -40,6 +40,10 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if named < width && in.Estimated {
 		in.note("The columns after column %d have no name and, in the sample, no value. They are left out: to keep them, give --strings '*'.", named)
 	}
+	if t.continued {
+		in.note("A line that ends in a backslash was taken for a whole row. If the backslash escapes the line break, as in MySQL's exports, " +
+			"the record is split: export the data with quoted fields.")
+	}
 	if width == 1 && !d.emptyLines && d.hasEmptyLines(first) {
 		in.note("Empty lines are skipped. If they are records, give --empty-lines.")
 	}

@@ -1,6 +1,7 @@
 package look
 
 import (
+	"regexp"
 	"slices"
 	"strings"
 
@@ -39,6 +40,26 @@ func areMostlyNumbers(values []string, options ...csvio.Option) bool {
 // areExact reports whether a type keeps all that the values have.
 func areExact(t probe.Type, values []string, options ...csvio.Option) bool {
 	return parses(t, values, append(slices.Clip(options), csvio.ExactNumbers())...)
+}
+
+// codePattern matches numbers that programs rarely print so, but that may be codes.
+var codePattern = regexp.MustCompile(`^\d+[eE]\d+$`)
+
+// mayBeCodes reports whether floats may be codes or versions: one looks like 12E3, or two differ only as 1.1 and 1.10 do.
+func mayBeCodes(values []string, mark byte) bool {
+	texts := map[string]string{}
+	for _, v := range values {
+		if codePattern.MatchString(v) {
+			return true
+		}
+		if short := strings.TrimRight(v, "0"); mark == '.' && strings.Contains(strings.TrimSuffix(short, "."), ".") {
+			if earlier, ok := texts[short]; ok && earlier != v {
+				return true
+			}
+			texts[short] = v
+		}
+	}
+	return false
 }
 
 const roundedNote = "A float64 would lose digits of %s, so the type is string."
@@ -88,6 +109,14 @@ func (m *marks) commaIsSure(delimiter byte) bool {
 	return false
 }
 
+// hasOnlyGroups reports whether some values have separators of thousands, and none of these has the decimal mark that would prove it.
+func hasOnlyGroups(values []string, mark byte) bool {
+	grouped := slices.DeleteFunc(slices.Clone(values), func(v string) bool { return !strings.ContainsRune(v, rune(otherMark(mark))) })
+	return len(grouped) > 0 && !contains(grouped, string(mark))
+}
+
+func otherMark(mark byte) byte { return ".,"[strings.IndexByte(",.", mark)] }
+
 // chooseMark returns the decimal mark, and adds its option. Columns whose numbers remain ambiguous become strings.
 func (in *Input) chooseMark(columns []*textColumn, delimiter byte, options *csvOptions) byte {
 	if given := in.config.DecimalMark; given != "" {
@@ -115,18 +144,18 @@ func (in *Input) chooseMark(columns []*textColumn, delimiter byte, options *csvO
 				unknown = append(unknown, c)
 			}
 		}
-		for _, c := range m.points {
-			if !hasPoints(c) { // 100,200,300 may be a list
-				guessed = append(guessed, c)
-			}
+	}
+	// 100,200,300 may be a list, and 1.250 among 1,5 and 2,25 may come from another locale.
+	for _, c := range map[byte][]*textColumn{'.': m.points, ',': m.commas}[mark] {
+		if hasOnlyGroups(c.known, mark) && !slices.Contains(guessed, c) {
+			guessed = append(guessed, c)
 		}
 	}
 	if mark == ',' || len(m.points) > 0 && m.needsPoint {
 		options.add(csvio.DecimalMark(rune(mark)), "DecimalMark(%q)", mark)
 	}
-	other := ".,"[strings.IndexByte(",.", mark)]
 	in.noteColumns(textNames(guessed), "In %s, %q is taken for the decimal mark, and %q for a separator of thousands. If that is wrong, give "+
-		"--decimal-mark %[3]q, or keep the text with --strings.", mark, other)
+		"--decimal-mark %[3]q, or keep the text with --strings.", mark, otherMark(mark))
 	in.noteColumns(textNames(unknown), "The decimal mark of %s is not certain, so the type is string. For numbers, give --decimal-mark '.' or --decimal-mark ','.")
 	for _, c := range unknown {
 		c.known = nil

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow/array"
 )
@@ -16,6 +17,9 @@ type table struct {
 	// Readers skip such rows unless they fit the types.
 	emptyRows int
 	headers   [][]string // the rows that repeat the header
+	// continued says that a row ends in a backslash and may go on in the next one, because one of the two lacks its last field.
+	continued      bool
+	escaped, short bool // the latest row ends in a backslash; it lacks its last field
 }
 
 func newTable(parts []part, header bool) *table {
@@ -64,10 +68,21 @@ func (t *table) add(row, names []string, columns []int) {
 		t.headers = append(t.headers, names)
 	default:
 		t.rows++
+		t.checkContinued(row)
 		for i, at := range columns {
 			t.values[at] = append(t.values[at], row[i])
 		}
 	}
+}
+
+func (t *table) checkContinued(row []string) {
+	last := len(row) - 1
+	for last > 0 && row[last] == "" {
+		last--
+	}
+	short := last < len(row)-1
+	t.continued = t.continued || t.escaped && (t.short || short)
+	t.escaped, t.short = strings.HasSuffix(row[last], `\`), short
 }
 
 // nameColumns drops the columns that are only a delimiter at the end of each line, unless keepAll is set. It reports whether the others can

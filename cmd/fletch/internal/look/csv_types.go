@@ -36,7 +36,7 @@ func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.
 	}
 	mark := in.chooseMark(columns, d.delimiter, options)
 	in.chooseLayout(columns, options)
-	var rounded, mixed, zoned, versions []string
+	var rounded, codes, mixed, zoned, versions []string
 	for _, c := range columns {
 		if len(c.known) == 0 {
 			continue
@@ -44,6 +44,8 @@ func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.
 		switch c.Type = typeOfTexts(c.known, mark, options.values); {
 		case c.Type == probe.Float && !areExact(probe.Float, c.known, options.values...):
 			c.Type, rounded = probe.String, append(rounded, c.Name)
+		case c.Type == probe.Float && mayBeCodes(c.known, mark):
+			codes = append(codes, c.Name)
 		case c.Type == probe.String && areMostlyNumbers(c.known, options.values...):
 			mixed = append(mixed, c.Name)
 		case c.Type == probe.Time && slices.ContainsFunc(c.known, offsetPattern.MatchString):
@@ -53,6 +55,7 @@ func (in *Input) typeColumns(t *table, d dialect, options *csvOptions) []*probe.
 		}
 	}
 	in.noteColumns(rounded, roundedNote)
+	in.noteColumns(codes, "The values of %s are taken for numbers. If they are codes such as 12E3 or versions such as 1.10, keep the text with --strings.")
 	in.noteColumns(mixed, "The type of %s is string because of a few words among the numbers, as in a row of totals or units. If the words mean "+
 		"no value, name them with --null.")
 	in.noteColumns(zoned, zonedNote)

@@ -40,6 +40,10 @@ func TestGuesses(t *testing.T) {
 		{"only-list.csv", "l,n\n\"2,3\",1\n", "2.3,1", `In the column "l", ',' is taken`, Config{Strings: "l"}, `"2,3",1`},
 		{"address.csv", "f;ip\n1,5;192.168.100.200\n2,5;\n", "1.5,192168100200 | 2.5,null", `In the column "ip"`, Config{Strings: "ip"}, `1.5,"192.168.100.200" | 2.5,""`},
 		{"groups.csv", "f,n\n0.5,\"1,250\"\n", "0.5,1250", "--decimal-mark ','", Config{DecimalMark: ","}, `"0.5",1.25`},
+		{"some-groups.csv", "f,n\n1.5,1\n\"1,250\",2\n", "1.5,1 | 1250,2", "',' for a separator", Config{Strings: "f"}, `"1.5",1 | "1,250",2`},
+		{"some-points.csv", "f;n\n1,5;1\n2,25;2\n1.250;3\n", "1.5,1 | 2.25,2 | 1250,3", "'.' for a separator", Config{Strings: "f"}, `"1,5",1 | "2,25",2 | "1.250",3`},
+		{"code.csv", "c,n\n1234,1\n12E3,2\n", "1234,1 | 12000,2", "If they are codes", Config{Strings: "c"}, `"1234",1 | "12E3",2`},
+		{"release.csv", "v,n\n1.1,1\n1.10,2\n", "1.1,1 | 1.1,2", "If they are codes", Config{Strings: "v"}, `"1.1",1 | "1.10",2`},
 		{"null.csv", "n,m\nNA,1\n49,2\n", "null,1 | 49,2", "--null ''", Config{Null: []string{}}, `"NA",1 | "49",2`},
 		{"namibia.csv", "c,n\nNA,NA\n\\N,1\nDE,2\n", `"NA",null | "\\N",1 | "DE",2`, `kept as text in the column "c"`, Config{Null: []string{`\N`}}, `"NA","NA" | null,"1" | "DE","2"`},
 		{"mixed.csv", "n,m\n1,1\n-,2\n3,3\n", `"1",1 | "-",2 | "3",3`, "a few words", Config{Null: []string{"-"}}, "1,1 | null,2 | 3,3"},
@@ -81,10 +85,22 @@ func TestPlainFilesHaveNoNotes(t *testing.T) {
 		"n,f,at,s\n1,1.250,2026-05-01 10:00+00:00,NA\n,0.30000000000000004,2026-05-01T10:00:00Z,#1\n",
 		"n,path\n1,\"C:\\\"\n2,\"\\\\server\\share\"\n",
 		"n;f\n1;1,5\n2;2,25\n",
+		"n;f\n1;1.000,5\n2;2.000\n",
+		"n,f\n1,1\n2,1.0\n3,10\n4,1.50\n5,1e-07\n",
 	} {
 		write(t, "a.csv", text)
 		if notes := open(t, "a.csv", Config{}).Notes(); len(notes) > 0 {
 			t.Errorf("%q: %q", text, notes)
+		}
+	}
+}
+
+func TestEscapedLineBreak(t *testing.T) {
+	t.Chdir(t.TempDir())
+	for _, text := range []string{"n,s\n1,a\\\nb\n2,c\n", "n,s,t\n1,a\\\nb,c\n2,d,e\n"} {
+		write(t, "a.csv", text)
+		if notes := strings.Join(open(t, "a.csv", Config{}).Notes(), "\n"); !strings.Contains(notes, "escapes the line break") {
+			t.Errorf("%q: %s", text, notes)
 		}
 	}
 }
