@@ -32,7 +32,8 @@ func (a *analysis) calls() (list []*report.Advice) {
 		}
 		if retries {
 			list = append(list, say("retries", f.ID, 0, "%s of the calls of stage %d are retries after an error, and each waits before it starts. If the service "+
-				"is overloaded, set a lower rate limit or concurrency. If calls time out, give them more time.", percent(float64(c.Retried)/started), f.ID))
+				"is overloaded, set a lower rate limit or concurrency. If calls time out, give them more time. "+
+				"If the same requests always fail, mark their errors with engine.Final.", percent(float64(c.Retried)/started), f.ID))
 		}
 		if !limited && !retries && c.Started > 2*concurrency {
 			list = append(list, say("concurrency", f.ID, 0, "Stage %d makes at most %s at a time, which answer %s and hardly wait for a rate limit. If the service "+
