@@ -104,6 +104,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 		b.reportDoubts()
 		b.head, b.guess = p.head, p.guess
 		b.scanner.delimiter, b.scanner.wanted = p.head.delimiter, p.head.wanted
+		b.scanner.leading = b.noHeader && s.in.Offset == 0
 		if s.in.Offset == 0 {
 			b.bytes += p.start
 		}
@@ -121,6 +122,7 @@ func (b *blockReader) take(p chunk) (block, error) {
 		return block{}, err
 	}
 	b.scanner.weighEscapes(found.text, found.end, p.last)
+	b.scanner.leading = b.scanner.leading && b.scanner.rows == 0
 	b.bytes += int64(found.end)
 	b.rest, b.incomplete = found.text[found.end:], found.end == 0
 	switch {

@@ -165,13 +165,23 @@ func TestPanicsNameThePlace(t *testing.T) {
 }
 
 func TestWarningOfComments(t *testing.T) {
-	for want, text := range []string{"# by, hand\ntag,n\n# of tags\ngo,1\n", "tag,n\ngo,1\n#golang,2\n"} {
+	for _, c := range []struct {
+		text     string
+		header   csvio.Option
+		warnings int
+	}{
+		{"# by, hand\ntag,n\n# of tags\ngo,1\n", csvio.SkipLines(0), 0},
+		{"tag,n\n#golang,2\ngo,1\n", csvio.SkipLines(0), 1},
+		{"tag,n\ngo,1\n#golang,\"2,3\"\n", csvio.SkipLines(0), 1},
+		{"# tag,n\ngo,1\n", csvio.NoHeader(), 0},
+		{"go,1\n#golang,2\n", csvio.NoHeader(), 1},
+	} {
 		job := engine.NewJob("comments")
-		tags := csvio.Read[struct{ Tag, N string }](job, write(t, map[string]string{"a.csv": text}), csvio.Comment('#'))
+		tags := csvio.Read[struct{ Tag, N string }](job, write(t, map[string]string{"a.csv": c.text}), csvio.Comment('#'), c.header)
 		csvio.Write(tags, filepath.Join(t.TempDir(), "out"))
 		done, err := local.Run(t.Context(), job, local.Config{})
-		if err != nil || len(done.Warnings) != want || want > 0 && !strings.Contains(done.Warnings[0], "as many fields as a record") {
-			t.Errorf("the warnings are %q, error %v", done.Warnings, err)
+		if err != nil || len(done.Warnings) != c.warnings || c.warnings > 0 && !strings.Contains(done.Warnings[0], "as many fields as a record") {
+			t.Errorf("%q: the warnings are %q, error %v", c.text, done.Warnings, err)
 		}
 	}
 }

@@ -166,7 +166,7 @@ func TimeLayout(layout string) Option {
 }
 
 // Comment ignores lines that begin with c, an ASCII character such as '#', also above the header. The job warns if such a line
-// among the records has as many fields as they have.
+// among the records has as many fields as they have, and that is more than one.
 func Comment(c rune) Option {
 	return func(o *options) {
 		if c <= ' ' || c >= utf8.RuneSelf || c == '"' {

@@ -14,7 +14,7 @@ type peeked struct {
 		sync.Mutex
 		chunks     [][]byte
 		start, end int64 // their offsets in the file
-		stopped    bool  // the reader has been short of memory
+		stopped    bool  // the reader has been short of memory in this range
 	}
 }
 
@@ -56,10 +56,11 @@ func (p *peeked) read(to []byte, at int64) (n int) {
 	return n
 }
 
-// clear releases all chunks.
+// clear releases all chunks, for the next range.
 func (p *peeked) clear() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.mu.stopped = false
 	p.dropLocked(p.mu.end)
 }
 

@@ -45,6 +45,7 @@ type scanner struct {
 	delimiter   byte
 	wanted      []int // by column: the index of its fields in spans, or ignored or surplus
 	escapes     evidence
+	leading     bool // it has no header, and no earlier text had a record, so a comment may name the columns
 	hidesRecord bool // a comment has as many fields as a record
 
 	// Of the last text:
@@ -234,10 +235,21 @@ func (s *scanner) skipComment(text []byte, start int, eof bool) (next int, wrong
 	case length(text, start, start+end) > s.maxLine: // every task must find this, wherever its chunks end
 		return 0, &badRecord{from: start, to: start + end, column: -1, why: tooLong(s.maxLine), begin: start}
 	case ended:
-		s.hidesRecord = s.hidesRecord || s.columns() > 1 && bytes.Count(text[start:start+end], []byte{s.delimiter}) == s.columns()-1
+		s.hidesRecord = s.hidesRecord || (!s.leading || s.rows > 0) && s.hasAllFields(text[start:start+end])
 		return min(start+end+1, len(text)), nil
 	}
 	return -1, nil
+}
+
+// hasAllFields reports whether a line has a field for each of several columns.
+func (s *scanner) hasAllFields(line []byte) bool {
+	fields, quoted := 1, false
+	for _, c := range line {
+		if quoted = quoted != (c == '"' && !s.noQuotes); c == s.delimiter && !quoted {
+			fields++
+		}
+	}
+	return fields > 1 && fields == s.columns()
 }
 
 // skipComments returns where the comments that begin at an offset end.
