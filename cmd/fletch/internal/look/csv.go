@@ -5,6 +5,7 @@ import (
 	"context"
 	"fmt"
 	"math"
+	"regexp"
 	"slices"
 	"strconv"
 
@@ -40,7 +41,7 @@ func (in *Input) inferCSV(ctx context.Context, first head) error {
 	if named < width && in.Estimated {
 		in.note("The columns after column %d have no name and, in the sample, no value. They are left out: to keep them, give --strings '*'.", named)
 	}
-	if t.continued {
+	if t.continued && escapedBreak.Match(first.text) {
 		in.note("A line that ends in a backslash was taken for a whole row. If the backslash escapes the line break, as in MySQL's exports, " +
 			"the record is split: export the data with quoted fields.")
 	}
@@ -155,3 +156,6 @@ func (in *Input) countRecords(t *table) int64 {
 	}
 	return int64(n)
 }
+
+// escapedBreak matches a backslash at the end of a line.
+var escapedBreak = regexp.MustCompile(`\\\r?\n`)

@@ -52,7 +52,7 @@ func mayBeCodes(values []string, mark byte) bool {
 		if codePattern.MatchString(v) {
 			return true
 		}
-		if short := strings.TrimRight(v, "0"); mark == '.' && strings.Contains(strings.TrimSuffix(short, "."), ".") {
+		if short := strings.TrimRight(v, "0"); mark == '.' && !strings.ContainsAny(v, "eE") && strings.Contains(strings.TrimSuffix(short, "."), ".") {
 			if earlier, ok := texts[short]; ok && earlier != v {
 				return true
 			}

@@ -86,7 +86,8 @@ func TestPlainFilesHaveNoNotes(t *testing.T) {
 		"n,path\n1,\"C:\\\"\n2,\"\\\\server\\share\"\n",
 		"n;f\n1;1,5\n2;2,25\n",
 		"n;f\n1;1.000,5\n2;2.000\n",
-		"n,f\n1,1\n2,1.0\n3,10\n4,1.50\n5,1e-07\n",
+		"n,f\n1,1\n2,1.0\n3,10\n4,1.50\n5,1e-07\n6,1.5E1\n7,1.5E10\n",
+		"n,dir,note\n1,C:\\tmp\\,\n2,x,y\n",
 	} {
 		write(t, "a.csv", text)
 		if notes := open(t, "a.csv", Config{}).Notes(); len(notes) > 0 {
