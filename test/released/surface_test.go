@@ -10,6 +10,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -57,6 +58,23 @@ func TestSurface(t *testing.T) {
 		if err := os.WriteFile(file, []byte(strings.Join(have, "\n")+"\n"), 0o644); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// TestPlanHasItsReleasedNames checks that engine/plan declares each released name itself, and no other.
+func TestPlanHasItsReleasedNames(t *testing.T) {
+	text, err := os.ReadFile("testdata/surface.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	var want []string
+	for _, m := range regexp.MustCompile(`(?m)^(?:const|func|type|var) engine/plan\.(\w+)`).FindAllSubmatch(text, -1) {
+		want = append(want, string(m[1]))
+	}
+	slices.Sort(want)
+	have := slices.DeleteFunc(load(t)["fletch/engine/plan"].Scope().Names(), func(name string) bool { return !token.IsExported(name) })
+	if !slices.Equal(have, want) {
+		t.Errorf("engine/plan declares\n%v\nand has released\n%v", have, want)
 	}
 }
 
@@ -112,6 +130,10 @@ func (s *surface) object(o types.Object) {
 	if !isType {
 		s.add("%s", types.ObjectString(o, qualify))
 		s.follow(o.Type())
+		return
+	}
+	if name.IsAlias() && name.Pkg().Path() == "fletch/engine/plan" { // the types were released there
+		s.follow(name.Type())
 		return
 	}
 	if name.IsAlias() {
@@ -198,5 +220,10 @@ func parameters(t *types.Named) string {
 	return "[" + strings.Join(all, ", ") + "]"
 }
 
-// qualify names a package by its path within Fletch.
-func qualify(p *types.Package) string { return strings.TrimPrefix(p.Path(), "fletch/") }
+// qualify names a package by its path within Fletch. Those for whose types engine/plan has aliases have its name: see TestPlanHasItsReleasedNames.
+func qualify(p *types.Package) string {
+	if p.Path() == "fletch/internal/plan" || p.Path() == "fletch/internal/planner" {
+		return "engine/plan"
+	}
+	return strings.TrimPrefix(p.Path(), "fletch/")
+}

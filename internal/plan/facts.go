@@ -1,0 +1,19 @@
+package plan
+
+// Facts is what the planner knows of a job besides its graph. Facts are added while stages are planned and completed.
+type Facts struct {
+	// Splits are the splits of each source that is listed, by node. Sources of items need none: see ItemSplits.
+	Splits map[int][]Split
+	// Partitions is the user's setting for exchanges that name no number; zero follows the input's size.
+	Partitions int
+	// OneWayToSinks makes joins always shuffle both inputs if a sink takes their result, as in the plans of masters before version 1.2.
+	OneWayToSinks bool
+	// Tasks is the number of tasks by stage, zero for a stage that is not planned yet. It may be nil if no stage is.
+	Tasks []int
+	// Complete records for each stage whether all its tasks are committed. It may be nil if no stage is complete.
+	Complete []bool
+	// Bytes is what the complete stages wrote, by exchange and partition: see ShuffleOutput.
+	Bytes map[int][]int64
+	// Damaged are the checkpoints of which a piece could not be read.
+	Damaged []int
+}

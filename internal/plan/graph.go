@@ -1,0 +1,148 @@
+package plan
+
+import "slices"
+
+// Kind is the type of a node of the graph.
+type Kind uint8
+
+// The kinds of nodes.
+const (
+	// Source has no inputs. Its records are read from files or generated.
+	Source Kind = iota
+	// Narrow maps each record separately. Several inputs are a union.
+	Narrow
+	// Exchange moves records between tasks: the shuffle. The graph is cut there.
+	Exchange
+	// Sink writes records to an output and has no consumers.
+	Sink
+	// Join reads two exchanges and brings the records of each key together. It begins a stage.
+	Join
+)
+
+// Graph describes a job without its code. A client sends it to a master.
+type Graph struct {
+	Job   string `json:"job"`
+	Nodes []Node `json:"nodes"` // Nodes[i].ID == i; a node's inputs come before it
+	// Submitted is when the job was submitted, in nanoseconds since 1970; zero if that is unknown.
+	Submitted int64 `json:"submitted,omitempty"`
+	// Zone is the time zone of the machine where it was submitted, in the form of time.LoadLocation; empty if that is unknown.
+	Zone string `json:"zone,omitempty"`
+	// RowBytes is set if the job's program measures shuffled data by the size of its rows: see ShuffleOutput. Programs before version 1.2
+	// measure frames, whose size depends on the memory.
+	RowBytes bool `json:"row_bytes,omitempty"`
+	// OmitEmpty makes outputs omit empty parts, unless the number of partitions was set explicitly. It also lets a sort of few records leave
+	// partitions empty, so a client clears it if the user has set their number.
+	OmitEmpty bool `json:"omit_empty,omitempty"`
+	// Adopt makes sources with Input.OnlyNew record files as consumed that they would otherwise refuse. The submitter sets it.
+	Adopt bool `json:"adopt,omitempty"`
+	// Checkpoints is nil if the job has no checkpoint directory. The submitter sets it.
+	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
+	// Earlier is set by the list step if the job has a checkpoint directory.
+	Earlier *Earlier `json:"earlier,omitempty"`
+	// Args is a hash of the job's arguments.
+	Args string `json:"-"`
+
+	// Steps is set if the job's program can list and publish files. Programs before version 1.8 can't.
+	Steps bool `json:"-"`
+	// PlanVersion is the latest version of plans that the job's program can run. It is zero for programs before version 1.9.
+	PlanVersion uint32 `json:"-"`
+}
+
+// Joins reports whether the graph has a join that may look up one of its inputs.
+func (g *Graph) Joins() bool {
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Lookup) > 0 })
+}
+
+// MayLookUp reports whether the graph has a join or a sort that may avoid a shuffle before a sink, and its program supports that.
+func (g *Graph) MayLookUp() bool { return (g.Joins() || g.HasOptional()) && g.RowBytes }
+
+// Filters reports whether the graph has a join whose inputs may be filtered. Only then do Node.Filtered and Node.Reduces affect the plan.
+func (g *Graph) Filters() bool {
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return len(n.Filtered) > 0 })
+}
+
+// Node is one operator of the graph.
+type Node struct {
+	ID     int    `json:"id"`
+	Kind   Kind   `json:"kind"`
+	Op     string `json:"op"`   // the operator's public name, such as FlatMap
+	Site   string `json:"site"` // file:line of the call that made it
+	Inputs []int  `json:"inputs,omitempty"`
+	// Sides are the node's side inputs: exchanges before it. Each task in which the node consumes records reads them whole. The node is a Narrow node,
+	// or the writing side of an Exchange or a Sink.
+	Sides []int `json:"sides,omitempty"`
+	// Lookup are the inputs of a Join, 0 or 1, whose records may be looked up. If such an input is small, every task reads it whole, and
+	// the records of the other input are not shuffled. See Stage.If.
+	Lookup []int `json:"lookup,omitempty"`
+	// Filtered are the inputs of a Join, 0 or 1, whose records without a match are not needed. They may be dropped before the shuffle. See
+	// KeyFilter.
+	Filtered []int `json:"filtered,omitempty"`
+	// Reduces is the number of selective steps in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
+	// of the records.
+	Reduces uint8  `json:"reduces,omitempty"`
+	Order   Order  `json:"order,omitempty"` // its effect on the order of records
+	Type    string `json:"type"`            // the schema of the records that come out
+	// Given holds the operator's arguments that no other field records. For a source that generates its records, these are two hashes of
+	// the records; the first does not depend on their order. For other operators they are numeric arguments, and the submitted values take
+	// precedence.
+	Given []uint64 `json:"given,omitempty"`
+	// Options is a hash of whatever else decides the operator's records, besides its functions: a reader's options, or the fields of a join.
+	// Only checkpoints compare it. It may be empty.
+	Options string `json:"-"`
+
+	Source   *Input    `json:"source,omitempty"`   // set for a Source
+	Exchange *Shuffle  `json:"exchange,omitempty"` // set for an Exchange
+	Sink     *Location `json:"sink,omitempty"`     // set for a Sink
+	Calls    *Calls    `json:"calls,omitempty"`    // set for an Exchange whose readers wait for a service
+
+	Connector *Connector `json:"connector,omitempty"` // set for a Source or a Sink that is a connector
+
+	Checkpoint *Checkpoint `json:"checkpoint,omitempty"` // set for an Exchange that is stored
+	Loop       *Loop       `json:"loop,omitempty"`       // set for the Exchange with which a loop begins
+}
+
+// Partitioning is how an exchange chooses a record's partition.
+type Partitioning uint8
+
+// The ways of partitioning.
+const (
+	ByHash    Partitioning = iota // by the hash of the key
+	ByRow                         // round-robin
+	ByNothing                     // everything into one partition
+	ByRange                       // by the record's place in an order, so that all records of a partition come before those of the next
+	ByInput                       // by the split or partition that the record was read from, so that records stay together and in order
+)
+
+// Shuffle describes an exchange.
+type Shuffle struct {
+	Partitioning Partitioning `json:"partitioning"`
+	Partitions   int          `json:"partitions,omitempty"` // zero: derived from the input's size
+	Combine      bool         `json:"combine,omitempty"`    // a map task folds records before they are written
+	Ordered      bool         `json:"ordered,omitempty"`    // keys come out in increasing order
+	// Thin marks a sampled exchange: one that needs only a sample of its input. The stages that write it have Stage.Sampled set.
+	Thin bool `json:"thin,omitempty"`
+	// Optional marks an exchange that only keeps its input, so that several stages can read it. No node names it as an input. If Settle
+	// uses it, the stages rooted at it feed the nodes that have the same input.
+	Optional bool `json:"optional,omitempty"`
+}
+
+// Ancestors returns a node and all that it is computed from, in increasing order.
+func (g *Graph) Ancestors(node int) (ids []int) {
+	ends := LoopEnds(g)
+	within := make([]bool, len(g.Nodes))
+	within[node] = true
+	for i := node; i >= 0; i-- {
+		if !within[i] {
+			continue
+		}
+		ids = append(ids, i)
+		for _, in := range slices.Concat(g.Nodes[i].Inputs, g.Nodes[i].Sides) {
+			within[in] = true
+			if other, ok := ends[in]; ok {
+				within[other] = true
+			}
+		}
+	}
+	slices.Reverse(ids)
+	return ids
+}

@@ -1,0 +1,45 @@
+package plan
+
+import "slices"
+
+// HasOptional reports whether the graph has an exchange with Shuffle.Optional.
+func (g *Graph) HasOptional() bool {
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Optional() })
+}
+
+// Optional reports whether the node is an exchange with Shuffle.Optional.
+func (n *Node) Optional() bool { return n.Exchange != nil && n.Exchange.Optional }
+
+// WithoutOptional returns the node as masters before version 1.8 know it.
+func (n *Node) WithoutOptional() Node {
+	out := *n
+	if n.Optional() {
+		x := *n.Exchange
+		x.Optional, out.Exchange = false, &x
+	}
+	return out
+}
+
+// KeptPartition returns the partition of an optional exchange or a checkpoint for the records of one split or partition that a stage reads. Each
+// writing stage has an equal range of partitions. So the partitions are in the order in which the blocks of any other exchange are read, and a sort
+// of them is stable.
+func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
+	before, writers := 0, 0
+	for i := range stages {
+		if slices.Contains(stages[i].Outputs, exchange) {
+			if writers++; i < s.ID {
+				before++
+			}
+		}
+	}
+	each := s.OutputPartitions[slices.Index(s.Outputs, exchange)] / writers
+	return before*each + min(ordinal, each-1)
+}
+
+// WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
+// a sample. If a join can run in two ways, both stages belong to the same one.
+func WriterStage(stages []Stage, s *Stage, exchange int) int {
+	return slices.IndexFunc(stages, func(w Stage) bool {
+		return w.Root == s.Root && !w.Sampled && slices.Contains(w.Outputs, exchange) && slices.Equal(w.If, s.If)
+	})
+}

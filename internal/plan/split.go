@@ -1,0 +1,69 @@
+package plan
+
+// FileRange is a range of one file's bytes.
+type FileRange struct {
+	Path   string `json:"path"`
+	Offset int64  `json:"offset"`
+	Length int64  `json:"length"`          // it reaches the end of the file if Offset+Length is Size
+	Size   int64  `json:"size"`            // of the whole file when it was listed
+	Whole  bool   `json:"whole,omitempty"` // the file can only be read from its beginning: it is compressed
+	// Plain is set if the file was examined and can be read starting at any line. The reader examines the beginning of other files.
+	Plain bool `json:"plain,omitempty"`
+	// Blocks is set if the range stands for the blocks whose midpoints it contains.
+	Blocks bool   `json:"blocks,omitempty"`
+	Stamp  string `json:"stamp,omitempty"` // changes when the file is replaced; opaque outside its storage
+}
+
+// Split is what one source task reads: ranges of files, a range of items, or splits of a connector.
+type Split struct {
+	Files []FileRange `json:"files,omitempty"`
+	First int64       `json:"first,omitempty"` // the first item
+	Count int64       `json:"count,omitempty"` // the number of items
+	// Opaque are the splits that a connector has planned, in its own encoding.
+	Opaque []string `json:"opaque,omitempty"`
+
+	// OneIn makes the reader return a sample: it divides the records of the blocks into short runs and returns one run in every OneIn,
+	// evenly spaced. Zero means all records.
+	OneIn int   `json:"one_in,omitempty"`
+	Bytes int64 `json:"bytes"` // the estimated size once uncompressed
+}
+
+// Recorded reports whether a split of a connector's source only has the size that it had in an earlier run. A resumed job has such splits for a
+// source that it does not expect to read. If it has to, the source is planned again.
+func (s *Split) Recorded() bool { return s.Count > 0 && len(s.Opaque) == 0 }
+
+const (
+	minSplitBytes = 1 << 20
+	maxSplitBytes = 64 << 20
+	splitsOfTotal = 16     // a small input is cut into about this many splits, so that all cores have work
+	maxItemSplits = 10_000 // of one source of items
+)
+
+// ItemSplits cuts an input of items into splits of about a sixteenth of the total, between 1 and 64 MiB. Items of unknown size (ItemBytes
+// is zero) are units of work, and each is a split. There is at least one split, even without items, and at most 10,000. The splits' numbers
+// of items differ by one at most.
+func ItemSplits(in Input) []Split {
+	n := CountItemSplits(&in)
+	splits := make([]Split, n)
+	each, more := in.Items/n, in.Items%n
+	first := int64(0)
+	for i := range splits {
+		count := each
+		if int64(i) < more {
+			count++
+		}
+		splits[i] = Split{First: first, Count: count, Bytes: MulCapped(count, in.ItemBytes)}
+		first += count
+	}
+	return splits
+}
+
+// CountItemSplits returns the number of ItemSplits. It is no rule of the planner, because programs rely on it: see Diff.
+func CountItemSplits(in *Input) int64 {
+	n := in.Items
+	if in.ItemBytes > 0 {
+		total := MulCapped(in.Items, in.ItemBytes)
+		n = min(n, CeilDiv(total, min(max(total/splitsOfTotal, minSplitBytes), maxSplitBytes)))
+	}
+	return min(max(n, 1), maxItemSplits)
+}

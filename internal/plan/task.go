@@ -1,0 +1,106 @@
+package plan
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// Task is the work of one stage on one split or on the contiguous partitions [Lo, Hi).
+type Task struct {
+	Stage int    `json:"stage"`
+	Index int    `json:"index"`
+	Split *Split `json:"split,omitempty"`
+	Lo    int    `json:"lo,omitempty"`
+	Hi    int    `json:"hi,omitempty"`
+	// Weight is, for a task of a sampling stage, the size of the input that it represents divided by the size that it reads. It is zero if
+	// the task reads everything.
+	Weight float64 `json:"weight,omitempty"`
+	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. See
+	// Stage.Filter. All tasks of a stage have the same value.
+	FiltersJoin bool `json:"filters_join,omitempty"`
+	// Orders is set when an attempt is started, not when the task is planned. It may be nil.
+	Orders *Orders `json:"-"`
+}
+
+// Orders is what an attempt has to know about the state of its job's loops and checkpoints.
+type Orders struct {
+	// Omit are the stage's outputs that nothing needs: see Reuse.
+	Omit []int
+	// Stored says that the root is read from Pieces, not from blocks. Part.Partition is the root's partition.
+	Stored bool
+	Pieces []Part
+	// Reusable says that pieces of a checkpoint have the same records in every run, so the attempt may take those that exist.
+	Reusable bool
+	// RulesID is Plan.RulesID.
+	RulesID string
+	// Origin and Quarantine are those of the Seal that the task writes. If Restores is set, it reads Quarantine and writes no seal.
+	Origin     string
+	Quarantine []Part
+	Restores   bool
+	// Resets is how often the job has started over. Pieces that were listed before the last time may be outdated.
+	Resets int
+
+	// Round is the number of finished rounds: of the stage's loop, or of the one whose outcome it reads. Done says that this one has
+	// ended by its condition.
+	Round int
+	Done  bool
+	// Turn is the first stage attempt of this round. It rises with each round, also when a loop goes back to an earlier one.
+	Turn int
+	// Saves says that the stage also writes the loop's next state as pieces.
+	Saves bool
+	// The blocks that the loop's Stages have written before the turn BlocksFrom are not needed any more, nor the pieces before PiecesFrom.
+	Stages                 []int
+	BlocksFrom, PiecesFrom int
+}
+
+// Expires reports whether the blocks of an attempt of the job, given by its name, are those of a round that is over.
+func (o *Orders) Expires(attempt string) bool {
+	var stage, turn int
+	_, numbers, _ := strings.Cut(attempt, "_")
+	numbers, _, _ = strings.Cut(numbers, "_")
+	_, err := fmt.Sscanf(numbers, "%d.%d", &stage, &turn)
+	return err == nil && turn < o.BlocksFrom && slices.Contains(o.Stages, stage)
+}
+
+// Result is what a finished attempt reports. Planning, the commit and the summary use it.
+type Result struct {
+	Shuffles []ShuffleOutput  `json:"shuffles,omitempty"`
+	Parts    []Part           `json:"parts,omitempty"`
+	Counters map[string]int64 `json:"counters,omitempty"` // the user's counters, the traffic with object stores, and warnings
+	Metrics  Metrics          `json:"metrics"`
+	// Quarantine lists the records that this attempt newly quarantined; nil if there are none.
+	Quarantine *Quarantine `json:"quarantine,omitempty"`
+	// Frequent lists the most common keys among the records that the attempt sent to its exchanges. It is used only for display.
+	Frequent []Frequent `json:"frequent,omitempty"`
+}
+
+// Frequent is a hot key: one that is common among the records that an attempt sent to an exchange. All its records go to one partition.
+type Frequent struct {
+	Exchange int     `json:"exchange"` // node
+	Key      string  `json:"key"`      // as text, shortened
+	Share    float64 `json:"share"`    // of these records, estimated from a sample
+}
+
+// ShuffleOutput is what an attempt wrote for one exchange.
+type ShuffleOutput struct {
+	Exchange int `json:"exchange"` // node
+	// Bytes is the size of the rows, by partition. It is zero for a partition without rows. It depends only on the rows, not on how they
+	// are divided into frames. However, a combiner writes more rows if it has little memory.
+	Bytes []int64 `json:"bytes"`
+}
+
+// pieceRuns is the number of runs of rows in the sample of a piece.
+const pieceRuns = 8
+
+// SampleRows returns the runs of rows [from, to) that a task reads of a piece with that many rows. They depend on nothing else.
+func (t *Task) SampleRows(rows int64) (runs [][2]int64) {
+	if t.Weight <= 1 || rows < pieceRuns {
+		return [][2]int64{{0, rows}}
+	}
+	length := max(int64(float64(rows/pieceRuns)/t.Weight), 1)
+	for k := range int64(pieceRuns) {
+		runs = append(runs, [2]int64{rows / pieceRuns * k, rows/pieceRuns*k + length})
+	}
+	return runs
+}

@@ -1,0 +1,136 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// Job is what the planner knows of a job whose sources are listed. Its graph is valid.
+type Job struct {
+	Graph       *plan.Graph
+	Facts       plan.Facts
+	Quarantines bool // it may skip records on which its functions fail
+}
+
+// Plan returns the plan of a job.
+func (r *Rules) Plan(j Job) (*plan.Plan, error) {
+	stages, err := r.Stages(j.Graph)
+	if err == nil {
+		stages, err = r.Settle(j.Graph, stages, j.Facts)
+	}
+	if err == nil {
+		err = j.Graph.CheckListed(stages)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return r.Describe(j, stages), nil
+}
+
+// Describe returns the plan with the stages that Settle has returned.
+func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan {
+	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), RulesID: r.ID}
+	for i := range stages {
+		s := &p.Stages[i]
+		s.Stage, s.Rule = stages[i], r.taskRule(j.Graph, &stages[i])
+		s.InputBytes = inputBytes(&s.Rule, j.Facts.Splits[s.Root])
+		if len(s.If) > 0 {
+			s.Lookup = r.Lookup
+		}
+	}
+	if j.Quarantines {
+		alignPasses(p.Stages)
+	}
+	return WithReuse(j.Graph, p, j.Facts.Damaged)
+}
+
+// taskRule chooses how the input of a stage is divided among tasks.
+func (r *Rules) taskRule(g *plan.Graph, s *plan.Stage) plan.TaskRule {
+	switch n := &g.Nodes[s.Root]; {
+	case n.Kind == plan.Source && !n.Listed(): // also for a sample: items can't be skipped without making them
+		return plan.TaskRule{Kind: plan.EqualItems, Tasks: int(plan.CountItemSplits(n.Source)), Items: n.Source.Items, ItemBytes: n.Source.ItemBytes}
+	case n.Kind == plan.Source && s.Sampled:
+		return plan.TaskRule{Kind: plan.SampledSplits, Sampling: r.Sampling}
+	case n.Kind == plan.Source:
+		return plan.TaskRule{Kind: plan.EachSplit}
+	case s.Sampled && s.Partitions > r.Sampling.Runs && evenlySpread(g, s):
+		return plan.TaskRule{Kind: plan.SpacedPartitions, Tasks: r.Sampling.Runs}
+	case s.MakesCalls(g):
+		return plan.TaskRule{Kind: plan.EqualPartitions, Tasks: s.Partitions}
+	case s.Seals:
+		return plan.TaskRule{Kind: plan.EqualPartitions, Tasks: 1}
+	case s.Sampled && n.Checkpoint != nil:
+		return plan.TaskRule{Kind: plan.SampledPieces, GroupBytes: r.Sampling.WholeBytes, GroupPartitions: s.Partitions, Sampling: r.Sampling}
+	}
+	rule := plan.TaskRule{Kind: plan.GroupedPartitions, GroupBytes: r.groupBytes(g, s), GroupPartitions: s.Partitions}
+	if slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind == plan.Sink || g.Nodes[out].Forwards() }) {
+		rule.GroupPartitions = r.MaxParts
+	}
+	return rule
+}
+
+// groupBytes returns the size up to which neighbouring partitions of a stage share a task. If the stage only writes files and the job wants
+// them to have some size, that is the size of the smallest ones.
+func (r *Rules) groupBytes(g *plan.Graph, s *plan.Stage) int64 {
+	if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning == plan.ByRow {
+		return 0 // the job asks for this number of tasks, as only the job knows what a record costs
+	}
+	group := r.MaxGroupBytes
+	for _, out := range s.Outputs {
+		to := g.Nodes[out].Sink
+		if to == nil || to.FileBytes == 0 || len(to.By) > 0 {
+			return r.GroupBytes
+		}
+		group = min(group, to.FileBytes)
+	}
+	return max(group, r.GroupBytes)
+}
+
+// alignPasses gives the same tasks to all stages that read the whole of one root. A record that a task has quarantined is left out by
+// the task with the same index in the other passes. The largest group keeps the size of files, and the fewest partitions the limit of parts.
+func alignPasses(stages []plan.Spec) {
+	shared := map[int]plan.TaskRule{} // by root
+	grouped := func(s *plan.Spec) bool { return s.Rule.Kind == plan.GroupedPartitions && !s.Sampled }
+	for i := range stages {
+		if s := &stages[i]; grouped(s) {
+			rule := s.Rule
+			if other, ok := shared[s.Root]; ok {
+				rule.GroupBytes, rule.GroupPartitions = max(rule.GroupBytes, other.GroupBytes), min(rule.GroupPartitions, other.GroupPartitions)
+			}
+			shared[s.Root] = rule
+		}
+	}
+	for i := range stages {
+		if s := &stages[i]; grouped(s) {
+			s.Rule = shared[s.Root]
+		}
+	}
+}
+
+// inputBytes returns the size of the file ranges that the tasks of a rule read.
+func inputBytes(rule *plan.TaskRule, splits []plan.Split) (n int64) {
+	if rule.Kind == plan.SampledSplits {
+		splits = Sampled(rule.Sampling, splits)
+	}
+	for i := range splits {
+		for _, f := range splits[i].Files {
+			n += f.Length
+		}
+	}
+	return n
+}
+
+// WithReuse returns a copy of a plan that says what its stages take from earlier runs, except from the checkpoints that have proved damaged.
+func WithReuse(g *plan.Graph, p *plan.Plan, damaged []int) *plan.Plan {
+	r := NewReuse(g, plan.Executed(p.Stages), p.RulesID, damaged)
+	out := &plan.Plan{Stages: slices.Clone(p.Stages), RulesID: p.RulesID, Notes: Notes(g, r)}
+	for i := range out.Stages {
+		s := &out.Stages[i]
+		s.Reuse = plan.StageReuse{Unneeded: r.Skipped[i], Omit: r.Omitted[i], Stored: r.Used[s.Root] != nil}
+		if s.Seals {
+			s.Reuse.Upstream, s.Reuse.Volatile = r.Before(s.Root), r.Volatile(s.Root) != ""
+		}
+	}
+	return out
+}

@@ -1,0 +1,52 @@
+package planner
+
+import (
+	"math/bits"
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// Estimates follow Selinger et al., "Access Path Selection in a Relational Database Management System" (1979): without statistics, each
+// selective step keeps a fixed fraction of the records. They only choose which input of a join is written first. Measured sizes decide the
+// rest. They are integers, so that every machine computes the same.
+
+// estimate is the assumed size of a node's records, in bytes of their sources.
+type estimate struct {
+	whole int64 // if no step dropped any record
+	kept  int64 // at most whole
+}
+
+// estimates returns the estimate of each node, and the number of tasks of each source.
+func (r *Rules) estimates(g *plan.Graph, facts *plan.Facts) (sizes []estimate, tasks []int) {
+	sizes, tasks = make([]estimate, len(g.Nodes)), make([]int, len(g.Nodes))
+	for i := range g.Nodes {
+		n, e := &g.Nodes[i], &sizes[i]
+		switch {
+		case n.Kind == plan.Source:
+			count, bytes, _ := measure(facts, n) //nolint:errcheck // upstreamBytes has reported it, unless no stage reads the source
+			e.whole, e.kept, tasks[i] = bytes, bytes, max(count, 1)
+		case len(n.Filtered) == 1: // an anti or outer join
+			*e = sizes[n.Inputs[1-n.Filtered[0]]]
+		case len(n.Filtered) == 2:
+			// Each record of the larger input is assumed to match one of the other, unless that was dropped. A semi join, whose left
+			// input can't be looked up, emits only records of that input.
+			a, b := sizes[n.Inputs[0]], sizes[n.Inputs[1]]
+			if b.whole > a.whole && slices.Contains(n.Lookup, 0) {
+				a, b = b, a
+			}
+			high, low := bits.Mul64(uint64(a.kept), uint64(b.kept))
+			kept, _ := bits.Div64(high, low, uint64(max(b.whole, 1)))
+			*e = estimate{a.whole, int64(kept)}
+		default:
+			for _, in := range n.Inputs {
+				*e = estimate{plan.AddCapped(e.whole, sizes[in].whole), plan.AddCapped(e.kept, sizes[in].kept)}
+			}
+		}
+		e.kept = max(e.kept>>(2*int(n.Reduces)), min(e.kept, e.whole/r.MaxReduction))
+		if x := n.Exchange; x != nil && x.Partitioning == plan.ByNothing && x.Combine {
+			e.kept = min(e.kept, r.TinyBytes)
+		}
+	}
+	return sizes, tasks
+}

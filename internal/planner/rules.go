@@ -1,0 +1,47 @@
+package planner
+
+import "fletch/internal/plan"
+
+// Rules are the numbers by which the planner decides. None depends on the cores, so a job has the same plan on every machine. The zero
+// value of a new field must select the earlier behaviour.
+type Rules struct {
+	// ID tells these rules from others in the layout of checkpoints: see Reuse.Layout. It is empty for those of version 1.8.
+	ID string
+
+	// PartitionBytes is the estimated input per partition, and RangeBytes the same for partitions that are ranges.
+	PartitionBytes, RangeBytes int64
+	// WantedPartitions is how many partitions a smaller input makes, if each has at least MinPartitionBytes.
+	WantedPartitions, MinPartitionBytes int64
+	// MaxAutoPartitions ends the growth with the input.
+	MaxAutoPartitions int
+	// AnswerPartitions is the least number for the results of calls.
+	AnswerPartitions int
+
+	// GroupBytes is the measured size up to which neighbouring partitions share a task. It rises up to MaxGroupBytes if the job wants large files.
+	GroupBytes, MaxGroupBytes int64
+	// MaxParts is how many partitions one task may write to a sink.
+	MaxParts int
+	// A partition is skewed if it has more than SkewBytes, and more than SkewTimes the mean.
+	SkewBytes, SkewTimes int64
+
+	// Sampling is what a sampling stage reads of a split or a piece. Of an exchange whose partitions are alike, it reads Sampling.Runs whole ones.
+	Sampling plan.Sampling
+	// A sort keeps its input up to AlwaysKeptBytes of estimated input, and up to MaxKeptBytes if at least one byte in KeptShare would be sampled.
+	AlwaysKeptBytes, MaxKeptBytes int64
+	KeptShare                     int
+
+	// Lookup limits the small input of a lookup, and Filter an exchange whose keys filter the other input of a join.
+	Lookup, Filter plan.LookupLimits
+	// MaxWays caps the stages that one join adds for its second way, and MaxForks the joins that get one.
+	MaxWays, MaxForks int
+	// MaxReduction limits what a chain of selective operators is assumed to achieve.
+	MaxReduction int64
+	// TinyBytes is the assumed size of a total, or of the first few records.
+	TinyBytes int64
+
+	// These cap what a job may cost a master.
+	MaxStages   int
+	MaxFused    int // nodes of all stages together, plus the side inputs that outputs need
+	MaxExamined int // stages, summed over all outputs, plus their parents
+	MaxTasks    int
+}

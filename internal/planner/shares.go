@@ -1,0 +1,84 @@
+package planner
+
+import "fletch/internal/plan"
+
+// shares applies the task rule of a stage.
+func shares(g *plan.Graph, s *plan.Spec, f *plan.Facts) ([]plan.Share, error) {
+	rule := &s.Rule
+	switch rule.Kind {
+	case plan.EachSplit, plan.SampledSplits:
+		return splitShares(rule, f.Splits[s.Root]), nil
+	case plan.EqualItems:
+		return equalShares(rule.Items, rule.Tasks), nil
+	case plan.EqualPartitions:
+		return equalShares(int64(s.Partitions), rule.Tasks), nil
+	case plan.SpacedPartitions:
+		return spacedShares(s.Partitions, rule.Tasks), nil
+	}
+	bytes, err := partitionBytes(f, g, &s.Stage)
+	if err != nil {
+		return nil, err
+	}
+	groups := groupedShares(rule, s.Partitions, bytes)
+	if rule.Kind == plan.SampledPieces && bytes != nil {
+		weighPieces(rule.Sampling, groups, bytes)
+	}
+	return groups, nil
+}
+
+// splitShares makes one task for each split, or for its sample. An input without data gets one task too, so that its outputs exist and are empty.
+func splitShares(rule *plan.TaskRule, splits []plan.Split) []plan.Share {
+	shares := equalShares(int64(len(splits)), max(len(splits), 1))
+	for i := 0; rule.Kind == plan.SampledSplits && i < len(splits); i++ {
+		sample := sampleOf(rule.Sampling, &splits[i])
+		if shares[i].Sample = sample; sample != nil && sample.Bytes < splits[i].Bytes {
+			shares[i].Weight = float64(splits[i].Bytes) / float64(sample.Bytes)
+		}
+	}
+	return shares
+}
+
+// equalShares divides [0, total) into n ranges whose lengths differ by one at most.
+func equalShares(total int64, n int) []plan.Share {
+	shares, lo := make([]plan.Share, n), int64(0)
+	for i := range shares {
+		hi := lo + total/int64(n)
+		if int64(i) < total%int64(n) {
+			hi++
+		}
+		shares[i], lo = plan.Share{Lo: lo, Hi: hi}, hi
+	}
+	return shares
+}
+
+// spacedShares reads n partitions at even distances.
+func spacedShares(partitions, n int) []plan.Share {
+	shares := make([]plan.Share, n)
+	for i := range shares {
+		p := int64(i * partitions / n)
+		shares[i] = plan.Share{Lo: p, Hi: p + 1, Weight: float64(partitions) / float64(n)}
+	}
+	return shares
+}
+
+// groupedShares groups neighbouring partitions into tasks. A group ends before the partition that would take it beyond a size or a number of
+// partitions. Empty partitions cost nothing and stay with their neighbours.
+func groupedShares(rule *plan.TaskRule, partitions int, bytes []int64) (shares []plan.Share) {
+	lo, sum := 0, int64(0)
+	for p, b := range bytes {
+		if sum = plan.AddCapped(sum, b); sum > rule.GroupBytes && sum > b && b > 0 || p-lo == rule.GroupPartitions {
+			shares = append(shares, plan.Share{Lo: int64(lo), Hi: int64(p)})
+			lo, sum = p, b
+		}
+	}
+	return append(shares, plan.Share{Lo: int64(lo), Hi: int64(partitions)})
+}
+
+// weighPieces makes the task of each large piece read a sample: one row in its weight. See plan.Task.SampleRows.
+func weighPieces(s plan.Sampling, shares []plan.Share, bytes []int64) {
+	for i, share := range shares {
+		if size := plan.Sum(bytes[share.Lo:share.Hi]); size > s.WholeBytes {
+			shares[i].Weight = float64(size) / float64(int64(s.Runs)*s.RunBytes)
+		}
+	}
+}

@@ -1,0 +1,125 @@
+package planner
+
+import (
+	"fmt"
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// A sort is four consecutive exchanges: an optional one that keeps the input, the sample, the bounds, and the ranges. The first has no users,
+// so Stages leaves it out. In that plan the operators before the sort run twice on whatever is sampled. Settle avoids that where it matters:
+//
+//   - A sort into one partition needs no bounds, and so no sample.
+//   - If the input is small, or the sample would be a large part of it, the input is kept, and the sample and the ranges both read it from there.
+//
+// Masters before version 1.8 don't know Shuffle.Optional, and run the plan of Stages.
+
+// The positions of a sort's exchanges after the optional one.
+const (
+	sortSample = 1 + iota
+	sortBounds
+	sortRanges
+)
+
+// beginsSort reports whether a node is the optional exchange of a sort.
+func beginsSort(g *plan.Graph, id int) bool {
+	if id+sortRanges >= len(g.Nodes) || !g.Nodes[id].Optional() {
+		return false
+	}
+	kept, sample, ranges := &g.Nodes[id], &g.Nodes[id+sortSample], &g.Nodes[id+sortRanges]
+	return kept.Exchange.Partitioning == plan.ByRange && sample.Exchange != nil && sample.Exchange.Thin && slices.Equal(sample.Inputs, kept.Inputs) &&
+		ranges.Exchange != nil && slices.Equal(ranges.Inputs, kept.Inputs) && slices.Equal(ranges.Sides, []int{id + sortBounds})
+}
+
+// settleSorts returns the graph with its sorts connected in the way that suits their inputs, and its stages.
+func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) (*plan.Graph, []plan.Stage, error) {
+	if !g.HasOptional() {
+		return g, stages, nil
+	}
+	repeats := r.repeatedWork(g, r.settlePartitions(g, stages, facts.Partitions, upstream), upstream, facts)
+	out := *g
+	out.Nodes = slices.Clone(g.Nodes)
+	for id := range g.Nodes {
+		if !beginsSort(g, id) {
+			continue
+		}
+		sample, ranges := &out.Nodes[id+sortSample], &out.Nodes[id+sortRanges]
+		switch {
+		case r.partitions(ranges.Exchange, facts.Partitions, upstream[ranges.ID]) == 1:
+			ranges.Sides = nil
+		case repeats[sample.ID] && upstream[id] <= r.MaxKeptBytes:
+			sample.Inputs, ranges.Inputs = []int{id}, []int{id}
+		}
+	}
+	stages, err := r.Stages(&out)
+	return &out, stages, err
+}
+
+// repeatedWork reports for each sampled exchange whether a stage that writes it runs functions of the job on a small input, or on
+// a large part of its root.
+func (r *Rules) repeatedWork(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) []bool {
+	repeats, large := make([]bool, len(g.Nodes)), map[int]bool{} // by exchange, and by root
+	works := make([]bool, len(g.Nodes))                          // by node: it or one before it in a stage may call a function
+	for i := range g.Nodes {
+		n := &g.Nodes[i]
+		isUnion := n.Kind == plan.Narrow && len(n.Inputs) > 1
+		works[i] = n.Kind != plan.Source && n.Checkpoint == nil && (!isUnion || slices.ContainsFunc(n.Inputs, func(in int) bool { return works[in] }))
+	}
+	for i := range stages {
+		s := &stages[i]
+		if !s.Sampled {
+			continue
+		}
+		if _, known := large[s.Root]; !known {
+			large[s.Root] = s.Partitions <= r.KeptShare*r.Sampling.Runs || !evenlySpread(g, s)
+			if root := &g.Nodes[s.Root]; root.Kind == plan.Source {
+				splits := facts.Splits[root.ID] // none for items, whose sample is the whole
+				large[s.Root] = plan.MulCapped(plan.BytesOf(Sampled(r.Sampling, splits)), int64(r.KeptShare)) >= plan.BytesOf(splits)
+			}
+		}
+		for _, out := range s.Outputs {
+			repeats[out] = repeats[out] || (large[s.Root] || upstream[out] <= r.AlwaysKeptBytes) && works[g.Nodes[out].Inputs[0]]
+		}
+	}
+	return repeats
+}
+
+// settleKept sets the partitions of the optional exchanges that are written, and of checkpoints: see KeptPartition.
+func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, facts *plan.Facts) error {
+	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
+	count := func(x int) int {
+		if g.Nodes[x].Checkpoint != nil {
+			return writers[x] * max(1, most[x])
+		}
+		return writers[x] * max(1, min(most[x], r.MaxAutoPartitions/writers[x]))
+	}
+	for i := range stages {
+		s := &stages[i]
+		if writers[s.Root] > 0 { // they all come before it
+			s.Partitions = count(s.Root)
+		}
+		for _, out := range s.Outputs {
+			if !g.Nodes[out].Optional() && g.Nodes[out].Checkpoint == nil {
+				continue
+			}
+			reads := s.Partitions
+			if root := &g.Nodes[s.Root]; root.Kind == plan.Source {
+				reads, _, _ = measure(facts, root) //nolint:errcheck // upstreamBytes has reported it
+			}
+			writers[out], most[out] = writers[out]+1, max(most[out], reads)
+			if n := &g.Nodes[out]; n.Checkpoint != nil && writers[out]*most[out] > plan.MaxPartitions {
+				return fmt.Errorf("%s: it would have more than %d pieces: put it after a shuffle, or set fewer partitions", n, plan.MaxPartitions)
+			}
+		}
+	}
+	for i := range stages {
+		s := &stages[i]
+		for k, out := range s.Outputs {
+			if writers[out] > 0 {
+				s.OutputPartitions[k] = count(out) // stages that share this slice have the same outputs
+			}
+		}
+	}
+	return nil
+}

@@ -1,0 +1,95 @@
+package planner
+
+import (
+	"fmt"
+	"reflect"
+	"strings"
+	"testing"
+
+	"fletch/internal/plan"
+)
+
+// sortGraph returns a job that sorts a source of files, after a function if mapped is set.
+func sortGraph(mapped bool) *plan.Graph {
+	g := &plan.Graph{Job: "sort"}
+	add := func(n plan.Node) int {
+		n.ID = len(g.Nodes)
+		g.Nodes = append(g.Nodes, n)
+		return n.ID
+	}
+	in := add(plan.Node{Kind: plan.Source, Op: "Read", Source: &plan.Input{Patterns: []string{"in"}}})
+	if mapped {
+		in = add(plan.Node{Kind: plan.Narrow, Op: "Map", Inputs: []int{in}})
+	}
+	add(plan.Node{Kind: plan.Exchange, Op: "keep", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange, Optional: true}})
+	sample := add(plan.Node{Kind: plan.Exchange, Op: "sample", Inputs: []int{in}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing, Thin: true}})
+	bounds := add(plan.Node{Kind: plan.Exchange, Op: "bounds", Inputs: []int{sample}, Exchange: &plan.Shuffle{Partitioning: plan.ByNothing}})
+	sorted := add(plan.Node{Kind: plan.Exchange, Op: "Sort", Inputs: []int{in}, Sides: []int{bounds}, Exchange: &plan.Shuffle{Partitioning: plan.ByRange}})
+	add(plan.Node{Kind: plan.Sink, Op: "Write", Inputs: []int{sorted}, Sink: &plan.Location{Path: "out"}})
+	return g
+}
+
+func TestSettleSorts(t *testing.T) {
+	const (
+		direct  = "Read Map Sort | Sort Write"
+		kept    = "Read Map keep | keep(8) sample | sample bounds | keep(8) Sort | Sort Write"
+		sampled = "Read Map sample | sample bounds | Read Map Sort | Sort Write"
+	)
+	for _, c := range []struct {
+		name                     string
+		bytes                    int64
+		compressed, plain, older bool
+		want                     string
+	}{
+		{name: "one partition", bytes: 4 << 20, want: direct},
+		{name: "small", bytes: 64 << 20, want: kept},
+		{name: "no function", bytes: 64 << 20, plain: true, want: strings.ReplaceAll(sampled, " Map", "")},
+		{name: "large", bytes: 65 << 20, want: sampled},
+		{name: "compressed", bytes: 1 << 30, compressed: true, want: kept},
+		{name: "compressed and too large", bytes: 2 << 30, compressed: true, want: sampled},
+		{name: "older master", bytes: 4 << 20, older: true, want: sampled},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			g, facts := sortGraph(!c.plain), plan.Facts{Splits: map[int][]plan.Split{}}
+			for range 8 {
+				facts.Splits[0] = append(facts.Splits[0], plan.Split{Bytes: c.bytes / 8, Files: []plan.FileRange{{Length: c.bytes / 8, Whole: c.compressed}}})
+			}
+			if c.older {
+				g.Nodes[2] = g.Nodes[2].WithoutOptional()
+			}
+			if err := plan.Diff(g, sortGraph(!c.plain)); err != nil {
+				t.Error(err)
+			}
+			stages, err := rules.Stages(g)
+			if err == nil {
+				stages, err = rules.Settle(g, stages, facts)
+			}
+			if err != nil {
+				t.Fatal(err)
+			}
+			var got []string
+			for _, s := range stages {
+				var names []string
+				for _, id := range s.Nodes {
+					names = append(names, g.Nodes[id].Op)
+				}
+				if g.Nodes[s.Root].Optional() {
+					names[0] += fmt.Sprintf("(%d)", s.Partitions)
+				}
+				got = append(got, strings.Join(names, " "))
+			}
+			if strings.Join(got, " | ") != c.want {
+				t.Errorf("stages %q, want %q", got, c.want)
+			}
+			if c.older {
+				return
+			}
+			if !reflect.DeepEqual(g, sortGraph(!c.plain)) {
+				t.Error("Settle has changed the graph")
+			}
+			if text := explain(g, stages, facts); strings.Contains(text, "left out") || strings.Contains(text, "with all of") != (c.want != direct) {
+				t.Errorf("the plan is\n%s", text)
+			}
+		})
+	}
+}
