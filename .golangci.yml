@@ -70,12 +70,17 @@ linters:
             - { pkg: fletch, desc: "ratelimit imports the standard library alone" }
         plan:
           list-mode: lax
-          files: ["${config-path}/engine/plan/**", "!$test"]
-          allow: [fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine/plan]
+          files: ["${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/planner/**", "!$test"]
+          allow: [fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine/plan/where, fletch/internal/plan]
           deny:
             - { pkg: fletch, desc: "plan, batch and coro import neither each other nor what is built on them" }
             - { pkg: "net", desc: "plan is pure" }
             - { pkg: "os", desc: "plan is pure" }
+        frozen:
+          list-mode: lax
+          files: ["${config-path}/internal/planner/frozen/**", "${config-path}/engine/plan/**", "${config-path}/internal/plan/**", "${config-path}/internal/planner/*.go", "!$test"]
+          deny:
+            - { pkg: fletch/internal/planner/current, desc: "old logs are applied with this code, so it must not depend on today's rules" }
         batch:
           list-mode: lax
           files: ["${config-path}/engine/batch/**", "!$test"]
@@ -103,7 +108,7 @@ linters:
         engine:
           list-mode: lax
           files: ["${config-path}/engine/*.go", "!$test"]
-          allow: [fletch/internal/convert, fletch/fault, fletch/engine]
+          allow: [fletch/internal/convert, fletch/internal/plan$, fletch/fault, fletch/engine]
           deny:
             - { pkg: fletch, desc: "the engine knows no format, storage, shuffle or cluster; they are built on it or plugged in" }
         layout:
@@ -192,33 +197,33 @@ linters:
         checkpoint:
           list-mode: lax
           files: ["${config-path}/internal/checkpoint/**", "!$test"]
-          allow: [fletch/fault, fletch/engine/batch, fletch/engine/plan, fletch/storage$]
+          allow: [fletch/fault, fletch/engine/batch, fletch/internal/plan$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "checkpoints are frames in a folder: every job's plugin carries this package" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
+          allow: [fletch/internal/outage, fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/machine, fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/machine, fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
             - { pkg: "github.com/apache/arrow", desc: "the master never sees a record" }
         decisions:
           list-mode: lax
-          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
+          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/lead/**", "${config-path}/master/planning/**", "!$test"]
+          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/master/planning, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/api]
           deny:
             - { pkg: fletch, desc: "the replicated state and the scheduler know no other part of the master" }
             - { pkg: "net", desc: "this package is pure: facts and time arrive as arguments" }
@@ -228,10 +233,22 @@ linters:
             - { pkg: "io/fs", desc: "this package is pure: facts and time arrive as arguments" }
             - { pkg: "sync", desc: "this package is pure: facts and time arrive as arguments" }
             - { pkg: "golang.org/x/sync", desc: "this package is pure: facts and time arrive as arguments" }
+        one-planner:
+          list-mode: lax
+          files: ["${config-path}/master/**", "!${config-path}/master/planning/**", "!${config-path}/master/state/legacy.go", "!$test"]
+          deny:
+            - { pkg: fletch/internal/planner, desc: "the leader plans in master/planning, and its commands carry the results" }
+        no-planner:
+          list-mode: lax
+          files: ["${config-path}/master/state/**", "${config-path}/master/schedule/**", "${config-path}/master/replica/**", "${config-path}/master/journal/**", "!$test"]
+          allow: [fletch/internal/planner/frozen]
+          deny:
+            - { pkg: fletch/master/planning, desc: "applying a command must not depend on the build" }
+            - { pkg: fletch/internal/planner, desc: "only the frozen rules may decide what a command does" }
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -240,7 +257,7 @@ linters:
         simulator:
           list-mode: lax
           files: ["${config-path}/test/sim/**", "!$test"]
-          allow: [fletch/internal/ratelimit, fletch/fault, fletch/engine/plan, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
+          allow: [fletch/internal/ratelimit, fletch/fault, fletch/internal/plan$, fletch/master/planning, fletch/master/state, fletch/master/schedule, fletch/master/lead, fletch/master/journal, fletch/api]
           deny:
             - { pkg: fletch, desc: "the simulator runs what decides, and simulates the rest" }
             - { pkg: "net", desc: "a schedule follows from its seed alone" }
@@ -260,7 +277,7 @@ linters:
         api:
           list-mode: lax
           files: ["${config-path}/api/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan, fletch/report, fletch/api, fletch/internal/mask]
+          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/trust, fletch/internal/warning, fletch/fault, fletch/engine/plan/where, fletch/internal/plan$, fletch/report, fletch/api, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "messages mirror plans, reports and failures; who sends them is above" }
         serve:
@@ -347,7 +364,7 @@ linters:
       - linters: [errcheck]
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
-        path-except: ^(master/(state|schedule|lead)|test/sim)/
+        path-except: ^(master/(state|schedule|lead|planning)|test/sim)/
       - linters: [forbidigo]
         path: _test\.go$
       # A test drops what it doesn't look at, and compares errors that nothing wraps.

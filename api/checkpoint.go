@@ -3,7 +3,7 @@ package api
 import (
 	"math"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 func checkpointsOf(c *plan.Checkpoints) *Checkpoints {
@@ -58,7 +58,7 @@ func ordersOf(o *plan.Orders) *Orders {
 		return nil
 	}
 	return &Orders{
-		Omit: narrowAll(o.Omit), Stored: o.Stored, Pieces: partsOf(o.Pieces), Reusable: o.Reusable, Origin: o.Origin, Quarantine: partsOf(o.Quarantine),
+		Omit: narrowAll(o.Omit), Stored: o.Stored, Pieces: partsOf(o.Pieces), Reusable: o.Reusable, RulesId: o.RulesID, Origin: o.Origin, Quarantine: partsOf(o.Quarantine),
 		Restores: o.Restores, Resets: narrow(o.Resets), Round: narrow(o.Round), Done: o.Done, Turn: narrow(o.Turn), Saves: o.Saves,
 		Stages: narrowAll(o.Stages), BlocksFrom: narrow(o.BlocksFrom), PiecesFrom: narrow(o.PiecesFrom),
 	}
@@ -69,7 +69,7 @@ func (c *checker) orders(m *Orders) *plan.Orders {
 		return nil
 	}
 	return &plan.Orders{
-		Omit: c.nodes("outputs to omit", m.GetOmit()), Stored: m.GetStored(), Pieces: c.parts(m.GetPieces()), Reusable: m.GetReusable(), Origin: m.GetOrigin(),
+		Omit: c.nodes("outputs to omit", m.GetOmit()), Stored: m.GetStored(), Pieces: c.parts(m.GetPieces()), Reusable: m.GetReusable(), RulesID: m.GetRulesId(), Origin: m.GetOrigin(),
 		Quarantine: c.parts(m.GetQuarantine()), Restores: m.GetRestores(), Resets: c.number(m.GetResets()), Round: c.number(m.GetRound()), Done: m.GetDone(),
 		Turn: c.number(m.GetTurn()), Saves: m.GetSaves(), Stages: c.nodes("stages", m.GetStages()), BlocksFrom: c.number(m.GetBlocksFrom()), PiecesFrom: c.number(m.GetPiecesFrom()),
 	}

@@ -5,7 +5,7 @@ import (
 	"math"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Each message that mirrors a type of the engine has two conversions. XOf makes the message from the engine's value.
@@ -13,7 +13,7 @@ import (
 // index and size, so that the returned value is safe to use without further checks. What can only be checked with the
 // whole graph is left to plan.Graph.Validate.
 
-// Limits for the contents of a message. They match those of package plan.
+// Limits for the contents of a message. Masters stop at an entry of the log that exceeds one, so a higher limit needs a new version of the cluster.
 const (
 	maxNodes      = 10_000
 	maxTasks      = 1_000_000

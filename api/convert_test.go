@@ -13,8 +13,8 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/plan"
 	"fletch/report"
 )
 

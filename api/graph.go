@@ -3,13 +3,13 @@ package api
 import (
 	"math"
 
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/plan"
 )
 
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
-	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, Adopt: g.Adopt}
+	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
 	m.Checkpoints, m.Earlier, m.Args = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args)
 	for i := range g.Nodes {
 		m.Nodes[i] = nodeOf(&g.Nodes[i])
@@ -23,7 +23,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	if !c.present(m != nil) || !c.count("operators", len(m.GetNodes()), maxNodes) {
 		return nil, c.err
 	}
-	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), Adopt: m.GetAdopt()}
+	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
 	g.Checkpoints, g.Earlier, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), m.GetArgs()
 	for _, n := range m.GetNodes() {
 		g.Nodes = append(g.Nodes, c.node(n))

@@ -4,7 +4,7 @@
 // 	protoc        (unknown)
 // source: graph.proto
 
-// What a job is made of: the messages mirror package engine/plan, whose comments say what each field means.
+// What a job is made of: the messages mirror package internal/plan, whose comments say what each field means.
 
 package api
 
@@ -150,6 +150,7 @@ type Graph struct {
 	Checkpoints   *Checkpoints `protobuf:"bytes,9,opt,name=checkpoints,proto3" json:"checkpoints,omitempty"`
 	Earlier       *Earlier     `protobuf:"bytes,10,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	Args          string       `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
+	PlanVersion   uint32       `protobuf:"varint,12,opt,name=plan_version,json=planVersion,proto3" json:"plan_version,omitempty"` // zero for programs before version 1.9, and unless all masters know it
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -259,6 +260,13 @@ func (x *Graph) GetArgs() string {
 		return x.Args
 	}
 	return ""
+}
+
+func (x *Graph) GetPlanVersion() uint32 {
+	if x != nil {
+		return x.PlanVersion
+	}
+	return 0
 }
 
 type Checkpoints struct {
@@ -2003,6 +2011,7 @@ type Orders struct {
 	Stages        []int32                `protobuf:"varint,13,rep,packed,name=stages,proto3" json:"stages,omitempty"`
 	BlocksFrom    int32                  `protobuf:"varint,14,opt,name=blocks_from,json=blocksFrom,proto3" json:"blocks_from,omitempty"`
 	PiecesFrom    int32                  `protobuf:"varint,15,opt,name=pieces_from,json=piecesFrom,proto3" json:"pieces_from,omitempty"`
+	RulesId       string                 `protobuf:"bytes,16,opt,name=rules_id,json=rulesId,proto3" json:"rules_id,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2140,6 +2149,13 @@ func (x *Orders) GetPiecesFrom() int32 {
 		return x.PiecesFrom
 	}
 	return 0
+}
+
+func (x *Orders) GetRulesId() string {
+	if x != nil {
+		return x.RulesId
+	}
+	return ""
 }
 
 // Step is work with a job's sources or sinks: see docs/format/steps.md.
@@ -3105,7 +3121,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\xea\x02\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\x8d\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -3119,7 +3135,8 @@ const file_graph_proto_rawDesc = "" +
 	"\vcheckpoints\x18\t \x01(\v2\x16.fletch.v1.CheckpointsR\vcheckpoints\x12,\n" +
 	"\aearlier\x18\n" +
 	" \x01(\v2\x12.fletch.v1.EarlierR\aearlier\x12\x12\n" +
-	"\x04args\x18\v \x01(\tR\x04args\"j\n" +
+	"\x04args\x18\v \x01(\tR\x04args\x12!\n" +
+	"\fplan_version\x18\f \x01(\rR\vplanVersion\"j\n" +
 	"\vCheckpoints\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\fR\x03dir\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resume\x12\x12\n" +
@@ -3279,7 +3296,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
 	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\x12#\n" +
 	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\x12)\n" +
-	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\"\xa4\x03\n" +
+	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\"\xbf\x03\n" +
 	"\x06Orders\x12\x12\n" +
 	"\x04omit\x18\x01 \x03(\x05R\x04omit\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\bR\x06stored\x12'\n" +
@@ -3300,7 +3317,8 @@ const file_graph_proto_rawDesc = "" +
 	"\vblocks_from\x18\x0e \x01(\x05R\n" +
 	"blocksFrom\x12\x1f\n" +
 	"\vpieces_from\x18\x0f \x01(\x05R\n" +
-	"piecesFrom\"\x8e\x03\n" +
+	"piecesFrom\x12\x19\n" +
+	"\brules_id\x18\x10 \x01(\tR\arulesId\"\x8e\x03\n" +
 	"\x04Step\x12(\n" +
 	"\x04kind\x18\x01 \x01(\x0e2\x14.fletch.v1.Step.KindR\x04kind\x12\x16\n" +
 	"\x06source\x18\x02 \x01(\x05R\x06source\x12%\n" +

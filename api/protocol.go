@@ -1,6 +1,6 @@
 package api
 
-import "fletch/engine/plan"
+import "fletch/internal/plan"
 
 // Protocol is the latest version of the messages about a job that clients, masters, agents and executors exchange. Executors
 // run the program of the job's submitter. The version rises when a program of the previous version would misinterpret a

@@ -3,7 +3,7 @@ package api
 import (
 	"fmt"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // maxFirst limits the text that says why a record was quarantined, in bytes. A function's error may quote a record of any

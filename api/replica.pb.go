@@ -97,6 +97,7 @@ type LogCommand struct {
 	//	*LogCommand_Replan_
 	//	*LogCommand_Move_
 	//	*LogCommand_Recover_
+	//	*LogCommand_SubmitWithPlan
 	Command       isLogCommand_Command `protobuf_oneof:"command"`
 	AtUnixNanos   int64                `protobuf:"varint,15,opt,name=at_unix_nanos,json=atUnixNanos,proto3" json:"at_unix_nanos,omitempty"` // zero: no time
 	unknownFields protoimpl.UnknownFields
@@ -356,6 +357,15 @@ func (x *LogCommand) GetRecover() *LogCommand_Recover {
 	return nil
 }
 
+func (x *LogCommand) GetSubmitWithPlan() *LogCommand_Submit {
+	if x != nil {
+		if x, ok := x.Command.(*LogCommand_SubmitWithPlan); ok {
+			return x.SubmitWithPlan
+		}
+	}
+	return nil
+}
+
 func (x *LogCommand) GetAtUnixNanos() int64 {
 	if x != nil {
 		return x.AtUnixNanos
@@ -467,6 +477,11 @@ type LogCommand_Recover_ struct {
 	Recover *LogCommand_Recover `protobuf:"bytes,25,opt,name=recover,proto3,oneof"`
 }
 
+type LogCommand_SubmitWithPlan struct {
+	// A job whose plan is logged. The other kinds of submission are for legacy jobs, whose plan each master derives.
+	SubmitWithPlan *LogCommand_Submit `protobuf:"bytes,26,opt,name=submit_with_plan,json=submitWithPlan,proto3,oneof"`
+}
+
 func (*LogCommand_Submit_) isLogCommand_Command() {}
 
 func (*LogCommand_Plan_) isLogCommand_Command() {}
@@ -514,6 +529,8 @@ func (*LogCommand_Replan_) isLogCommand_Command() {}
 func (*LogCommand_Move_) isLogCommand_Command() {}
 
 func (*LogCommand_Recover_) isLogCommand_Command() {}
+
+func (*LogCommand_SubmitWithPlan) isLogCommand_Command() {}
 
 // Token is state.Token.
 type Token struct {
@@ -958,6 +975,7 @@ type SnapshotRecord struct {
 	//	*SnapshotRecord_Token
 	//	*SnapshotRecord_JobWithFilters
 	//	*SnapshotRecord_JobWithProtocol
+	//	*SnapshotRecord_JobWithPlan
 	//	*SnapshotRecord_End_
 	Record        isSnapshotRecord_Record `protobuf_oneof:"record"`
 	unknownFields protoimpl.UnknownFields
@@ -1109,6 +1127,15 @@ func (x *SnapshotRecord) GetJobWithProtocol() *SnapshotRecord_Job {
 	return nil
 }
 
+func (x *SnapshotRecord) GetJobWithPlan() *SnapshotRecord_Job {
+	if x != nil {
+		if x, ok := x.Record.(*SnapshotRecord_JobWithPlan); ok {
+			return x.JobWithPlan
+		}
+	}
+	return nil
+}
+
 func (x *SnapshotRecord) GetEnd() *SnapshotRecord_End {
 	if x != nil {
 		if x, ok := x.Record.(*SnapshotRecord_End_); ok {
@@ -1170,6 +1197,10 @@ type SnapshotRecord_JobWithProtocol struct {
 	JobWithProtocol *SnapshotRecord_Job `protobuf:"bytes,12,opt,name=job_with_protocol,json=jobWithProtocol,proto3,oneof"` // a job of submit_with_protocol that has not ended, or has leftovers
 }
 
+type SnapshotRecord_JobWithPlan struct {
+	JobWithPlan *SnapshotRecord_Job `protobuf:"bytes,13,opt,name=job_with_plan,json=jobWithPlan,proto3,oneof"` // a job of submit_with_plan that has not ended
+}
+
 type SnapshotRecord_End_ struct {
 	End *SnapshotRecord_End `protobuf:"bytes,15,opt,name=end,proto3,oneof"`
 }
@@ -1198,6 +1229,8 @@ func (*SnapshotRecord_JobWithFilters) isSnapshotRecord_Record() {}
 
 func (*SnapshotRecord_JobWithProtocol) isSnapshotRecord_Record() {}
 
+func (*SnapshotRecord_JobWithPlan) isSnapshotRecord_Record() {}
+
 func (*SnapshotRecord_End_) isSnapshotRecord_Record() {}
 
 type LogCommand_Submit struct {
@@ -1211,10 +1244,11 @@ type LogCommand_Submit struct {
 	User     string                 `protobuf:"bytes,7,opt,name=user,proto3" json:"user,omitempty"`
 	Program  string                 `protobuf:"bytes,8,opt,name=program,proto3" json:"program,omitempty"`    // SHA-256
 	Protocol uint32                 `protobuf:"varint,9,opt,name=protocol,proto3" json:"protocol,omitempty"` // that masters and workers must know
-	// Only in submit_with_protocol:
-	Lookups       bool                   `protobuf:"varint,10,opt,name=lookups,proto3" json:"lookups,omitempty"` // as if it were submit_with_lookups
+	Lookups  bool                   `protobuf:"varint,10,opt,name=lookups,proto3" json:"lookups,omitempty"`  // only in submit_with_protocol: as if it were submit_with_lookups
+	// Only in submit_with_protocol and submit_with_plan:
 	Environment   *ReplicatedEnvironment `protobuf:"bytes,11,opt,name=environment,proto3" json:"environment,omitempty"`
 	Unlisted      bool                   `protobuf:"varint,12,opt,name=unlisted,proto3" json:"unlisted,omitempty"`
+	Plan          *JobPlan               `protobuf:"bytes,13,opt,name=plan,proto3" json:"plan,omitempty"` // only in submit_with_plan, unless the job is unlisted
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1333,10 +1367,18 @@ func (x *LogCommand_Submit) GetUnlisted() bool {
 	return false
 }
 
+func (x *LogCommand_Submit) GetPlan() *JobPlan {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
+}
+
 type LogCommand_Listed struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Listing       *Listing               `protobuf:"bytes,2,opt,name=listing,proto3" json:"listing,omitempty"`
+	Plan          *JobPlan               `protobuf:"bytes,3,opt,name=plan,proto3" json:"plan,omitempty"` // unless it is a legacy job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1381,6 +1423,13 @@ func (x *LogCommand_Listed) GetJob() string {
 func (x *LogCommand_Listed) GetListing() *Listing {
 	if x != nil {
 		return x.Listing
+	}
+	return nil
+}
+
+func (x *LogCommand_Listed) GetPlan() *JobPlan {
+	if x != nil {
+		return x.Plan
 	}
 	return nil
 }
@@ -1636,9 +1685,10 @@ func (x *LogCommand_Reseal) GetSealed() [][]byte {
 type LogCommand_Plan struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Job           string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
-	Tasks         []*Task                `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`
+	Tasks         []*Task                `protobuf:"bytes,2,rep,name=tasks,proto3" json:"tasks,omitempty"`       // of a legacy job
 	Skip          []int32                `protobuf:"varint,3,rep,packed,name=skip,proto3" json:"skip,omitempty"` // stages
 	Turn          int64                  `protobuf:"varint,4,opt,name=turn,proto3" json:"turn,omitempty"`
+	Divisions     []*Division            `protobuf:"bytes,5,rep,name=divisions,proto3" json:"divisions,omitempty"` // of any other job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1699,6 +1749,13 @@ func (x *LogCommand_Plan) GetTurn() int64 {
 		return x.Turn
 	}
 	return 0
+}
+
+func (x *LogCommand_Plan) GetDivisions() []*Division {
+	if x != nil {
+		return x.Divisions
+	}
+	return nil
 }
 
 type LogCommand_Commit struct {
@@ -1788,6 +1845,7 @@ type LogCommand_Fail struct {
 	OrderedUnixNanos int64                  `protobuf:"varint,7,opt,name=ordered_unix_nanos,json=orderedUnixNanos,proto3" json:"ordered_unix_nanos,omitempty"`
 	Running          []*LogCommand_Ordered  `protobuf:"bytes,8,rep,name=running,proto3" json:"running,omitempty"`
 	Damaged          bool                   `protobuf:"varint,9,opt,name=damaged,proto3" json:"damaged,omitempty"`
+	Plan             *JobPlan               `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"` // with damaged, unless it is a legacy job
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1883,6 +1941,13 @@ func (x *LogCommand_Fail) GetDamaged() bool {
 		return x.Damaged
 	}
 	return false
+}
+
+func (x *LogCommand_Fail) GetPlan() *JobPlan {
+	if x != nil {
+		return x.Plan
+	}
+	return nil
 }
 
 type LogCommand_Publish struct {
@@ -2772,7 +2837,7 @@ type SnapshotRecord_Job struct {
 	Quarantined []*SnapshotRecord_Quarantined `protobuf:"bytes,16,rep,name=quarantined,proto3" json:"quarantined,omitempty"`
 	Program     string                        `protobuf:"bytes,17,opt,name=program,proto3" json:"program,omitempty"`
 	Protocol    uint32                        `protobuf:"varint,18,opt,name=protocol,proto3" json:"protocol,omitempty"`
-	Environment *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol
+	Environment *ReplicatedEnvironment        `protobuf:"bytes,19,opt,name=environment,proto3" json:"environment,omitempty"` // only in job_with_protocol and job_with_plan
 	Unlisted    bool                          `protobuf:"varint,20,opt,name=unlisted,proto3" json:"unlisted,omitempty"`      // likewise
 	Replans     int32                         `protobuf:"varint,21,opt,name=replans,proto3" json:"replans,omitempty"`        // likewise
 	Leftovers   bool                          `protobuf:"varint,22,opt,name=leftovers,proto3" json:"leftovers,omitempty"`
@@ -2782,6 +2847,7 @@ type SnapshotRecord_Job struct {
 	Resets        int32                  `protobuf:"varint,24,opt,name=resets,proto3" json:"resets,omitempty"`
 	Restarts      int32                  `protobuf:"varint,25,opt,name=restarts,proto3" json:"restarts,omitempty"`
 	Loops         []*SnapshotRecord_Loop `protobuf:"bytes,26,rep,name=loops,proto3" json:"loops,omitempty"`
+	Plan          *JobPlan               `protobuf:"bytes,28,opt,name=plan,proto3" json:"plan,omitempty"` // without its stages, which have their own records; absent for a legacy job
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -3001,6 +3067,13 @@ func (x *SnapshotRecord_Job) GetRestarts() int32 {
 func (x *SnapshotRecord_Job) GetLoops() []*SnapshotRecord_Loop {
 	if x != nil {
 		return x.Loops
+	}
+	return nil
+}
+
+func (x *SnapshotRecord_Job) GetPlan() *JobPlan {
+	if x != nil {
+		return x.Plan
 	}
 	return nil
 }
@@ -3476,6 +3549,7 @@ type SnapshotRecord_Stage struct {
 	FirstAttempt      int32                  `protobuf:"varint,12,opt,name=first_attempt,json=firstAttempt,proto3" json:"first_attempt,omitempty"`
 	EarlierTasks      int64                  `protobuf:"varint,13,opt,name=earlier_tasks,json=earlierTasks,proto3" json:"earlier_tasks,omitempty"`
 	EarlierNanos      int64                  `protobuf:"varint,14,opt,name=earlier_nanos,json=earlierNanos,proto3" json:"earlier_nanos,omitempty"`
+	Spec              *StageSpec             `protobuf:"bytes,15,opt,name=spec,proto3" json:"spec,omitempty"` // absent for a legacy job
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -3599,6 +3673,13 @@ func (x *SnapshotRecord_Stage) GetEarlierNanos() int64 {
 		return x.EarlierNanos
 	}
 	return 0
+}
+
+func (x *SnapshotRecord_Stage) GetSpec() *StageSpec {
+	if x != nil {
+		return x.Spec
+	}
+	return nil
 }
 
 // Exchange is what was written to an exchange so far.
@@ -3939,9 +4020,10 @@ var File_replica_proto protoreflect.FileDescriptor
 
 const file_replica_proto_rawDesc = "" +
 	"\n" +
-	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\"=\n" +
+	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
+	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xf6\x1f\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xec!\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -3968,8 +4050,9 @@ const file_replica_proto_rawDesc = "" +
 	"\x06listed\x18\x16 \x01(\v2\x1c.fletch.v1.LogCommand.ListedH\x00R\x06listed\x126\n" +
 	"\x06replan\x18\x17 \x01(\v2\x1c.fletch.v1.LogCommand.ReplanH\x00R\x06replan\x120\n" +
 	"\x04move\x18\x18 \x01(\v2\x1a.fletch.v1.LogCommand.MoveH\x00R\x04move\x129\n" +
-	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12\"\n" +
-	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\x9a\x03\n" +
+	"\arecover\x18\x19 \x01(\v2\x1d.fletch.v1.LogCommand.RecoverH\x00R\arecover\x12H\n" +
+	"\x10submit_with_plan\x18\x1a \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x0esubmitWithPlan\x12\"\n" +
+	"\rat_unix_nanos\x18\x0f \x01(\x03R\vatUnixNanos\x1a\xc2\x03\n" +
 	"\x06Submit\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x12-\n" +
@@ -3983,10 +4066,12 @@ const file_replica_proto_rawDesc = "" +
 	"\alookups\x18\n" +
 	" \x01(\bR\alookups\x12B\n" +
 	"\venvironment\x18\v \x01(\v2 .fletch.v1.ReplicatedEnvironmentR\venvironment\x12\x1a\n" +
-	"\bunlisted\x18\f \x01(\bR\bunlisted\x1aH\n" +
+	"\bunlisted\x18\f \x01(\bR\bunlisted\x12&\n" +
+	"\x04plan\x18\r \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1ap\n" +
 	"\x06Listed\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12,\n" +
-	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x1ay\n" +
+	"\alisting\x18\x02 \x01(\v2\x12.fletch.v1.ListingR\alisting\x12&\n" +
+	"\x04plan\x18\x03 \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1ay\n" +
 	"\x06Replan\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12-\n" +
 	"\x06splits\x18\x02 \x01(\v2\x15.fletch.v1.NodeSplitsR\x06splits\x12\x16\n" +
@@ -4003,18 +4088,19 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x03 \x01(\tR\x04user\x1a2\n" +
 	"\x06Reseal\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x16\n" +
-	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1ag\n" +
+	"\x06sealed\x18\x02 \x03(\fR\x06sealed\x1a\x9a\x01\n" +
 	"\x04Plan\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05tasks\x18\x02 \x03(\v2\x0f.fletch.v1.TaskR\x05tasks\x12\x12\n" +
 	"\x04skip\x18\x03 \x03(\x05R\x04skip\x12\x12\n" +
-	"\x04turn\x18\x04 \x01(\x03R\x04turn\x1a\xc7\x01\n" +
+	"\x04turn\x18\x04 \x01(\x03R\x04turn\x121\n" +
+	"\tdivisions\x18\x05 \x03(\v2\x13.fletch.v1.DivisionR\tdivisions\x1a\xc7\x01\n" +
 	"\x06Commit\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12)\n" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xcf\x02\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xf7\x02\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4024,7 +4110,9 @@ const file_replica_proto_rawDesc = "" +
 	"\x05epoch\x18\x06 \x01(\x04R\x05epoch\x12,\n" +
 	"\x12ordered_unix_nanos\x18\a \x01(\x03R\x10orderedUnixNanos\x127\n" +
 	"\arunning\x18\b \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12\x18\n" +
-	"\adamaged\x18\t \x01(\bR\adamaged\x1a\x1b\n" +
+	"\adamaged\x18\t \x01(\bR\adamaged\x12&\n" +
+	"\x04plan\x18\n" +
+	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1a\x1d\n" +
 	"\tPublished\x12\x10\n" +
@@ -4107,7 +4195,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xdc$\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xf3%\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4121,7 +4209,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x05token\x18\n" +
 	" \x01(\v2\x10.fletch.v1.TokenH\x00R\x05token\x12I\n" +
 	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
-	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x121\n" +
+	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x12C\n" +
+	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x121\n" +
 	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a6\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
@@ -4137,7 +4226,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x04user\x18\x01 \x01(\tR\x04user\x12\x16\n" +
 	"\x06action\x18\x02 \x01(\tR\x06action\x12\x18\n" +
 	"\asubject\x18\x03 \x01(\tR\asubject\x12\"\n" +
-	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\xe3\b\n" +
+	"\rat_unix_nanos\x18\x04 \x01(\x03R\vatUnixNanos\x1a\x8b\t\n" +
 	"\x03Job\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12&\n" +
 	"\x05graph\x18\x02 \x01(\v2\x10.fletch.v1.GraphR\x05graph\x129\n" +
@@ -4166,7 +4255,8 @@ const file_replica_proto_rawDesc = "" +
 	"\adamaged\x18\x17 \x03(\x05R\adamaged\x12\x16\n" +
 	"\x06resets\x18\x18 \x01(\x05R\x06resets\x12\x1a\n" +
 	"\brestarts\x18\x19 \x01(\x05R\brestarts\x124\n" +
-	"\x05loops\x18\x1a \x03(\v2\x1e.fletch.v1.SnapshotRecord.LoopR\x05loops\x1a;\n" +
+	"\x05loops\x18\x1a \x03(\v2\x1e.fletch.v1.SnapshotRecord.LoopR\x05loops\x12&\n" +
+	"\x04plan\x18\x1c \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\x1a\xec\x02\n" +
@@ -4210,7 +4300,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x02 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05class\x18\x03 \x01(\rR\x05class\x12\x18\n" +
 	"\amessage\x18\x04 \x01(\tR\amessage\x12\"\n" +
-	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x1a\xdc\x03\n" +
+	"\rat_unix_nanos\x18\x05 \x01(\x03R\vatUnixNanos\x1a\x86\x04\n" +
 	"\x05Stage\x12&\n" +
 	"\x05stage\x18\x01 \x01(\v2\x10.fletch.v1.StageR\x05stage\x12\x1c\n" +
 	"\tcommitted\x18\x02 \x01(\x05R\tcommitted\x12\x16\n" +
@@ -4226,7 +4316,8 @@ const file_replica_proto_rawDesc = "" +
 	"\x04skew\x18\v \x01(\v2\x0f.fletch.v1.SkewR\x04skew\x12#\n" +
 	"\rfirst_attempt\x18\f \x01(\x05R\ffirstAttempt\x12#\n" +
 	"\rearlier_tasks\x18\r \x01(\x03R\fearlierTasks\x12#\n" +
-	"\rearlier_nanos\x18\x0e \x01(\x03R\fearlierNanosJ\x04\b\t\x10\n" +
+	"\rearlier_nanos\x18\x0e \x01(\x03R\fearlierNanos\x12(\n" +
+	"\x04spec\x18\x0f \x01(\v2\x14.fletch.v1.StageSpecR\x04specJ\x04\b\t\x10\n" +
 	"\x1a4\n" +
 	"\bExchange\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x14\n" +
@@ -4318,15 +4409,18 @@ var file_replica_proto_goTypes = []any{
 	nil,                                // 45: fletch.v1.SnapshotRecord.LoopState.CountersEntry
 	(*NodeSplits)(nil),                 // 46: fletch.v1.NodeSplits
 	(*Graph)(nil),                      // 47: fletch.v1.Graph
-	(*Listing)(nil),                    // 48: fletch.v1.Listing
-	(*Task)(nil),                       // 49: fletch.v1.Task
-	(*Result)(nil),                     // 50: fletch.v1.Result
-	(*CallCounts)(nil),                 // 51: fletch.v1.CallCounts
-	(*Part)(nil),                       // 52: fletch.v1.Part
-	(*Quarantine)(nil),                 // 53: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 54: fletch.v1.Stage
-	(*Metrics)(nil),                    // 55: fletch.v1.Metrics
-	(*Skew)(nil),                       // 56: fletch.v1.Skew
+	(*JobPlan)(nil),                    // 48: fletch.v1.JobPlan
+	(*Listing)(nil),                    // 49: fletch.v1.Listing
+	(*Task)(nil),                       // 50: fletch.v1.Task
+	(*Division)(nil),                   // 51: fletch.v1.Division
+	(*Result)(nil),                     // 52: fletch.v1.Result
+	(*CallCounts)(nil),                 // 53: fletch.v1.CallCounts
+	(*Part)(nil),                       // 54: fletch.v1.Part
+	(*Quarantine)(nil),                 // 55: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 56: fletch.v1.Stage
+	(*Metrics)(nil),                    // 57: fletch.v1.Metrics
+	(*Skew)(nil),                       // 58: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 59: fletch.v1.StageSpec
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -4354,72 +4448,80 @@ var file_replica_proto_depIdxs = []int32{
 	10, // 22: fletch.v1.LogCommand.replan:type_name -> fletch.v1.LogCommand.Replan
 	11, // 23: fletch.v1.LogCommand.move:type_name -> fletch.v1.LogCommand.Move
 	12, // 24: fletch.v1.LogCommand.recover:type_name -> fletch.v1.LogCommand.Recover
-	28, // 25: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
-	29, // 26: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
-	30, // 27: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
-	31, // 28: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
-	46, // 29: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
-	38, // 30: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
-	40, // 31: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
-	39, // 32: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
-	31, // 33: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
-	2,  // 34: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
-	31, // 35: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
-	31, // 36: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
-	43, // 37: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
-	47, // 38: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
-	46, // 39: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
-	4,  // 40: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
-	5,  // 41: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	48, // 42: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
-	46, // 43: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
-	3,  // 44: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 45: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
-	42, // 46: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
-	49, // 47: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
-	3,  // 48: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	50, // 49: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
-	3,  // 50: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	3,  // 51: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
-	23, // 52: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
-	23, // 53: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	23, // 54: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 55: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	51, // 56: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	23, // 57: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	47, // 58: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 59: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	37, // 60: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	44, // 61: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	36, // 62: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	35, // 63: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	34, // 64: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 65: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	32, // 66: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	33, // 67: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	33, // 68: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	39, // 69: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 70: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 71: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	52, // 72: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	45, // 73: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	53, // 74: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 75: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	54, // 76: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	55, // 77: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	56, // 78: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	41, // 79: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	49, // 80: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	42, // 81: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 82: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 83: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	50, // 84: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	37, // 85: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	86, // [86:86] is the sub-list for method output_type
-	86, // [86:86] is the sub-list for method input_type
-	86, // [86:86] is the sub-list for extension type_name
-	86, // [86:86] is the sub-list for extension extendee
-	0,  // [0:86] is the sub-list for field type_name
+	8,  // 25: fletch.v1.LogCommand.submit_with_plan:type_name -> fletch.v1.LogCommand.Submit
+	28, // 26: fletch.v1.SnapshotRecord.head:type_name -> fletch.v1.SnapshotRecord.Head
+	29, // 27: fletch.v1.SnapshotRecord.worker:type_name -> fletch.v1.SnapshotRecord.Worker
+	30, // 28: fletch.v1.SnapshotRecord.audit:type_name -> fletch.v1.SnapshotRecord.Audit
+	31, // 29: fletch.v1.SnapshotRecord.job:type_name -> fletch.v1.SnapshotRecord.Job
+	46, // 30: fletch.v1.SnapshotRecord.splits:type_name -> fletch.v1.NodeSplits
+	38, // 31: fletch.v1.SnapshotRecord.stage:type_name -> fletch.v1.SnapshotRecord.Stage
+	40, // 32: fletch.v1.SnapshotRecord.tasks:type_name -> fletch.v1.SnapshotRecord.Tasks
+	39, // 33: fletch.v1.SnapshotRecord.exchange:type_name -> fletch.v1.SnapshotRecord.Exchange
+	31, // 34: fletch.v1.SnapshotRecord.job_with_program:type_name -> fletch.v1.SnapshotRecord.Job
+	2,  // 35: fletch.v1.SnapshotRecord.token:type_name -> fletch.v1.Token
+	31, // 36: fletch.v1.SnapshotRecord.job_with_filters:type_name -> fletch.v1.SnapshotRecord.Job
+	31, // 37: fletch.v1.SnapshotRecord.job_with_protocol:type_name -> fletch.v1.SnapshotRecord.Job
+	31, // 38: fletch.v1.SnapshotRecord.job_with_plan:type_name -> fletch.v1.SnapshotRecord.Job
+	43, // 39: fletch.v1.SnapshotRecord.end:type_name -> fletch.v1.SnapshotRecord.End
+	47, // 40: fletch.v1.LogCommand.Submit.graph:type_name -> fletch.v1.Graph
+	46, // 41: fletch.v1.LogCommand.Submit.splits:type_name -> fletch.v1.NodeSplits
+	4,  // 42: fletch.v1.LogCommand.Submit.settings:type_name -> fletch.v1.ReplicatedSettings
+	5,  // 43: fletch.v1.LogCommand.Submit.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	48, // 44: fletch.v1.LogCommand.Submit.plan:type_name -> fletch.v1.JobPlan
+	49, // 45: fletch.v1.LogCommand.Listed.listing:type_name -> fletch.v1.Listing
+	48, // 46: fletch.v1.LogCommand.Listed.plan:type_name -> fletch.v1.JobPlan
+	46, // 47: fletch.v1.LogCommand.Replan.splits:type_name -> fletch.v1.NodeSplits
+	3,  // 48: fletch.v1.LogCommand.Move.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 49: fletch.v1.LogCommand.Move.from:type_name -> fletch.v1.SnapshotRecord.Holder
+	42, // 50: fletch.v1.LogCommand.Move.to:type_name -> fletch.v1.SnapshotRecord.Holder
+	50, // 51: fletch.v1.LogCommand.Plan.tasks:type_name -> fletch.v1.Task
+	51, // 52: fletch.v1.LogCommand.Plan.divisions:type_name -> fletch.v1.Division
+	3,  // 53: fletch.v1.LogCommand.Commit.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	52, // 54: fletch.v1.LogCommand.Commit.result:type_name -> fletch.v1.Result
+	3,  // 55: fletch.v1.LogCommand.Fail.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	3,  // 56: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
+	23, // 57: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
+	48, // 58: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
+	23, // 59: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	23, // 60: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 61: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	53, // 62: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	23, // 63: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	47, // 64: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 65: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	37, // 66: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	44, // 67: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	36, // 68: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	35, // 69: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	34, // 70: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 71: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	32, // 72: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	48, // 73: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	33, // 74: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	33, // 75: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	39, // 76: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 77: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 78: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	54, // 79: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	45, // 80: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	55, // 81: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 82: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	56, // 83: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	57, // 84: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	58, // 85: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	59, // 86: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	41, // 87: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	50, // 88: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	42, // 89: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 90: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 91: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	52, // 92: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	37, // 93: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	94, // [94:94] is the sub-list for method output_type
+	94, // [94:94] is the sub-list for method input_type
+	94, // [94:94] is the sub-list for extension type_name
+	94, // [94:94] is the sub-list for extension extendee
+	0,  // [0:94] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }
@@ -4428,6 +4530,7 @@ func file_replica_proto_init() {
 		return
 	}
 	file_graph_proto_init()
+	file_plan_proto_init()
 	file_replica_proto_msgTypes[1].OneofWrappers = []any{
 		(*LogCommand_Submit_)(nil),
 		(*LogCommand_Plan_)(nil),
@@ -4453,6 +4556,7 @@ func file_replica_proto_init() {
 		(*LogCommand_Replan_)(nil),
 		(*LogCommand_Move_)(nil),
 		(*LogCommand_Recover_)(nil),
+		(*LogCommand_SubmitWithPlan)(nil),
 	}
 	file_replica_proto_msgTypes[7].OneofWrappers = []any{
 		(*SnapshotRecord_Head_)(nil),
@@ -4467,6 +4571,7 @@ func file_replica_proto_init() {
 		(*SnapshotRecord_Token)(nil),
 		(*SnapshotRecord_JobWithFilters)(nil),
 		(*SnapshotRecord_JobWithProtocol)(nil),
+		(*SnapshotRecord_JobWithPlan)(nil),
 		(*SnapshotRecord_End_)(nil),
 	}
 	type x struct{}

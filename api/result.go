@@ -1,6 +1,6 @@
 package api
 
-import "fletch/engine/plan"
+import "fletch/internal/plan"
 
 // ResultOf returns the message for a result.
 func ResultOf(r *plan.Result) *Result {

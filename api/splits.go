@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // SplitsOf returns the messages for splits, in the order of the nodes, so that equal splits give equal bytes.

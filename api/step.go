@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // ListingOf returns the message for what a list step has found.

@@ -3,7 +3,7 @@ package api
 import (
 	"math"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // StagesOf returns the messages for stages.
@@ -130,13 +130,10 @@ func (m *Task) Plan() (*plan.Task, error) {
 		Index:  c.index("its index", m.GetIndex(), maxTasks),
 		Lo:     c.index("its first partition", m.GetLo(), maxPartitions+1),
 		Hi:     c.index("its last partition", m.GetHi(), maxPartitions+1),
-		Weight: m.GetWeight(),
+		Weight: c.weight(m.GetWeight()),
 
 		FiltersJoin: m.GetFiltersJoin(),
 		Orders:      c.orders(m.GetOrders()),
-	}
-	if !(t.Weight >= 0) || math.IsInf(t.Weight, 1) {
-		c.fail("its weight is %v", t.Weight)
 	}
 	if t.Lo > t.Hi {
 		c.fail("its partitions [%d, %d) end before they start", t.Lo, t.Hi)

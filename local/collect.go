@@ -15,7 +15,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/batch/frame"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/storage"
 )

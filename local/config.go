@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/internal/machine"
+	"fletch/internal/plan"
 	"fletch/report"
 	"fletch/storage"
 )

@@ -13,10 +13,11 @@ import (
 	"time"
 
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/advice"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/schedule"
 	"fletch/master/state"
 	"fletch/report"
@@ -73,10 +74,7 @@ const (
 
 func (l *loop) loop(ctx context.Context) error {
 	l.storeWatch.take(ctx) // the job did not exist yet
-	err := l.apply(state.Submit{
-		ID: l.id, Graph: l.graph, Splits: l.splits, At: time.Now(), Lookups: true,
-		Settings: state.Settings{Partitions: l.config.Partitions, MaxUser: 1, MaxFailedRecords: l.config.MaxFailedRecords},
-	})
+	err := l.apply(state.Submit{ID: l.id, Graph: l.graph, Splits: l.splits, Plan: l.plan, Settings: l.settings(), At: time.Now()})
 	ticks := time.NewTicker(progressEvery)
 	defer ticks.Stop()
 	cancelled := ctx.Done()
@@ -137,7 +135,7 @@ func (l *loop) performStep(ctx context.Context) error {
 	job := l.job()
 	switch job.NextStep {
 	case state.StepPlan:
-		return l.apply(job.PlanNext(time.Now()))
+		return l.apply(planning.New().Next(job, time.Now()))
 	case state.StepCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:
@@ -262,6 +260,9 @@ func (l *loop) failure(e ended, ordered time.Time) state.Fail {
 				f.Lost = append(f.Lost, id)
 			}
 		}
+	}
+	if f.Damaged && l.job().Fence(e.id) == nil {
+		f = planning.New().Damaged(l.job(), f)
 	}
 	if f.Ends(l.job()) {
 		f.Running = l.unfinished()

@@ -19,10 +19,11 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
+	"fletch/internal/planner"
 	"fletch/internal/terminal"
 	"fletch/report"
 	"fletch/storage"
@@ -209,7 +210,7 @@ func explain(ctx context.Context, w io.Writer, job *engine.Job, config Config) e
 			Stages []plan.Stage `json:"stages"`
 		}{p.graph, p.stages})
 	}
-	_, err = io.WriteString(w, terminal.Lines(plan.Explain(p.graph, p.stages, plan.Facts{Splits: p.splits, Partitions: config.Partitions})))
+	_, err = io.WriteString(w, terminal.Lines(planner.Explain(p.graph, p.plan, plan.Facts{Splits: p.splits, Partitions: config.Partitions})))
 	return err
 }
 

@@ -1,8 +1,8 @@
 package local
 
 import (
-	"fletch/engine/plan"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 )
 
 // masked returns a result without the secrets that fletch run has named. On a cluster, the worker's agent does this.

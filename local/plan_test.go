@@ -16,8 +16,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 )
 

@@ -12,11 +12,13 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/flock"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 	"fletch/internal/steps"
+	"fletch/master/planning"
+	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
 )
@@ -28,7 +30,8 @@ type prepared struct {
 	id         string
 	graph      *plan.Graph
 	splits     map[int][]plan.Split // by source
-	stages     []plan.Stage
+	plan       *plan.Plan
+	stages     []plan.Stage // those of the plan
 	steps      *steps.Job
 	tries      steps.Tries // of the commit
 	storeWatch *storeWatch
@@ -45,7 +48,7 @@ func (p *prepared) close() {
 // prepare lists the inputs and plans the stages. Unless it fails, the caller must call close.
 func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, error) {
 	p := &prepared{config: config, job: job, id: report.NewID(job.Name())}
-	err := p.plan(ctx)
+	err := p.listAndPlan(ctx)
 	if resume, ok := errors.AsType[*plan.ResumeError](err); ok {
 		p.close()
 		config.Checkpoints = p.graph.Checkpoints.Dir // the default may depend on the time
@@ -54,7 +57,7 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, er
 		}
 		config.status.outputs(job)
 		p = &prepared{config: config, job: job, id: p.id}
-		err = p.plan(ctx)
+		err = p.listAndPlan(ctx)
 	}
 	if err != nil {
 		p.close()
@@ -63,18 +66,16 @@ func prepare(ctx context.Context, job *engine.Job, config Config) (*prepared, er
 	return p, nil
 }
 
-func (p *prepared) plan(ctx context.Context) (err error) {
+func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	if err := p.describe(); err != nil {
 		return err
-	}
-	if p.stages, err = plan.Stages(p.graph); err != nil {
-		return fault.WithClass(fault.Permanent, err)
 	}
 	if err := p.graph.CheckQuarantine(p.config.MaxFailedRecords); err != nil {
 		return fault.WithClass(fault.Permanent, err)
 	}
+	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program()}
 	if p.config.Resume && p.graph.Checkpoints != nil { // before standard input is read, which can be done only once
-		if err := (&steps.Job{ID: p.id, Graph: p.graph}).CheckTime(ctx); err != nil {
+		if err := p.steps.CheckTime(ctx); err != nil {
 			return err
 		}
 	}
@@ -82,7 +83,6 @@ func (p *prepared) plan(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	p.steps = &steps.Job{ID: p.id, Graph: p.graph, Program: p.job.Program()}
 	closeResources := p.job.Program().Begin()
 	p.closers = append(p.closers, closeStdin, func() {
 		if err := p.steps.Close(30 * time.Second); err != nil {
@@ -95,7 +95,7 @@ func (p *prepared) plan(ctx context.Context) (err error) {
 	var listing plan.Listing
 	var warnings []string
 	err = p.retry(ctx, "plan a source", 0, func() (err error) {
-		listing, warnings, err = p.steps.List(ctx, p.stages, p.config.Partitions)
+		listing, warnings, err = p.steps.List(ctx, p.config.Partitions)
 		return err
 	})
 	if err != nil {
@@ -106,8 +106,15 @@ func (p *prepared) plan(ctx context.Context) (err error) {
 	}
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
-	p.stages, err = plan.Settle(p.graph, p.stages, plan.Facts{Splits: p.splits, Partitions: p.config.Partitions})
-	return fault.WithClass(fault.Permanent, err)
+	if p.plan, err = planning.New().Plan(p.graph, p.splits, p.settings()); err != nil {
+		return err
+	}
+	p.stages = plan.Executed(p.plan.Stages)
+	return nil
+}
+
+func (p *prepared) settings() state.Settings {
+	return state.Settings{Partitions: p.config.Partitions, MaxUser: 1, MaxFailedRecords: p.config.MaxFailedRecords}
 }
 
 // describe makes the job's graph, with the settings that belong there.
@@ -137,7 +144,7 @@ func (p *prepared) describe() (err error) {
 		}
 	}
 	p.graph.Adopt = c.Adopt
-	return fault.WithClass(fault.Permanent, p.graph.Validate())
+	return planning.New().Check(p.graph)
 }
 
 // checkpointDir returns the job's checkpoint directory. A job without an output of files runs without a lasting one, as in a test.

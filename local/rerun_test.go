@@ -21,9 +21,10 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/textio"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/shuffle"
 	"fletch/storage"
@@ -159,7 +160,7 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 		t.Fatal(err)
 	}
 	l := &lossy{t: t, machine: state.New()}
-	o, err := l.machine.Apply(state.Submit{ID: "rerun", Graph: graph, Settings: state.Settings{Partitions: partitions, MaxLost: 9, MaxFailedRecords: 5}})
+	o, err := l.machine.Apply(planning.New().Submit(state.Submit{ID: "rerun", Graph: graph, Settings: state.Settings{Partitions: partitions, MaxLost: 9, MaxFailedRecords: 5}}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -169,7 +170,7 @@ func newLossy(t *testing.T, job *engine.Job, partitions int) *lossy {
 		t.Fatal(err)
 	}
 	l.attempts = &attempt.Job{
-		Program: job.Program(), Stages: o.Job.Plan(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]storage.Output{},
+		Program: job.Program(), Stages: o.Job.Executed(), Shuffle: store, Memory: memory.NewGoAllocator(), Outputs: map[int]storage.Output{},
 		TempDir: temp, MaxLineBytes: 1 << 20, MaxFailed: 5,
 	}
 	for _, n := range graph.Nodes {
@@ -208,7 +209,7 @@ func (l *lossy) run() {
 			}
 			return
 		case j.NextStep == state.StepPlan:
-			l.apply(j.PlanNext(time.Time{}))
+			l.apply(planning.New().Next(j, time.Time{}))
 		case j.NextStep == state.StepCommit:
 			l.apply(state.Publish{Job: j.ID})
 		case j.NextStep == state.StepPublish:

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/csvio"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/report"
 	"fletch/test/seed"

@@ -11,8 +11,8 @@ import (
 
 	"golang.org/x/term"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/steps"
 	"fletch/storage"
 )
@@ -26,10 +26,11 @@ var stdinUse struct {
 // openStdin makes standard input readable as a file if the job reads it. Tasks read their splits at any offset, and again after a failure, so
 // a pipe is first copied to a temporary file, the spool. Unless openStdin fails, the caller must call release.
 func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
-	if !slices.ContainsFunc(p.stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
-		return func() {}, nil
+	stages, err := p.steps.Stages()
+	if err != nil || !slices.ContainsFunc(stages, func(s plan.Stage) bool { return p.graph.Nodes[s.Root].ReadsStdin() }) {
+		return func() {}, err
 	}
-	if err := p.checkFiles(ctx); err != nil {
+	if err := p.checkFiles(ctx, stages); err != nil {
 		return nil, err
 	}
 	errConsumed := fault.WithClass(fault.Permanent, errors.New("another job of this process has read standard input (-): copy it to a file that both jobs read"))
@@ -60,7 +61,7 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 }
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
-func (p *prepared) checkFiles(ctx context.Context) error {
+func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
 	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt}
 	for i := range others.Nodes {
 		if n := &others.Nodes[i]; n.ReadsStdin() {
@@ -69,7 +70,7 @@ func (p *prepared) checkFiles(ctx context.Context) error {
 			n.Source = &source
 		}
 	}
-	if _, err := storage.Inputs(ctx, &others, p.stages); err != nil || p.config.Explain {
+	if _, err := storage.Inputs(ctx, &others, stages); err != nil || p.config.Explain {
 		return err
 	}
 	if p.graph.Checkpoints != nil && p.graph.Checkpoints.Resume { // its outputs may be published

@@ -18,8 +18,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/report"
 	"fletch/storage"

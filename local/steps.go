@@ -8,12 +8,13 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/backoff"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 	"fletch/internal/steps"
 	"fletch/internal/terminal"
+	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/storage"
 )
@@ -121,17 +122,17 @@ func interrupted(ctx context.Context, last error) error {
 
 // replan plans a source again whose plan is lost, and returns the command that says so.
 func (l *loop) replan(ctx context.Context, source int, why error) state.Command {
-	c := state.Replan{Job: l.id, Source: source, Number: l.job().Replans, Reason: mask.Own().Text(why.Error())}
-	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", c.Reason)
+	reason := mask.Own().Text(why.Error())
+	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", reason)
+	var splits []plan.Split
 	err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
-		c.Splits, err = l.steps.Plan(ctx, source)
+		splits, err = l.steps.Plan(ctx, source)
 		return err
 	})
 	if err != nil {
 		return l.abort(err)
 	}
-	c.At = time.Now()
-	return c
+	return planning.New().Replan(l.job(), source, splits, reason, time.Now())
 }
 
 // commit commits the outputs, and returns the command that ends the job. The end of ctx interrupts no try, whose outcome would be unknown.

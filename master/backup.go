@@ -58,7 +58,7 @@ func (l *leader) restore(ctx context.Context, c state.Recover) (err error) {
 		return nil
 	}
 	if err == nil {
-		err = l.version(ctx).require(latestVersion, "restores")
+		err = l.version(ctx).require(2, "restores")
 	}
 	if err == nil {
 		err = l.replica.Renew(ctx, c.At)

@@ -16,7 +16,7 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/replica"
 	"fletch/test/fakeworker"
 	"fletch/test/loopback"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestWorkersLearnWhatIsHidden checks that the steps of outputs know what a master hides.

@@ -9,6 +9,7 @@ import (
 
 	"fletch/internal/failpoint"
 	"fletch/master/lead"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -23,9 +24,9 @@ func (l *leader) Propose(c state.Command, then lead.Then) {
 }
 
 // Plan implements lead.Host.
-func (l *leader) Plan(j *state.Job, then func(time.Time, state.Command)) {
+func (l *leader) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
 	l.work.Go(func() error {
-		next := j.PlanNext(time.Now())
+		next := work(planning.New(), time.Now())
 		failpoint.Pass(failpoint.MasterPlanning)
 		l.post(func() { then(time.Now(), next) })
 		return nil

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/storage"
 	"fletch/test/fakeworker"
@@ -33,7 +33,7 @@ func TestOversizedPlan(t *testing.T) {
 		t.Fatal(err)
 	}
 	graph.Nodes[0].Source = &plan.Input{Patterns: []string{"/"}}
-	submit := state.Submit{ID: "job-1", Graph: graph, Splits: map[int][]plan.Split{0: splits}, At: time.Now()}
+	submit := state.Submit{ID: "job-1", Graph: graph, Splits: map[int][]plan.Split{0: splits}, Legacy: true, At: time.Now()} // its tasks repeat the splits
 	if err := l.apply(t.Context(), submit); err != nil {
 		t.Fatal(err)
 	}

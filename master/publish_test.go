@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage/object"
 	"fletch/storage/object/objecttest"
 	"fletch/test/fakeworker"

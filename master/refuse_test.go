@@ -12,8 +12,8 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/test/fakeworker"
 )

@@ -9,8 +9,8 @@ import (
 	"google.golang.org/grpc"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/master/planning"
 	"fletch/master/replica"
 	"fletch/master/state"
 	"fletch/master/view"
@@ -235,7 +235,7 @@ func (s *clusterServer) ExplainJob(ctx context.Context, r *api.GetJobRequest) (*
 	if j == nil || !canSee(ctx, j) {
 		return nil, &api.NotFound{What: "job " + r.GetId()}
 	}
-	return &api.ExplainReply{Text: plan.Explain(j.Graph, j.Plan(), j.Facts())}, nil
+	return &api.ExplainReply{Text: planning.Explain(j)}, nil
 }
 
 // statusJobs is how many jobs Status lists.

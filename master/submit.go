@@ -11,9 +11,10 @@ import (
 	"google.golang.org/grpc/peer"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/trust"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -77,17 +78,20 @@ func (l *leader) submit(ctx context.Context, r *api.SubmitRequest, graph *plan.G
 	}
 }
 
-// submission checks a request, makes sure that a quorum of masters has the job's files, and returns the command without its splits.
+// submission checks a request, makes sure that a quorum of masters has the job's files, and returns the command without its splits and its plan.
 func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *plan.Graph, version clusterVersion) (c state.Submit, err error) {
 	settings := r.GetSettings()
 	c = state.Submit{
-		ID: r.GetId(), Graph: graph, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), Lookups: graph.MayLookUp(), Unlisted: version.number >= 2,
+		ID: r.GetId(), Graph: graph, Args: r.GetArgs(), User: userOf(ctx, r.GetUser()), Unlisted: version.number >= 2,
 		Code: state.Code{Plugin: r.GetPlugin(), Program: r.GetProgram()},
 		Settings: state.Settings{
 			Partitions: int(settings.GetPartitions()), MaxLineBytes: settings.GetMaxLineBytes(), MaxUser: int(settings.GetMaxUser()),
 			Deadline: time.Duration(settings.GetDeadlineMillis()) * time.Millisecond, SingleAttempts: settings.GetSingleAttempts(),
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
 		},
+	}
+	if version.number < 3 { // an older master derives the plan, and drops the program's version
+		c.Legacy, c.Lookups, graph.PlanVersion = true, graph.MayLookUp(), 0
 	}
 	if version.number < 2 {
 		if c.Settings.Priority != 0 {
@@ -180,14 +184,11 @@ func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, g
 // graphOf decodes and checks a job's graph.
 func graphOf(m *api.Graph) (*plan.Graph, error) {
 	graph, err := m.Plan()
-	if err == nil {
-		graph.Earlier = nil // only a list step says that
-		err = graph.Validate()
+	if err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	if err == nil {
-		_, err = plan.Stages(graph)
-	}
-	return graph, fault.WithClass(fault.Permanent, err)
+	graph.Earlier = nil // only a list step says that
+	return graph, planning.New().Check(graph)
 }
 
 // nameOf returns the authenticated name of the user, or else the name that the client claims.

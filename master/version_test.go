@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -18,11 +18,13 @@ func TestLowestVersion(t *testing.T) {
 		want   uint32
 		why    string
 	}{
-		{0, current, 2, ""},
-		{0, &api.PingReply{Tokens: true, Version: latestVersion + 1}, 2, ""},
+		{0, current, 3, ""},
+		{0, &api.PingReply{Tokens: true, Version: latestVersion + 1}, 3, ""},
+		{2, &api.PingReply{Tokens: true, Version: 2}, 2, "b runs an earlier fletch"},
 		{0, released, 1, "b runs an earlier fletch"},
 		{0, nil, 1, "b has not answered yet"},
-		{2, nil, 2, ""},
+		{2, nil, 2, "b has not answered yet"},
+		{3, nil, 3, ""},
 		{2, released, 1, "b runs an earlier fletch"}, // a rollback
 		{0, &api.PingReply{}, 0, "b runs an earlier fletch"},
 	} {
@@ -64,7 +66,9 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: plain(), said: 0, version: 1, want: 0},
 		{graph: plain(), said: 1, version: 1, want: 1},
 		{graph: plain(), said: 1, version: 2, want: 1},
+		{graph: plain(), said: 1, version: 3, want: 1},
 		{graph: calls(), said: 1, version: 2, want: 2},
+		{graph: calls(), said: 2, version: 3, want: 2},
 		{graph: plain(), env: &api.Environment{}, said: 2, version: 2, want: 2},
 		{graph: plain(), said: 1, version: 0, refusal: "upgrade and start all masters first"},
 		{graph: calls(), said: 2, version: 1, refusal: "upgrade and start all masters first"},
@@ -74,14 +78,18 @@ func TestSubmissionByVersion(t *testing.T) {
 		{graph: calls(), said: api.Protocol + 1, version: 2, refusal: "newer than the cluster's masters"},
 	} {
 		g := test.graph
+		g.PlanVersion = plan.Version
 		g.Nodes = append(g.Nodes, plan.Node{Filtered: []int{1}}, plan.Node{Exchange: &plan.Shuffle{Optional: true}})
 		r := &api.SubmitRequest{Plugin: sum, Protocol: test.said, Environment: test.env}
 		have, err := c.leader().master.leading.Load().submission(t.Context(), r, g, clusterVersion{number: test.version})
 		if (err != nil) != (test.refusal != "") || err != nil && !strings.Contains(err.Error(), test.refusal) {
 			t.Errorf("case %d: %v", i, err)
 		}
-		if latest := test.version == 2; err == nil && (have.Code.Protocol != test.want || have.Unlisted != latest || g.Filters() != latest || g.HasOptional() != latest) {
+		if latest := test.version >= 2; err == nil && (have.Code.Protocol != test.want || have.Unlisted != latest || g.Filters() != latest || g.HasOptional() != latest) {
 			t.Errorf("case %d: %+v, with %+v", i, have, g)
+		}
+		if legacy := test.version < 3; err == nil && (have.Legacy != legacy || (g.PlanVersion == 0) != legacy) {
+			t.Errorf("case %d: legacy %t, for plans of version %d", i, have.Legacy, g.PlanVersion)
 		}
 	}
 }

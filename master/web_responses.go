@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"

@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/failpoint"
+	"fletch/internal/plan"
 )
 
 // attempt was ordered and has not ended.

@@ -1,7 +1,7 @@
 package advice
 
 import (
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/units"
 	"fletch/report"
 )

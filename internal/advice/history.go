@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/journal"
 )
 

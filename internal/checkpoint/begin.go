@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.

@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 
@@ -164,12 +164,13 @@ func (s *Search) Sizes(n *plan.Node) (splits []plan.Split) {
 	return splits
 }
 
-// Finish completes what Find has returned, once all sources are listed and the job has decided which checkpoints it uses.
-func (s *Search) Finish(splits map[int][]plan.Split, reuse *plan.Reuse) {
+// Finish completes what Find has returned, once all sources are listed and the job has decided which checkpoints it uses. Volatile
+// says why the pieces of a checkpoint can't be used one by one, or "".
+func (s *Search) Finish(splits map[int][]plan.Split, volatile func(node int) string) {
 	for i := range s.earlier.Stored {
 		stored := &s.earlier.Stored[i]
 		n := &s.graph.Nodes[stored.Node]
-		switch why := reuse.Volatile(n.ID); {
+		switch why := volatile(n.ID); {
 		case stored.Seal != nil || stored.ID == s.newID(n):
 		case why == "":
 			stored.Note += ", so only the pieces that were finished, if any, are used"

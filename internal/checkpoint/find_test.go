@@ -28,7 +28,7 @@ func checkpointed(t *testing.T, dir, job, stamp, firstVersion string) string {
 	must(t, err)
 	stages, err = plan.Settle(g, stages, plan.Facts{Splits: splits})
 	must(t, err)
-	s.Finish(splits, plan.NewReuse(g, stages, nil))
+	s.Finish(splits, plan.NewReuse(g, stages, nil).Volatile)
 	must(t, Begin(t.Context(), g))
 	return g.StoredOf(2).ID
 }

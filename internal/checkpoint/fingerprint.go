@@ -7,7 +7,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

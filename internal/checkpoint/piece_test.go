@@ -11,7 +11,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 const testPiece = piecePrefix + "test"

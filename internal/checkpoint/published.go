@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

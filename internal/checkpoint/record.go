@@ -8,8 +8,8 @@ import (
 	"regexp"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

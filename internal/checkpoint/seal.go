@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // seal is the file that says that a checkpoint is complete.

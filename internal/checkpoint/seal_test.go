@@ -5,7 +5,7 @@ import (
 	"hash/crc32"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 func emptyDir(t *testing.T) Dir {

@@ -15,10 +15,10 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/machine"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -19,10 +19,10 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/credentials"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 )
 
 // Config names the plugin whose graph is wanted. A zero field takes its default.

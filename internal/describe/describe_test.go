@@ -22,10 +22,10 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/csvio"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 )
 
 func TestMain(m *testing.M) {

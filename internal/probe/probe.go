@@ -13,7 +13,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/units"
 )
 

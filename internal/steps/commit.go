@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

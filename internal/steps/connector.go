@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // planned is the current plan of a source in this process.

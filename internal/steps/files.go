@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -5,15 +5,21 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/plan"
+	"fletch/internal/planner"
+	"fletch/internal/planner/current"
 	"fletch/storage"
 )
 
-// List lists the sources that the stages read, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
+// List lists the sources that lead to a sink, and looks for what earlier runs have left. partitions is the job's setting. The warnings are
 // for people.
-func (j *Job) List(ctx context.Context, stages []plan.Stage, partitions int) (l plan.Listing, warnings []string, err error) {
+func (j *Job) List(ctx context.Context, partitions int) (l plan.Listing, warnings []string, err error) {
+	stages, err := j.Stages()
+	if err != nil {
+		return l, nil, err
+	}
 	g := *j.Graph
 	g.Nodes = slices.Clone(g.Nodes)
 	var search *checkpoint.Search
@@ -41,6 +47,12 @@ func (j *Job) List(ctx context.Context, stages []plan.Stage, partitions int) (l 
 	return l, storage.Warnings(&g), j.planNeeded(ctx, &g, stages, plan.Facts{Splits: l.Splits, Partitions: partitions}, search)
 }
 
+// Stages returns the stages before they are settled. Their roots include the sources that the job reads.
+func (j *Job) Stages() ([]plan.Stage, error) {
+	stages, err := current.For(j.Graph, current.Rules()).Stages(j.Graph)
+	return stages, fault.WithClass(fault.Permanent, err)
+}
+
 // planRest plans the connectors' sources that have no splits.
 func (j *Job) planRest(ctx context.Context, stages []plan.Stage, splits map[int][]plan.Split) (err error) {
 	for _, s := range stages {
@@ -54,27 +66,30 @@ func (j *Job) planRest(ctx context.Context, stages []plan.Stage, splits map[int]
 }
 
 // planNeeded is planRest for a job that may be resumed. It leaves a connector alone if checkpoints make it unnecessary.
+//
+// It predicts the leader's plan with the rules of this build. If the leader needs such a source after all, its tasks report the plan as lost: see
+// plan.Split.Recorded. If the leader finds a checkpoint volatile, its orders forbid the use of earlier pieces.
 func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage, facts plan.Facts, search *checkpoint.Search) error {
 	for _, s := range stages {
 		if n := &g.Nodes[s.Root]; n.Connector != nil {
 			facts.Splits[n.ID] = search.Sizes(n)
 		}
 	}
-	for {
+	for rules := current.For(g, current.Rules()); ; {
 		if err := j.planRest(ctx, stages, facts.Splits); err != nil {
 			return err
 		}
-		settled, err := plan.Settle(g, stages, facts)
+		settled, err := rules.Settle(g, stages, facts)
 		if err != nil {
 			return fault.WithClass(fault.Permanent, err)
 		}
-		reuse, known := plan.NewReuse(g, settled, nil), len(facts.Splits)
+		reuse, known := planner.NewReuse(g, settled, rules.ID, nil), len(facts.Splits)
 		maps.DeleteFunc(facts.Splits, func(source int, splits []plan.Split) bool {
 			return g.Nodes[source].Connector != nil && splits[0].Recorded() &&
 				slices.ContainsFunc(settled, func(s plan.Stage) bool { return s.Root == source && !reuse.Skipped[s.ID] })
 		})
 		if len(facts.Splits) == known {
-			search.Finish(facts.Splits, reuse)
+			search.Finish(facts.Splits, reuse.Volatile)
 			return nil
 		}
 	}

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 
@@ -31,11 +31,7 @@ func resumed(t *testing.T, dir, id string, commitErr error) (*Job, plan.Listing,
 			t.Error(err)
 		}
 	})
-	stages, err := plan.Stages(g)
-	if err != nil {
-		t.Fatal(err)
-	}
-	listing, _, err := job.List(t.Context(), stages, 0)
+	listing, _, err := job.List(t.Context(), 0)
 	if err != nil {
 		return nil, listing, err
 	}

@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/internal/checkpoint"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

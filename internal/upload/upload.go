@@ -9,8 +9,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/internal/describe"
+	"fletch/internal/plan"
 	"fletch/plugins"
 )
 

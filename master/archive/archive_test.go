@@ -14,8 +14,9 @@ import (
 
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/journal"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -42,7 +43,7 @@ func newLog() log {
 		}
 	}
 	return log{
-		{state.Submit{ID: "life", Graph: graph, At: at}},
+		{planning.New().Submit(state.Submit{ID: "life", Graph: graph, At: at})},
 		{state.Plan{Job: "life", Tasks: tasks, At: at}},
 		{commit(0)},
 		{commit(1), commit(2)},

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/master/view"
 	"fletch/report"

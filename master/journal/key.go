@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

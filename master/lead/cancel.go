@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

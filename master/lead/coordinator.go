@@ -18,6 +18,7 @@ import (
 
 	"fletch/api"
 	"fletch/internal/ratelimit"
+	"fletch/master/planning"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )
@@ -29,8 +30,8 @@ type Host interface {
 	Read(f func(*state.Machine))
 	// Propose asks for a command to be applied. Commands are applied in the order in which they were proposed.
 	Propose(c state.Command, then Then)
-	// Plan calls j.PlanNext, which may take long, and passes on its command.
-	Plan(j *state.Job, then func(now time.Time, outcome state.Command))
+	// Plan calls work, which may take long, on any goroutine, and passes on its command. Work uses only snapshots.
+	Plan(work func(p *planning.Planner, now time.Time) state.Command, then func(now time.Time, c state.Command))
 	// Probe finds out whether an address refuses connections, because no process listens there any more.
 	Probe(address string, then func(now time.Time, refused bool))
 }

@@ -49,7 +49,7 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		if e.GetError().GetOfMachine() {
 			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}
-		if c.Ordered = a.ordered; e.GetError().GetPlanLost() && l.holdForReplan(now, a, c) {
+		if c.Ordered = a.ordered; e.GetError().GetPlanLost() && l.holdForReplan(now, a, c) || c.Damaged && l.holdForDamage(a, c) {
 			return
 		}
 		command = c

@@ -9,6 +9,7 @@ import (
 	"fletch/fault"
 	"fletch/internal/outage"
 	"fletch/internal/ratelimit"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -139,6 +140,7 @@ func (l *Coordinator) beginStep(j *job) (propose func(time.Time, state.Command))
 // runStep starts the next step of a job. Its result is a command.
 func (l *Coordinator) runStep(now time.Time, j *job) {
 	snapshot, propose := j.state, l.beginStep(j)
+	next := func(p *planning.Planner, now time.Time) state.Command { return p.Next(snapshot, now) }
 	switch {
 	case snapshot.NextStep == state.StepList:
 		l.list(now, j)
@@ -151,12 +153,12 @@ func (l *Coordinator) runStep(now time.Time, j *job) {
 			if err != nil {
 				propose(now, abort(now, snapshot, err))
 			} else {
-				l.host.Plan(snapshot, propose)
+				l.host.Plan(next, propose)
 			}
 		}}
 		g.begin(now)
 	default:
-		l.host.Plan(snapshot, propose)
+		l.host.Plan(next, propose)
 	}
 }
 

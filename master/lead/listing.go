@@ -8,8 +8,9 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -25,7 +26,7 @@ const unlistedWait = 30 * time.Second
 
 var errSubmitted = fault.WithClass(fault.Permanent, errors.New("a job with this ID exists"))
 
-// Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits. So a job that can't begin leaves
+// Submit has a worker list the sources of a job and check its outputs, and then adds the job with its splits and its plan. So a job that can't begin leaves
 // nothing in the state. If c.Unlisted allows it, the job is added without splits when no worker is there, a store fails or a connector plans slowly, so
 // that the user can see and cancel it. then gets warnings for people. Until the worker has answered, withdraw cancels the submission, and then
 // is not called.
@@ -67,7 +68,7 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 			end(now, state.Outcome{}, err)
 			return
 		}
-		l.host.Propose(c, end)
+		l.proposeSubmit(c, end)
 	}
 	if c.Unlisted {
 		j.addUnlisted = func(now time.Time, warnings ...string) {
@@ -99,6 +100,21 @@ func (l *Coordinator) Submit(now time.Time, c state.Submit, then func(warnings [
 			l.dropDraft(j, false)
 		}
 	}
+}
+
+// proposeSubmit proposes a submission. Unless it is unlisted, it is planned first.
+func (l *Coordinator) proposeSubmit(c state.Submit, then Then) {
+	if c.Unlisted {
+		l.host.Propose(c, then)
+		return
+	}
+	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.Submit(c) }, func(now time.Time, planned state.Command) {
+		if refusal, refused := planned.(state.Abort); refused {
+			then(now, state.Outcome{}, fault.WithClass(refusal.Class, errors.New(refusal.Message)))
+		} else {
+			l.host.Propose(planned, then)
+		}
+	})
 }
 
 // dropDraft forgets a submission. If the job was added, it takes over what is known of it.
@@ -140,7 +156,7 @@ func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
 		for _, warning := range o.result.GetWarnings() {
 			l.note(snapshot.ID, now, warning)
 		}
-		propose(now, state.Listed{Job: snapshot.ID, Listing: listing})
+		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command { return p.Listed(snapshot, listing, now) }, propose)
 	}
 }
 
@@ -167,49 +183,4 @@ func listingOf(g *plan.Graph, o outcome) (listing plan.Listing, err error) {
 		}
 	}
 	return listing, nil
-}
-
-// holdForReplan reports whether the failure of an attempt says that its source's plan is lost. Then the failure waits until the source is planned
-// again, which fences the attempt. Meanwhile its task does not run again, and its worker would report it to the next leader.
-func (l *Coordinator) holdForReplan(now time.Time, a *attempt, fail state.Fail) bool {
-	var s *state.Job
-	l.host.Read(func(m *state.Machine) { s = m.Job(a.id.Job) })
-	j := l.jobs[a.id.Job]
-	if j == nil || s == nil || s.Fence(a.id) != nil || fail.Epoch != a.worker.epoch || s.Graph.Nodes[s.Stages[a.id.Stage].Root].Connector == nil {
-		return false
-	}
-	a.deciding = true
-	source := s.Stages[a.id.Stage].Root
-	if j.held = append(j.held, heldFailure{a, fail, source}); len(j.held) > 1 {
-		return true
-	}
-	release := func(now time.Time, err error) {
-		held := j.held
-		j.held = nil
-		for _, h := range held {
-			if err != nil && h.source == source && fault.ClassOf(err) != fault.Fenced {
-				h.fail.Class, h.fail.Message = fault.Permanent, "its plan is lost, and could not be made again: "+err.Error()
-			} else if l.holdForReplan(now, h.attempt, h.fail) {
-				continue
-			}
-			l.decide(h.attempt, h.fail)
-		}
-	}
-	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_PLAN, Source: int32(source)}, patience: patience, idle: forever, then: func(now time.Time, o outcome) {
-		listing, err := listingOf(s.Graph, o)
-		if err != nil {
-			release(now, err)
-			return
-		}
-		c := state.Replan{Job: s.ID, Source: source, Number: s.Replans, Splits: listing.Splits[source], Reason: fail.Message, At: now}
-		l.host.Propose(c, func(now time.Time, _ state.Outcome, err error) { release(now, err) })
-	}})
-	return true
-}
-
-// heldFailure is the failure of an attempt whose source is being planned again.
-type heldFailure struct {
-	attempt *attempt
-	fail    state.Fail
-	source  int
 }

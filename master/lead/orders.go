@@ -106,7 +106,7 @@ const defaultMaxLine = 16 << 20
 // jobOrder describes a job to a worker.
 func jobOrder(j *state.Job) *api.JobOrder {
 	return &api.JobOrder{
-		Job: j.ID, Plugin: j.Code.Plugin, Program: j.Code.Program, Args: j.Args, Graph: api.GraphOf(j.Graph), Stages: api.StagesOf(j.Plan()),
+		Job: j.ID, Plugin: j.Code.Plugin, Program: j.Code.Program, Args: j.Args, Graph: api.GraphOf(j.Graph), Stages: api.StagesOf(j.Executed()),
 		MaxLineBytes: cmp.Or(j.Settings.MaxLineBytes, defaultMaxLine), MaxFailedRecords: int32(j.Settings.MaxFailedRecords),
 		Profile: j.Settings.Profile,
 	}

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/internal/units"
 	"fletch/master/state"
 )

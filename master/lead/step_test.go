@@ -9,8 +9,9 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -307,7 +308,7 @@ func TestListWaitsForCleanUp(t *testing.T) {
 		one := w.workers(at(api.Step_CLEAN_UP, hangs))[0]
 		first, second := graphOf("a"), graphOf("a")
 		first.Checkpoints, first.Earlier = &plan.Checkpoints{Dir: "/c"}, &plan.Earlier{}
-		if _, err := w.machine.Apply(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now}); err != nil {
+		if _, err := w.machine.Apply(planning.New().Submit(state.Submit{ID: "first", Graph: first, Splits: map[int][]plan.Split{0: {{}}}, At: w.now})); err != nil {
 			t.Fatal(err)
 		}
 		w.settle()

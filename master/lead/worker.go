@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/schedule"
 	"fletch/master/state"
 )

@@ -12,7 +12,8 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -73,8 +74,8 @@ func (w *world) Propose(c state.Command, then Then) {
 	})
 }
 
-func (w *world) Plan(j *state.Job, then func(time.Time, state.Command)) {
-	w.work = append(w.work, func() { then(w.now, j.PlanNext(w.now)) })
+func (w *world) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
+	w.work = append(w.work, func() { then(w.now, work(planning.New(), w.now)) })
 }
 
 func (w *world) Probe(address string, then func(time.Time, bool)) {
@@ -129,7 +130,7 @@ func (w *world) cancel(id string) {
 func (w *world) submit(id string, files int, settings state.Settings) {
 	w.t.Helper()
 	submit := state.Submit{ID: id, Graph: graphOf(id), Splits: map[int][]plan.Split{0: make([]plan.Split, files)}, Settings: settings, Environment: w.environment, At: w.now}
-	if _, err := w.machine.Apply(submit); err != nil {
+	if _, err := w.machine.Apply(planning.New().Submit(submit)); err != nil {
 		w.t.Fatal(err)
 	}
 	w.settle()

@@ -15,7 +15,8 @@ import (
 	"github.com/hashicorp/raft"
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
@@ -305,21 +306,29 @@ func submitOf(id string, tasks int) state.Submit {
 	for i := range splits {
 		splits[i] = plan.Split{Files: []plan.FileRange{{Path: fmt.Sprintf("/data/in/part-%05d.txt", i), Length: 1 << 20, Size: 1 << 20}}, Bytes: 1 << 20}
 	}
-	return state.Submit{
+	return planned(state.Submit{
 		ID: id, At: epoch, Splits: map[int][]plan.Split{0: splits},
 		Graph: &plan.Graph{Job: "test", Nodes: []plan.Node{
 			{ID: 0, Op: "Read", Site: "main.go:7", Type: "string", Source: &plan.Input{Patterns: []string{"/data/in/*"}}},
 			{ID: 1, Kind: plan.Sink, Op: "Write", Site: "main.go:8", Inputs: []int{0}, Sink: &plan.Location{Path: "/data/out/" + id, Suffix: ".csv"}},
 		}},
-	}
+	})
+}
+
+// planned returns a submission with the plan for its graph, or with none if it is that of a legacy job.
+func planned(c state.Submit) state.Submit { return planning.New().Submit(c).(state.Submit) }
+
+func legacy(c state.Submit) state.Submit {
+	c.Legacy, c.Plan = true, nil
+	return c
 }
 
 func planOf(submit state.Submit) state.Plan {
-	p := state.Plan{Job: submit.ID, At: epoch}
-	for i := range submit.Splits[0] {
-		p.Tasks = append(p.Tasks, plan.Task{Index: i, Split: &submit.Splits[0][i]})
+	var d plan.Division
+	for i := range int64(len(submit.Splits[0])) {
+		d.Shares = append(d.Shares, plan.Share{Lo: i, Hi: i + 1})
 	}
-	return p
+	return state.Plan{Job: submit.ID, Divisions: []plan.Division{d}, At: epoch}
 }
 
 func commitOf(job string, task int) state.Commit {

@@ -1,13 +1,14 @@
 package replica
 
 import (
+	"cmp"
 	"fmt"
 	"math"
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -17,14 +18,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Submit:
 		return submitMessage(&c), nil
 	case state.Plan:
-		plan := &api.LogCommand_Plan{Job: api.Text(c.Job), Turn: c.Turn}
-		for i := range c.Tasks {
-			plan.Tasks = append(plan.Tasks, api.TaskOf(&c.Tasks[i]))
-		}
-		for _, stage := range c.Skip {
-			plan.Skip = append(plan.Skip, narrow(stage))
-		}
-		return &api.LogCommand{Command: &api.LogCommand_Plan_{Plan: plan}, AtUnixNanos: nanos(c.At)}, nil
+		return planMessage(&c), nil
 	case state.Commit:
 		commit := &api.LogCommand_Commit{
 			Attempt: attemptOf(c.Attempt), Result: api.ResultOf(&c.Result), Worker: api.Text(c.Worker), Epoch: c.Epoch,
@@ -34,7 +28,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Fail:
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
-			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged,
+			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Plan),
 		}
 		for _, lost := range c.Lost {
 			fail.Lost = append(fail.Lost, attemptOf(lost))
@@ -68,7 +62,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Raise:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Version: c.Version}}}, nil
 	case state.Listed:
-		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing)}
+		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing), Plan: api.JobPlanOf(c.Plan)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
 	case state.Replan:
 		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
@@ -95,56 +89,24 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	return nil, fmt.Errorf("a command of type %T can't be replicated", c)
 }
 
-// submitMessage returns the message for a submission, of the oldest kind that has all of it.
-func submitMessage(c *state.Submit) *api.LogCommand {
-	submit := &api.LogCommand_Submit{
-		Id: api.Text(c.ID), Graph: api.GraphOf(c.Graph), Splits: api.SplitsOf(c.Splits), Settings: settingsOf(c.Settings),
-		Plugin: api.Text(c.Code.Plugin), Args: bytesOf(c.Args), User: api.Text(c.User),
-		Program: api.Text(c.Code.Program), Protocol: c.Code.Protocol,
-	}
-	m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
-	switch {
-	case c.Code.Protocol > api.BaseProtocol || c.Unlisted:
-		submit.Lookups, submit.Environment, submit.Unlisted = c.Lookups, environmentOf(&c.Environment), c.Unlisted
-		m.Command = &api.LogCommand_SubmitWithProtocol{SubmitWithProtocol: submit}
-	case c.Lookups && (c.Graph.Filters() || c.Graph.HasOptional()):
-		m.Command = &api.LogCommand_SubmitWithFilters{SubmitWithFilters: submit}
-	case c.Lookups:
-		m.Command = &api.LogCommand_SubmitWithLookups{SubmitWithLookups: submit}
-	case c.Code.Program != "":
-		m.Command = &api.LogCommand_SubmitWithProgram{SubmitWithProgram: submit}
-	}
-	return m
-}
-
 // stateCommand returns the command in a message.
 func stateCommand(m *api.LogCommand) (state.Command, error) {
 	at := timeOf(m.GetAtUnixNanos())
 	switch c := m.GetCommand().(type) {
+	case *api.LogCommand_SubmitWithPlan:
+		return submit(c.SubmitWithPlan, at)
 	case *api.LogCommand_Submit_:
-		return submit(c.Submit, at, false)
+		return legacySubmit(c.Submit, at, false)
 	case *api.LogCommand_SubmitWithProgram:
-		return submit(c.SubmitWithProgram, at, false)
+		return legacySubmit(c.SubmitWithProgram, at, false)
 	case *api.LogCommand_SubmitWithLookups:
-		return submit(c.SubmitWithLookups, at, true)
+		return legacySubmit(c.SubmitWithLookups, at, true)
 	case *api.LogCommand_SubmitWithFilters:
-		return submit(c.SubmitWithFilters, at, true)
+		return legacySubmit(c.SubmitWithFilters, at, true)
 	case *api.LogCommand_SubmitWithProtocol:
-		return submit(c.SubmitWithProtocol, at, c.SubmitWithProtocol.GetLookups())
+		return legacySubmit(c.SubmitWithProtocol, at, c.SubmitWithProtocol.GetLookups())
 	case *api.LogCommand_Plan_:
-		tasks := make([]plan.Task, len(c.Plan.GetTasks()))
-		for i, t := range c.Plan.GetTasks() {
-			task, err := t.Plan()
-			if err != nil {
-				return nil, err
-			}
-			tasks[i] = *task
-		}
-		var skip []int
-		for _, stage := range c.Plan.GetSkip() {
-			skip = append(skip, int(stage))
-		}
-		return state.Plan{Job: c.Plan.GetJob(), Tasks: tasks, Skip: skip, Turn: c.Plan.GetTurn(), At: at}, nil
+		return planCommand(c.Plan, at)
 	case *api.LogCommand_Commit_:
 		result, err := c.Commit.GetResult().Plan()
 		if err != nil {
@@ -156,14 +118,15 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		}, nil
 	case *api.LogCommand_Fail_:
 		class, err := classOf(c.Fail.GetClass())
+		p, unread := c.Fail.GetPlan().Plan()
 		fail := state.Fail{
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
-			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(),
+			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Plan: p,
 		}
 		for _, lost := range c.Fail.GetLost() {
 			fail.Lost = append(fail.Lost, attempt(lost))
 		}
-		return fail, err
+		return fail, cmp.Or(err, unread)
 	case *api.LogCommand_Publish_:
 		return state.Publish{Job: c.Publish.GetJob(), At: at}, nil
 	case *api.LogCommand_Published_:
@@ -182,7 +145,8 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return noted(c.Note, at), nil
 	case *api.LogCommand_Listed_:
 		listing, err := c.Listed.GetListing().Plan()
-		return state.Listed{Job: c.Listed.GetJob(), Listing: listing}, err
+		p, unread := c.Listed.GetPlan().Plan()
+		return state.Listed{Job: c.Listed.GetJob(), Listing: listing, Plan: p}, cmp.Or(err, unread)
 	case *api.LogCommand_Replan_:
 		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
@@ -230,21 +194,6 @@ func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 		return state.Raise{Version: m.GetVersion()}
 	}
 	return state.Note{Job: m.GetJob(), Text: m.GetText(), At: at}
-}
-
-func submit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.Command, error) {
-	graph, err := m.GetGraph().Plan()
-	if err != nil {
-		return nil, err
-	}
-	splits, err := api.PlanSplits(m.GetSplits())
-	if err != nil {
-		return nil, err
-	}
-	return state.Submit{
-		ID: m.GetId(), Graph: graph, Splits: splits, Unlisted: m.GetUnlisted(), Settings: settings(m.GetSettings()), Code: codeOf(m),
-		Args: textsOf(m.GetArgs()), User: m.GetUser(), At: at, Lookups: lookups, Environment: environment(m.GetEnvironment()),
-	}, nil
 }
 
 func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {

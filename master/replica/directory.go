@@ -21,9 +21,8 @@ const (
 )
 
 // format is the version of the directory's layout, the log's entries and the snapshots. They share one number, because
-// none of them is read without the others. It must also change when a command leads to another state than before, for
-// example to other stages of a job (plan.Stages, plan.Settle): masters that apply the same log must reach the same
-// state.
+// none of them is read without the others. It must also change when a command leads to another state than before:
+// masters that apply the same log must reach the same state.
 const format = 3
 
 // identity says which replica owns the directory. Only its generation ever changes.

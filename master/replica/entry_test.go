@@ -8,14 +8,15 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
 // commands has one command of each kind, with every field set.
 func commands() []state.Command {
-	submit := submitOf("a", 2)
+	submit := legacy(submitOf("a", 2))
 	submit.Settings = state.Settings{Partitions: 3, MaxRetryable: 4, MaxUser: 5, MaxLost: 6, MaxLineBytes: 1 << 40, Deadline: time.Hour, SingleAttempts: true, MaxFailedRecords: 9}
 	submit.Code = state.Code{Plugin: strings.Repeat("ab", 32), Program: strings.Repeat("cd", 32), Protocol: 1}
 	submit.Args, submit.User = []string{"--input", "\xff\x00"}, "ann"
@@ -30,19 +31,31 @@ func commands() []state.Command {
 	at := time.Unix(1_700_000_001, 999_999_999).UTC()
 	commit.Ordered = at
 	running := []state.Ordered{{Attempt: commit.Attempt, At: at, Worker: "w1", Rows: 5, Bytes: 6, Calls: plan.CallCounts{Done: 4}}, {Attempt: commitOf("a", 0).Attempt}}
-	looking := submitOf("b", 1)
+	looking := legacy(submitOf("b", 1))
 	looking.Lookups = true
 	calling := looking
 	calling.Code.Protocol = 2
 	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Sealed: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
 	unlisted := looking
 	unlisted.Unlisted = true
+	logged := calling
+	logged.Legacy, logged.Lookups, logged.Plan = false, false, &plan.Plan{RulesID: "0123", Notes: []string{"checkpoint c is used"}, Stages: []plan.Spec{{
+		Stage: plan.Stage{Root: 1, Nodes: []int{1}}, Lookup: plan.LookupLimits{Bytes: 1, Blocks: 2}, InputBytes: 3,
+		Rule: plan.TaskRule{
+			Kind: plan.SampledPieces, Tasks: 4, Items: 5, ItemBytes: 6, GroupBytes: 7, GroupPartitions: 8, Sampling: plan.Sampling{Runs: 9, RunBytes: 10, WholeBytes: 11},
+		},
+		Reuse: plan.StageReuse{Unneeded: true, Omit: []int{12}, Stored: true, Upstream: []int{13}, Volatile: true},
+	}}}
+	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
+	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
 		submit,
+		logged,
+		state.Plan{Job: "b", Divisions: []plan.Division{division}},
 		looking,
 		calling,
 		unlisted,
-		state.Listed{Job: "b", Listing: plan.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}},
+		state.Listed{Job: "b", Listing: plan.Listing{Splits: submit.Splits, Found: map[int]plan.Found{0: {Files: 1, Example: "\xff"}}}, Plan: logged.Plan},
 		state.Replan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
 		state.Raise{Version: 2},
@@ -60,7 +73,7 @@ func commands() []state.Command {
 		state.Lose{Worker: "w1", Epoch: 7, Reason: "it is silent", At: at, Running: running},
 		state.Cancel{Job: "a", At: at, Running: running},
 		state.Expire{Job: "a", At: at, Running: running},
-		state.Fail{Attempt: commit.Attempt, Damaged: true, At: at, Running: running},
+		state.Fail{Attempt: commit.Attempt, Damaged: true, Plan: logged.Plan, At: at, Running: running},
 		state.Note{Job: "a", Text: "another master leads", At: at},
 		state.Expire{Job: "a", At: at},
 		state.Audit{User: "ann", Action: "add master", Subject: "m4", At: at},
@@ -123,6 +136,7 @@ func TestEncodeCommandRefuses(t *testing.T) {
 	}{
 		{"nothing", nil, "can't be replicated"},
 		{"what can't be read back", state.Plan{Job: "a", Tasks: []plan.Task{{Stage: -1}}}, "stage"},
+		{"an unknown task rule", state.Listed{Job: "a", Plan: &plan.Plan{Stages: []plan.Spec{{Rule: plan.TaskRule{Kind: 99}}}}}, "newer version of fletch"},
 		{"an unknown class", state.Abort{Job: "a", Class: fault.Permanent + 1}, "class 7"},
 		{"too much", state.Abort{Job: "a", Message: strings.Repeat("x", maxEntryBytes)}, fmt.Sprint("the limit is ", maxEntryBytes)},
 	}
@@ -234,7 +248,7 @@ func TestLookupsHaveTheirOwnKind(t *testing.T) {
 
 // TestFiltersHaveTheirOwnKinds writes a command and a record that earlier versions refuse. They would plan other stages and tasks.
 func TestFiltersHaveTheirOwnKinds(t *testing.T) {
-	submit := state.Submit{ID: "a", Lookups: true, Graph: &plan.Graph{Job: "join", Nodes: []plan.Node{
+	submit := state.Submit{ID: "a", Legacy: true, Lookups: true, Graph: &plan.Graph{Job: "join", Nodes: []plan.Node{
 		{ID: 0, Op: "Range", Source: &plan.Input{Items: 1, ItemBytes: 8}},
 		{ID: 1, Op: "left", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
 		{ID: 2, Op: "right", Kind: plan.Exchange, Inputs: []int{0}, Exchange: &plan.Shuffle{}},
@@ -255,5 +269,43 @@ func TestFiltersHaveTheirOwnKinds(t *testing.T) {
 	}
 	if saved := outcome.Job.Save(); jobRecord(&saved).GetJobWithFilters() == nil {
 		t.Errorf("the job's record is %v", jobRecord(&saved))
+	}
+}
+
+// TestLoggedPlansHaveOneKind writes the jobs for which legacy ones need five kinds. Masters of 1.8 refuse a snapshot with such a job until it
+// has ended. Then they drop its plan, and the job is still there.
+func TestLoggedPlansHaveOneKind(t *testing.T) {
+	for _, c := range commands() {
+		submit, ok := c.(state.Submit)
+		if !ok {
+			continue
+		}
+		submit.Legacy = false
+		submit = planned(submit)
+		if m, err := commandOf(submit); err != nil || m.GetSubmitWithPlan() == nil {
+			t.Fatalf("the command is %v: %v", m, err)
+		}
+		machine := state.New()
+		for _, c := range []state.Command{submit, state.Cancel{Job: submit.ID}} {
+			o, err := machine.Apply(c)
+			if err != nil {
+				t.Fatal(err)
+			}
+			if saved := o.Job.Save(); (jobRecord(&saved).GetJobWithPlan() == nil) != o.Job.Status.Ended() {
+				t.Errorf("the record of a job that is %s is %v", o.Job.Status, jobRecord(&saved))
+			}
+		}
+	}
+}
+
+// TestTasksAreCompact plans a job with many splits, whose paths the command must not repeat.
+func TestTasksAreCompact(t *testing.T) {
+	const tasks = 10_000
+	o, err := state.New().Apply(submitOf("a", tasks))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if payload, err := encodeCommand(planning.New().Next(o.Job, epoch)); err != nil || len(payload) < tasks || len(payload) > tasks+100 {
+		t.Errorf("%d tasks take %d bytes: %v", tasks, len(payload), err)
 	}
 }

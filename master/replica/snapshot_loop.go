@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

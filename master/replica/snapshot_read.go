@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -74,6 +74,8 @@ func (l *loader) add(record *api.SnapshotRecord) error {
 		return l.job(m.JobWithFilters)
 	case *api.SnapshotRecord_JobWithProtocol:
 		return l.job(m.JobWithProtocol)
+	case *api.SnapshotRecord_JobWithPlan:
+		return l.job(m.JobWithPlan)
 	case *api.SnapshotRecord_Splits:
 		return l.splits(m.Splits)
 	case *api.SnapshotRecord_Stage_:
@@ -109,7 +111,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
 			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
-			Moves:     int(m.GetMoves()),
+			Moves: int(m.GetMoves()), Legacy: m.GetPlan() == nil, RulesID: m.GetPlan().GetRulesId(), Notes: m.GetPlan().GetNotes(),
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 		},
 		Splits:   make(map[int][]plan.Split),
@@ -169,6 +171,12 @@ func (l *loader) stage(m *api.SnapshotRecord_Stage) error {
 	if err != nil {
 		return err
 	}
+	spec := plan.Spec{Stage: *planned, InputBytes: m.GetInputBytes()}
+	if !l.saved.Job.Legacy {
+		if spec, err = m.GetSpec().Plan(planned); err != nil {
+			return err
+		}
+	}
 	metrics, err := m.GetMetrics().Plan()
 	if err != nil {
 		return err
@@ -179,7 +187,7 @@ func (l *loader) stage(m *api.SnapshotRecord_Stage) error {
 	}
 	l.saved.Stages = append(l.saved.Stages, state.SavedStage{
 		Stage: state.Stage{
-			Stage: *planned, Committed: int(m.GetCommitted()), Failed: int(m.GetFailed()), InputBytes: m.GetInputBytes(), Metrics: metrics, Skew: skew, Skipped: m.GetSkipped(),
+			Spec: spec, Committed: int(m.GetCommitted()), Failed: int(m.GetFailed()), Metrics: metrics, Skew: skew, Skipped: m.GetSkipped(),
 			Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 			FirstAttempt: int(m.GetFirstAttempt()), EarlierTasks: int(m.GetEarlierTasks()), EarlierTime: time.Duration(m.GetEarlierNanos()),
 		},

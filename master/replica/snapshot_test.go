@@ -15,13 +15,17 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
 // fullState returns a machine with workers, an audit log, and a job in each status.
-func fullState(t testing.TB) *state.Machine {
+func fullState(t testing.TB) *state.Machine { return fullStateOf(t, planned) }
+
+// fullStateOf is fullState with the submissions that prepare returns.
+func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.Machine {
 	m := state.New()
 	apply := func(commands ...state.Command) {
 		t.Helper()
@@ -40,18 +44,18 @@ func fullState(t testing.TB) *state.Machine {
 		if id == "running" || id == "cancelled" {
 			submit.Code.Protocol, submit.Environment = 2, state.Environment{Variables: []string{"A=b"}, Sealed: [][]byte{{1}}, Files: fmt.Sprintf("%064d", 0)}
 		}
-		apply(submit)
+		apply(prepare(submit))
 		if id == "waiting" {
 			continue
 		}
-		apply(nextPlan(t, m.Job(id)))
+		apply(planning.New().Next(m.Job(id), epoch))
 		switch id {
 		case "running":
 			failed := shuffleCommit(id, 0, 1, "w2", m)
 			apply(shuffleCommit(id, 0, 0, "w1", m), state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: w2.Epoch, Class: fault.User, Message: "no", At: epoch})
 		case "done":
 			apply(shuffleCommit(id, 0, 0, "w1", m), shuffleCommit(id, 0, 1, "w2", m))
-			apply(nextPlan(t, m.Job(id)))
+			apply(planning.New().Next(m.Job(id), epoch))
 			for i := range m.Job(id).Stages[1].Len() {
 				apply(shuffleCommit(id, 1, i, "w1", m))
 			}
@@ -62,7 +66,7 @@ func fullState(t testing.TB) *state.Machine {
 			apply(state.Cancel{Job: id, Reason: "enough", User: "bob", At: epoch})
 		}
 	}
-	apply(loopJob())
+	apply(prepare(loopJob()))
 	for m.Job("loop").Loops[0].Current.Round < 3 {
 		apply(loopStep(m))
 	}
@@ -77,7 +81,7 @@ func shuffleJob(id string) state.Submit {
 	sink := s.Graph.Nodes[1]
 	sink.ID, sink.Inputs = 2, []int{1}
 	s.Graph.Nodes = []plan.Node{s.Graph.Nodes[0], {ID: 1, Kind: plan.Exchange, Op: "Count", Inputs: []int{0}, Exchange: &plan.Shuffle{Partitions: 5, Ordered: true}}, sink}
-	return s
+	return planned(s)
 }
 
 // loopJob returns a job that stores a checkpoint, and has a loop that saves every other round.
@@ -93,7 +97,7 @@ func loopJob() state.Submit {
 	s.Graph.Checkpoints = &plan.Checkpoints{Dir: "/c", Resume: true, SaveEvery: 2}
 	s.Graph.Earlier = &plan.Earlier{Record: "{}", Stored: []plan.Stored{{Node: 1, ID: "c-1", Note: "new"}}}
 	s.Code.Protocol = 2
-	return s
+	return planned(s)
 }
 
 // loopStep returns the next command for that job.
@@ -118,16 +122,7 @@ func loopStep(m *state.Machine) state.Command {
 			return c
 		}
 	}
-	return j.PlanNext(epoch)
-}
-
-func nextPlan(t testing.TB, j *state.Job) state.Plan {
-	t.Helper()
-	tasks, skip, err := plan.Next(j.Graph, j.Plan(), j.Facts())
-	if err != nil {
-		t.Fatal(err)
-	}
-	return state.Plan{Job: j.ID, Tasks: tasks, Skip: skip, At: epoch}
+	return planning.New().Next(j, epoch)
 }
 
 func shuffleCommit(job string, stage, task int, worker string, m *state.Machine) state.Commit {
@@ -165,7 +160,7 @@ func encodeSnapshot(t testing.TB, m *state.Machine) []byte {
 
 func TestListingMustFitItsJob(t *testing.T) {
 	for _, published := range []int{0, 99} {
-		s := loopJob()
+		s := legacy(loopJob())
 		s.Graph.Earlier.Published = []int{published}
 		if _, err := state.New().Apply(s); err == nil || !strings.Contains(err.Error(), "does not fit its operators") {
 			t.Errorf("operator %d: %v", published, err)
@@ -174,7 +169,22 @@ func TestListingMustFitItsJob(t *testing.T) {
 }
 
 func TestSnapshotKeepsEverything(t *testing.T) {
-	before := fullState(t)
+	otherBuild := planning.New()
+	otherBuild.Rules.GroupBytes = 1
+	for name, prepare := range map[string]func(state.Submit) state.Submit{
+		"logged": planned,
+		"legacy": legacy,
+		"planned by another build": func(c state.Submit) state.Submit {
+			c.Graph.PlanVersion = plan.Version
+			return otherBuild.Submit(c).(state.Submit)
+		},
+	} {
+		t.Run(name, func(t *testing.T) { checkSnapshot(t, fullStateOf(t, prepare)) })
+	}
+}
+
+func checkSnapshot(t *testing.T, before *state.Machine) {
+	t.Helper()
 	after, _, err := readSnapshot(bytes.NewReader(encodeSnapshot(t, before)))
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -69,7 +69,7 @@ func (w *frameWriter) job(s state.Saved) error {
 	}
 	for i := range s.Stages {
 		stage := &s.Stages[i]
-		if err := w.write(stageRecord(stage)); err != nil {
+		if err := w.write(stageRecord(stage, s.Job.Legacy)); err != nil {
 			return err
 		}
 		if err := w.tasks(stage, s.Splits[stage.Stage.Root]); err != nil {
@@ -110,6 +110,12 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	for _, e := range j.Events {
 		m.Events = append(m.Events, &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text})
 	}
+	if !j.Legacy {
+		m.Plan = api.JobPlanOf(&plan.Plan{Notes: j.Notes, RulesID: j.RulesID})
+		if !j.Status.Ended() {
+			return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
+		}
+	}
 	if j.Code.Protocol > api.BaseProtocol && (!j.Status.Ended() || j.Leftovers) || j.Unlisted && !j.Status.Ended() {
 		return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithProtocol{JobWithProtocol: m}}
 	}
@@ -140,12 +146,15 @@ func (w *frameWriter) splits(node int, splits []plan.Split) error {
 	return w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Splits{Splits: m}})
 }
 
-func stageRecord(s *state.SavedStage) *api.SnapshotRecord {
+func stageRecord(s *state.SavedStage, legacy bool) *api.SnapshotRecord {
 	m := &api.SnapshotRecord_Stage{
 		Stage: api.StageOf(&s.Stage.Stage), Committed: narrow(s.Stage.Committed), Failed: narrow(s.Stage.Failed), InputBytes: s.Stage.InputBytes,
 		Metrics: api.MetricsOf(s.Stage.Metrics), StartedUnixNanos: nanos(s.Stage.Started), FinishedUnixNanos: nanos(s.Stage.Finished),
 		Tasks: narrow(s.Len), Skew: api.SkewOf(s.Stage.Skew), Skipped: s.Stage.Skipped,
 		FirstAttempt: narrow(s.Stage.FirstAttempt), EarlierTasks: int64(s.Stage.EarlierTasks), EarlierNanos: int64(s.Stage.EarlierTime),
+	}
+	if !legacy {
+		m.Spec = api.StageSpecOf(&s.Stage.Spec)
 	}
 	return &api.SnapshotRecord{Record: &api.SnapshotRecord_Stage_{Stage: m}}
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

@@ -6,7 +6,7 @@ package schedule
 import (
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

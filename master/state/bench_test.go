@@ -5,14 +5,14 @@ import (
 	"runtime"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // planned returns a machine with one job of n source tasks that write an exchange of 256 partitions.
 func planned(b *testing.B, n int) (*Machine, *Job) {
 	g, _ := parseGraph(b, "read 0\nshuffle 256 0\nwrite 1")
 	m := New()
-	o, err := m.Apply(Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{0: make([]plan.Split, n)}})
+	o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: map[int][]plan.Split{0: make([]plan.Split, n)}}))
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -80,7 +80,7 @@ func BenchmarkMemory(b *testing.B) {
 				list[i] = plan.Split{Files: []plan.FileRange{{Path: fmt.Sprintf("/data/input/part-%05d.txt", i), Length: 1, Size: 1}}, Bytes: 1}
 			}
 		}
-		if _, err := m.Apply(Submit{ID: "wordcount-7f3a", Graph: g, Splits: map[int][]plan.Split{0: splits}}); err != nil {
+		if _, err := m.Apply(Planner.Submit(Submit{ID: "wordcount-7f3a", Graph: g, Splits: map[int][]plan.Split{0: splits}})); err != nil {
 			b.Fatal(err)
 		}
 		o, err := m.Apply(Register{Worker: "w1", Incarnation: "one"})

@@ -6,23 +6,19 @@ import (
 	"slices"
 	"sort"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // A checkpoint's pieces are the parts of its writers' winners. Like those of sinks, they are in storage, which outlives workers. If a sealed
 // checkpoint of an earlier run is used, they are those of its seal, and the stages that only lead to it are skipped.
 
-// Reuse returns what the job takes from earlier runs. The job must be listed.
-func (j *Job) Reuse() *plan.Reuse { return j.reuse }
-
 // begin puts a new snapshot, none of whose stages has tasks, at the beginning of its work.
 func (j *Job) begin() {
-	j.reuse = plan.NewReuse(j.Graph, j.Plan(), j.Damaged)
 	j.exchanges, j.Loops = exchangesOf(j.Graph, j.Stages), j.loopsOf()
-	for i, s := range j.Stages {
-		s.Skipped = j.reuse.Skipped[i]
-		if seal := j.reuse.Used[s.Root]; s.Seals && seal != nil {
+	for _, s := range j.Stages {
+		s.Skipped = s.Reuse.Unneeded
+		if seal := j.storedSeal(s); s.Seals && seal != nil {
 			bytes := make([]int64, s.Partitions)
 			for _, p := range seal.Pieces {
 				bytes[p.Partition] = p.Bytes
@@ -33,14 +29,52 @@ func (j *Job) begin() {
 	j.NextStep = j.nextStep()
 }
 
+// storedSeal returns the seal of a stage's root if that is a checkpoint of an earlier run, and nil otherwise.
+func (j *Job) storedSeal(s *Stage) *plan.Seal {
+	if !s.Reuse.Stored {
+		return nil
+	}
+	return j.Graph.StoredOf(s.Root).Seal
+}
+
+// sealer returns the stage that seals a node, or nil if the node is not a checkpoint.
+func (j *Job) sealer(node int) *Stage {
+	for _, s := range j.Stages {
+		if s.Seals && s.Root == node {
+			return s
+		}
+	}
+	return nil
+}
+
+// DamagedAfter returns Job.Damaged as it will be if an attempt of the stage finds a piece damaged.
+func (j *Job) DamagedAfter(stage int) []int {
+	if s := j.Stages[stage]; s.Reuse.Stored {
+		return append(slices.Clip(j.Damaged), s.Root)
+	}
+	return j.Damaged
+}
+
+// planAfterDamage returns the plan with which the job starts over, or nil if the report has none that fits. The leader has made it from an
+// earlier snapshot. It is still right, because only starting over changes Job.Damaged, and that would have fenced the attempt.
+func (j *Job) planAfterDamage(c *Fail) *plan.Plan {
+	switch {
+	case j.Legacy:
+		return j.legacyPlanOfStages(j.DamagedAfter(c.Attempt.Stage))
+	case c.Plan == nil || len(c.Plan.Stages) != len(j.Stages) || c.Plan.Check(j.Graph) != nil:
+		return nil
+	}
+	return c.Plan
+}
+
 // startOver handles an attempt's report that a piece is damaged. All stages are planned again, including those that were skipped for the
 // piece's checkpoint. That is simple and rare, and costs little: the tasks that write checkpoints take the pieces that are intact.
-func (j *Job) startOver(c *Fail) *Job {
+//
+// Of the new plan, only what is reused counts. The stages stay, because executors have loaded them.
+func (j *Job) startOver(c *Fail, p *plan.Plan) *Job {
 	after := *j
 	after.Resets++
-	if root := j.Stages[c.Attempt.Stage].Root; j.reuse.Used[root] != nil {
-		after.Damaged = append(slices.Clip(j.Damaged), root)
-	}
+	after.Damaged, after.Notes = j.DamagedAfter(c.Attempt.Stage), p.Notes
 	if times := after.Resets - len(after.Damaged); times >= j.Settings.MaxLost {
 		message := fmt.Sprintf("what the job has stored in %s was lost %d times: all workers must see that directory, and no other job may use it; the last time: %s",
 			j.Graph.Checkpoints.Dir, times, c.Message)
@@ -48,15 +82,19 @@ func (j *Job) startOver(c *Fail) *Job {
 	}
 	after.Quarantined = nil
 	after.unplan(func(*Stage) bool { return true }, c.At)
+	for i, s := range after.Stages {
+		s.Reuse = p.Stages[i].Reuse
+	}
 	after.begin()
 	return after.note(c.At, "the job starts over, and keeps the intact pieces of its checkpoints: "+c.Message)
 }
 
-// piecesOf returns the pieces of some partitions of a checkpoint, whose writers are complete.
-func (j *Job) piecesOf(checkpoint, lo, hi int) (pieces []plan.Part) {
-	if seal := j.reuse.Used[checkpoint]; seal != nil {
+// piecesOf returns the pieces of some partitions of a stage's root: a checkpoint whose writers are complete.
+func (j *Job) piecesOf(reader *Stage, lo, hi int) (pieces []plan.Part) {
+	if seal := j.storedSeal(reader); seal != nil {
 		return within(seal.Pieces, lo, hi)
 	}
+	checkpoint := reader.Root
 	for _, s := range j.writers(checkpoint) {
 		first := j.firstPiece(s, checkpoint)
 		from := sort.Search(s.Len(), func(i int) bool { _, end := s.Task(i).ordinals(); return first+end > lo })
@@ -88,11 +126,11 @@ func within(pieces []plan.Part, lo, hi int) []plan.Part {
 }
 
 // quarantinedBefore returns the files of the records that the stages before a checkpoint have quarantined, except for one stage.
-func (j *Job) quarantinedBefore(checkpoint, except int) (parts []plan.Part) {
+func (j *Job) quarantinedBefore(sealer *Stage, except int) (parts []plan.Part) {
 	if len(j.Quarantined) == 0 {
 		return nil
 	}
-	before, all := j.reuse.Before(checkpoint), slices.Clone(j.Quarantined)
+	before, all := sealer.Reuse.Upstream, slices.Clone(j.Quarantined)
 	slices.SortStableFunc(all, func(a, b Quarantined) int { return cmp.Or(cmp.Compare(a.Stage, b.Stage), cmp.Compare(a.Task, b.Task)) })
 	for i := range all {
 		if q := &all[i]; q.Stage != except && slices.Contains(before, q.Stage) {

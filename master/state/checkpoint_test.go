@@ -4,8 +4,9 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/internal/planner"
 )
 
 // oneCheckpoint is a job of three stages.
@@ -21,7 +22,8 @@ const (
 // findDamage reports that a piece of oneCheckpoint is damaged.
 func (d *driver) findDamage() {
 	d.t.Helper()
-	d.apply(Fail{Attempt: d.attempt(readsPieces, 0), Class: fault.FetchFailed, Damaged: true})
+	id := d.attempt(readsPieces, 0)
+	d.apply(Planner.Damaged(d.job(), Fail{Attempt: id, Class: fault.FetchFailed, Damaged: true}))
 }
 
 func TestStartOverForgetsQuarantine(t *testing.T) {
@@ -42,8 +44,14 @@ func TestStartOverForgetsQuarantine(t *testing.T) {
 // TestDamagedCheckpointStaysUnused also loads the job from a snapshot, as another master does.
 func TestDamagedCheckpointStaysUnused(t *testing.T) {
 	g, splits := parseGraph(t, oneCheckpoint)
-	g.StoredOf(1).Seal = &plan.Seal{Layout: drive(t, g, splits).job().Reuse().Layout(1), Pieces: []plan.Part{{Name: "stored"}}}
-	d := drive(t, g, splits)
+	g.StoredOf(1).Seal = &plan.Seal{Layout: planner.NewReuse(g, drive(t, g, splits).job().Executed(), "", nil).Layout(1), Pieces: []plan.Part{{Name: "stored"}}}
+	for _, legacy := range []bool{false, true} {
+		checkDamage(t, driveAs(t, g, splits, legacy))
+	}
+}
+
+func checkDamage(t *testing.T, d *driver) {
+	t.Helper()
 	if !d.job().Stages[writesPieces].Skipped {
 		t.Fatal("the intact checkpoint is computed again")
 	}
@@ -57,6 +65,19 @@ func TestDamagedCheckpointStaysUnused(t *testing.T) {
 	for name, j := range map[string]*Job{"the job": d.job(), "the loaded job": loaded} {
 		if pieces := j.Order(task).Orders.Pieces; len(pieces) != 1 || pieces[0].Name == "stored" {
 			t.Errorf("%s reads %v", name, pieces)
+		}
+	}
+}
+
+// TestDamageNeedsAPlan checks that the state does not plan a job again by itself.
+func TestDamageNeedsAPlan(t *testing.T) {
+	for name, p := range map[string]*plan.Plan{"none": nil, "other stages": {}, "an invalid one": {Stages: make([]plan.Spec, 3)}} {
+		g, splits := parseGraph(t, oneCheckpoint)
+		d := drive(t, g, splits)
+		d.finish(writesPieces, sealsPieces)
+		j := d.apply(Fail{Attempt: d.attempt(readsPieces, 0), Class: fault.FetchFailed, Damaged: true, Plan: p}).Job
+		if j.Resets > 0 || j.Stages[readsPieces].Failed != 1 {
+			t.Errorf("%s: the job has started over %d times, and %d attempts have failed", name, j.Resets, j.Stages[readsPieces].Failed)
 		}
 	}
 }

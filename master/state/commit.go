@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Commit reports a finished attempt. The first commit of a task wins. The output of a refused attempt must be
@@ -65,7 +65,7 @@ func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	var sinks, exchanges, partitions []int
 	for i, out := range s.Outputs {
 		n := &j.Graph.Nodes[out]
-		if slices.Contains(j.reuse.Omitted[s.ID], out) {
+		if slices.Contains(s.Reuse.Omit, out) {
 			continue
 		}
 		stored := n.Kind == plan.Sink || n.Checkpoint != nil

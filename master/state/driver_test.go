@@ -3,7 +3,7 @@ package state
 import (
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // driver takes job "a" through a machine. It fails the test if a command is refused.
@@ -16,9 +16,14 @@ type driver struct {
 // drive submits a job that may quarantine a few records.
 func drive(t *testing.T, g *plan.Graph, splits map[int][]plan.Split) *driver {
 	t.Helper()
+	return driveAs(t, g, splits, false)
+}
+
+func driveAs(t *testing.T, g *plan.Graph, splits map[int][]plan.Split, legacy bool) *driver {
+	t.Helper()
 	d := &driver{t: t, machine: New()}
 	d.worker = d.register("w1")
-	d.apply(Submit{ID: "a", Graph: g, Splits: splits, Settings: Settings{MaxFailedRecords: 10}})
+	d.apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Legacy: legacy, Settings: Settings{MaxFailedRecords: 10}}))
 	return d
 }
 
@@ -42,7 +47,7 @@ func (d *driver) job() *Job { return d.machine.Job("a") }
 func (d *driver) planned(stage int) *Stage {
 	d.t.Helper()
 	for j := d.job(); j.NextStep == StepPlan; j = d.job() {
-		d.apply(j.PlanNext(j.Submitted))
+		d.apply(Planner.Next(j, j.Submitted))
 	}
 	s := d.job().Stages[stage]
 	if s.Len() == 0 {
@@ -67,13 +72,19 @@ func (d *driver) orders(stage int) *plan.Orders {
 // commit commits a task, which has quarantined the records.
 func (d *driver) commit(stage, task int, records ...string) AttemptID {
 	d.t.Helper()
+	c := d.commitOf(stage, task, records...)
+	d.apply(c)
+	return c.Attempt
+}
+
+func (d *driver) commitOf(stage, task int, records ...string) Commit {
+	d.t.Helper()
 	id := d.attempt(stage, task)
 	result := fittingResult(d.job(), id, nil)
 	if len(records) > 0 {
 		result.Quarantine = quarantineOf(d.job().Graph, id, records)
 	}
-	d.apply(Commit{Attempt: id, Result: result, Worker: d.worker.Worker, Epoch: d.worker.Epoch})
-	return id
+	return Commit{Attempt: id, Result: result, Worker: d.worker.Worker, Epoch: d.worker.Epoch}
 }
 
 // finish commits all tasks of some stages.

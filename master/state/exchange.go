@@ -5,7 +5,7 @@ import (
 	"maps"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // exchange is a snapshot of one exchange: which stages read it and how much was written to it.

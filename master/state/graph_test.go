@@ -6,9 +6,11 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
+	"fletch/internal/planner"
 )
 
 // fataler is a *testing.T or a *rapid.T.
@@ -107,17 +109,24 @@ func parseClass(t fataler, s string) fault.Class {
 	return 0
 }
 
-func nextTasks(t fataler, j *Job) []plan.Task { return nextPlan(t, j).Tasks }
+// nextTasks returns the tasks of nextPlan, each with its split.
+func nextTasks(t fataler, j *Job) []plan.Task {
+	c := nextPlan(t, j)
+	tasks, err := planner.Tasks(j.Plan().Stages, j.splits, c.Divisions)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return append(tasks, c.Tasks...)
+}
 
 // nextPlan returns the command that the job's facts ask for.
 func nextPlan(t fataler, j *Job) Plan {
-	c := Plan{Job: j.ID}
 	if j.Status.Ended() {
-		return c // its inputs are not kept
+		return Plan{Job: j.ID} // its inputs are not kept
 	}
-	var err error
-	if c.Tasks, c.Skip, err = plan.Next(j.Graph, j.Plan(), j.Facts()); err != nil {
-		t.Fatal(err)
+	c, ok := Planner.Next(j, time.Time{}).(Plan)
+	if !ok {
+		t.Fatal("the job can't be planned")
 	}
 	return c
 }

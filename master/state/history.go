@@ -5,7 +5,7 @@ import (
 	"reflect"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // history holds the latest jobs that have ended, within bounds, for display.
@@ -59,9 +59,6 @@ func (j *Job) compact() *Job {
 	after.Graph = withoutLists(j.Graph)
 	if graphBytes(j.Graph) > maxKept && !j.Graph.HasConnector(plan.Sink) { // an executor compares the whole graph before it cleans up
 		after.Graph = outline(after.Graph)
-	}
-	if after.Graph != j.Graph && !j.Unlisted {
-		after.reuse = plan.NewReuse(after.Graph, j.Plan(), j.Damaged)
 	}
 	after.Loops = nil
 	for _, l := range j.Loops {
@@ -152,7 +149,8 @@ const (
 	entryBytes  = 64
 )
 
-// weight estimates the bytes that an ended job takes.
+// weight estimates the bytes that an ended job takes. It decides which jobs are forgotten, so it must be the same in every build, and counts
+// nothing that a master of an earlier version would drop.
 func (j *Job) weight() int64 {
 	n := recordBytes + graphBytes(j.Graph) + splitsBytes(j.splits) + textBytes(j.Args) + int64(len(j.User)+len(j.Code.Plugin)+len(j.Code.Program))
 	for _, s := range j.Stages {

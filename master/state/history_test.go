@@ -12,7 +12,7 @@ func TestHistoryIsBounded(t *testing.T) {
 	m := New()
 	submit := func(i int) {
 		g, splits := parseGraph(t, "read 1\nwrite 0")
-		if _, err := m.Apply(Submit{ID: fmt.Sprintf("job-%d", i), Graph: g, Splits: splits, User: "me", At: time.Unix(int64(i), 0)}); err != nil {
+		if _, err := m.Apply(Planner.Submit(Submit{ID: fmt.Sprintf("job-%d", i), Graph: g, Splits: splits, User: "me", At: time.Unix(int64(i), 0)})); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -38,7 +38,7 @@ func TestHistoryIsBoundedInBytes(t *testing.T) {
 	for i := range 100 {
 		g, splits := parseGraph(t, "read 1\nwrite 0")
 		id := fmt.Sprintf("job-%d", i)
-		if _, err := m.Apply(Submit{ID: id, Graph: g, Splits: splits, Args: []string{strings.Repeat("x", 1<<20)}}); err != nil {
+		if _, err := m.Apply(Planner.Submit(Submit{ID: id, Graph: g, Splits: splits, Args: []string{strings.Repeat("x", 1<<20)}})); err != nil {
 			t.Fatal(err)
 		}
 		if _, err := m.Apply(Cancel{Job: id, Reason: "no"}); err != nil {
@@ -61,7 +61,7 @@ func TestHeavyGraphsAreOutlined(t *testing.T) {
 		n.ID, n.Inputs = len(g.Nodes), []int{0}
 		g.Nodes = append(g.Nodes, n)
 	}
-	before, err := m.Apply(Submit{ID: "a", Graph: g, Splits: splits})
+	before, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestHistoryGoesByTheEnd(t *testing.T) {
 	g, splits := parseGraph(t, "read 1\nwrite 0")
 	plugin := strings.Repeat("0", 64)
 	for i := range maxHistory + 1 {
-		add(Submit{ID: fmt.Sprint(i), Graph: g, Splits: splits, Code: Code{Plugin: plugin}})
+		add(Planner.Submit(Submit{ID: fmt.Sprint(i), Graph: g, Splits: splits, Code: Code{Plugin: plugin}}))
 	}
 	for i := range maxHistory {
 		add(Cancel{Job: fmt.Sprint(i + 1)})

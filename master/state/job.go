@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Status says how far a job is. A job passes through the statuses in this order, and ends with one of the last three.
@@ -41,7 +41,7 @@ type Step uint8
 const (
 	// NoStep means that there is nothing to do: attempts have to finish first, or the job has ended.
 	NoStep Step = iota
-	// StepPlan asks the owner to apply Job.PlanNext.
+	// StepPlan asks the owner to plan the next stages, and to apply Plan, or Abort.
 	StepPlan
 	// StepCommit asks the owner to apply Publish: every task is committed.
 	StepCommit
@@ -116,6 +116,12 @@ type Job struct {
 	Args     []string
 	User     string // the user who submitted it
 	Status   Status
+	// Legacy says that the job's commands have no plan, because a master of version 1.8 or earlier has written them or may have to apply
+	// them. It never changes while the job runs.
+	Legacy bool
+	// RulesID and Notes are those of its plan.
+	RulesID string
+	Notes   []string
 	// Unlisted says that the job was submitted without its splits, and has no stages yet.
 	Unlisted bool
 	// Replans is how often a source was planned again.
@@ -153,12 +159,14 @@ type Job struct {
 
 	splits    map[int][]plan.Split // nil if the job has ended and they take much memory
 	exchanges []exchange           // those that a stage writes, in the order of nodes
-	reuse     *plan.Reuse          // nil while the job is unlisted
 	summary   *summary             // set once the job has ended, when its tasks are dropped
 }
 
 // Name returns the name that the author gave the job.
 func (j *Job) Name() string { return j.Graph.Job }
+
+// Quarantines reports whether the job may skip records on which it fails.
+func (j *Job) Quarantines() bool { return j.Settings.MaxFailedRecords > 0 }
 
 // Err returns why the job failed or was cancelled, with its class; nil otherwise.
 func (j *Job) Err() error {
@@ -168,7 +176,7 @@ func (j *Job) Err() error {
 	return fault.WithClass(j.Failure.Class, errors.New(j.Failure.Message))
 }
 
-// Facts returns what plan.Next needs.
+// Facts returns what the planner needs.
 func (j *Job) Facts() plan.Facts {
 	f := plan.Facts{
 		Splits:     j.splits,
@@ -189,8 +197,17 @@ func (j *Job) Facts() plan.Facts {
 	return f
 }
 
-// Plan returns the stages as they were planned.
-func (j *Job) Plan() []plan.Stage {
+// Plan returns the job's plan. It has no stages while the job is unlisted.
+func (j *Job) Plan() *plan.Plan {
+	p := &plan.Plan{Stages: make([]plan.Spec, len(j.Stages)), Notes: j.Notes, RulesID: j.RulesID}
+	for i, s := range j.Stages {
+		p.Stages[i] = s.Spec
+	}
+	return p
+}
+
+// Executed returns the stages as executors know them.
+func (j *Job) Executed() []plan.Stage {
 	stages := make([]plan.Stage, len(j.Stages))
 	for i, s := range j.Stages {
 		stages[i] = s.Stage

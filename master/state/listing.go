@@ -5,14 +5,15 @@ import (
 	"maps"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
-// Listed performs StepList: it gives an unlisted job its splits, and with them its stages.
+// Listed performs StepList: it gives an unlisted job its splits and its plan.
 type Listed struct {
 	Job string
 	plan.Listing
+	Plan *plan.Plan // nil for a legacy job; must not change any more
 }
 
 func (c Listed) apply(m *Machine) (Outcome, error) { return m.change(c.Job, c.change) }
@@ -23,56 +24,44 @@ func (c Listed) change(j *Job) (*Job, error) {
 	}
 	after := *j
 	after.Graph = c.Graph(j.Graph)
-	if err := after.settle(c.Splits, j.Graph.MayLookUp()); err != nil {
+	if err := after.adopt(c.Splits, c.Plan, j.Graph.MayLookUp()); err != nil {
 		return j, err
 	}
 	return &after, nil
 }
 
-// settle gives a new snapshot its splits and stages.
-func (j *Job) settle(splits map[int][]plan.Split, lookups bool) error {
-	stages, err := plan.Stages(j.Graph)
-	if err == nil {
-		stages, err = plan.Settle(j.Graph, stages, plan.Facts{Splits: splits, Partitions: j.Settings.Partitions, OneWayToSinks: !lookups})
+// adopt gives a new snapshot its splits and its plan. Lookups is Submit.Lookups.
+func (j *Job) adopt(splits map[int][]plan.Split, p *plan.Plan, lookups bool) (err error) {
+	switch {
+	case j.Legacy:
+		p, err = j.legacyPlan(splits, lookups)
+	case p == nil:
+		err = fmt.Errorf("job %s has no plan", j.ID)
+	default:
+		err = p.Check(j.Graph)
 	}
 	if err != nil {
 		return err
 	}
-	j.Unlisted, j.splits = false, splits
-	for _, s := range stages {
-		j.Stages = append(j.Stages, &Stage{Stage: s, InputBytes: inputBytes(&s, splits[s.Root])})
-	}
-	if err := j.Graph.CheckListed(stages); err != nil {
-		return err
+	j.Unlisted, j.splits, j.RulesID, j.Notes = false, splits, p.RulesID, p.Notes
+	for _, s := range p.Stages {
+		j.Stages = append(j.Stages, &Stage{Spec: s})
 	}
 	j.begin()
 	return nil
-}
-
-// inputBytes returns the size of the file ranges that a stage reads from a source.
-func inputBytes(s *plan.Stage, splits []plan.Split) (n int64) {
-	if s.Sampled {
-		splits = plan.Sampled(splits)
-	}
-	for i := range splits {
-		for _, f := range splits[i].Files {
-			n += f.Length
-		}
-	}
-	return n
 }
 
 // MaxReplans is how often the sources of a job may be planned again.
 const MaxReplans = 10
 
 // Replan replaces the splits of a connector's source, whose plan is lost. Every task that reads the source, directly or not, restarts, so no
-// attempt that has read the old plan can win. The stages keep their tasks, among which the new splits are divided.
+// attempt that has read the old plan can win. The stages keep their tasks.
 type Replan struct {
 	Job    string
 	Source int // node
 	// Number is Job.Replans of the snapshot in which the plan was found lost. The command is refused if the job has another one.
 	Number int
-	Splits []plan.Split
+	Splits []plan.Split // one for each task; any number for a legacy job
 	Reason string
 	At     time.Time
 }
@@ -89,6 +78,10 @@ func (c Replan) change(j *Job, ws workers) (*Job, error) {
 		return j, fault.WithClass(fault.Fenced, fmt.Errorf("a source of job %s was planned again meanwhile", j.ID))
 	case len(j.splits[c.Source]) == 0 || j.Graph.Nodes[c.Source].Connector == nil:
 		return j, fmt.Errorf("operator %d of job %s is not a connector's source", c.Source, j.ID)
+	case j.Legacy:
+		c.Splits = j.legacySplits(&c)
+	case len(c.Splits) != len(j.splits[c.Source]):
+		return j, fmt.Errorf("operator %d of job %s has %d tasks, and gets %d splits", c.Source, j.ID, len(j.splits[c.Source]), len(c.Splits))
 	}
 	why := Failure{Class: fault.Permanent, Message: cut(c.Reason, maxMessage), At: c.At}
 	if j.Replans == MaxReplans {
@@ -98,7 +91,7 @@ func (c Replan) change(j *Job, ws workers) (*Job, error) {
 	after := *j
 	after.Replans++
 	after.splits = maps.Clone(j.splits)
-	after.splits[c.Source] = plan.Regroup(c.Splits, len(j.splits[c.Source]))
+	after.splits[c.Source] = c.Splits
 	l := newLoss(&after, ws, why)
 	for _, s := range j.Stages {
 		if s.Root == c.Source && !l.job.Status.Ended() {

@@ -4,12 +4,17 @@ import (
 	"reflect"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // TestReplanFences checks that nothing which was made from a lost plan is accepted afterwards.
 func TestReplanFences(t *testing.T) {
+	t.Run("logged", func(t *testing.T) { checkReplanFences(t, false) })
+	t.Run("legacy", func(t *testing.T) { checkReplanFences(t, true) })
+}
+
+func checkReplanFences(t *testing.T, legacy bool) {
 	m := New()
 	apply := func(c Command, refused bool) *Job {
 		t.Helper()
@@ -26,19 +31,29 @@ func TestReplanFences(t *testing.T) {
 		{ID: 0, Op: "Read", Source: &plan.Input{}, Connector: &plan.Connector{Name: "in"}},
 		{ID: 1, Op: "Write", Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "/out"}},
 	}}
-	apply(Submit{ID: "a", Graph: g, Unlisted: true}, false)
-	j := apply(Listed{Job: "a", Listing: plan.Listing{Splits: map[int][]plan.Split{0: splits("one")}}}, false)
-	stale := j.PlanNext(j.Submitted)
+	j := apply(Submit{ID: "a", Graph: g, Unlisted: true, Legacy: legacy}, false)
+	j = apply(Planner.Listed(j, plan.Listing{Splits: map[int][]plan.Split{0: splits("one")}}, j.Submitted), false)
+	stale := Planner.Next(j, j.Submitted)
 	j = apply(Replan{Job: "a", Splits: splits("two")}, false)
-	apply(stale, true)
-	apply(j.PlanNext(j.Submitted), false)
+	apply(stale, legacy) // only its tasks have copies of the splits
+	j = apply(Planner.Next(j, j.Submitted), false)
+	if split := j.Stages[0].Task(0).Split; split.Opaque[0] != "two" {
+		t.Errorf("the task reads %v", split)
+	}
 
 	commit := func(task, stageAttempt int) Commit {
 		return Commit{Attempt: AttemptID{Job: "a", Task: task, StageAttempt: stageAttempt}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Partition: task}}}}
 	}
 	apply(commit(0, 0), false)
 	apply(Replan{Job: "a", Splits: splits("late")}, true)
-	j = apply(Replan{Job: "a", Number: 1, Splits: splits("three")[:1]}, false)
+	var fewer Command = Replan{Job: "a", Number: 1, Splits: splits("three")[:1]} // as a leader of 1.8 writes it
+	if !legacy {
+		if _, err := m.Apply(fewer); fault.ClassOf(err) != fault.Permanent {
+			t.Errorf("one split for two tasks: %v", err)
+		}
+		fewer = Planner.Replan(m.Job("a"), 0, splits("three")[:1], "", j.Submitted)
+	}
+	j = apply(fewer, false)
 	apply(commit(1, 0), true)
 	if s := j.Stages[0]; s.Committed != 0 || s.Task(0).Split.Opaque[0] != "three" || len(s.Task(1).Split.Opaque) > 0 {
 		t.Errorf("%d tasks are committed, and they read %v and %v", s.Committed, s.Task(0).Split, s.Task(1).Split)

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // The stages of a loop hold the tasks of one round. When the round is complete, its winners' blocks become the loop's state, and the stages
@@ -182,7 +182,7 @@ func (j *Job) unplan(chosen func(*Stage) bool, at time.Time) {
 	for i, s := range j.Stages {
 		if chosen(s) {
 			j.Stages[i] = &Stage{
-				Stage: s.Stage, FirstAttempt: first, Failed: s.Failed, InputBytes: s.InputBytes, Metrics: s.Metrics,
+				Spec: s.Spec, FirstAttempt: first, Failed: s.Failed, Metrics: s.Metrics,
 				EarlierTasks: s.EarlierTasks + s.Committed, EarlierTime: s.EarlierTime,
 			}
 			if s.Len() > 0 {
@@ -192,8 +192,8 @@ func (j *Job) unplan(chosen func(*Stage) bool, at time.Time) {
 	}
 }
 
-// turn identifies the rounds that the job's loops are in. It rises whenever a stage has to be planned again.
-func (j *Job) turn() (sum int64) {
+// Turn identifies the rounds that the job's loops are in. It rises whenever a stage has to be planned again.
+func (j *Job) Turn() (sum int64) {
 	for _, s := range j.Stages {
 		sum += int64(s.FirstAttempt)
 	}

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // A committed task runs again if its blocks are lost and still needed. Blocks are lost when readers report that they

@@ -11,8 +11,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // shapes are the jobs of the random tests.
@@ -57,8 +57,8 @@ func TestRandomCommands(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := &world{m: New(), now: time.Unix(1, 0).UTC(), bytes: make(map[int][]int64), read: make(map[attempted]string)}
 		g, splits := parseGraph(t, rapid.SampledFrom(shapes).Draw(t, "shape"))
-		w.apply(t, Submit{ID: "a", Graph: g, Splits: splits, Settings: Settings{MaxLost: rapid.IntRange(0, 9).Draw(t, "lost")}})
-		b, _ := w.m.Apply(Submit{ID: "b", Graph: g, Splits: splits})
+		w.apply(t, Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits, Legacy: rapid.Bool().Draw(t, "legacy"), Settings: Settings{MaxLost: rapid.IntRange(0, 9).Draw(t, "lost")}}))
+		b, _ := w.m.Apply(Planner.Submit(Submit{ID: "b", Graph: g, Splits: splits}))
 		if w.calm = rapid.Bool().Draw(t, "calm"); w.calm {
 			for _, worker := range []string{"w1", "w2", "w3"} {
 				w.apply(t, Register{Worker: worker, Incarnation: "one", Address: "host:1", At: w.now})
@@ -502,7 +502,7 @@ func fullText(j *Job) string {
 func TestSnapshotsAreReadWhileCommandsApply(t *testing.T) {
 	m := New()
 	g, splits := parseGraph(t, "read 300\nshuffle 3 0\nwrite 1")
-	o, err := m.Apply(Submit{ID: "a", Graph: g, Splits: splits})
+	o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package state
 import (
 	"fmt"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Order returns a task with what an attempt that starts now has to know about the job's checkpoints and loops. Its stage must be runnable.
@@ -12,22 +12,22 @@ func (j *Job) Order(t plan.Task) plan.Task {
 		return t
 	}
 	s := j.Stages[t.Stage]
-	o := &plan.Orders{Omit: j.reuse.Omitted[s.ID], Resets: j.Resets, Reusable: true}
+	o := &plan.Orders{Omit: s.Reuse.Omit, Resets: j.Resets, Reusable: true, RulesID: j.RulesID}
 	t.Orders = o
 	for _, out := range s.Outputs {
 		// A piece that lacks quarantined records must not outlive the list of them.
-		if j.Graph.Nodes[out].Checkpoint != nil && (j.reuse.Volatile(out) != "" || len(j.quarantinedBefore(out, s.ID)) > 0) {
+		if sealer := j.sealer(out); sealer != nil && (sealer.Reuse.Volatile || len(j.quarantinedBefore(sealer, s.ID)) > 0) {
 			o.Reusable = false
 		}
 	}
-	switch seal := j.reuse.Used[s.Root]; {
+	switch seal := j.storedSeal(s); {
 	case s.Seals && seal != nil:
 		o.Restores, o.Quarantine = true, seal.Quarantine
 	case s.Seals:
-		o.Pieces, o.Quarantine = j.piecesOf(s.Root, t.Lo, t.Hi), j.quarantinedBefore(s.Root, s.ID)
+		o.Pieces, o.Quarantine = j.piecesOf(s, t.Lo, t.Hi), j.quarantinedBefore(s, s.ID)
 		o.Origin = fmt.Sprintf("%s.%d.%d", j.ID, j.Resets, j.Restarts)
 	case j.Graph.Nodes[s.Root].Checkpoint != nil:
-		o.Stored, o.Pieces = true, j.piecesOf(s.Root, t.Lo, t.Hi)
+		o.Stored, o.Pieces = true, j.piecesOf(s, t.Lo, t.Hi)
 	}
 	if s.Loop == 0 {
 		if l := j.loop(s.Root); l != nil {

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestEmptyPartWithReceiptIsCommitted checks that only empty parts that have staged nothing are left out.

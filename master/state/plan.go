@@ -5,25 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
-// PlanNext performs StepPlan: it returns the Plan for the job's next stages, or an Abort if the job can't be planned.
-func (j *Job) PlanNext(at time.Time) Command {
-	tasks, skip, err := plan.Next(j.Graph, j.Plan(), j.Facts())
-	if err != nil {
-		return Abort{Job: j.ID, Class: fault.Permanent, Message: err.Error(), At: at}
-	}
-	return Plan{Job: j.ID, Tasks: tasks, Skip: skip, Turn: j.turn(), At: at}
-}
-
-// Plan adds the tasks, and skips the stages, that plan.Next returned for the job's facts.
+// Plan performs StepPlan: it gives stages their tasks, and skips others.
 type Plan struct {
-	Job   string
-	Tasks []plan.Task // whole stages, by stage and index; the job keeps them: they must not change any more
+	Job       string
+	Divisions []plan.Division
+	// Tasks take the place of Divisions for a legacy job. They are whole stages, by stage and index, and must not change any more.
+	Tasks []plan.Task
 	Skip  []int
-	// Turn tells the rounds of loops apart. The command is refused if the job's stages have been planned anew since.
+	// Turn is Job.Turn of the snapshot that was planned. The command is refused if the job's stages have been planned anew since.
 	Turn int64
 	At   time.Time
 }
@@ -36,7 +29,7 @@ func (c Plan) change(j *Job, ws workers) (*Job, error) {
 	if err := j.open(); err != nil {
 		return j, err
 	}
-	if c.Turn != j.turn() {
+	if c.Turn != j.Turn() {
 		return j, fault.WithClass(fault.Fenced, fmt.Errorf("job %s is in another round", j.ID))
 	}
 	after := j
@@ -51,17 +44,22 @@ func (c Plan) change(j *Job, ws workers) (*Job, error) {
 			after = after.with(&skipped)
 		}
 	}
+	for i := range c.Divisions {
+		tasks, err := j.tasksOf(&c.Divisions[i])
+		if err == nil {
+			after, err = after.addTasks(tasks, c.Divisions[i].Skew, c.At)
+		}
+		if err != nil {
+			return j, err
+		}
+	}
 	for lo, hi := 0, 0; lo < len(c.Tasks); lo = hi {
 		for hi < len(c.Tasks) && c.Tasks[hi].Stage == c.Tasks[lo].Stage {
 			hi++
 		}
-		tasks := c.Tasks[lo:hi]
-		s, err := after.checkPlan(tasks)
-		if err != nil {
+		var err error
+		if after, err = after.addTasks(c.Tasks[lo:hi], nil, c.At); err != nil {
 			return j, err
-		}
-		if s.Len() == 0 {
-			after = after.addTasks(s, tasks, c.At)
 		}
 	}
 	if after.Status == Waiting && !after.Unlisted && !slices.ContainsFunc(after.Stages, func(s *Stage) bool { return !s.Skipped }) {
@@ -90,6 +88,19 @@ func (j *Job) checkSkip(id int) (*Stage, error) {
 		return nil, fmt.Errorf("plan of job %s: it is too early to tell whether stage %d is needed", j.ID, id)
 	}
 	return s, nil
+}
+
+// tasksOf returns the tasks of a division. They read the job's current splits, even if their source has been planned again meanwhile.
+func (j *Job) tasksOf(d *plan.Division) ([]plan.Task, error) {
+	if d.Stage < 0 || d.Stage >= len(j.Stages) {
+		return nil, fmt.Errorf("plan of job %s: it has no stage %d", j.ID, d.Stage)
+	}
+	s := j.Stages[d.Stage]
+	tasks, err := d.Tasks(&s.Spec, j.splits[s.Root])
+	if err != nil {
+		return nil, fmt.Errorf("plan of job %s: %w", j.ID, err)
+	}
+	return tasks, nil
 }
 
 // checkPlan returns the stage that the tasks belong to. It fails if the stage can't have these tasks.
@@ -171,10 +182,17 @@ func sameSplit(a, b *plan.Split) bool {
 	return a.First == b.First && a.Count == b.Count && a.Bytes == b.Bytes && slices.Equal(a.Files, b.Files) && slices.Equal(a.Opaque, b.Opaque)
 }
 
-// addTasks adds the tasks of one stage.
-func (j *Job) addTasks(s *Stage, tasks []plan.Task, at time.Time) *Job {
+// addTasks adds the tasks of one stage, unless it has them already.
+func (j *Job) addTasks(tasks []plan.Task, skew *plan.Skew, at time.Time) (*Job, error) {
+	s, err := j.checkPlan(tasks)
+	if err != nil || s.Len() > 0 {
+		return j, err
+	}
+	if j.Legacy {
+		skew = j.legacySkew(s)
+	}
 	planned := *s
-	planned.Started, planned.Skew = at, plan.Skewed(j.Graph, &s.Stage, j.Facts())
+	planned.Started, planned.Skew = at, skew
 	splits := j.splits[s.Root]
 	var cutOff []string
 	if s.Loop != 0 {
@@ -187,5 +205,5 @@ func (j *Job) addTasks(s *Stage, tasks []plan.Task, at time.Time) *Job {
 	if after.Status == Waiting {
 		after.Status, after.Started = Running, at
 	}
-	return after
+	return after, nil
 }

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Quarantined holds the records that a task has quarantined: the task left them out of its input, and no task had
@@ -136,6 +136,11 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 			tasks = append(tasks, q.Task)
 			q.Stage = earlier[0]
 		}
+	}
+	// Leaders up to version 1.8 may have given the passes different tasks. Their masters then crash here, or rerun the wrong task.
+	if slices.ContainsFunc(earlier, func(e int) bool { return slices.Max(tasks) >= j.Stages[e].Len() }) {
+		message := fmt.Sprintf("records fail in stage %d, and an earlier version has planned it so that they can't be quarantined: run the job again", s.ID)
+		return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.Permanent, Message: message, At: c.At}, c.At)
 	}
 	why := Failure{Attempt: c.Attempt, Worker: c.Worker, At: c.At, Message: fmt.Sprintf("functions of stage %d fail on records that earlier stages have used", s.ID)}
 	l := newLoss(&after, ws, why)

@@ -4,15 +4,15 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // chain returns a job of two splits, four partitions and a sink on each side, with its first stage planned.
 func chain(t *testing.T) (*Machine, *Job) {
 	m := New()
 	g, splits := parseGraph(t, "read 2\nshuffle 4 0\nwrite 1\nwrite 0")
-	o, err := m.Apply(Submit{ID: "a", Graph: g, Splits: splits})
+	o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,7 +88,7 @@ func TestPlanIsRefused(t *testing.T) {
 		t.Run("skip "+test.name, func(t *testing.T) {
 			m := New()
 			g, splits := parseGraph(t, "read 3\nshuffle 2 0\nread 1\nshuffle 2 2\nlookup 1 3\nshuffle 2 4\nwrite 5")
-			o, err := m.Apply(Submit{ID: "a", Graph: g, Splits: splits})
+			o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -196,11 +196,13 @@ func TestSubmitRefusesWhatIsTooLarge(t *testing.T) {
 		{"plugin's digits", func(c *Submit) { c.Code.Plugin = strings.Repeat("G", 64) }, "is not the SHA-256 of a plugin"},
 		{"program's digits", func(c *Submit) { c.Code.Program = strings.Repeat("a", 63) }, "is not the SHA-256 of a program"},
 		{"limit", func(c *Submit) { c.Settings.MaxRetryable = 101 }, "use 1 to 100"},
-		{"operators", func(c *Submit) { c.Graph.Nodes = make([]plan.Node, 10_001) }, "10001 operators"},
+		{"no plan", func(c *Submit) { c.Plan = nil }, "has no plan"},
+		{"another graph's plan", func(c *Submit) { c.Graph.Nodes = c.Graph.Nodes[:1] }, "stage 0 of job test has an operator that is not among"},
 	} {
 		t.Run(test.name, func(t *testing.T) {
 			c := Submit{ID: "a", Code: Code{Plugin: strings.Repeat("0a", 32)}}
 			c.Graph, c.Splits = parseGraph(t, "read 1\nwrite 0")
+			c = Planner.Submit(c).(Submit)
 			if _, err := New().Apply(c); err != nil {
 				t.Fatal(err)
 			}
@@ -218,7 +220,7 @@ func TestSubmitRefusesWhatIsTooLarge(t *testing.T) {
 func TestManyLongMessagesAreCut(t *testing.T) {
 	m := New()
 	g, splits := parseGraph(t, "read 1100\nwrite 0")
-	o, err := m.Apply(Submit{ID: "a", Graph: g, Splits: splits})
+	o, err := m.Apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -3,7 +3,7 @@ package state
 import (
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Releasable returns the connectors' sources that the job has read. It needs their plans again only if it loses what it has read, and then

@@ -11,8 +11,8 @@ import (
 	"github.com/cockroachdb/datadriven"
 	"go.uber.org/goleak"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/planner"
 )
 
 func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //
 //	submit ID [user=N] [retryable=N] [lost=N] [by=USER]    a job, in the language of parseGraph
 //	       [quarantine=N]                                  which quarantines up to this many records
-//	plan ID                                                what plan.Next returns
+//	plan ID                                                what the planner decides next
 //	commit ATTEMPT [bytes=(N, ...)] [on=WORKER] [epoch=N]  a fitting result, with these bytes in each exchange
 //	       [quarantine=(RECORD, ...)]                      and with records quarantined
 //	fail ATTEMPT CLASS [lost=(ATTEMPT, ...)] [on=WORKER]   the message is the input
@@ -33,22 +33,26 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //	active, jobs, workers, entries
 //
 // An epoch that is not given is the worker's own. Commands that change a job answer with its status and next step.
+// Each script runs with logged plans, and with legacy jobs.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
-		s := &script{m: New()}
-		datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
-			s.now = s.now.Add(time.Second)
-			if c := s.command(t, d); c != nil {
-				return s.apply(t, c)
-			}
-			return s.show(t, d)
-		})
+		for _, legacy := range []bool{false, true} {
+			s := &script{m: New(), legacy: legacy}
+			datadriven.RunTest(t, file, func(t *testing.T, d *datadriven.TestData) string {
+				s.now = s.now.Add(time.Second)
+				if c := s.command(t, d); c != nil {
+					return s.apply(t, c)
+				}
+				return s.show(t, d)
+			})
+		}
 	})
 }
 
 type script struct {
-	m   *Machine
-	now time.Time
+	m      *Machine
+	now    time.Time
+	legacy bool
 }
 
 func (s *script) apply(t *testing.T, c Command) string {
@@ -94,7 +98,10 @@ func (s *script) command(t *testing.T, d *datadriven.TestData) Command {
 		if d.MaybeScanArgs(t, "deadline", &deadline) {
 			c.Settings.Deadline, _ = time.ParseDuration(deadline)
 		}
-		return c
+		if c.Legacy = s.legacy; c.Legacy {
+			return c
+		}
+		return Planner.Submit(c)
 	case "plan":
 		c := Plan{Job: first}
 		if j := s.m.Job(first); j != nil {
@@ -208,7 +215,7 @@ func (s *script) show(t *testing.T, d *datadriven.TestData) string {
 		f := j.Facts()
 		fmt.Fprintf(&b, "tasks %v, complete %v, bytes %v\n", f.Tasks, f.Complete, f.Bytes)
 	case "explain":
-		b.WriteString(plan.Explain(j.Graph, j.Plan(), j.Facts()))
+		b.WriteString(planner.Explain(j.Graph, j.Plan(), j.Facts()))
 	case "outputs":
 		for _, o := range j.Outputs() {
 			fmt.Fprintf(&b, "sink %d: %d parts\n", o.Sink, o.Parts)

@@ -1,11 +1,12 @@
 package state
 
 import (
+	"errors"
 	"fmt"
 	"iter"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Snapshot is all that a Machine holds at one moment. It does not change when the machine does.
@@ -45,7 +46,7 @@ type SavedStage struct {
 // Save takes a job apart. The result must not be changed.
 func (j *Job) Save() Saved {
 	s := Saved{Job: *j, Splits: j.splits, Bytes: map[int][]int64{}}
-	s.Job.Stages, s.Job.NextStep, s.Job.splits, s.Job.exchanges, s.Job.summary, s.Job.reuse = nil, NoStep, nil, nil, nil, nil
+	s.Job.Stages, s.Job.NextStep, s.Job.splits, s.Job.exchanges, s.Job.summary = nil, NoStep, nil, nil, nil
 	for _, x := range j.exchanges {
 		if len(x.bytes) > 0 {
 			s.Bytes[x.node] = x.bytes
@@ -84,9 +85,10 @@ func Load(s Saved) (*Job, error) {
 			return nil, fmt.Errorf("job %s: operator %d is not a loop", j.ID, l.Head)
 		}
 	}
-	if j.exchanges = exchangesOf(j.Graph, j.Stages); !j.Unlisted {
-		j.reuse = plan.NewReuse(j.Graph, j.Plan(), j.Damaged)
+	if err := j.loadPlan(); err != nil {
+		return nil, err
 	}
+	j.exchanges = exchangesOf(j.Graph, j.Stages)
 	for i := range j.exchanges {
 		x := &j.exchanges[i]
 		x.bytes = s.Bytes[x.node]
@@ -98,12 +100,30 @@ func Load(s Saved) (*Job, error) {
 	return &j, nil
 }
 
+// loadPlan checks the plan of a job whose stages are loaded, or derives it.
+func (j *Job) loadPlan() error {
+	if !j.Legacy || j.Unlisted {
+		return j.Plan().Check(j.Graph)
+	}
+	p := j.legacyPlanOfStages(j.Damaged)
+	for i, s := range j.Stages {
+		s.Spec = p.Stages[i]
+	}
+	j.Notes = p.Notes
+	return nil
+}
+
 func (j *Job) load(s SavedStage) (*Stage, error) {
 	stage := s.Stage
 	for _, node := range append(slices.Concat(stage.Nodes, stage.Outputs, stage.Sides), stage.Root) {
 		if node >= len(j.Graph.Nodes) {
 			return nil, fmt.Errorf("has operator %d, the graph has %d", node, len(j.Graph.Nodes))
 		}
+	}
+	root := &j.Graph.Nodes[stage.Root]
+	isExchange := func(x int) bool { return x < len(j.Graph.Nodes) && j.Graph.Nodes[x].Exchange != nil }
+	if root.Kind == plan.Source && root.Source == nil || slices.ContainsFunc(plan.InputsOf(root), func(x int) bool { return !isExchange(x) }) {
+		return nil, errors.New("reads neither a source nor exchanges")
 	}
 	if len(stage.OutputPartitions) != len(stage.Outputs) {
 		return nil, fmt.Errorf("has %d outputs and %d numbers of partitions", len(stage.Outputs), len(stage.OutputPartitions))

@@ -5,20 +5,18 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Stage is a snapshot of one stage of a job.
 type Stage struct {
-	plan.Stage
+	plan.Spec
 	// Committed is the number of tasks with a winner. Invariant: at most Len.
 	Committed int
 	// Failed is the number of attempts that failed, except with FetchFailed, or whose output was lost. The summary
 	// shows it.
 	Failed int
-	// InputBytes is the size of the file ranges that the stage's source reads. It is zero if the root is not a source.
-	InputBytes int64
 	// Skew is a partition that the stage reads and that is much larger than the others; nil if there is none.
 	Skew *plan.Skew
 	// Metrics sums those of the winners.

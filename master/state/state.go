@@ -3,6 +3,9 @@
 // order: an event loop in one process, or a Raft log on a cluster. The package is pure. Times and identities arrive in
 // the commands; there is no clock, I/O, goroutine or randomness. So every replica reaches the same state.
 //
+// The package does not plan. The owner does, with package planning, and the commands carry the results. So the state does not depend on the
+// build that applies them. Only legacy jobs are planned here, by rules that never change: see docs/format/plan.md.
+//
 // The owner applies a command, looks at the job that comes back, and performs the job's next step: it plans the next
 // stages, decides the commit, or publishes the outputs. The result is again a command. Running attempts are not part of
 // the state. Workers report them, and package schedule compares the two.

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Code names what runs a job's functions. It is empty if they are in this process.
@@ -26,14 +26,16 @@ func validSum(s string) bool {
 // Submit adds a job. The submitter chooses the ID, so that it can send the command again.
 type Submit struct {
 	ID       string
-	Graph    *plan.Graph          // the job keeps it: it must not change any more
+	Graph    *plan.Graph          // valid; the job keeps it: it must not change any more
 	Splits   map[int][]plan.Split // by node, of every listed source that a stage reads; must not change either
-	Unlisted bool                 // there are no Splits yet: Listed adds them
+	Plan     *plan.Plan           // must not change either
+	Unlisted bool                 // there are no Splits and no Plan yet: Listed adds them
+	Legacy   bool                 // see Job.Legacy; there is no Plan
 	Settings Settings
 	Code     Code
 	Args     []string // the job's own; must not change either
 	User     string   // the user who submits
-	// Lookups says that a join may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
+	// Lookups says that a join of a legacy job may become a lookup even if its result goes to a sink. Masters before version 1.2 plan no such
 	// stages.
 	Lookups     bool
 	Environment Environment // must not change either
@@ -101,12 +103,12 @@ func (c Submit) job() (*Job, error) {
 	}
 	j := &Job{
 		ID: c.ID, Graph: c.Graph, Settings: settings, Code: c.Code, Args: c.Args, User: c.User, Submitted: c.At,
-		Environment: c.Environment, Unlisted: true, NextStep: StepList,
+		Environment: c.Environment, Legacy: c.Legacy, Unlisted: true, NextStep: StepList,
 	}
 	if c.Unlisted {
 		return j, nil
 	}
-	return j, j.settle(c.Splits, c.Lookups)
+	return j, j.adopt(c.Splits, c.Plan, c.Lookups)
 }
 
 // Draft returns the job as it is before its sources are listed. No machine has it.
@@ -115,6 +117,7 @@ func (c Submit) Draft() (*Job, error) {
 	return c.job()
 }
 
+// validate does not validate the graph. Every leader has done that before it proposed a job, and a later build may have other limits.
 func (c Submit) validate() (Settings, error) {
 	if err := validJobID(c.ID); err != nil {
 		return Settings{}, err
@@ -136,9 +139,6 @@ func (c Submit) validate() (Settings, error) {
 		return Settings{}, fmt.Errorf("job %s: its files are not named by a SHA-256", c.ID)
 	case len(c.User) > maxUser:
 		return Settings{}, fmt.Errorf("job %s: the user's name has %d bytes, the limit is %d", c.ID, len(c.User), maxUser)
-	}
-	if err := c.Graph.Validate(); err != nil {
-		return Settings{}, err
 	}
 	if err := c.Graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
 		return Settings{}, err

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"testing"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestLookups submits a join whose result a sink takes. Masters before version 1.2 always shuffle both inputs there, so a command that they
@@ -12,7 +12,7 @@ import (
 func TestLookups(t *testing.T) {
 	for _, lookups := range []bool{false, true} {
 		g, splits := parseGraph(t, "read 3\nshuffle 0 0\nread 1\nshuffle 0 2\nlookup 1 3\nwrite 4")
-		o, err := New().Apply(Submit{ID: "a", Graph: g, Splits: splits, Lookups: lookups})
+		o, err := New().Apply(Submit{ID: "a", Graph: g, Splits: splits, Legacy: true, Lookups: lookups})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -40,7 +40,7 @@ func TestOnlyTasksThatFilterReadTheSide(t *testing.T) {
 			}
 			return o.Job
 		}
-		j := apply(nextPlan(t, apply(Submit{ID: "a", Graph: g, Splits: splits, Lookups: true})))
+		j := apply(nextPlan(t, apply(Submit{ID: "a", Graph: g, Splits: splits, Legacy: true, Lookups: true})))
 		small := AttemptID{Job: "a"}
 		next := nextPlan(t, apply(Commit{Attempt: small, Result: fittingResult(j, small, []int64{bytes})}))
 		mixed := Plan{Job: "a", Tasks: slices.Clone(next.Tasks)}

@@ -7,7 +7,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestTree compares the tree with a plain slice, and checks that a change leaves older trees as they are.

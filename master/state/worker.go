@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // Worker is the replicated part of what is known about a worker. Its heartbeats and running attempts are not

@@ -102,7 +102,7 @@ func TestEndlessLossesBeforeAJoinEndTheJob(t *testing.T) {
 		return o
 	}
 	g, splits := parseGraph(t, "read 1\nshuffle 2 0\nread 1\nshuffle 2 2\njoin 1 3\nrow 1 4\nwrite 5")
-	apply(Submit{ID: "a", Graph: g, Splits: splits})
+	apply(Planner.Submit(Submit{ID: "a", Graph: g, Splits: splits}))
 	apply(Register{Worker: "w1", Incarnation: "first", Address: "host:1"})
 	holders := []Holder{{}, {"w1", 1}} // by task of the join
 	for n := range uint64(4 * maxStageAttempts) {

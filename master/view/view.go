@@ -7,7 +7,7 @@ import (
 	"strings"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/report"
 )
@@ -27,7 +27,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 	out := report.Job{ID: j.ID, Name: j.Name(), State: report.State(j.Shown().String()), Seconds: between(j.Submitted, j.Finished, now)}
 	input := make(map[int]int64) // by source, which several stages may read
 	for _, s := range j.Stages {
-		if !j.Reuse().Skipped[s.ID] {
+		if !s.Reuse.Unneeded {
 			input[s.Root] = max(input[s.Root], s.InputBytes)
 		}
 		unused := s.Loop != 0 && s.FirstAttempt > 0 && s.Len() == 0 // so far; each round decides anew
@@ -37,10 +37,10 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 		}
 	}
 	out.Priority = j.Settings.Priority
-	out.NameInputs(j.Graph, j.Plan())
+	out.NameInputs(j.Graph, j.Executed())
 	out.Loops = loops(j, &out)
 	if !j.Unlisted {
-		out.Notes = plan.Notes(j.Graph, j.Reuse())
+		out.Notes = append(plan.ListingNotes(j.Graph), j.Notes...)
 	}
 	if c := j.Graph.Checkpoints; j.Graph.Resumable() && (j.Status != state.Succeeded || c.Keep) {
 		out.Checkpoints = c.Dir

@@ -5,7 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
+	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/report"
 )
@@ -29,7 +30,7 @@ func TestJob(t *testing.T) {
 		}
 		return o.Job
 	}
-	apply(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: {split}}, At: submitted})
+	apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: {split}}, At: submitted}))
 	j := apply(state.Plan{Job: "a", Tasks: []plan.Task{{Split: &split}}, At: at(1)})
 
 	running := Job(j, []Attempt{{Stage: 0, Rows: 3, Bytes: 40}}, at(5))
@@ -61,7 +62,7 @@ func TestCancelledJob(t *testing.T) {
 	m := state.New()
 	var j *state.Job
 	for _, c := range []state.Command{
-		state.Submit{ID: "a", Graph: graph, At: time.Unix(10, 0)},
+		planning.New().Submit(state.Submit{ID: "a", Graph: graph, At: time.Unix(10, 0)}),
 		state.Plan{Job: "a", Tasks: []plan.Task{{Split: &plan.Split{Count: 1}}}, At: time.Unix(11, 0)},
 		state.Cancel{Job: "a", Reason: "not wanted", At: time.Unix(13, 0)},
 	} {
@@ -101,10 +102,10 @@ func TestSkippedStagesAreLeftOut(t *testing.T) {
 		}
 		return o.Job
 	}
-	j := apply(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: split(100), 2: split(10)}})
-	apply(j.PlanNext(time.Time{}))
+	j := apply(planning.New().Submit(state.Submit{ID: "a", Graph: graph, Splits: map[int][]plan.Split{0: split(100), 2: split(10)}}))
+	apply(planning.New().Next(j, time.Time{}))
 	apply(state.Commit{Attempt: state.AttemptID{Job: "a"}, Result: plan.Result{Shuffles: []plan.ShuffleOutput{{Exchange: 3, Bytes: []int64{5}}}}})
-	out := Job(apply(m.Job("a").PlanNext(time.Time{})), nil, time.Now())
+	out := Job(apply(planning.New().Next(m.Job("a"), time.Time{})), nil, time.Now())
 	var names []string
 	for _, s := range out.Stages {
 		names = append(names, s.Name)

@@ -27,7 +27,11 @@ var table = []file{
 	{"master/state/plan.go", []safeguard{
 		{"tasks of a lost plan", `if «j.Graph.Nodes[s.Root].Connector != nil» && !slices.EqualFunc(`, "false", "TestReplanFences"},
 	}},
+	{"master/state/quarantine.go", []safeguard{
+		{"passes with different tasks", `«slices.Max(tasks) >= j.Stages[e].Len()»`, "false", "TestPassesOfAnEarlierLeader"},
+	}},
 	{"master/state/listing.go", []safeguard{
+		{"a plan that does not fit its graph", `«err = p.Check(j.Graph)»`, skipped, "TestSubmitRefusesWhatIsTooLarge"},
 		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
 		{"readers keep what was made of a lost plan", `«l.restartReaders(s.ID)»`, skipped, "TestReplanRestartsReaders"},
 		{"lost blocks that those readers need again", `«l.restoreInvariants(len(j.Stages) - 1)»`, skipped, "TestReplanRestartsReaders"},
@@ -36,8 +40,8 @@ var table = []file{
 		{"the quarantine of a job that starts over", `«after.Quarantined = nil»`, skipped, "TestStartOverForgetsQuarantine"},
 	}},
 	{"master/state/orders.go", []safeguard{
-		{"single pieces after a volatile stage", `«j.reuse.Volatile(out) != ""»`, "false", "TestWhatPiecesDependOn"},
-		{"single pieces that lack quarantined records", `«len(j.quarantinedBefore(out, s.ID)) > 0»`, "false", "TestWhatPiecesDependOn"},
+		{"single pieces after a volatile stage", `«sealer.Reuse.Volatile»`, "false", "TestWhatPiecesDependOn"},
+		{"single pieces that lack quarantined records", `«len(j.quarantinedBefore(sealer, s.ID)) > 0»`, "false", "TestWhatPiecesDependOn"},
 	}},
 	{"master/state/move.go", []safeguard{
 		{"a move from an earlier holder", `«t.Holder == p.Holder»`, "true", "TestStaleMove"},
@@ -266,7 +270,11 @@ var table = []file{
 		{"a copy of a worker's restart state", `if «state.Fingerprint != here» {`, "false", "TestInvalidRestartState/copied_directory"},
 		{"an output that was cut after the shutdown", `if «info.Size() != bytes» {`, "false", "TestInvalidRestartState/output_cut"},
 	}},
-	{"engine/plan/reuse.go", []safeguard{
+	{"internal/planner/describe.go", []safeguard{
+		{"a quarantine that another pass misses", `«alignPasses(p.Stages)»`, skipped, "master/state.TestPassesHaveTheSameTasks"},
+	}},
+	{"internal/planner/reuse.go", []safeguard{
+		{"a checkpoint of other rules", `if «r.rulesID != ""» {`, "false", "master/planning.TestCheckpointNamesItsRules"},
 		{"a checkpoint of other stages", `«seal.Layout != r.Layout(c)»`, "false", "TestCheckpointMustFit"},
 		{"checkpoints of two results of a volatile stage", `«r.Used[other].Origin != seal.Origin»`, "false", "TestCheckpointsMustAgree"},
 		{"a checkpoint beside a new result of a volatile stage", `if «n.stages[i]» || `, "false", "TestCheckpointsMustAgree"},

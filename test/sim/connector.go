@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // A connector's source has the same items in each plan, but each plan deals them to its splits in another way. So a job that mixes two plans

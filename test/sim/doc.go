@@ -11,6 +11,7 @@
 //	raft       terms and the log              replica   a master's copy of the state
 //	master     what package master builds around a lead.Coordinator      connection   its end of a worker's stream
 //	worker     an agent; link: its connection to the leader; leaving, handover; attempt and step: what it runs
+//	builds     the planners of masters, whose rules differ
 //	job        a random graph; its answer     records, operators, connector: what attempts do with data
 //	loop       rounds and their invariant      pieces: checkpoints and saved states
 //	calls      an attempt's calls and saved results      executor  their waits for limits      service: their invariants

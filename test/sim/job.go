@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
@@ -29,6 +29,7 @@ type job struct {
 	answer    *answer
 	cancelled bool // a client has asked for it
 	ended     bool
+	legacy    bool         // it is submitted as to a cluster that has a master of version 1.8
 	planned   int          // how often its sources were
 	stages    []plan.Stage // as masters describe them to workers
 }
@@ -46,6 +47,9 @@ func newJob(w *world, id string) *job {
 	}
 	if d.graph.HasCheckpoints() || d.graph.HasLoops() && w.chance(4, 5) {
 		d.graph.Checkpoints = &plan.Checkpoints{Dir: id, SaveEvery: 1 + w.rand.IntN(4)}
+	}
+	if j.legacy = w.chance(1, 4); !j.legacy && w.chance(3, 4) {
+		d.graph.PlanVersion = plan.Version
 	}
 	j.settings.MaxLost, j.settings.Priority = mostLost, int(j.salt%5)-2
 	if d.poison {

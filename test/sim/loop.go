@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 

@@ -8,6 +8,7 @@ import (
 
 	"fletch/api"
 	"fletch/master/lead"
+	"fletch/master/planning"
 	"fletch/master/state"
 )
 
@@ -19,7 +20,8 @@ type master struct {
 	process    *process
 	skew       time.Duration // of its clock
 	replica    *replica
-	leaderTerm *leaderTerm // nil if it does not lead, as far as it knows
+	planner    *planning.Planner // of its build, which may be another one after each start
+	leaderTerm *leaderTerm       // nil if it does not lead, as far as it knows
 }
 
 func newMaster(w *world, name string) *master {
@@ -31,6 +33,7 @@ func newMaster(w *world, name string) *master {
 // begin starts the master's process.
 func (m *master) begin() {
 	m.process = &process{world: m.world, name: m.name, host: m.host}
+	m.planner = m.world.newPlanner()
 	m.skew = m.world.between(-m.world.skew, m.world.skew)
 	m.world.network.listen(m.name, &listener{process: m.process, accept: m.accept, served: m})
 }
@@ -199,8 +202,8 @@ func (r *leaderTerm) land(batch []proposal, outcomes []outcome) {
 }
 
 // Plan implements lead.Host.
-func (r *leaderTerm) Plan(j *state.Job, then func(time.Time, state.Command)) {
-	r.later(r.world.skewed(time.Millisecond, r.world.luck.duty), func() { then(r.clock(), j.PlanNext(r.clock())) })
+func (r *leaderTerm) Plan(work func(*planning.Planner, time.Time) state.Command, then func(time.Time, state.Command)) {
+	r.later(r.world.skewed(time.Millisecond, r.world.luck.duty), func() { then(r.clock(), work(r.planner, r.clock())) })
 }
 
 // Probe implements lead.Host.

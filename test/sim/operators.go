@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strconv"
 
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // run is one run of a stage's operators in a task.

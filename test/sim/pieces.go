@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // piece is a stored part of a checkpoint, or of the state of a loop.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 )
 
 // storage has the outputs of jobs. All workers see them under the same names. It keeps the promises of package storage for

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
 )
 

@@ -8,7 +8,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // connectorPart is a part of a connector's sink. All partitions of a task share one transfer, and the last of them has its receipt.

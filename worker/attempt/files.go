@@ -13,8 +13,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/engine/plan/where"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

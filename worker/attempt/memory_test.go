@@ -14,9 +14,9 @@ import (
 	"fletch/engine"
 	"fletch/engine/budget"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/shuffle/spill"
 )
 

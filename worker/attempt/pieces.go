@@ -13,8 +13,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/internal/checkpoint"
+	"fletch/internal/plan"
+	"fletch/internal/planner"
 	"fletch/shuffle"
 )
 
@@ -34,13 +35,14 @@ func (r *run) dir() (checkpoint.Dir, error) {
 	return coro.Await(r.coroutine, coro.Go(r.coroutine, func() (checkpoint.Dir, error) { return checkpoint.Open(r.task.Context, r.job.Graph) }))
 }
 
-func (j *Job) layout(node int) string {
+// layout returns the layout of a checkpoint. All orders of a job name the same rules.
+func (j *Job) layout(node int, rulesID string) string {
 	c := &j.checkpoints
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.layouts == nil {
 		c.layouts = map[int]string{}
-		reuse := plan.NewReuse(j.Graph, j.Stages, nil)
+		reuse := planner.NewReuse(j.Graph, j.Stages, rulesID, nil)
 		for _, s := range j.Stages {
 			if s.Seals {
 				c.layouts[s.Root] = reuse.Layout(s.Root)
@@ -70,7 +72,7 @@ func (j *Job) earlierPieces(ctx context.Context, dir checkpoint.Dir, resets int,
 
 // pieceName returns how the names of a checkpoint's pieces for the current split or partition begin.
 func (r *run) pieceName(node int) string {
-	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, r.job.layout(node), r.task.KeptPartition(node))
+	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, r.job.layout(node, r.orders.RulesID), r.task.KeptPartition(node))
 }
 
 // reusable reports whether the run's pieces have the same records as those of any other run.
@@ -220,7 +222,7 @@ func (r *run) seal() error {
 	if o.Restores {
 		return r.restoreQuarantine(dir)
 	}
-	id, seal := r.job.Graph.StoredOf(r.stage.Root).ID, plan.Seal{Layout: r.job.layout(r.stage.Root), Origin: o.Origin, Pieces: o.Pieces, Quarantine: o.Quarantine}
+	id, seal := r.job.Graph.StoredOf(r.stage.Root).ID, plan.Seal{Layout: r.job.layout(r.stage.Root, o.RulesID), Origin: o.Origin, Pieces: o.Pieces, Quarantine: o.Quarantine}
 	return r.task.Do(func() error { return dir.Seal(ctx, id, seal) })
 }
 

@@ -9,9 +9,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/checkpoint"
+	"fletch/internal/plan"
 	"fletch/storage"
 )
 

@@ -8,8 +8,8 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 )
 
 // TestWaitingAttemptKeepsTables lets an attempt wait for memory while another one makes the table of a join. Then the side input is lost.

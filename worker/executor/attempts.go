@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"fletch/api"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/internal/failpoint"
 	"fletch/internal/logtext"
+	"fletch/internal/plan"
 	"fletch/shuffle"
 	"fletch/worker/attempt"
 	"fletch/worker/confine"

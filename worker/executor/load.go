@@ -12,8 +12,8 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
 	"fletch/internal/steps"
 )

@@ -12,8 +12,8 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/engine/coro"
-	"fletch/engine/plan"
 	"fletch/internal/logtext"
+	"fletch/internal/plan"
 	"fletch/shuffle/transfer"
 	"fletch/worker/attempt"
 )

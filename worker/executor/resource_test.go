@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 )
 
 type closer func()

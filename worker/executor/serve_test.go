@@ -18,10 +18,10 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/format/csvio"
 	"fletch/format/textio"
+	"fletch/internal/plan"
 	"fletch/local"
 	"fletch/shuffle"
 )

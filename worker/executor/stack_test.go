@@ -6,7 +6,7 @@ import (
 
 	"fletch/api"
 	"fletch/engine"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 func waitsHere(g *gate) { g.entered <- struct{}{}; <-g.leave }

@@ -14,8 +14,8 @@ import (
 
 	"fletch/api"
 	"fletch/engine/exec"
-	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/steps"
 	"fletch/storage"
 	"fletch/worker/confine"
@@ -83,11 +83,7 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 		ctx, cancel = context.WithTimeoutCause(ctx, listTimeout, fmt.Errorf("the inputs could not be listed within %v", listTimeout))
 		defer cancel()
 	}
-	stages, err := plan.Stages(job.Graph)
-	if err != nil {
-		return fault.WithClass(fault.Permanent, err)
-	}
-	listing, warnings, err := job.List(ctx, stages, partitions)
+	listing, warnings, err := job.List(ctx, partitions)
 	if err != nil {
 		return err
 	}
@@ -96,7 +92,7 @@ func list(ctx context.Context, job *steps.Job, partitions int, result *api.StepR
 	}
 	listed := listing.Graph(job.Graph)
 	result.Listing = api.ListingOf(listing)
-	if err := checkSize(listed, stages, plan.Facts{Splits: listing.Splits, Partitions: partitions}, result.GetListing()); err != nil {
+	if err := checkSize(result.GetListing()); err != nil {
 		result.Listing, result.Conclusive = nil, true
 		return fault.WithClass(fault.Permanent, err)
 	}

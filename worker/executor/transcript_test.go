@@ -15,7 +15,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoreflect"
 
 	"fletch/api"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 var record = flag.String("record", "", "write what agent and executor say to each other to this `file`: only for a new version of the protocol")

@@ -1,0 +1,91 @@
+package api
+
+import (
+	"errors"
+	"math"
+
+	"fletch/internal/plan"
+)
+
+// ErrUnknownRule means that a later version has planned a stage.
+var ErrUnknownRule = errors.New("its task rule is unknown, perhaps because a newer version of fletch has written it: run the newer version")
+
+// JobPlanOf returns the message for a plan, or nil.
+func JobPlanOf(p *plan.Plan) *JobPlan {
+	if p == nil {
+		return nil
+	}
+	m := &JobPlan{RulesId: p.RulesID}
+	for i := range p.Stages {
+		m.Stages, m.Specs = append(m.Stages, StageOf(&p.Stages[i].Stage)), append(m.Specs, StageSpecOf(&p.Stages[i]))
+	}
+	for _, note := range p.Notes {
+		m.Notes = append(m.Notes, Text(note))
+	}
+	return m
+}
+
+// Plan returns the plan in a message, or nil. What can only be checked with the graph is left to plan.Plan.Check.
+func (m *JobPlan) Plan() (*plan.Plan, error) {
+	if m == nil {
+		return nil, nil
+	}
+	stages, err := PlanStages(m.GetStages())
+	if err != nil {
+		return nil, err
+	}
+	if len(stages) != len(m.GetSpecs()) {
+		return nil, errors.New("message JobPlan: its stages and their specifications differ in number")
+	}
+	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), Notes: m.GetNotes(), RulesID: m.GetRulesId()}
+	for i, spec := range m.GetSpecs() {
+		if p.Stages[i], err = spec.Plan(&stages[i]); err != nil {
+			return nil, err
+		}
+	}
+	return p, nil
+}
+
+// StageSpecOf returns the message for what masters know of a stage besides its plan.Stage.
+func StageSpecOf(s *plan.Spec) *StageSpec {
+	r := &s.Rule
+	return &StageSpec{
+		Rule: &TaskRule{
+			Kind: uint32(r.Kind), Tasks: narrow(r.Tasks), Items: r.Items, ItemBytes: r.ItemBytes, GroupBytes: r.GroupBytes, GroupPartitions: narrow(r.GroupPartitions),
+			SampleRuns: narrow(r.Sampling.Runs), SampleRunBytes: r.Sampling.RunBytes, SampleWholeBytes: r.Sampling.WholeBytes,
+		},
+		LookupBytes: s.Lookup.Bytes, LookupBlocks: narrow(s.Lookup.Blocks), InputBytes: s.InputBytes,
+		Unneeded: s.Reuse.Unneeded, Omit: narrowAll(s.Reuse.Omit), Stored: s.Reuse.Stored, Upstream: narrowAll(s.Reuse.Upstream), Volatile: s.Reuse.Volatile,
+	}
+}
+
+// Plan returns a stage with what a message says about it.
+func (m *StageSpec) Plan(stage *plan.Stage) (plan.Spec, error) {
+	c := &checker{message: "StageSpec"}
+	s := plan.Spec{
+		Stage:      *stage,
+		Rule:       c.taskRule(m.GetRule()),
+		Lookup:     plan.LookupLimits{Bytes: c.size("a lookup's bytes", m.GetLookupBytes()), Blocks: c.index("a lookup's blocks", m.GetLookupBlocks(), math.MaxInt32)},
+		InputBytes: c.size("its input", m.GetInputBytes()),
+		Reuse: plan.StageReuse{
+			Unneeded: m.GetUnneeded(), Omit: c.nodes("outputs to omit", m.GetOmit()), Stored: m.GetStored(),
+			Upstream: c.nodes("stages upstream", m.GetUpstream()), Volatile: m.GetVolatile(),
+		},
+	}
+	return s, c.err
+}
+
+func (c *checker) taskRule(m *TaskRule) plan.TaskRule {
+	if kind := m.GetKind(); kind < uint32(plan.EachSplit) || kind > uint32(plan.SampledPieces) {
+		c.keep(ErrUnknownRule)
+	}
+	return plan.TaskRule{
+		Kind: plan.RuleKind(m.GetKind()), Tasks: c.index("its tasks", m.GetTasks(), maxTasks+1),
+		Items: c.size("its items", m.GetItems()), ItemBytes: c.size("an item's size", m.GetItemBytes()),
+		GroupBytes: c.size("a group's size", m.GetGroupBytes()), GroupPartitions: c.index("a group's partitions", m.GetGroupPartitions(), math.MaxInt32),
+		Sampling: plan.Sampling{
+			Runs: c.index("a sample's runs", m.GetSampleRuns(), math.MaxInt32), RunBytes: c.size("a run's size", m.GetSampleRunBytes()),
+			WholeBytes: c.size("what is read whole", m.GetSampleWholeBytes()),
+		},
+	}
+}
