@@ -1,32 +1,43 @@
 package replica
 
 import (
+	"bytes"
 	"context"
+	"crypto/sha256"
 	"flag"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
 
 	"fletch/internal/disktest"
+	"fletch/internal/sealed"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
 
-var record = flag.Bool("record", false, "write what testdata/format*.txt say anew: only in a tree with the sources that wrote the directories")
+var record = flag.Bool("record", false, "write what testdata/format*.txt say anew: only in a tree with the sources of commit 39442aeb")
 
-// TestReleasedDirectories opens directories that masters of commit 70b1589 have left when they were killed: one with a log only, one with
-// snapshots. All jobs have to be there as they were, and the master has to accept commands.
+// TestReleasedDirectories opens directories that masters of versions 1.0, 1.7 and 1.8 have left when they were killed. One of 1.0 has snapshots,
+// the others only a log. Those of 1.7 and 1.8 have jobs with several partitions, joins and sorts, and that of 1.8 also calls, checkpoints and loops.
+//
+// All jobs have to be there as they were. The state must be the one that a master of 1.8 derives, byte for byte, because the two share clusters.
 func TestReleasedDirectories(t *testing.T) {
-	for _, name := range []string{"format3-log", "format3-snapshot"} {
+	for _, name := range []string{"format3-log", "format3-snapshot", "format3-1.7", "format3-1.8"} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				dir := t.TempDir()
 				disktest.Unpack(t, "testdata/"+name+".tar.gz", dir)
+				var owner identity
+				if err := sealed.Read(filepath.Join(dir, "raft", identityName), &owner); err != nil {
+					t.Fatal(err)
+				}
 				address := loopback.Address()
-				r, err := Open(Config{ID: "m1", Cluster: "bf47677548608bba", Dir: filepath.Join(dir, "raft"), Address: address, Listener: listenInMemory(address)})
+				r, err := Open(Config{ID: "m1", Cluster: owner.Cluster, Dir: filepath.Join(dir, "raft"), Address: address, Listener: listenInMemory(address)})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -37,16 +48,21 @@ func TestReleasedDirectories(t *testing.T) {
 					}
 				}()
 				var have string
+				var snapshot []byte
 				ctx, cancel := context.WithTimeout(t.Context(), testTimeout)
 				defer cancel()
 				err = r.Leading(ctx, func(context.Context, uint64) error { // which has applied the whole log
-					r.Read(func(m *state.Machine) { have = describe(m) })
+					r.Read(func(m *state.Machine) { have, snapshot = describe(m), encodeSnapshot(t, m) })
 					cancel()
 					return nil
 				})
 				if have == "" {
 					t.Fatal(err)
 				}
+				if loaded, _, err := readSnapshot(bytes.NewReader(snapshot)); err != nil || describe(loaded) != have {
+					t.Errorf("its snapshot holds another state: %v", err)
+				}
+				have += fmt.Sprintf("\nsnapshot %x\n", sha256.Sum256(snapshot))
 				golden := "testdata/" + name + ".txt"
 				if *record {
 					if err := os.WriteFile(golden, []byte(have), 0o644); err != nil {
@@ -83,8 +99,9 @@ func describe(m *state.Machine) string {
 		for _, stage := range j.Stages {
 			fmt.Fprintf(&b, "  stage %d: %d tasks, %d committed\n", stage.ID, stage.Len(), stage.Committed)
 		}
-		for _, p := range j.Parts() {
-			fmt.Fprintf(&b, "  part %+v\n", p)
+		parts := j.Parts()
+		for _, sink := range slices.Sorted(maps.Keys(parts)) {
+			fmt.Fprintf(&b, "  part %+v\n", parts[sink])
 		}
 		fmt.Fprintf(&b, "  counters %v, metrics %+v\n", j.Counters(), j.Metrics())
 	}
