@@ -12,6 +12,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 
 	"fletch/internal/backoff"
+	"fletch/master/state"
 )
 
 // Run serves until ctx ends, and then returns nil. An error means that this replica can't be trusted with the log any
@@ -70,6 +71,7 @@ func (r *Replica) serve(ctx context.Context, n *node) error {
 	}
 	cancel()
 	work.Wait()
+	r.snapshotIfIdle(context.WithoutCancel(ctx))
 
 	r.mu.Lock()
 	r.mu.raft = nil
@@ -127,6 +129,18 @@ func (r *Replica) takeSnapshot(ctx context.Context) bool {
 		r.config.Log.Warn("could not write a snapshot of the state, so the log keeps growing", "why", err)
 	}
 	return taken
+}
+
+// snapshotIfIdle takes a last snapshot if all jobs have ended. The next start then applies no entry, and an earlier version can read a snapshot
+// of ended jobs even if it can't read their commands. So the masters of an idle cluster can be rolled back.
+func (r *Replica) snapshotIfIdle(ctx context.Context) {
+	idle := false
+	r.Read(func(m *state.Machine) { idle = m.HasJobs() && len(m.Active()) == 0 })
+	if idle && r.failure.cause() == nil && r.machine.growth.grown() {
+		ctx, cancel := context.WithTimeout(ctx, r.config.WriteDeadline)
+		defer cancel()
+		r.takeSnapshot(ctx)
+	}
 }
 
 // withAdvice adds to an error what an operator can do.

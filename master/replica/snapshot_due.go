@@ -45,6 +45,13 @@ func (g *growth) add(bytes int) {
 	g.signalLocked()
 }
 
+// grown reports whether an entry was applied since the last snapshot.
+func (g *growth) grown() bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	return g.mu.entries > 0
+}
+
 // compact asks for a snapshot that replaces the whole log, unless nothing was applied since the last one.
 func (g *growth) compact() {
 	g.mu.Lock()

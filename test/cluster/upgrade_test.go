@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strconv"
 	"strings"
 	"syscall"
 	"testing"
@@ -87,7 +86,7 @@ func touchInExecutors(t *testing.T, workers, name string) {
 }
 
 // TestRollback passes through the mixtures that TestUpgrade does not: a new master with a worker of the last release, and the master's return
-// to that release.
+// to that release. It can return with a legacy job that is still running. After a job with a logged plan, it has to be idle and shut down cleanly.
 func TestRollback(t *testing.T) {
 	t.Parallel()
 	released, sources := fletch.Released(t, *release)
@@ -95,20 +94,38 @@ func TestRollback(t *testing.T) {
 	harness.Must(t, released.Build(filepath.Join(sources, "test/cluster/testdata/jobs/unruly"), dir+"/released.so"))
 	before := released.Cluster(t, harness.Size{Masters: 1, Workers: 1, Memory: "512MiB", Slots: 8})
 	after := before.By(fletch)
-	turns := []*harness.Cluster{before, after, before}
-	for i, next := range turns[1:] {
-		output := filepath.Join(dir, strconv.Itoa(i))
-		id := before.Detach(t, "--single-attempts", "--partitions", "3", dir+"/released.so", "--wait", output+".free", "--output", output)
-		harness.Eventually(t, "the job is half done", func() bool { return halfDone(before.Job(t, id)) })
-		fletch.Kill(t, turns[i].Masters[0].PID)
-		harness.Must(t, next.Up())
-		harness.Must(t, os.WriteFile(output+".free", nil, 0o600))
-		before.Run(t, 0, "job", "wait", "--quiet", id)
-		wantDigits(t, output)
+	useBothVersions := func(output string) {
 		after.Run(t, 0, "submit", "--quiet", plugin(t, "unruly"), "--output", output+".new")
 		wantDigits(t, output+".new")
-		before.Complains(t, 1, "already exists", "submit", "--quiet", dir+"/released.so", "--output", output)
+		before.Complains(t, 1, "already exists", "submit", "--quiet", dir+"/released.so", "--output", output+".new")
 		before.Run(t, 1, "submit", "--quiet", dir+"/released.so", "--do", "error", "--output", output+".failed")
 		harness.Eventually(t, "nothing is staged", func() bool { return len(staged(t, dir)) == 0 })
 	}
+	turns := []*harness.Cluster{before, after, before, after}
+	output := dir + "/legacy"
+	id := before.Detach(t, "--single-attempts", "--partitions", "3", dir+"/released.so", "--wait", output+".free", "--output", output)
+	for i, next := range turns[1:] {
+		harness.Eventually(t, "the job is half done", func() bool { return halfDone(before.Job(t, id)) })
+		fletch.Kill(t, turns[i].Masters[0].PID)
+		harness.Must(t, next.Up())
+	}
+	harness.Must(t, os.WriteFile(output+".free", nil, 0o600))
+	before.Run(t, 0, "job", "wait", "--quiet", id)
+	wantDigits(t, output)
+	useBothVersions(dir + "/upgraded")
+	jobs := before.Run(t, 0, "job", "list", "--json").Stdout
+
+	fletch.Kill(t, after.Masters[0].PID)
+	if err := before.Up(); err == nil || !strings.Contains(err.Error()+before.Logs(), "run the newer version") {
+		t.Fatalf("the release has started with a logged plan in its log: %v", err)
+	}
+	harness.Must(t, after.Up())
+	after.Run(t, 0, "job", "list") // it has applied its log
+	harness.Must(t, syscall.Kill(after.Masters[0].PID, syscall.SIGTERM))
+	fletch.Gone(t, after.Masters[0].PID)
+	harness.Must(t, before.Up())
+	if kept := before.Run(t, 0, "job", "list", "--json").Stdout; strings.Count(kept, `"id"`) != strings.Count(jobs, `"id"`) || strings.Count(kept, `"succeeded"`) != 2 {
+		t.Errorf("the release has the jobs\n%s\nof\n%s", kept, jobs)
+	}
+	useBothVersions(dir + "/returned")
 }
