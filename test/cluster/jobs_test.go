@@ -26,6 +26,7 @@ var packages = map[string]string{
 	"connected":     "testdata/jobs/connected",
 	"formats":       "testdata/jobs/formats",
 	"pipeline":      "testdata/jobs/pipeline",
+	"planned":       "testdata/jobs/planned",
 	"relay":         "testdata/jobs/relay",
 	"service":       "testdata/jobs/service",
 	"sides":         "testdata/jobs/sides",

@@ -1,0 +1,197 @@
+//go:build integration
+
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+	"testing"
+
+	"fletch/test/harness"
+)
+
+// TestOtherRules mixes the masters of this build with those of one whose planner has other numbers. Restarted masters have been killed, so
+// they apply the whole log again.
+func TestOtherRules(t *testing.T) {
+	t.Parallel()
+	other := fletch.WithRules(t, map[string]string{
+		"WantedPartitions": "4", "GroupBytes": "1 << 10", "Lookup": "plan.LookupLimits{Bytes: 1, Blocks: 1}", "AlwaysKeptBytes": "0",
+		"Sampling": "plan.Sampling{Runs: 2, RunBytes: 1 << 10, WholeBytes: 4 << 10}",
+	})
+	c, dir := fletch.Cluster(t, harness.Size{Masters: 3, Workers: 1, Memory: "1GiB", Slots: 8}), t.TempDir()
+	harness.Must(t, os.WriteFile(dir+"/text", bytes.Repeat([]byte("one word after the other\n"), 1_600_000), 0o600))
+	countWords := func(output string) (id, explained string) {
+		id = c.Detach(t, plugin(t, "wordcount"), "--input", dir+"/text", "--output", dir+"/"+output)
+		c.Run(t, 0, "job", "wait", "--quiet", id)
+		return id, c.Run(t, 0, "job", "explain", id).Stdout
+	}
+	counted, explained := countWords("eight")
+
+	builds := []*harness.Program{fletch, other, fletch}
+	for i, next := range builds[1:] {
+		j := startPlanned(t, c, plugin(t, "planned"))
+		j.reach(t, "join") // the other build has decided differently whether that is a lookup
+		c = leadWith(t, c, next, builds[i])
+		j.finish(t, c)
+		if state, again := c.Job(t, counted).State, c.Run(t, 0, "job", "explain", counted).Stdout; state != "succeeded" || again != explained {
+			t.Errorf("the first job is now %s, with the plan\n%s\nIt was\n%s", state, again, explained)
+		}
+		if next == other {
+			if _, four := countWords("four"); !strings.Contains(explained, "8 partitions") || !strings.Contains(four, "4 partitions") {
+				t.Fatalf("the builds have planned\n%s\nand\n%s", explained, four)
+			}
+			resumePlanned(t, c)
+		}
+	}
+	wantEqualSnapshots(t, c)
+}
+
+// resumePlanned checks that the leader accepts the checkpoint that executors have written for its rules, which they don't have themselves.
+func resumePlanned(t *testing.T, c *harness.Cluster) {
+	t.Helper()
+	j := startPlanned(t, c, plugin(t, "planned"))
+	j.reach(t, "sort")
+	c.Run(t, 0, "job", "cancel", j.id)
+	j.id = c.Detach(t, append([]string{"--resume", plugin(t, "planned"), j.dir}, gates...)...)
+	j.finish(t, c)
+	if notes := strings.Join(c.Job(t, j.id).Notes, "\n"); !strings.Contains(notes, "checkpoint answers is used") {
+		t.Errorf("the resumed job says: %s", notes)
+	}
+}
+
+// leadWith restarts the followers with one build, and then the leader with another one, as a follower.
+func leadWith(t *testing.T, c *harness.Cluster, leading, following *harness.Program) *harness.Cluster {
+	t.Helper()
+	leader := c.Leader(t)
+	for _, m := range slices.Clone(c.Masters) {
+		if m.ID != leader.ID {
+			fletch.Kill(t, m.PID)
+			c = c.By(leading)
+			harness.Must(t, c.Up())
+		}
+	}
+	fletch.Kill(t, leader.PID)
+	harness.Eventually(t, "another master leads", func() bool { return c.By(fletch).Leader(t).ID != leader.ID })
+	c = c.By(following)
+	harness.Must(t, c.Up())
+	return c.By(fletch)
+}
+
+// wantEqualSnapshots stops the masters of an idle cluster, and compares the snapshots that they write then. A follower may lack the last entry, so
+// they get further tries. A master whose state has diverged keeps it in its snapshot.
+func wantEqualSnapshots(t *testing.T, c *harness.Cluster) {
+	t.Helper()
+	harness.Await(t, func() error {
+		harness.Must(t, c.Up())
+		for _, m := range c.Masters {
+			harness.Must(t, syscall.Kill(m.PID, syscall.SIGTERM))
+		}
+		var states []string
+		for _, m := range c.Masters {
+			fletch.Gone(t, m.PID)
+			files, err := filepath.Glob(filepath.Join(c.Dir, m.ID, "raft/snapshots/*.snapshot"))
+			if err != nil || len(files) == 0 {
+				return errors.Join(fmt.Errorf("%s has no snapshot", m.ID), err)
+			}
+			content, err := os.ReadFile(files[len(files)-1])
+			harness.Must(t, err)
+			_, state, _ := strings.Cut(string(content), "FLETCHSN")
+			states = append(states, state)
+		}
+		if different := len(slices.Compact(states)); different > 1 || !strings.Contains(states[0], "planned") {
+			return fmt.Errorf("the masters have %d different states, or lack the jobs", different)
+		}
+		return nil
+	})
+}
+
+// TestUpgradeOfPlans replaces the masters of the last release, one at each gate of two jobs whose plugins are of both versions. Each master
+// first replays what the release has logged. The last leader finishes the legacy jobs, and logs the plan of the released plugin's next one.
+func TestUpgradeOfPlans(t *testing.T) {
+	t.Parallel()
+	released, sources := fletch.Released(t, lastRelease)
+	source, err := os.ReadFile(packages["planned"] + "/main.go")
+	harness.Must(t, err)
+	pkg, old := filepath.Join(sources, "test/cluster", packages["planned"]), t.TempDir()+"/released.so"
+	harness.Must(t, os.MkdirAll(pkg, 0o755))
+	harness.Must(t, os.WriteFile(pkg+"/main.go", source, 0o644))
+	harness.Must(t, released.Build(pkg, old))
+
+	c := released.Cluster(t, harness.Size{Masters: 3, Workers: 1, Memory: "1GiB", Slots: 8}).By(fletch)
+	jobs := []*plannedJob{startPlanned(t, c, old), startPlanned(t, c, plugin(t, "planned"))}
+	leader := c.Leader(t)
+	followers := slices.DeleteFunc(slices.Clone(c.Masters), func(m harness.Process) bool { return m.ID == leader.ID })
+	for i, m := range []harness.Process{followers[0], *leader, followers[1]} {
+		for _, j := range jobs {
+			j.reach(t, gates[i])
+		}
+		harness.Must(t, syscall.Kill(m.PID, syscall.SIGTERM))
+		fletch.Gone(t, m.PID)
+		harness.Must(t, c.Up())
+		if i == 1 { // one master would stop at a logged plan, whichever leads
+			startPlanned(t, c, plugin(t, "planned")).finish(t, c)
+			if alive := released.Alive(followers[1:]); len(alive) == 0 {
+				t.Fatal("the last master of the release has stopped")
+			}
+		}
+	}
+	for _, j := range append(jobs, startPlanned(t, c, old)) {
+		j.finish(t, c)
+	}
+	wantEqualSnapshots(t, c)
+}
+
+// gates are those of the job planned, in their order.
+var gates = []string{"join", "loop", "sort"}
+
+// plannedJob is a run of that job, which stops at every gate.
+type plannedJob struct{ id, dir string }
+
+func startPlanned(t *testing.T, c *harness.Cluster, plugin string) *plannedJob {
+	t.Helper()
+	dir := t.TempDir()
+	return &plannedJob{c.Detach(t, append([]string{"--single-attempts", plugin, dir}, gates...)...), dir}
+}
+
+// open opens gates.
+func (j *plannedJob) open(t *testing.T, gates []string) {
+	t.Helper()
+	for _, gate := range gates {
+		harness.Must(t, os.WriteFile(filepath.Join(j.dir, gate+".open"), nil, 0o600))
+	}
+}
+
+// reach lets the job run up to a gate.
+func (j *plannedJob) reach(t *testing.T, gate string) {
+	t.Helper()
+	j.open(t, gates[:slices.Index(gates, gate)])
+	harness.Await(t, func() error {
+		_, err := os.Stat(filepath.Join(j.dir, gate+".reached"))
+		return err
+	})
+}
+
+// finish lets the job run to its end, and checks its output.
+func (j *plannedJob) finish(t *testing.T, c *harness.Cluster) {
+	t.Helper()
+	j.open(t, gates)
+	c.Run(t, 0, "job", "wait", "--quiet", j.id)
+	var want, have strings.Builder
+	for n := 5 << 20 / 1000 * 1000; n >= 0; n -= 1000 {
+		fmt.Fprintln(&want, n+n/1000%100+1, 3)
+	}
+	parts := harness.Parts(t, j.dir+"/out")
+	for _, name := range slices.Sorted(maps.Keys(parts)) {
+		have.Write(parts[name])
+	}
+	if have.String() != want.String() {
+		t.Errorf("job %s has written %d bytes that differ from the right %d: %.100q", j.id, have.Len(), want.Len(), have.String())
+	}
+}
