@@ -137,8 +137,9 @@ func (j *Job) rerunEarlierPasses(c *Commit, ws workers) *Job {
 			q.Stage = earlier[0]
 		}
 	}
-	// Leaders up to version 1.8 may have given the passes different tasks. Their masters then crash here, or rerun the wrong task.
-	if slices.ContainsFunc(earlier, func(e int) bool { return slices.Max(tasks) >= j.Stages[e].Len() }) {
+	// Leaders up to version 1.8 may have given the passes different tasks. Where their masters crash, the job fails. Where they find
+	// some task with such an index, so must this master, or it would rebuild another state from their log.
+	if slices.ContainsFunc(earlier, func(e int) bool { return slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks) }) {
 		message := fmt.Sprintf("records fail in stage %d, and an earlier version has planned it so that they can't be quarantined: run the job again", s.ID)
 		return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.Permanent, Message: message, At: c.At}, c.At)
 	}

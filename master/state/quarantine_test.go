@@ -1,18 +1,17 @@
 package state
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"fletch/internal/plan"
 )
 
-// twoPasses reads 200 small partitions twice: for a total, and then with that total for a sink, of which one task may write only 128 parts.
-const twoPasses = "read 1\nshuffle 200 0\nshuffle 1 1\nmap 1\nwrite 3"
-
-func driveTwoPasses(t *testing.T, legacy bool) *driver {
+// driveTwoPasses reads small partitions twice: for a total, and then with that total for a sink, of which one task may write only 128 parts.
+func driveTwoPasses(t *testing.T, partitions int, legacy bool) *driver {
 	t.Helper()
-	g, splits := parseGraph(t, twoPasses)
+	g, splits := parseGraph(t, fmt.Sprintf("read 1\nshuffle %d 0\nshuffle 1 1\nmap 1\nwrite 3", partitions))
 	g.Nodes[3].Sides = []int{2}
 	d := driveAs(t, g, splits, legacy)
 	d.finish(0)
@@ -22,7 +21,7 @@ func driveTwoPasses(t *testing.T, legacy bool) *driver {
 // TestPassesHaveTheSameTasks quarantines a record in the last task of the second pass. The first pass must read it again without that record.
 func TestPassesHaveTheSameTasks(t *testing.T) {
 	for _, legacy := range []bool{false, true} {
-		d := driveTwoPasses(t, legacy)
+		d := driveTwoPasses(t, 200, legacy)
 		d.finish(1)
 		d.commit(2, 0)
 		_, err := d.machine.Apply(d.commitOf(2, 1, "bad"))
@@ -33,14 +32,20 @@ func TestPassesHaveTheSameTasks(t *testing.T) {
 	}
 }
 
-// TestPassesOfAnEarlierLeader has the one task that a leader of version 1.8 gives to the first pass.
+// TestPassesOfAnEarlierLeader has the one task that a leader of version 1.8 gives to the first pass. Masters of that version crash if task 1
+// of the second pass quarantines a record. They take task 64 for task 0, and the job goes on.
 func TestPassesOfAnEarlierLeader(t *testing.T) {
-	d := driveTwoPasses(t, true)
-	d.apply(Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Hi: 200}}})
-	d.finish(1)
-	d.commit(2, 0)
-	d.machine.Apply(d.commitOf(2, 1, "bad"))
-	if j := d.job(); j.Status != Failed || !strings.Contains(j.Failure.Message, "run the job again") {
-		t.Errorf("the job is %s: %v", j.Status, j.Err())
+	for last, want := range map[int]Status{1: Failed, 64: Running} {
+		partitions := 128 * (last + 1)
+		d := driveTwoPasses(t, partitions, true)
+		d.apply(Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Hi: partitions}}})
+		d.finish(1)
+		for task := range last {
+			d.commit(2, task)
+		}
+		d.machine.Apply(d.commitOf(2, last, "bad"))
+		if j := d.job(); j.Status != want || want == Failed && !strings.Contains(j.Failure.Message, "run the job again") {
+			t.Errorf("task %d: the job is %s: %v", last, j.Status, j.Err())
+		}
 	}
 }

@@ -28,7 +28,7 @@ var table = []file{
 		{"tasks of a lost plan", `if «j.Graph.Nodes[s.Root].Connector != nil» && !slices.EqualFunc(`, "false", "TestReplanFences"},
 	}},
 	{"master/state/quarantine.go", []safeguard{
-		{"passes with different tasks", `«slices.Max(tasks) >= j.Stages[e].Len()»`, "false", "TestPassesOfAnEarlierLeader"},
+		{"passes with different tasks", `«slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks)»`, "false", "TestPassesOfAnEarlierLeader"},
 	}},
 	{"master/state/listing.go", []safeguard{
 		{"a plan that does not fit its graph", `«err = p.Check(j.Graph)»`, skipped, "TestSubmitRefusesWhatIsTooLarge"},
