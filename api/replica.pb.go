@@ -2383,8 +2383,9 @@ type LogCommand_Note struct {
 	Job   string                 `protobuf:"bytes,1,opt,name=job,proto3" json:"job,omitempty"`
 	Text  string                 `protobuf:"bytes,2,opt,name=text,proto3" json:"text,omitempty"`
 	// The commands Cleaned and Raise are safe to lose. They travel as notes without a job, which masters before version 1.8 ignore.
-	Cleaned       string `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"` // a job
-	Version       uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`
+	Cleaned       string `protobuf:"bytes,3,opt,name=cleaned,proto3" json:"cleaned,omitempty"`                                // a job
+	Version       uint32 `protobuf:"varint,4,opt,name=version,proto3" json:"version,omitempty"`                               // at most 2
+	LaterVersion  uint32 `protobuf:"varint,5,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"` // one above 2. Masters of 1.8 must drop it: after a rollback, they would refuse to add their like
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2443,6 +2444,13 @@ func (x *LogCommand_Note) GetCleaned() string {
 func (x *LogCommand_Note) GetVersion() uint32 {
 	if x != nil {
 		return x.Version
+	}
+	return 0
+}
+
+func (x *LogCommand_Note) GetLaterVersion() uint32 {
+	if x != nil {
+		return x.LaterVersion
 	}
 	return 0
 }
@@ -2614,7 +2622,8 @@ func (x *LogCommand_RevokeToken) GetUser() string {
 type SnapshotRecord_Head struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Epoch         uint64                 `protobuf:"varint,1,opt,name=epoch,proto3" json:"epoch,omitempty"`
-	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"`
+	Version       uint32                 `protobuf:"varint,2,opt,name=version,proto3" json:"version,omitempty"` // as in a note
+	LaterVersion  uint32                 `protobuf:"varint,3,opt,name=later_version,json=laterVersion,proto3" json:"later_version,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2659,6 +2668,13 @@ func (x *SnapshotRecord_Head) GetEpoch() uint64 {
 func (x *SnapshotRecord_Head) GetVersion() uint32 {
 	if x != nil {
 		return x.Version
+	}
+	return 0
+}
+
+func (x *SnapshotRecord_Head) GetLaterVersion() uint32 {
+	if x != nil {
+		return x.LaterVersion
 	}
 	return 0
 }
@@ -4023,7 +4039,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xec!\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x92\"\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4141,12 +4157,13 @@ const file_replica_proto_rawDesc = "" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x12\n" +
 	"\x04rows\x18\x04 \x01(\x03R\x04rows\x12\x14\n" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12+\n" +
-	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a`\n" +
+	"\x05calls\x18\x06 \x01(\v2\x15.fletch.v1.CallCountsR\x05calls\x1a\x85\x01\n" +
 	"\x04Note\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12\x12\n" +
 	"\x04text\x18\x02 \x01(\tR\x04text\x12\x18\n" +
 	"\acleaned\x18\x03 \x01(\tR\acleaned\x12\x18\n" +
-	"\aversion\x18\x04 \x01(\rR\aversion\x1aS\n" +
+	"\aversion\x18\x04 \x01(\rR\aversion\x12#\n" +
+	"\rlater_version\x18\x05 \x01(\rR\flaterVersion\x1aS\n" +
 	"\x06Expire\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x127\n" +
 	"\arunning\x18\x02 \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x1aM\n" +
@@ -4195,7 +4212,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x05index\x18\x01 \x01(\x04R\x05index\x12\x12\n" +
 	"\x04term\x18\x02 \x01(\x04R\x04term\x12\x18\n" +
 	"\amembers\x18\x03 \x01(\fR\amembers\x12#\n" +
-	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\xf3%\n" +
+	"\rmembers_index\x18\x04 \x01(\x04R\fmembersIndex\"\x98&\n" +
 	"\x0eSnapshotRecord\x124\n" +
 	"\x04head\x18\x01 \x01(\v2\x1e.fletch.v1.SnapshotRecord.HeadH\x00R\x04head\x12:\n" +
 	"\x06worker\x18\x02 \x01(\v2 .fletch.v1.SnapshotRecord.WorkerH\x00R\x06worker\x127\n" +
@@ -4211,10 +4228,11 @@ const file_replica_proto_rawDesc = "" +
 	"\x10job_with_filters\x18\v \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0ejobWithFilters\x12K\n" +
 	"\x11job_with_protocol\x18\f \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\x0fjobWithProtocol\x12C\n" +
 	"\rjob_with_plan\x18\r \x01(\v2\x1d.fletch.v1.SnapshotRecord.JobH\x00R\vjobWithPlan\x121\n" +
-	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a6\n" +
+	"\x03end\x18\x0f \x01(\v2\x1d.fletch.v1.SnapshotRecord.EndH\x00R\x03end\x1a[\n" +
 	"\x04Head\x12\x14\n" +
 	"\x05epoch\x18\x01 \x01(\x04R\x05epoch\x12\x18\n" +
-	"\aversion\x18\x02 \x01(\rR\aversion\x1a\xab\x01\n" +
+	"\aversion\x18\x02 \x01(\rR\aversion\x12#\n" +
+	"\rlater_version\x18\x03 \x01(\rR\flaterVersion\x1a\xab\x01\n" +
 	"\x06Worker\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\tR\x02id\x12 \n" +
 	"\vincarnation\x18\x02 \x01(\tR\vincarnation\x12\x18\n" +

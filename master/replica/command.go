@@ -60,7 +60,9 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Cleaned:
 		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Cleaned: api.Text(c.Job)}}}, nil
 	case state.Raise:
-		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: &api.LogCommand_Note{Version: c.Version}}}, nil
+		note := &api.LogCommand_Note{}
+		note.Version, note.LaterVersion = versionFields(c.Version)
+		return &api.LogCommand{Command: &api.LogCommand_Note_{Note: note}}, nil
 	case state.Listed:
 		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing), Plan: api.JobPlanOf(c.Plan)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
@@ -185,13 +187,21 @@ func move(m *api.LogCommand_Move) state.Move {
 	return c
 }
 
+// versionFields returns the cluster's version as a master of 1.8 may know it, and as itself if it is a later one.
+func versionFields(version uint32) (known, later uint32) {
+	if version <= 2 {
+		return version, 0
+	}
+	return 2, version
+}
+
 // noted returns the command that a note carries.
 func noted(m *api.LogCommand_Note, at time.Time) state.Command {
 	switch {
 	case m.GetCleaned() != "":
 		return state.Cleaned{Job: m.GetCleaned()}
 	case m.GetVersion() > 0:
-		return state.Raise{Version: m.GetVersion()}
+		return state.Raise{Version: max(m.GetVersion(), m.GetLaterVersion())}
 	}
 	return state.Note{Job: m.GetJob(), Text: m.GetText(), At: at}
 }

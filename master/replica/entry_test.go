@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"reflect"
@@ -59,6 +60,7 @@ func commands() []state.Command {
 		state.Replan{Job: "b", Source: 3, Number: 1, Splits: []plan.Split{{Opaque: []string{"\xff", "{}"}, Bytes: 2}}, Reason: "it is gone", At: at},
 		state.Cleaned{Job: "b"},
 		state.Raise{Version: 2},
+		state.Raise{Version: 3},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},
 		state.Reseal{Job: "b", Sealed: [][]byte{{3}}},
 		planOf(submit),
@@ -307,5 +309,21 @@ func TestTasksAreCompact(t *testing.T) {
 	}
 	if payload, err := encodeCommand(planning.New().Next(o.Job, epoch)); err != nil || len(payload) < tasks || len(payload) > tasks+100 {
 		t.Errorf("%d tasks take %d bytes: %v", tasks, len(payload), err)
+	}
+}
+
+// TestEarlierMastersKeepTheirVersion checks what a master of 1.8 reads after a rollback. It adds no master with a lower version than that.
+func TestEarlierMastersKeepTheirVersion(t *testing.T) {
+	m, err := commandOf(state.Raise{Version: 3})
+	if err != nil {
+		t.Fatal(err)
+	}
+	snapshot, err := newFrameReader(bytes.NewReader(encodeSnapshot(t, fullState(t))))
+	if err != nil {
+		t.Fatal(err)
+	}
+	first, err := snapshot.next()
+	if logged, stored := m.GetNote().GetVersion(), first.GetHead().GetVersion(); err != nil || logged != 2 || stored != 2 {
+		t.Errorf("the log has version %d, and a snapshot %d: %v", logged, stored, err)
 	}
 }

@@ -136,10 +136,13 @@ func (r *Replica) takeSnapshot(ctx context.Context) bool {
 func (r *Replica) snapshotIfIdle(ctx context.Context) {
 	idle := false
 	r.Read(func(m *state.Machine) { idle = m.HasJobs() && len(m.Active()) == 0 })
-	if idle && r.failure.cause() == nil && r.machine.growth.grown() {
-		ctx, cancel := context.WithTimeout(ctx, r.config.WriteDeadline)
-		defer cancel()
-		r.takeSnapshot(ctx)
+	if !idle || r.failure.cause() != nil || !r.machine.growth.unsaved() {
+		return
+	}
+	ctx, cancel := context.WithTimeout(ctx, r.config.WriteDeadline)
+	defer cancel()
+	if r.takeSnapshot(ctx); ctx.Err() != nil {
+		r.config.Log.Warn("could not write a last snapshot in time", "limit", r.config.WriteDeadline)
 	}
 }
 

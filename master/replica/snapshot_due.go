@@ -45,11 +45,11 @@ func (g *growth) add(bytes int) {
 	g.signalLocked()
 }
 
-// grown reports whether an entry was applied since the last snapshot.
-func (g *growth) grown() bool {
+// unsaved reports whether the state may have changed since the last snapshot that was written.
+func (g *growth) unsaved() bool {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	return g.mu.entries > 0
+	return g.mu.entries > 0 || g.mu.failing
 }
 
 // compact asks for a snapshot that replaces the whole log, unless nothing was applied since the last one.

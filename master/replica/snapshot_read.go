@@ -52,7 +52,7 @@ func readSnapshot(from io.Reader) (*state.Machine, int64, error) {
 func (l *loader) add(record *api.SnapshotRecord) error {
 	switch m := record.GetRecord().(type) {
 	case *api.SnapshotRecord_Head_:
-		l.snapshot.Epoch, l.snapshot.Version = m.Head.GetEpoch(), m.Head.GetVersion()
+		l.snapshot.Epoch, l.snapshot.Version = m.Head.GetEpoch(), max(m.Head.GetVersion(), m.Head.GetLaterVersion())
 	case *api.SnapshotRecord_Worker_:
 		w := m.Worker
 		l.snapshot.Workers = append(l.snapshot.Workers, state.Worker{

@@ -21,7 +21,9 @@ func writeSnapshot(to io.Writer, s *state.Snapshot) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: &api.SnapshotRecord_Head{Epoch: s.Epoch, Version: s.Version}}}); err != nil {
+	head := &api.SnapshotRecord_Head{Epoch: s.Epoch}
+	head.Version, head.LaterVersion = versionFields(s.Version)
+	if err := w.write(&api.SnapshotRecord{Record: &api.SnapshotRecord_Head_{Head: head}}); err != nil {
 		return 0, err
 	}
 	for _, worker := range s.Workers {
