@@ -83,7 +83,7 @@ func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage
 		if err != nil {
 			return fault.WithClass(fault.Permanent, err)
 		}
-		reuse, known := planner.NewReuse(g, settled, rules.ID, nil), len(facts.Splits)
+		reuse, known := planner.NewReuse(assumeFit(g, settled), settled, "", nil), len(facts.Splits)
 		maps.DeleteFunc(facts.Splits, func(source int, splits []plan.Split) bool {
 			return g.Nodes[source].Connector != nil && splits[0].Recorded() &&
 				slices.ContainsFunc(settled, func(s plan.Stage) bool { return s.Root == source && !reuse.Skipped[s.ID] })
@@ -93,6 +93,18 @@ func (j *Job) planNeeded(ctx context.Context, g *plan.Graph, stages []plan.Stage
 			return nil
 		}
 	}
+}
+
+// assumeFit returns a copy of a graph whose seals fit these stages. The layout of a seal is that of the leader's rules, which may not be this build's.
+func assumeFit(g *plan.Graph, stages []plan.Stage) *plan.Graph {
+	out, earlier, reuse := *g, *g.Earlier, planner.NewReuse(g, stages, "", nil)
+	out.Earlier, earlier.Stored = &earlier, slices.Clone(earlier.Stored)
+	for _, s := range stages {
+		if stored := out.StoredOf(s.Root); s.Seals && stored != nil && stored.Seal != nil {
+			stored.Seal = &plan.Seal{Layout: reuse.Layout(s.Root), Origin: stored.Seal.Origin, Quarantine: stored.Seal.Quarantine}
+		}
+	}
+	return &out
 }
 
 // CheckTime returns the plan.ResumeError that List would return, if any. The job must have a checkpoint directory.

@@ -9,7 +9,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
+	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
+	"fletch/internal/plan/plantest"
 	"fletch/storage"
 )
 
@@ -91,5 +93,41 @@ func TestCommitNeedsTheConsumedFiles(t *testing.T) {
 	job.Files = func(string, *plan.Node) Sink { return commits{commit: func() error { return nil }} }
 	if err := job.Commit(t.Context(), nil, nil, Tries{}); err == nil || !strings.Contains(err.Error(), "lacks the list") {
 		t.Errorf("the commit returns %v", err)
+	}
+}
+
+// TestResumeTrustsTheLeadersLayout resumes from a checkpoint that a leader with other rules has planned. The database before it may be gone.
+func TestResumeTrustsTheLeadersLayout(t *testing.T) {
+	g, err := plantest.Parse("items 0 0 | checkpoint x | write out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.Nodes[0].Connector, g.Nodes[2].Connector = &plan.Connector{Name: "in"}, &plan.Connector{Name: "out"}
+	g.Checkpoints = &plan.Checkpoints{Dir: t.TempDir(), Resume: true}
+	plans := 0
+	steps := &exec.Connector{
+		Plan: func(context.Context) ([]plan.Split, error) {
+			plans++
+			return []plan.Split{{Opaque: []string{"all"}}}, nil
+		},
+		Release: func(context.Context, []plan.Split) error { return nil },
+	}
+	for _, id := range []string{"first", "second"} {
+		job := &Job{ID: id, Graph: g, Program: exec.Program{{Node: g.Nodes[0], Steps: steps}, {Node: g.Nodes[1]}, {Node: g.Nodes[2], Steps: steps}}}
+		listing, _, err := job.List(t.Context(), 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		listed := listing.Graph(g)
+		dir, err := checkpoint.Open(t.Context(), listed)
+		if err = errors.Join(err, job.Listed(listed).Begin(t.Context()), job.Close(time.Hour)); err != nil {
+			t.Fatal(err)
+		}
+		if err := dir.Seal(t.Context(), listed.StoredOf(1).ID, plan.Seal{Layout: "of other rules", Origin: id}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if plans != 1 {
+		t.Errorf("the source was planned %d times", plans)
 	}
 }
