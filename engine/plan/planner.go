@@ -19,7 +19,7 @@ func Settle(g *Graph, stages []Stage, facts Facts) ([]Stage, error) {
 
 // Next returns the tasks of the settled stages that can be planned now, and the stages to skip.
 func Next(g *Graph, stages []Stage, facts Facts) (tasks []Task, skip []int, err error) {
-	p := frozen.Describe(g, stages, facts, false)
+	p := frozen.Describe(g, stages, Facts{}, false) // task rules need no facts
 	divisions, skip, err := frozen.Rules().Next(g, p.Stages, facts)
 	if err != nil {
 		return nil, nil, err

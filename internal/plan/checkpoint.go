@@ -47,8 +47,8 @@ type Stored struct {
 
 // Seal lists the pieces of a complete checkpoint.
 type Seal struct {
-	Layout string `json:"layout"` // see Reuse.Layout
-	// Origin is equal for checkpoints that have certainly read the same results of volatile stages: see Reuse.
+	Layout string `json:"layout"` // see planner.Reuse.Layout
+	// Origin is equal for checkpoints that have certainly read the same results of volatile stages: see planner.Reuse.
 	Origin string `json:"origin"`
 	Pieces []Part `json:"pieces"` // in the order of their partitions
 	// Quarantine are the files with the records that the stages before the checkpoint have quarantined.

@@ -121,7 +121,7 @@ type Shuffle struct {
 	Ordered      bool         `json:"ordered,omitempty"`    // keys come out in increasing order
 	// Thin marks a sampled exchange: one that needs only a sample of its input. The stages that write it have Stage.Sampled set.
 	Thin bool `json:"thin,omitempty"`
-	// Optional marks an exchange that only keeps its input, so that several stages can read it. No node names it as an input. If Settle
+	// Optional marks an exchange that only keeps its input, so that several stages can read it. No node names it as an input. If the planner
 	// uses it, the stages rooted at it feed the nodes that have the same input.
 	Optional bool `json:"optional,omitempty"`
 }

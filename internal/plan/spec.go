@@ -76,7 +76,7 @@ const (
 )
 
 // ReadsSource reports whether tasks read splits or items, and not partitions.
-func (k RuleKind) ReadsSource() bool { return k <= EqualItems }
+func (k RuleKind) ReadsSource() bool { return k == EachSplit || k == SampledSplits || k == EqualItems }
 
 // Sampling says how much of a split or a piece is a sample: Runs evenly spread runs of RunBytes, or everything if that is at most WholeBytes.
 type Sampling struct {

@@ -32,6 +32,7 @@ type Split struct {
 // source that it does not expect to read. If it has to, the source is planned again.
 func (s *Split) Recorded() bool { return s.Count > 0 && len(s.Opaque) == 0 }
 
+// These are no rules of the planner, and must not change: masters derive the stages of legacy jobs from them, and programs rely on them in Diff.
 const (
 	minSplitBytes = 1 << 20
 	maxSplitBytes = 64 << 20
@@ -58,7 +59,7 @@ func ItemSplits(in Input) []Split {
 	return splits
 }
 
-// CountItemSplits returns the number of ItemSplits. It is no rule of the planner, because programs rely on it: see Diff.
+// CountItemSplits returns the number of ItemSplits.
 func CountItemSplits(in *Input) int64 {
 	n := in.Items
 	if in.ItemBytes > 0 {

@@ -25,7 +25,7 @@ type Task struct {
 
 // Orders is what an attempt has to know about the state of its job's loops and checkpoints.
 type Orders struct {
-	// Omit are the stage's outputs that nothing needs: see Reuse.
+	// Omit are the stage's outputs that nothing needs: see planner.Reuse.
 	Omit []int
 	// Stored says that the root is read from Pieces, not from blocks. Part.Partition is the root's partition.
 	Stored bool
@@ -90,7 +90,8 @@ type ShuffleOutput struct {
 	Bytes []int64 `json:"bytes"`
 }
 
-// pieceRuns is the number of runs of rows in the sample of a piece.
+// pieceRuns is the number of runs of rows in the sample of a piece. It decides the ranges of a sort, which later checkpoints may hold. A program
+// that changes it must not resume from their pieces.
 const pieceRuns = 8
 
 // SampleRows returns the runs of rows [from, to) that a task reads of a piece with that many rows. They depend on nothing else.

@@ -87,23 +87,25 @@ func (r *Rules) groupBytes(g *plan.Graph, s *plan.Stage) int64 {
 	return max(group, r.GroupBytes)
 }
 
-// alignPasses gives the same tasks to all stages that read the whole of one root. A record that a task has quarantined is left out by
-// the task with the same index in the other passes. The largest group keeps the size of files, and the fewest partitions the limit of parts.
+// alignPasses gives the same tasks to all passes over one root. A record that a task has quarantined is left out by the task with the same index
+// in the other passes. The largest group keeps the size of files, and the fewest partitions the limit of parts.
 func alignPasses(stages []plan.Spec) {
-	shared := map[int]plan.TaskRule{} // by root
-	grouped := func(s *plan.Spec) bool { return s.Rule.Kind == plan.GroupedPartitions && !s.Sampled }
+	byRoot := map[int][]*plan.Spec{}
 	for i := range stages {
-		if s := &stages[i]; grouped(s) {
-			rule := s.Rule
-			if other, ok := shared[s.Root]; ok {
-				rule.GroupBytes, rule.GroupPartitions = max(rule.GroupBytes, other.GroupBytes), min(rule.GroupPartitions, other.GroupPartitions)
-			}
-			shared[s.Root] = rule
+		if s := &stages[i]; s.Rule.Kind == plan.GroupedPartitions && !s.Sampled {
+			byRoot[s.Root] = append(byRoot[s.Root], s)
 		}
 	}
-	for i := range stages {
-		if s := &stages[i]; grouped(s) {
-			s.Rule = shared[s.Root]
+	for _, readers := range byRoot {
+		if all(readers, func(s *plan.Spec) bool { return s.Pass == 0 }) {
+			continue // they are variants of a join, of which one runs
+		}
+		rule := readers[0].Rule
+		for _, s := range readers {
+			rule.GroupBytes, rule.GroupPartitions = max(rule.GroupBytes, s.Rule.GroupBytes), min(rule.GroupPartitions, s.Rule.GroupPartitions)
+		}
+		for _, s := range readers {
+			s.Rule = rule
 		}
 	}
 }

@@ -2,8 +2,8 @@ package planner
 
 import "fletch/internal/plan"
 
-// Rules are the numbers by which the planner decides. None depends on the cores, so a job has the same plan on every machine. The zero
-// value of a new field must select the earlier behaviour.
+// Rules are the numbers by which the planner decides. None depends on the cores, so a job has the same plan on every machine. Sizes and counts
+// must be positive, unless they are upper limits. The zero value of a new field must select the earlier behaviour.
 type Rules struct {
 	// ID tells these rules from others in the layout of checkpoints: see Reuse.Layout. It is empty for those of version 1.8.
 	ID string

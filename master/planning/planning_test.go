@@ -115,15 +115,17 @@ func TestRulesByProgram(t *testing.T) {
 // TestCheckpointNamesItsRules resumes a sort in a build that takes another sample. The stages are the same, but the ranges are not.
 func TestCheckpointNamesItsRules(t *testing.T) {
 	const job = "in = read a\nbounds = in | shuffle one sample\nin | shuffle range with bounds | checkpoint x | write out"
-	first, second := New(), New()
+	first, second, otherDisplay := New(), New(), New()
 	first.Rules.Sampling.Runs++
+	otherDisplay.Rules.Sampling.Runs++
+	otherDisplay.Rules.SkewBytes++
 	second.Rules.Sampling.Runs += 2
 	c := submission(t, job, files(4, 10<<20))
 	c.Graph.Checkpoints, c.Graph.Earlier = &plan.Checkpoints{Dir: "c"}, &plan.Earlier{Stored: []plan.Stored{{Node: 3}}}
 	j := apply(t, state.New(), first.Submit(c))
 	told := j.Order(plan.Task{}).Orders.RulesID
 	c.Graph.Earlier.Stored[0].Seal = &plan.Seal{Layout: planner.NewReuse(c.Graph, j.Executed(), told, nil).Layout(3)} // as its executor writes it
-	for p, want := range map[*Planner]bool{first: true, second: false, New(): false} {
+	for p, want := range map[*Planner]bool{first: true, otherDisplay: true, second: false, New(): false} {
 		if j := apply(t, state.New(), p.Submit(c)); j.Stages[0].Skipped != want {
 			t.Errorf("with %d runs in a sample, the checkpoint is used: %t", p.Rules.Sampling.Runs, !want)
 		}
@@ -163,5 +165,15 @@ func TestCheck(t *testing.T) {
 		if err := small.Check(submission(t, job, nil).Graph); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v, want %q", job, err, want)
 		}
+	}
+}
+
+// TestQuarantineKeepsTheTasksOfOnePass has two variants of a join read one shuffle. Only the one that writes large files has large tasks.
+func TestQuarantineKeepsTheTasksOfOnePass(t *testing.T) {
+	c := submission(t, "a = read a | shuffle hash | Map | shuffle hash\nb = items 1 1 | shuffle hash\nlookup a b | write out 128M", files(8, 128<<20))
+	want := New().Submit(c).(state.Submit).Plan
+	c.Settings.MaxFailedRecords = 1
+	if have := New().Submit(c).(state.Submit).Plan; !reflect.DeepEqual(have, want) {
+		t.Errorf("the plan is\n%+v\nand without a quarantine\n%+v", have, want)
 	}
 }

@@ -67,10 +67,18 @@ func Rules() planner.Rules {
 // pieces that other rules have divided differently.
 func For(g *plan.Graph, build planner.Rules) *planner.Rules {
 	old := frozen.Rules()
-	if g.PlanVersion == 0 || build == *old {
+	if g.PlanVersion == 0 {
 		return old
 	}
-	sum := sha256.Sum256(fmt.Appendf(nil, "%+v", build))
-	build.ID = hex.EncodeToString(sum[:8])
+	if own := placement(build); own != placement(*old) {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%+v", own))
+		build.ID = hex.EncodeToString(sum[:8])
+	}
 	return &build
+}
+
+// placement returns the rules without those that can't affect which task gets a record.
+func placement(r planner.Rules) planner.Rules {
+	r.SkewBytes, r.SkewTimes, r.MaxTasks = 0, 0, 0
+	return r
 }

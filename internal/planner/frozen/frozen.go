@@ -26,7 +26,8 @@ func Rules() *planner.Rules {
 	}
 }
 
-// Plan returns the plan that a master of 1.8 derives when a job is submitted or listed.
+// Plan returns the plan that a master of 1.8 derives when a job is submitted or listed. If the job quarantines records, its passes get
+// the same task rule, which 1.8 lacks. That does not affect the state, because the log has all tasks.
 func Plan(g *plan.Graph, facts plan.Facts, quarantines bool) (*plan.Plan, error) {
 	return Rules().Plan(planner.Job{Graph: g, Facts: facts, Quarantines: quarantines})
 }

@@ -64,6 +64,7 @@ func decide(t *testing.T, out *json.Encoder, j *job) {
 	if write(stages, err != nil); err != nil {
 		return
 	}
+	write(plan.Sampled(facts.Splits[0]))
 	j.store(stages)
 	reuse := plan.NewReuse(g, stages, j.damaged)
 	write(slices.Sorted(maps.Keys(reuse.Used)), reuse.Skipped, reuse.Omitted, g.CheckListed(stages) != nil)
@@ -84,7 +85,7 @@ func decide(t *testing.T, out *json.Encoder, j *job) {
 		for _, task := range tasks {
 			s := &stages[task.Stage]
 			if facts.Tasks[s.ID]++; task.Index == 0 {
-				write(plan.Skewed(g, s, facts))
+				write(plan.Skewed(g, s, facts), task.SampleRows(1000))
 				j.complete(s, &facts)
 			}
 		}
@@ -105,12 +106,18 @@ func newJob(seed uint64) *job {
 	j := &job{Rand: rand.New(rand.NewPCG(seed, 1)), graph: &plan.Graph{Job: "random"}}
 	j.facts = plan.Facts{Splits: map[int][]plan.Split{}, Partitions: max(j.IntN(400)-300, 0), OneWayToSinks: j.IntN(8) == 0}
 	j.source()
-	for range j.IntN(10) {
-		operators := []func(){j.source, j.narrow, j.shuffle, j.join, j.join, j.broadcast, j.sort, j.call, j.checkpoint, j.loop}
+	operators, n := []func(){j.source, j.narrow, j.shuffle, j.total, j.join, j.join, j.broadcast, j.sort, j.call, j.checkpoint, j.loop}, j.IntN(10)
+	switch {
+	case seed%1000 == 0: // more joins than get a second way
+		operators, n = []func(){j.separateJoin}, 300
+	case seed%40 == 0: // more ways than a join may add
+		operators, n = []func(){j.chainedJoin}, 16
+	}
+	for range n {
 		operators[j.IntN(len(operators))]()
 	}
 	for i := range 1 + j.IntN(2) {
-		to := &plan.Location{Path: fmt.Sprint("out", i), FileBytes: j.size(30) * int64(j.IntN(2))}
+		to := &plan.Location{Path: fmt.Sprint("out", i), FileBytes: j.size(30) * int64(j.IntN(2)), By: []string{"day"}[:j.IntN(4)/3]}
 		j.add(plan.Node{Kind: plan.Sink, Sink: to}, j.usable[max(len(j.usable)-1-i, 0)])
 	}
 	return j
@@ -140,7 +147,10 @@ func (j *job) source() {
 	id := j.add(plan.Node{Source: &plan.Input{}})
 	switch n, kind := j.node(id), j.IntN(6); kind {
 	case 0:
-		n.Source.Items, n.Source.ItemBytes = j.size(24), 1+j.size(8)
+		n.Source.Items, n.Source.ItemBytes = j.size(8), j.size(36)*int64(j.IntN(4))
+		if j.IntN(50) == 0 {
+			n.Source.Items = j.Int64N(20_000)
+		}
 	case 1:
 		n.Connector, j.facts.Splits[id] = &plan.Connector{Name: "table"}, j.connectorSplits()
 	default:
@@ -186,6 +196,26 @@ func (j *job) join() {
 	sides := [][]int{nil, {0}, {1}, {0, 1}, {0, 1}}
 	n := plan.Node{Kind: plan.Join, Order: plan.LosesOrder, Lookup: sides[j.IntN(5)], Filtered: sides[j.IntN(5)]}
 	j.use(j.add(n, j.exchange(plan.Shuffle{}, left), j.exchange(plan.Shuffle{}, right)))
+}
+
+// chainedJoin joins the latest dataset with a small one.
+func (j *job) chainedJoin() {
+	large, small := j.usable[len(j.usable)-1], j.add(plan.Node{Source: &plan.Input{Items: 1, ItemBytes: j.size(14)}})
+	n := plan.Node{Kind: plan.Join, Lookup: []int{0, 1}, Filtered: []int{0, 1}}
+	j.use(j.add(n, j.exchange(plan.Shuffle{}, large), j.exchange(plan.Shuffle{}, small)))
+	if j.IntN(2) == 0 { // a union multiplies the ways
+		j.source()
+		j.use(j.add(plan.Node{Kind: plan.Narrow}, slices.Clone(j.usable[len(j.usable)-2:])...))
+	}
+}
+
+func (j *job) separateJoin() {
+	j.chainedJoin()
+	j.use(j.exchange(plan.Shuffle{Partitions: 1}, j.usable[len(j.usable)-1]))
+}
+
+func (j *job) total() {
+	j.use(j.exchange(plan.Shuffle{Partitioning: plan.ByNothing, Combine: true}, j.input()))
 }
 
 func (j *job) broadcast() {
