@@ -71,8 +71,8 @@ fmt: ## Format the code
 
 lint: ## Check formatting, the linters' rules and that go.mod is tidy
 	for module in $(MODULES); do (cd $$module && $(LINTER) run && go mod tidy -diff); done
-	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state master/schedule master/lead test/sim || \
-		{ echo 'state, schedule, lead and the simulator start no goroutines'; exit 1; }
+	! grep -rnE '^\s*go (func\b|[[:alnum:]_.]+\()' --include='*.go' --exclude='*_test.go' master/state master/planning master/schedule master/lead test/sim || \
+		{ echo 'state, planning, schedule, lead and the simulator start no goroutines'; exit 1; }
 
 # Randomized tests get a fixed seed, so that they fail only because of a change.
 test test-integration test-peers test-browser test-bench race race-cluster race-services safeguards: export RAPID_SEED ?= 1
