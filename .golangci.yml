@@ -309,12 +309,14 @@ linters:
     errorlint:
       errorf-multi: true
 
-    # The clock, for the packages that take time as an argument (see exclusions).
+    # The clock, for the packages that take time as an argument; the operators of a graph, for the state and the scheduler (see exclusions).
     forbidigo:
       analyze-types: true
       forbid:
         - pattern: ^time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)$
           msg: time arrives as an argument
+        - pattern: ^plan\.(Graph\.\w+|Node\b.*|Stage\.(Inputs|Reads|MakesCalls|Without))$
+          msg: the plan describes the stages
 
     gocritic:
       disabled-checks:
@@ -365,6 +367,15 @@ linters:
         source: defer .*\.Close\(\)
       - linters: [forbidigo]
         path-except: ^(master/(state|schedule|lead|planning)|test/sim)/
+      - linters: [forbidigo]
+        text: the plan describes the stages
+        path-except: ^master/(state|schedule)/
+      - linters: [forbidigo]
+        text: the plan describes the stages
+        path: ^master/state/legacy\.go$
+      # These are the job's name, its settings, and what was found in its checkpoint directory.
+      - linters: [forbidigo]
+        text: "`(j\\.Graph|l\\.job\\.Graph|g)\\.(Job|Checkpoints|Earlier|StoredOf)`"
       - linters: [forbidigo]
         path: _test\.go$
       # A test drops what it doesn't look at, and compares errors that nothing wraps.

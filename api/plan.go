@@ -7,8 +7,8 @@ import (
 	"fletch/internal/plan"
 )
 
-// ErrUnknownRule means that a later version has planned a stage.
-var ErrUnknownRule = errors.New("its task rule is unknown, perhaps because a newer version of fletch has written it: run the newer version")
+// errUnknownStage means that a later version has planned a stage.
+var errUnknownStage = errors.New("its task rule or the kind of an output is unknown, perhaps because a newer version of fletch has written it: run the newer version")
 
 // JobPlanOf returns the message for a plan, or nil.
 func JobPlanOf(p *plan.Plan) *JobPlan {
@@ -18,6 +18,9 @@ func JobPlanOf(p *plan.Plan) *JobPlan {
 	m := &JobPlan{RulesId: p.RulesID}
 	for i := range p.Stages {
 		m.Stages, m.Specs = append(m.Stages, StageOf(&p.Stages[i].Stage)), append(m.Specs, StageSpecOf(&p.Stages[i]))
+	}
+	for _, l := range p.Loops {
+		m.Loops = append(m.Loops, &LoopSpec{Loop: &Loop{Rounds: narrow(l.Rounds), Next: narrow(l.Next), Done: narrow(l.Done)}, Head: narrow(l.Head), Name: Text(l.Name)})
 	}
 	for _, note := range p.Notes {
 		m.Notes = append(m.Notes, Text(note))
@@ -43,13 +46,20 @@ func (m *JobPlan) Plan() (*plan.Plan, error) {
 			return nil, err
 		}
 	}
-	return p, nil
+	c := &checker{message: "JobPlan"}
+	for _, l := range m.GetLoops() {
+		loop := plan.Loop{Rounds: c.number(l.GetLoop().GetRounds()), Next: c.index("a loop's end", l.GetLoop().GetNext(), maxNodes), Done: c.index("a loop's end", l.GetLoop().GetDone(), maxNodes)}
+		p.Loops = append(p.Loops, plan.LoopSpec{Loop: loop, Head: c.index("a loop's head", l.GetHead(), maxNodes), Name: l.GetName()})
+	}
+	return p, c.err
 }
 
 // StageSpecOf returns the message for what masters know of a stage besides its plan.Stage.
 func StageSpecOf(s *plan.Spec) *StageSpec {
 	r := &s.Rule
-	return &StageSpec{
+	m := &StageSpec{
+		Inputs: narrowAll(s.Inputs), Connector: []byte(s.Connector), OmitEmpty: s.OmitEmpty,
+		Policy: &Policy{Slotless: s.Policy.Slotless, SingleAttempts: s.Policy.SingleAttempts, Costly: s.Policy.Costly, Patience: narrow(s.Policy.Patience)},
 		Rule: &TaskRule{
 			Kind: uint32(r.Kind), Tasks: narrow(r.Tasks), Items: r.Items, ItemBytes: r.ItemBytes, GroupBytes: r.GroupBytes, GroupPartitions: narrow(r.GroupPartitions),
 			SampleRuns: narrow(r.Sampling.Runs), SampleRunBytes: r.Sampling.RunBytes, SampleWholeBytes: r.Sampling.WholeBytes,
@@ -57,6 +67,13 @@ func StageSpecOf(s *plan.Spec) *StageSpec {
 		LookupBytes: s.Lookup.Bytes, LookupBlocks: narrow(s.Lookup.Blocks), InputBytes: s.InputBytes,
 		Unneeded: s.Reuse.Unneeded, Omit: narrowAll(s.Reuse.Omit), Stored: s.Reuse.Stored, Upstream: narrowAll(s.Reuse.Upstream), Volatile: s.Reuse.Volatile,
 	}
+	for _, kind := range s.Writes {
+		m.Writes = append(m.Writes, uint32(kind))
+	}
+	for _, l := range s.Policy.Limits {
+		m.Policy.Limits = append(m.Policy.Limits, &Policy_Limit{Node: narrow(l.Node), Attempts: narrow(l.Attempts)})
+	}
+	return m
 }
 
 // Plan returns a stage with what a message says about it.
@@ -64,6 +81,10 @@ func (m *StageSpec) Plan(stage *plan.Stage) (plan.Spec, error) {
 	c := &checker{message: "StageSpec"}
 	s := plan.Spec{
 		Stage:      *stage,
+		Inputs:     c.nodes("inputs", m.GetInputs()),
+		Connector:  string(m.GetConnector()),
+		OmitEmpty:  m.GetOmitEmpty(),
+		Policy:     c.policy(m.GetPolicy()),
 		Rule:       c.taskRule(m.GetRule()),
 		Lookup:     plan.LookupLimits{Bytes: c.size("a lookup's bytes", m.GetLookupBytes()), Blocks: c.index("a lookup's blocks", m.GetLookupBlocks(), math.MaxInt32)},
 		InputBytes: c.size("its input", m.GetInputBytes()),
@@ -72,12 +93,26 @@ func (m *StageSpec) Plan(stage *plan.Stage) (plan.Spec, error) {
 			Upstream: c.nodes("stages upstream", m.GetUpstream()), Volatile: m.GetVolatile(),
 		},
 	}
+	for _, kind := range m.GetWrites() {
+		if kind < uint32(plan.Blocks) || kind > uint32(plan.Receipts) {
+			c.keep(errUnknownStage)
+		}
+		s.Writes = append(s.Writes, plan.OutputKind(kind))
+	}
 	return s, c.err
+}
+
+func (c *checker) policy(m *Policy) plan.Policy {
+	p := plan.Policy{Slotless: m.GetSlotless(), SingleAttempts: m.GetSingleAttempts(), Costly: m.GetCostly(), Patience: c.number(m.GetPatience())}
+	for _, l := range m.GetLimits() {
+		p.Limits = append(p.Limits, plan.Limit{Node: c.index("a connector", l.GetNode(), maxNodes), Attempts: c.number(l.GetAttempts())})
+	}
+	return p
 }
 
 func (c *checker) taskRule(m *TaskRule) plan.TaskRule {
 	if kind := m.GetKind(); kind < uint32(plan.EachSplit) || kind > uint32(plan.SampledPieces) {
-		c.keep(ErrUnknownRule)
+		c.keep(errUnknownStage)
 	}
 	return plan.TaskRule{
 		Kind: plan.RuleKind(m.GetKind()), Tasks: c.index("its tasks", m.GetTasks(), maxTasks+1),

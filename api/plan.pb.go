@@ -29,6 +29,7 @@ type JobPlan struct {
 	Specs         []*StageSpec           `protobuf:"bytes,2,rep,name=specs,proto3" json:"specs,omitempty"` // by stage
 	Notes         []string               `protobuf:"bytes,3,rep,name=notes,proto3" json:"notes,omitempty"`
 	RulesId       string                 `protobuf:"bytes,4,opt,name=rules_id,json=rulesId,proto3" json:"rules_id,omitempty"`
+	Loops         []*LoopSpec            `protobuf:"bytes,5,rep,name=loops,proto3" json:"loops,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -91,6 +92,73 @@ func (x *JobPlan) GetRulesId() string {
 	return ""
 }
 
+func (x *JobPlan) GetLoops() []*LoopSpec {
+	if x != nil {
+		return x.Loops
+	}
+	return nil
+}
+
+type LoopSpec struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Loop          *Loop                  `protobuf:"bytes,1,opt,name=loop,proto3" json:"loop,omitempty"`
+	Head          int32                  `protobuf:"varint,2,opt,name=head,proto3" json:"head,omitempty"`
+	Name          string                 `protobuf:"bytes,3,opt,name=name,proto3" json:"name,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *LoopSpec) Reset() {
+	*x = LoopSpec{}
+	mi := &file_plan_proto_msgTypes[1]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *LoopSpec) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*LoopSpec) ProtoMessage() {}
+
+func (x *LoopSpec) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[1]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use LoopSpec.ProtoReflect.Descriptor instead.
+func (*LoopSpec) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{1}
+}
+
+func (x *LoopSpec) GetLoop() *Loop {
+	if x != nil {
+		return x.Loop
+	}
+	return nil
+}
+
+func (x *LoopSpec) GetHead() int32 {
+	if x != nil {
+		return x.Head
+	}
+	return 0
+}
+
+func (x *LoopSpec) GetName() string {
+	if x != nil {
+		return x.Name
+	}
+	return ""
+}
+
 // StageSpec is plan.Spec without its Stage.
 type StageSpec struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -103,13 +171,18 @@ type StageSpec struct {
 	Stored        bool                   `protobuf:"varint,7,opt,name=stored,proto3" json:"stored,omitempty"`
 	Upstream      []int32                `protobuf:"varint,8,rep,packed,name=upstream,proto3" json:"upstream,omitempty"`
 	Volatile      bool                   `protobuf:"varint,9,opt,name=volatile,proto3" json:"volatile,omitempty"`
+	Inputs        []int32                `protobuf:"varint,10,rep,packed,name=inputs,proto3" json:"inputs,omitempty"`
+	Connector     []byte                 `protobuf:"bytes,11,opt,name=connector,proto3" json:"connector,omitempty"`
+	Writes        []uint32               `protobuf:"varint,12,rep,packed,name=writes,proto3" json:"writes,omitempty"` // plan.OutputKind
+	OmitEmpty     bool                   `protobuf:"varint,13,opt,name=omit_empty,json=omitEmpty,proto3" json:"omit_empty,omitempty"`
+	Policy        *Policy                `protobuf:"bytes,14,opt,name=policy,proto3" json:"policy,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *StageSpec) Reset() {
 	*x = StageSpec{}
-	mi := &file_plan_proto_msgTypes[1]
+	mi := &file_plan_proto_msgTypes[2]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -121,7 +194,7 @@ func (x *StageSpec) String() string {
 func (*StageSpec) ProtoMessage() {}
 
 func (x *StageSpec) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[1]
+	mi := &file_plan_proto_msgTypes[2]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -134,7 +207,7 @@ func (x *StageSpec) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StageSpec.ProtoReflect.Descriptor instead.
 func (*StageSpec) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{1}
+	return file_plan_proto_rawDescGZIP(), []int{2}
 }
 
 func (x *StageSpec) GetRule() *TaskRule {
@@ -200,6 +273,117 @@ func (x *StageSpec) GetVolatile() bool {
 	return false
 }
 
+func (x *StageSpec) GetInputs() []int32 {
+	if x != nil {
+		return x.Inputs
+	}
+	return nil
+}
+
+func (x *StageSpec) GetConnector() []byte {
+	if x != nil {
+		return x.Connector
+	}
+	return nil
+}
+
+func (x *StageSpec) GetWrites() []uint32 {
+	if x != nil {
+		return x.Writes
+	}
+	return nil
+}
+
+func (x *StageSpec) GetOmitEmpty() bool {
+	if x != nil {
+		return x.OmitEmpty
+	}
+	return false
+}
+
+func (x *StageSpec) GetPolicy() *Policy {
+	if x != nil {
+		return x.Policy
+	}
+	return nil
+}
+
+type Policy struct {
+	state          protoimpl.MessageState `protogen:"open.v1"`
+	Slotless       bool                   `protobuf:"varint,1,opt,name=slotless,proto3" json:"slotless,omitempty"`
+	SingleAttempts bool                   `protobuf:"varint,2,opt,name=single_attempts,json=singleAttempts,proto3" json:"single_attempts,omitempty"`
+	Costly         bool                   `protobuf:"varint,3,opt,name=costly,proto3" json:"costly,omitempty"`
+	Patience       int32                  `protobuf:"varint,4,opt,name=patience,proto3" json:"patience,omitempty"`
+	Limits         []*Policy_Limit        `protobuf:"bytes,5,rep,name=limits,proto3" json:"limits,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
+}
+
+func (x *Policy) Reset() {
+	*x = Policy{}
+	mi := &file_plan_proto_msgTypes[3]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Policy) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Policy) ProtoMessage() {}
+
+func (x *Policy) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[3]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Policy.ProtoReflect.Descriptor instead.
+func (*Policy) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{3}
+}
+
+func (x *Policy) GetSlotless() bool {
+	if x != nil {
+		return x.Slotless
+	}
+	return false
+}
+
+func (x *Policy) GetSingleAttempts() bool {
+	if x != nil {
+		return x.SingleAttempts
+	}
+	return false
+}
+
+func (x *Policy) GetCostly() bool {
+	if x != nil {
+		return x.Costly
+	}
+	return false
+}
+
+func (x *Policy) GetPatience() int32 {
+	if x != nil {
+		return x.Patience
+	}
+	return 0
+}
+
+func (x *Policy) GetLimits() []*Policy_Limit {
+	if x != nil {
+		return x.Limits
+	}
+	return nil
+}
+
 type TaskRule struct {
 	state            protoimpl.MessageState `protogen:"open.v1"`
 	Kind             uint32                 `protobuf:"varint,1,opt,name=kind,proto3" json:"kind,omitempty"` // plan.RuleKind
@@ -217,7 +401,7 @@ type TaskRule struct {
 
 func (x *TaskRule) Reset() {
 	*x = TaskRule{}
-	mi := &file_plan_proto_msgTypes[2]
+	mi := &file_plan_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -229,7 +413,7 @@ func (x *TaskRule) String() string {
 func (*TaskRule) ProtoMessage() {}
 
 func (x *TaskRule) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[2]
+	mi := &file_plan_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -242,7 +426,7 @@ func (x *TaskRule) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use TaskRule.ProtoReflect.Descriptor instead.
 func (*TaskRule) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{2}
+	return file_plan_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *TaskRule) GetKind() uint32 {
@@ -324,7 +508,7 @@ type Division struct {
 
 func (x *Division) Reset() {
 	*x = Division{}
-	mi := &file_plan_proto_msgTypes[3]
+	mi := &file_plan_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -336,7 +520,7 @@ func (x *Division) String() string {
 func (*Division) ProtoMessage() {}
 
 func (x *Division) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[3]
+	mi := &file_plan_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -349,7 +533,7 @@ func (x *Division) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division.ProtoReflect.Descriptor instead.
 func (*Division) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{3}
+	return file_plan_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *Division) GetStage() int32 {
@@ -401,6 +585,58 @@ func (x *Division) GetSkew() *Skew {
 	return nil
 }
 
+type Policy_Limit struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
+	Attempts      int32                  `protobuf:"varint,2,opt,name=attempts,proto3" json:"attempts,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Policy_Limit) Reset() {
+	*x = Policy_Limit{}
+	mi := &file_plan_proto_msgTypes[6]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Policy_Limit) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Policy_Limit) ProtoMessage() {}
+
+func (x *Policy_Limit) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[6]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Policy_Limit.ProtoReflect.Descriptor instead.
+func (*Policy_Limit) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{3, 0}
+}
+
+func (x *Policy_Limit) GetNode() int32 {
+	if x != nil {
+		return x.Node
+	}
+	return 0
+}
+
+func (x *Policy_Limit) GetAttempts() int32 {
+	if x != nil {
+		return x.Attempts
+	}
+	return 0
+}
+
 type Division_Sample struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Task  int32                  `protobuf:"varint,1,opt,name=task,proto3" json:"task,omitempty"`
@@ -416,7 +652,7 @@ type Division_Sample struct {
 
 func (x *Division_Sample) Reset() {
 	*x = Division_Sample{}
-	mi := &file_plan_proto_msgTypes[4]
+	mi := &file_plan_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -428,7 +664,7 @@ func (x *Division_Sample) String() string {
 func (*Division_Sample) ProtoMessage() {}
 
 func (x *Division_Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[4]
+	mi := &file_plan_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -441,7 +677,7 @@ func (x *Division_Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division_Sample.ProtoReflect.Descriptor instead.
 func (*Division_Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{3, 0}
+	return file_plan_proto_rawDescGZIP(), []int{5, 0}
 }
 
 func (x *Division_Sample) GetTask() int32 {
@@ -491,12 +727,17 @@ var File_plan_proto protoreflect.FileDescriptor
 const file_plan_proto_rawDesc = "" +
 	"\n" +
 	"\n" +
-	"plan.proto\x12\tfletch.v1\x1a\vgraph.proto\"\x90\x01\n" +
+	"plan.proto\x12\tfletch.v1\x1a\vgraph.proto\"\xbb\x01\n" +
 	"\aJobPlan\x12(\n" +
 	"\x06stages\x18\x01 \x03(\v2\x10.fletch.v1.StageR\x06stages\x12*\n" +
 	"\x05specs\x18\x02 \x03(\v2\x14.fletch.v1.StageSpecR\x05specs\x12\x14\n" +
 	"\x05notes\x18\x03 \x03(\tR\x05notes\x12\x19\n" +
-	"\brules_id\x18\x04 \x01(\tR\arulesId\"\x9d\x02\n" +
+	"\brules_id\x18\x04 \x01(\tR\arulesId\x12)\n" +
+	"\x05loops\x18\x05 \x03(\v2\x13.fletch.v1.LoopSpecR\x05loops\"W\n" +
+	"\bLoopSpec\x12#\n" +
+	"\x04loop\x18\x01 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\x12\x12\n" +
+	"\x04head\x18\x02 \x01(\x05R\x04head\x12\x12\n" +
+	"\x04name\x18\x03 \x01(\tR\x04name\"\xb5\x03\n" +
 	"\tStageSpec\x12'\n" +
 	"\x04rule\x18\x01 \x01(\v2\x13.fletch.v1.TaskRuleR\x04rule\x12!\n" +
 	"\flookup_bytes\x18\x02 \x01(\x03R\vlookupBytes\x12#\n" +
@@ -507,7 +748,23 @@ const file_plan_proto_rawDesc = "" +
 	"\x04omit\x18\x06 \x03(\x05R\x04omit\x12\x16\n" +
 	"\x06stored\x18\a \x01(\bR\x06stored\x12\x1a\n" +
 	"\bupstream\x18\b \x03(\x05R\bupstream\x12\x1a\n" +
-	"\bvolatile\x18\t \x01(\bR\bvolatile\"\xae\x02\n" +
+	"\bvolatile\x18\t \x01(\bR\bvolatile\x12\x16\n" +
+	"\x06inputs\x18\n" +
+	" \x03(\x05R\x06inputs\x12\x1c\n" +
+	"\tconnector\x18\v \x01(\fR\tconnector\x12\x16\n" +
+	"\x06writes\x18\f \x03(\rR\x06writes\x12\x1d\n" +
+	"\n" +
+	"omit_empty\x18\r \x01(\bR\tomitEmpty\x12)\n" +
+	"\x06policy\x18\x0e \x01(\v2\x11.fletch.v1.PolicyR\x06policy\"\xeb\x01\n" +
+	"\x06Policy\x12\x1a\n" +
+	"\bslotless\x18\x01 \x01(\bR\bslotless\x12'\n" +
+	"\x0fsingle_attempts\x18\x02 \x01(\bR\x0esingleAttempts\x12\x16\n" +
+	"\x06costly\x18\x03 \x01(\bR\x06costly\x12\x1a\n" +
+	"\bpatience\x18\x04 \x01(\x05R\bpatience\x12/\n" +
+	"\x06limits\x18\x05 \x03(\v2\x17.fletch.v1.Policy.LimitR\x06limits\x1a7\n" +
+	"\x05Limit\x12\x12\n" +
+	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
+	"\battempts\x18\x02 \x01(\x05R\battempts\"\xae\x02\n" +
 	"\bTaskRule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05tasks\x18\x02 \x01(\x05R\x05tasks\x12\x14\n" +
@@ -550,27 +807,35 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 5)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
 var file_plan_proto_goTypes = []any{
 	(*JobPlan)(nil),         // 0: fletch.v1.JobPlan
-	(*StageSpec)(nil),       // 1: fletch.v1.StageSpec
-	(*TaskRule)(nil),        // 2: fletch.v1.TaskRule
-	(*Division)(nil),        // 3: fletch.v1.Division
-	(*Division_Sample)(nil), // 4: fletch.v1.Division.Sample
-	(*Stage)(nil),           // 5: fletch.v1.Stage
-	(*Skew)(nil),            // 6: fletch.v1.Skew
+	(*LoopSpec)(nil),        // 1: fletch.v1.LoopSpec
+	(*StageSpec)(nil),       // 2: fletch.v1.StageSpec
+	(*Policy)(nil),          // 3: fletch.v1.Policy
+	(*TaskRule)(nil),        // 4: fletch.v1.TaskRule
+	(*Division)(nil),        // 5: fletch.v1.Division
+	(*Policy_Limit)(nil),    // 6: fletch.v1.Policy.Limit
+	(*Division_Sample)(nil), // 7: fletch.v1.Division.Sample
+	(*Stage)(nil),           // 8: fletch.v1.Stage
+	(*Loop)(nil),            // 9: fletch.v1.Loop
+	(*Skew)(nil),            // 10: fletch.v1.Skew
 }
 var file_plan_proto_depIdxs = []int32{
-	5, // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
-	1, // 1: fletch.v1.JobPlan.specs:type_name -> fletch.v1.StageSpec
-	2, // 2: fletch.v1.StageSpec.rule:type_name -> fletch.v1.TaskRule
-	4, // 3: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
-	6, // 4: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
-	5, // [5:5] is the sub-list for method output_type
-	5, // [5:5] is the sub-list for method input_type
-	5, // [5:5] is the sub-list for extension type_name
-	5, // [5:5] is the sub-list for extension extendee
-	0, // [0:5] is the sub-list for field type_name
+	8,  // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
+	2,  // 1: fletch.v1.JobPlan.specs:type_name -> fletch.v1.StageSpec
+	1,  // 2: fletch.v1.JobPlan.loops:type_name -> fletch.v1.LoopSpec
+	9,  // 3: fletch.v1.LoopSpec.loop:type_name -> fletch.v1.Loop
+	4,  // 4: fletch.v1.StageSpec.rule:type_name -> fletch.v1.TaskRule
+	3,  // 5: fletch.v1.StageSpec.policy:type_name -> fletch.v1.Policy
+	6,  // 6: fletch.v1.Policy.limits:type_name -> fletch.v1.Policy.Limit
+	7,  // 7: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
+	10, // 8: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
+	9,  // [9:9] is the sub-list for method output_type
+	9,  // [9:9] is the sub-list for method input_type
+	9,  // [9:9] is the sub-list for extension type_name
+	9,  // [9:9] is the sub-list for extension extendee
+	0,  // [0:9] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -585,7 +850,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   5,
+			NumMessages:   8,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

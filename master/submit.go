@@ -99,6 +99,9 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		}
 		dropFilters(graph)
 	}
+	if err := graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
+		return c, fault.WithClass(fault.Permanent, err)
+	}
 	if c.Code.Protocol, err = protocolOf(r, graph, version); err != nil {
 		return c, fault.WithClass(fault.Permanent, err)
 	}

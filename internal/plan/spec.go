@@ -1,32 +1,90 @@
 package plan
 
-import (
-	"errors"
-	"fmt"
-	"slices"
-)
+import "slices"
 
 // Version is the latest version of plans that a program of this build can run: see Graph.PlanVersion.
 const Version = 1
 
 // Plan is what the planner has decided for a job whose sources are listed. Masters store it, and never compute it again.
 type Plan struct {
-	Stages []Spec   // in topological order; Stages[i].ID == i
-	Notes  []string // for people: what the job takes from earlier runs, and why
+	Stages []Spec     // in topological order; Stages[i].ID == i
+	Loops  []LoopSpec // in the order of their first stages
+	Notes  []string   // for people: what the job takes from earlier runs, and why
 	// RulesID identifies the rules that have made the stages. It is part of the layout of checkpoints, and empty for the rules of version 1.8.
 	RulesID string
 }
 
-// Spec is a stage as the masters know it. Executors get only the Stage.
+// Spec is a stage as the masters know it: all that the state and the scheduler need, so that they read no operators. Executors get only the Stage.
 type Spec struct {
 	Stage
-	Rule TaskRule
+	// Inputs are the exchanges whose partitions are divided among the tasks: the root, or the two inputs of a join. A source has none.
+	Inputs []int
+	// Connector is the name of the root if that is a connector's source, whose plan may be lost.
+	Connector string
+	// Writes says what each of Stage.Outputs is.
+	Writes []OutputKind
+	// OmitEmpty leaves the parts without records out of the stage's sinks.
+	OmitEmpty bool
+	Rule      TaskRule
+	Policy    Policy
 	// Lookup says what Condition.Small means. Invariant: stages with a condition on the same exchange have the same limits. Otherwise both
 	// variants of a join could run, or neither.
 	Lookup LookupLimits
 	// InputBytes is the size of the file ranges that the stage reads. It is zero if the root is not a source.
 	InputBytes int64
 	Reuse      StageReuse
+}
+
+// Reads returns all exchanges that the stage reads, in increasing order.
+func (s *Spec) Reads() []int {
+	all := slices.Concat(s.Inputs, s.Sides)
+	slices.Sort(all)
+	return slices.Compact(all)
+}
+
+// KindOf returns the kind of one of the stage's outputs, and zero for any other node.
+func (s *Spec) KindOf(node int) OutputKind {
+	if i := slices.Index(s.Outputs, node); i >= 0 {
+		return s.Writes[i]
+	}
+	return 0
+}
+
+// OutputKind says what tasks write to an output. Its values are stored.
+type OutputKind uint8
+
+// The kinds of outputs.
+const (
+	Blocks   OutputKind = iota + 1 // an exchange, which workers hold
+	Pieces                         // an exchange in the checkpoint directory
+	Parts                          // a sink of files
+	Receipts                       // a connector's sink, which is cleaned up even after success
+)
+
+// IsSink reports whether the output is published, and not read by other stages.
+func (k OutputKind) IsSink() bool { return k >= Parts }
+
+// Policy says how the attempts of a stage are run.
+type Policy struct {
+	// Slotless tasks only wait, so they all run at once and fill no slot.
+	Slotless bool
+	// SingleAttempts keeps slow tasks from getting a second attempt beside the first.
+	SingleAttempts bool
+	// Costly tasks have effects outside the job. They run again only if their output is lost, never to quarantine a record.
+	Costly bool
+	// Patience multiplies the job's limit of retryable failures.
+	Patience int
+	Limits   []Limit
+}
+
+// Limit is the most attempts that use a connector at once, over all stages that have the limit.
+type Limit struct{ Node, Attempts int }
+
+// LoopSpec is a loop as the masters know it. Its stages have Stage.Loop set to Head.
+type LoopSpec struct {
+	Loop
+	Head int
+	Name string // for people
 }
 
 // LookupLimits say how much may be written to an exchange that every task then reads whole. Blocks are limited too, because each task has to
@@ -47,43 +105,6 @@ type StageReuse struct {
 	Volatile bool  // one of them may write other records in another run, so its pieces can't be used one by one
 }
 
-// TaskRule says how the input of a stage is divided among tasks. It has all parameters, so that every leader makes the same tasks.
-type TaskRule struct {
-	Kind RuleKind
-	// Tasks is the number of tasks, for EqualItems, EqualPartitions and SpacedPartitions.
-	Tasks int
-	// Items and ItemBytes are those of the source's Input, for EqualItems.
-	Items, ItemBytes int64
-	// Neighbouring partitions share a task up to GroupBytes of measured size, and up to GroupPartitions. A larger partition has a task to itself.
-	GroupBytes      int64
-	GroupPartitions int
-	// Sampling is for SampledSplits and SampledPieces.
-	Sampling Sampling
-}
-
-// RuleKind is the kind of a TaskRule. Its values are stored.
-type RuleKind uint8
-
-// The kinds of task rules.
-const (
-	EachSplit         RuleKind = iota + 1 // one task for each split of a listed source
-	SampledSplits                         // one task for a sample of each split
-	EqualItems                            // equal ranges of the items of a source
-	EqualPartitions                       // equal ranges of partitions
-	GroupedPartitions                     // neighbouring partitions, by their measured sizes
-	SpacedPartitions                      // a sample of single partitions, at even distances
-	SampledPieces                         // GroupedPartitions of a checkpoint, with a sample of each large one
-)
-
-// ReadsSource reports whether tasks read splits or items, and not partitions.
-func (k RuleKind) ReadsSource() bool { return k == EachSplit || k == SampledSplits || k == EqualItems }
-
-// Sampling says how much of a split or a piece is a sample: Runs evenly spread runs of RunBytes, or everything if that is at most WholeBytes.
-type Sampling struct {
-	Runs                 int
-	RunBytes, WholeBytes int64
-}
-
 // Executed returns what executors get of stages.
 func Executed(specs []Spec) []Stage {
 	stages := make([]Stage, len(specs))
@@ -91,51 +112,4 @@ func Executed(specs []Spec) []Stage {
 		stages[i] = specs[i].Stage
 	}
 	return stages
-}
-
-// Check returns an error unless the plan refers only to what exists. Every master applies it to the log, so it must accept and refuse the same
-// plans in every build.
-func (p *Plan) Check(g *Graph) error {
-	written := make([]bool, len(g.Nodes))
-	for i := range p.Stages {
-		s := &p.Stages[i]
-		if err := s.check(g, i, written); err != nil {
-			return fmt.Errorf("stage %d of job %s %w", i, g.Job, err)
-		}
-		for _, out := range s.Outputs {
-			written[out] = true
-		}
-	}
-	return nil
-}
-
-// check checks the stage with an index. Written says which nodes the stages before it write.
-func (s *Spec) check(g *Graph, index int, written []bool) error {
-	outside := func(limit int, lists ...[]int) bool {
-		return slices.ContainsFunc(slices.Concat(lists...), func(i int) bool { return i < 0 || i >= limit })
-	}
-	switch {
-	case s.ID != index:
-		return fmt.Errorf("has the number %d", s.ID)
-	case outside(len(g.Nodes), []int{s.Root, s.Loop}, s.Nodes, s.Outputs, s.Sides):
-		return fmt.Errorf("has an operator that is not among the graph's %d", len(g.Nodes))
-	case outside(index, s.Parents):
-		return errors.New("waits for a stage that does not come before it")
-	case len(s.OutputPartitions) != len(s.Outputs):
-		return fmt.Errorf("has %d outputs and %d numbers of partitions", len(s.Outputs), len(s.OutputPartitions))
-	case s.Rule.Kind.ReadsSource() != (g.Nodes[s.Root].Kind == Source):
-		return errors.New("has a task rule that does not fit its root")
-	case s.Loop != 0 && g.Nodes[s.Loop].Loop == nil:
-		return fmt.Errorf("is in the loop of operator %d, which has none", s.Loop)
-	case s.Reuse.Stored && !s.fits(g.StoredOf(s.Root)):
-		return errors.New("reads a checkpoint that is not complete, or has other partitions")
-	case slices.ContainsFunc(s.Reads(g), func(x int) bool { return !written[x] }):
-		return errors.New("reads an exchange that no stage before it writes")
-	}
-	return nil
-}
-
-// fits reports whether the stage can read a checkpoint of an earlier run.
-func (s *Spec) fits(c *Stored) bool {
-	return c != nil && c.Seal != nil && !slices.ContainsFunc(c.Seal.Pieces, func(p Part) bool { return p.Partition < 0 || p.Partition >= s.Partitions })
 }

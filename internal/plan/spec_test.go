@@ -15,6 +15,7 @@ func TestCheckPlan(t *testing.T) {
 		"is not among the graph's 5":  func(_ *plan.Graph, s *plan.Spec) { s.Outputs[0] = 5 },
 		"does not come before it":     func(_ *plan.Graph, s *plan.Spec) { s.Parents[0] = 1 },
 		"1 numbers of partitions":     func(_ *plan.Graph, s *plan.Spec) { s.OutputPartitions = []int{0} },
+		"0 kinds of them":             func(_ *plan.Graph, s *plan.Spec) { s.Writes = nil },
 		"does not fit its root":       func(_ *plan.Graph, s *plan.Spec) { s.Rule.Kind = plan.EachSplit },
 		"operator 2, which has none":  func(_ *plan.Graph, s *plan.Spec) { s.Loop = 2 },
 		"no stage before it writes":   func(_ *plan.Graph, s *plan.Spec) { s.Sides = []int{1} },
@@ -24,10 +25,10 @@ func TestCheckPlan(t *testing.T) {
 		},
 	} {
 		g, p := twoSinks(t), &plan.Plan{Stages: []plan.Spec{
-			{Stage: plan.Stage{Nodes: []int{0, 1, 2}, Outputs: []int{2}, OutputPartitions: []int{3}}, Rule: plan.TaskRule{Kind: plan.EachSplit}},
+			{Stage: plan.Stage{Nodes: []int{0, 1, 2}, Outputs: []int{2}, OutputPartitions: []int{3}}, Writes: []plan.OutputKind{plan.Blocks}, Rule: plan.TaskRule{Kind: plan.EachSplit}},
 			{
-				Stage: plan.Stage{ID: 1, Root: 2, Nodes: []int{2, 3, 4}, Outputs: []int{3, 4}, OutputPartitions: []int{0, 0}, Parents: []int{0}, Partitions: 3},
-				Rule:  plan.TaskRule{Kind: plan.GroupedPartitions},
+				Stage:  plan.Stage{ID: 1, Root: 2, Nodes: []int{2, 3, 4}, Outputs: []int{3, 4}, OutputPartitions: []int{0, 0}, Parents: []int{0}, Partitions: 3},
+				Inputs: []int{2}, Writes: []plan.OutputKind{plan.Parts, plan.Parts}, Rule: plan.TaskRule{Kind: plan.GroupedPartitions},
 			},
 		}}
 		spoil(g, &p.Stages[1])

@@ -32,11 +32,10 @@ func (r *Rules) Plan(j Job) (*plan.Plan, error) {
 func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan {
 	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), RulesID: r.ID}
 	for i := range stages {
-		s := &p.Stages[i]
-		s.Stage, s.Rule = stages[i], r.taskRule(j.Graph, &stages[i])
-		s.InputBytes = inputBytes(&s.Rule, j.Facts.Splits[s.Root])
-		if len(s.If) > 0 {
-			s.Lookup = r.Lookup
+		p.Stages[i] = r.specOf(j, &stages[i])
+		if head := stages[i].Loop; head != 0 && !slices.ContainsFunc(p.Loops, func(l plan.LoopSpec) bool { return l.Head == head }) {
+			n := &j.Graph.Nodes[head]
+			p.Loops = append(p.Loops, plan.LoopSpec{Loop: *n.Loop, Head: head, Name: n.String()})
 		}
 	}
 	if j.Quarantines {
@@ -45,88 +44,54 @@ func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan {
 	return WithReuse(j.Graph, p, j.Facts.Damaged)
 }
 
-// taskRule chooses how the input of a stage is divided among tasks.
-func (r *Rules) taskRule(g *plan.Graph, s *plan.Stage) plan.TaskRule {
-	switch n := &g.Nodes[s.Root]; {
-	case n.Kind == plan.Source && !n.Listed(): // also for a sample: items can't be skipped without making them
-		return plan.TaskRule{Kind: plan.EqualItems, Tasks: int(plan.CountItemSplits(n.Source)), Items: n.Source.Items, ItemBytes: n.Source.ItemBytes}
-	case n.Kind == plan.Source && s.Sampled:
-		return plan.TaskRule{Kind: plan.SampledSplits, Sampling: r.Sampling}
-	case n.Kind == plan.Source:
-		return plan.TaskRule{Kind: plan.EachSplit}
-	case s.Sampled && s.Partitions > r.Sampling.Runs && evenlySpread(g, s):
-		return plan.TaskRule{Kind: plan.SpacedPartitions, Tasks: r.Sampling.Runs}
-	case s.MakesCalls(g):
-		return plan.TaskRule{Kind: plan.EqualPartitions, Tasks: s.Partitions}
-	case s.Seals:
-		return plan.TaskRule{Kind: plan.EqualPartitions, Tasks: 1}
-	case s.Sampled && n.Checkpoint != nil:
-		return plan.TaskRule{Kind: plan.SampledPieces, GroupBytes: r.Sampling.WholeBytes, GroupPartitions: s.Partitions, Sampling: r.Sampling}
+func (r *Rules) specOf(j Job, stage *plan.Stage) plan.Spec {
+	g := j.Graph
+	s := plan.Spec{Stage: *stage, Inputs: stage.Inputs(g), Rule: r.taskRule(g, stage), Policy: r.policy(g, stage)}
+	s.InputBytes = inputBytes(&s.Rule, j.Facts.Splits[s.Root])
+	if c := g.Nodes[s.Root].Connector; c != nil {
+		s.Connector = c.Name
 	}
-	rule := plan.TaskRule{Kind: plan.GroupedPartitions, GroupBytes: r.groupBytes(g, s), GroupPartitions: s.Partitions}
-	if slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind == plan.Sink || g.Nodes[out].Forwards() }) {
-		rule.GroupPartitions = r.MaxParts
-	}
-	return rule
-}
-
-// groupBytes returns the size up to which neighbouring partitions of a stage share a task. If the stage only writes files and the job wants
-// them to have some size, that is the size of the smallest ones.
-func (r *Rules) groupBytes(g *plan.Graph, s *plan.Stage) int64 {
-	if x := g.Nodes[s.Root].Exchange; x != nil && x.Partitioning == plan.ByRow {
-		return 0 // the job asks for this number of tasks, as only the job knows what a record costs
-	}
-	group := r.MaxGroupBytes
 	for _, out := range s.Outputs {
-		to := g.Nodes[out].Sink
-		if to == nil || to.FileBytes == 0 || len(to.By) > 0 {
-			return r.GroupBytes
-		}
-		group = min(group, to.FileBytes)
+		s.Writes = append(s.Writes, outputKind(&g.Nodes[out]))
 	}
-	return max(group, r.GroupBytes)
+	// Whoever asks for a number of partitions gets as many parts.
+	s.OmitEmpty = g.OmitEmpty && j.Facts.Partitions == 0 && all(s.Inputs, func(x int) bool { return g.Nodes[x].Exchange.Partitions == 0 })
+	if len(s.If) > 0 {
+		s.Lookup = r.Lookup
+	}
+	return s
 }
 
-// alignPasses gives the same tasks to all passes over one root. A record that a task has quarantined is left out by the task with the same index
-// in the other passes. The largest group keeps the size of files, and the fewest partitions the limit of parts.
-func alignPasses(stages []plan.Spec) {
-	byRoot := map[int][]*plan.Spec{}
-	for i := range stages {
-		if s := &stages[i]; s.Rule.Kind == plan.GroupedPartitions && !s.Sampled {
-			byRoot[s.Root] = append(byRoot[s.Root], s)
-		}
+func outputKind(n *plan.Node) plan.OutputKind {
+	switch {
+	case n.Kind == plan.Sink && n.Connector != nil:
+		return plan.Receipts
+	case n.Kind == plan.Sink:
+		return plan.Parts
+	case n.Checkpoint != nil:
+		return plan.Pieces
 	}
-	for _, readers := range byRoot {
-		if all(readers, func(s *plan.Spec) bool { return s.Pass == 0 }) {
-			continue // they are variants of a join, of which one runs
-		}
-		rule := readers[0].Rule
-		for _, s := range readers {
-			rule.GroupBytes, rule.GroupPartitions = max(rule.GroupBytes, s.Rule.GroupBytes), min(rule.GroupPartitions, s.Rule.GroupPartitions)
-		}
-		for _, s := range readers {
-			s.Rule = rule
-		}
-	}
+	return plan.Blocks
 }
 
-// inputBytes returns the size of the file ranges that the tasks of a rule read.
-func inputBytes(rule *plan.TaskRule, splits []plan.Split) (n int64) {
-	if rule.Kind == plan.SampledSplits {
-		splits = Sampled(rule.Sampling, splits)
-	}
-	for i := range splits {
-		for _, f := range splits[i].Files {
-			n += f.Length
+// policy says how the attempts of a stage are run.
+func (r *Rules) policy(g *plan.Graph, s *plan.Stage) plan.Policy {
+	calls := s.MakesCalls(g)
+	p := plan.Policy{Slotless: calls, SingleAttempts: calls, Costly: calls, Patience: 1}
+	for _, id := range s.Nodes {
+		if c := g.Nodes[id].Connector; c != nil {
+			if p.Patience = r.ConnectorPatience; c.Concurrency > 0 {
+				p.Limits = append(p.Limits, plan.Limit{Node: id, Attempts: c.Concurrency})
+			}
 		}
 	}
-	return n
+	return p
 }
 
 // WithReuse returns a copy of a plan that says what its stages take from earlier runs, except from the checkpoints that have proved damaged.
 func WithReuse(g *plan.Graph, p *plan.Plan, damaged []int) *plan.Plan {
 	r := NewReuse(g, plan.Executed(p.Stages), p.RulesID, damaged)
-	out := &plan.Plan{Stages: slices.Clone(p.Stages), RulesID: p.RulesID, Notes: Notes(g, r)}
+	out := &plan.Plan{Stages: slices.Clone(p.Stages), Loops: p.Loops, RulesID: p.RulesID, Notes: Notes(g, r)}
 	for i := range out.Stages {
 		s := &out.Stages[i]
 		s.Reuse = plan.StageReuse{Unneeded: r.Skipped[i], Omit: r.Omitted[i], Stored: r.Used[s.Root] != nil}

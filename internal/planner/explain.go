@@ -21,7 +21,7 @@ func Explain(g *plan.Graph, p *plan.Plan, facts plan.Facts) string {
 	stages := p.Stages
 	e := &explainer{graph: g, stages: stages, facts: &facts, readers: make(map[int][]int), wholes: make(map[int][]int), live: make([]bool, len(g.Nodes))}
 	for i := range stages {
-		for _, x := range stages[i].Inputs(g) {
+		for _, x := range stages[i].Inputs {
 			if !stages[i].Seals {
 				e.readers[x] = append(e.readers[x], i)
 			}
@@ -141,7 +141,7 @@ func (e *explainer) partitions(s *plan.Spec) string {
 	}
 	var writers []int
 	for _, parent := range s.Parents {
-		if slices.ContainsFunc(s.Inputs(e.graph), func(x int) bool { return slices.Contains(e.stages[parent].Outputs, x) }) {
+		if slices.ContainsFunc(s.Inputs, func(x int) bool { return slices.Contains(e.stages[parent].Outputs, x) }) {
 			writers = append(writers, parent)
 		}
 	}
@@ -150,7 +150,7 @@ func (e *explainer) partitions(s *plan.Spec) string {
 
 // bytes returns the measured size of what the stage's tasks read. Of a job that has ended, only this sum is kept.
 func (e *explainer) bytes(s *plan.Spec) (total int64, known bool) {
-	for _, x := range s.Inputs(e.graph) {
+	for _, x := range s.Inputs {
 		total, known = plan.AddCapped(total, plan.Sum(e.facts.Bytes[x])), known || e.facts.Bytes[x] != nil
 	}
 	return total, known

@@ -21,6 +21,8 @@ type Rules struct {
 	GroupBytes, MaxGroupBytes int64
 	// MaxParts is how many partitions one task may write to a sink.
 	MaxParts int
+	// ConnectorPatience is plan.Policy.Patience of the stages that use a connector.
+	ConnectorPatience int
 	// A partition is skewed if it has more than SkewBytes, and more than SkewTimes the mean.
 	SkewBytes, SkewTimes int64
 

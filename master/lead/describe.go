@@ -72,7 +72,7 @@ func (l *Coordinator) busySlots(running map[state.AttemptID]*attempt) (n int) {
 
 // callsIn reports whether a stage makes calls. The number may come from a worker, so it need not be valid.
 func (j *job) callsIn(stage int) bool {
-	return stage >= 0 && stage < len(j.state.Stages) && j.state.Stages[stage].MakesCalls(j.state.Graph)
+	return stage >= 0 && stage < len(j.state.Stages) && j.state.Stages[stage].Policy.Slotless
 }
 
 // status returns a worker's state in a word, and the reason if other workers get its work. A worker that can't run

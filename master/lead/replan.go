@@ -15,7 +15,7 @@ func (l *Coordinator) holdForReplan(now time.Time, a *attempt, fail state.Fail) 
 	var s *state.Job
 	l.host.Read(func(m *state.Machine) { s = m.Job(a.id.Job) })
 	j := l.jobs[a.id.Job]
-	if j == nil || s == nil || s.Fence(a.id) != nil || fail.Epoch != a.worker.epoch || s.Graph.Nodes[s.Stages[a.id.Stage].Root].Connector == nil {
+	if j == nil || s == nil || s.Fence(a.id) != nil || fail.Epoch != a.worker.epoch || s.Stages[a.id.Stage].Connector == "" {
 		return false
 	}
 	a.deciding = true

@@ -42,11 +42,14 @@ func commands() []state.Command {
 	logged := calling
 	logged.Legacy, logged.Lookups, logged.Plan = false, false, &plan.Plan{RulesID: "0123", Notes: []string{"checkpoint c is used"}, Stages: []plan.Spec{{
 		Stage: plan.Stage{Root: 1, Nodes: []int{1}}, Lookup: plan.LookupLimits{Bytes: 1, Blocks: 2}, InputBytes: 3,
+		Inputs: []int{1}, Connector: "\xff", Writes: []plan.OutputKind{plan.Receipts}, OmitEmpty: true,
+		Policy: plan.Policy{Slotless: true, SingleAttempts: true, Costly: true, Patience: 14, Limits: []plan.Limit{{Node: 15, Attempts: 16}}},
 		Rule: plan.TaskRule{
 			Kind: plan.SampledPieces, Tasks: 4, Items: 5, ItemBytes: 6, GroupBytes: 7, GroupPartitions: 8, Sampling: plan.Sampling{Runs: 9, RunBytes: 10, WholeBytes: 11},
 		},
 		Reuse: plan.StageReuse{Unneeded: true, Omit: []int{12}, Stored: true, Upstream: []int{13}, Volatile: true},
 	}}}
+	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
 	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{

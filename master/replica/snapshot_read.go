@@ -106,12 +106,17 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 	if err != nil {
 		return err
 	}
+	logged, err := m.GetPlan().Plan()
+	if err != nil {
+		return err
+	}
+	p := cmp.Or(logged, &plan.Plan{})
 	l.saved = &state.Saved{
 		Job: state.Job{
 			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
 			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
-			Moves: int(m.GetMoves()), Legacy: m.GetPlan() == nil, RulesID: m.GetPlan().GetRulesId(), Notes: m.GetPlan().GetNotes(),
+			Moves: int(m.GetMoves()), Legacy: logged == nil, RulesID: p.RulesID, Notes: p.Notes,
 			Submitted: timeOf(m.GetSubmittedUnixNanos()), Started: timeOf(m.GetStartedUnixNanos()), Finished: timeOf(m.GetFinishedUnixNanos()),
 		},
 		Splits:   make(map[int][]plan.Split),
@@ -121,10 +126,13 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 	for _, node := range m.GetDamaged() {
 		l.saved.Job.Damaged = append(l.saved.Job.Damaged, int(node))
 	}
-	for _, saved := range m.GetLoops() {
+	for i, saved := range m.GetLoops() {
 		loop, err := loopFrom(saved)
 		if err != nil {
 			return err
+		}
+		if i < len(p.Loops) {
+			loop.LoopSpec = p.Loops[i]
 		}
 		l.saved.Job.Loops = append(l.saved.Job.Loops, loop)
 	}

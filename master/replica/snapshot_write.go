@@ -113,7 +113,7 @@ func jobRecord(s *state.Saved) *api.SnapshotRecord {
 		m.Events = append(m.Events, &api.SnapshotRecord_Event{AtUnixNanos: nanos(e.At), Text: e.Text})
 	}
 	if !j.Legacy {
-		m.Plan = api.JobPlanOf(&plan.Plan{Notes: j.Notes, RulesID: j.RulesID})
+		m.Plan = api.JobPlanOf(&plan.Plan{Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID})
 		if !j.Status.Ended() {
 			return &api.SnapshotRecord{Record: &api.SnapshotRecord_JobWithPlan{JobWithPlan: m}}
 		}

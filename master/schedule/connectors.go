@@ -4,28 +4,25 @@ import (
 	"math"
 	"slices"
 
+	"fletch/internal/plan"
 	"fletch/master/state"
 )
 
 // limit bounds how many attempts use a connector at once. Attempts that are stopping count, because they may still have a connection.
 type limit struct {
+	plan.Limit
 	stages []int // those that read or write the connector
-	most   int
 }
 
 func limitsOf(j *state.Job) (limits []limit) {
-	for id := range j.Graph.Nodes {
-		c := j.Graph.Nodes[id].Connector
-		if c == nil || c.Concurrency == 0 {
-			continue
-		}
-		l := limit{most: c.Concurrency}
-		for _, s := range j.Stages {
-			if s.Root == id || slices.Contains(s.Outputs, id) {
-				l.stages = append(l.stages, s.ID)
+	for _, s := range j.Stages {
+		for _, own := range s.Policy.Limits {
+			i := slices.IndexFunc(limits, func(l limit) bool { return l.Limit == own })
+			if i < 0 {
+				i, limits = len(limits), append(limits, limit{Limit: own})
 			}
+			limits[i].stages = append(limits[i].stages, s.ID)
 		}
-		limits = append(limits, l)
 	}
 	return limits
 }
@@ -37,7 +34,7 @@ func (q *queue) atLimit(stage int) bool { return q.room(stage) <= 0 }
 func (q *queue) room(stage int) int {
 	room := math.MaxInt
 	for _, l := range q.limits {
-		free := l.most
+		free := l.Attempts
 		for _, s := range l.stages {
 			free -= q.byStage[s]
 		}

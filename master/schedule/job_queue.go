@@ -37,7 +37,7 @@ func (q *queue) update(j *state.Job, d *Decision) {
 		was, q.limits = nil, limitsOf(j)
 		q.stages, q.rates = make([]stageQueue, len(j.Stages)), make([]rates, len(j.Stages))
 		for i, s := range j.Stages {
-			if s.MakesCalls(j.Graph) {
+			if s.Policy.Slotless {
 				q.calls = append(q.calls, i)
 			}
 		}

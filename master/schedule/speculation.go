@@ -106,11 +106,11 @@ func (q *queue) slowTasks(now time.Time, slow []slowTask) []slowTask {
 	medians := make(map[int]float64)
 	for id, a := range q.attempts {
 		elapsed := now.Sub(a.started)
-		if !a.counts || a.calls || a.next != nil || elapsed < minSlowTime {
+		if !a.counts || a.next != nil || elapsed < minSlowTime {
 			continue
 		}
 		s := q.job.Stages[id.stage]
-		if 2*s.Committed < s.Len() || len(q.rates[id.stage].latest) == 0 || !q.job.Runnable(id.stage) {
+		if s.Policy.SingleAttempts || 2*s.Committed < s.Len() || len(q.rates[id.stage].latest) == 0 || !q.job.Runnable(id.stage) {
 			continue
 		}
 		median, known := medians[id.stage]

@@ -14,8 +14,12 @@ import (
 // checkpoint of an earlier run is used, they are those of its seal, and the stages that only lead to it are skipped.
 
 // begin puts a new snapshot, none of whose stages has tasks, at the beginning of its work.
-func (j *Job) begin() {
-	j.exchanges, j.Loops = exchangesOf(j.Graph, j.Stages), j.loopsOf()
+func (j *Job) begin(loops []plan.LoopSpec) {
+	j.Loops = nil
+	for _, l := range loops {
+		j.Loops = append(j.Loops, &Loop{LoopSpec: l, SavedAt: j.Submitted, Saves: j.saveEvery() == 1})
+	}
+	j.exchanges = exchangesOf(j.Stages, j.Loops)
 	for _, s := range j.Stages {
 		s.Skipped = s.Reuse.Unneeded
 		if seal := j.storedSeal(s); s.Seals && seal != nil {
@@ -85,7 +89,7 @@ func (j *Job) startOver(c *Fail, p *plan.Plan) *Job {
 	for i, s := range after.Stages {
 		s.Reuse = p.Stages[i].Reuse
 	}
-	after.begin()
+	after.begin(j.LoopSpecs())
 	return after.note(c.At, "the job starts over, and keeps the intact pieces of its checkpoints: "+c.Message)
 }
 

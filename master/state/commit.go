@@ -64,12 +64,11 @@ func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	}
 	var sinks, exchanges, partitions []int
 	for i, out := range s.Outputs {
-		n := &j.Graph.Nodes[out]
 		if slices.Contains(s.Reuse.Omit, out) {
 			continue
 		}
-		stored := n.Kind == plan.Sink || n.Checkpoint != nil
-		if stored || s.Loop != 0 && out == j.Graph.Nodes[s.Loop].Loop.Next && j.loop(s.Loop).Saves {
+		stored := s.Writes[i] != plan.Blocks
+		if stored || s.Loop != 0 && out == j.loop(s.Loop).Next && j.loop(s.Loop).Saves {
 			sinks = append(sinks, out)
 		}
 		if !stored {
@@ -117,7 +116,7 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
 	stage := *j.Stages[t.Stage]
 	won.Continues = stage.Loop != 0 && slices.ContainsFunc(c.Result.Shuffles, func(out plan.ShuffleOutput) bool {
-		return out.Exchange == j.Graph.Nodes[stage.Loop].Loop.Done && sum(out.Bytes) > 0
+		return out.Exchange == j.loop(stage.Loop).Done && sum(out.Bytes) > 0
 	})
 	stage.tasks = stage.tasks.set(t.Index, &won)
 	stage.Committed++

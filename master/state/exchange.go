@@ -13,6 +13,7 @@ type exchange struct {
 	node    int
 	readers []int // the stages that read it, in full or partition by partition; never changes
 	writers []int // likewise
+	pieces  bool  // it is a checkpoint, so it has no blocks
 	// bytes is what was written, by partition; empty before the first commit. Each task counts once. A second winner
 	// after a loss usually writes the same, except for compression, and a plan must not depend on that difference. Once
 	// the job has ended, bytes holds only the sum. What the stages of a loop write is in Loop.Written instead.
@@ -20,27 +21,25 @@ type exchange struct {
 }
 
 // exchangesOf returns the exchanges that the stages write.
-func exchangesOf(g *plan.Graph, stages []*Stage) []exchange {
+func exchangesOf(stages []*Stage, loops []*Loop) []exchange {
 	readers, writers := make(map[int][]int), make(map[int][]int)
 	for _, s := range stages {
-		for _, out := range s.Outputs {
-			if g.Nodes[out].Kind == plan.Exchange {
+		for k, out := range s.Outputs {
+			if !s.Writes[k].IsSink() {
 				writers[out] = append(writers[out], s.ID)
 			}
 		}
-		for _, x := range s.Reads(g) {
+		for _, x := range s.Reads() {
 			readers[x] = append(readers[x], s.ID)
 		}
 	}
-	for i := range g.Nodes {
-		if l := g.Nodes[i].Loop; l != nil { // each end decides what the other one has
-			readers[l.Next] = slices.Concat(readers[l.Next], readers[l.Done])
-			readers[l.Done] = readers[l.Next]
-		}
+	for _, l := range loops { // each end decides what the other one has
+		readers[l.Next] = slices.Concat(readers[l.Next], readers[l.Done])
+		readers[l.Done] = readers[l.Next]
 	}
 	var exchanges []exchange
 	for x, ids := range writers {
-		exchanges = append(exchanges, exchange{node: x, readers: readers[x], writers: ids})
+		exchanges = append(exchanges, exchange{node: x, readers: readers[x], writers: ids, pieces: stages[ids[0]].KindOf(x) == plan.Pieces})
 	}
 	slices.SortFunc(exchanges, func(a, b exchange) int { return cmp.Compare(a.node, b.node) })
 	return exchanges
@@ -55,9 +54,9 @@ func (j *Job) exchange(node int) int {
 // readsBlocks reports whether the readers of an exchange need the blocks of its writers' winners.
 func (j *Job) readsBlocks(node int) bool {
 	if l := j.loop(node); l != nil {
-		return node == j.Graph.Nodes[l.Head].Loop.Next || node == l.Head && l.Current.Round == 0
+		return node == l.Next || node == l.Head && l.Current.Round == 0
 	}
-	return j.Graph.Nodes[node].Checkpoint == nil
+	return !j.exchanges[j.exchange(node)].pieces
 }
 
 // bytesOf returns the sizes of the partitions that the readers of an exchange get now.
@@ -97,7 +96,7 @@ func (j *Job) measure(s *Stage, r *plan.Result) *Job {
 	}
 	outputs := r.Shuffles
 	for k, out := range s.Outputs {
-		if j.Graph.Nodes[out].Checkpoint == nil {
+		if s.Writes[k] != plan.Pieces {
 			continue
 		}
 		bytes, first := make([]int64, s.OutputPartitions[k]), j.firstPiece(s, out)

@@ -30,10 +30,6 @@ const (
 // a task's process for lack of memory again and again, it is no accident.
 const maxInterrupted = 20
 
-// connectorPatience multiplies Settings.MaxRetryable for a task that uses a connector, whose system may be restarting. The pauses between nine
-// attempts add up to 23 s.
-const connectorPatience = 3
-
 // Fail reports a failed attempt. What follows depends on its class:
 //
 //   - User, Retryable and Interrupted count against the task. The job fails at the limit of the class.
@@ -137,10 +133,7 @@ func (j *Job) blame(t *Task, c *Fail) *Job {
 	case fault.Interrupted:
 		limit = maxInterrupted
 	default:
-		c.Class, limit = fault.Retryable, j.Settings.MaxRetryable
-		if s := j.Stages[t.Stage]; slices.ContainsFunc(s.Nodes, func(n int) bool { return j.Graph.Nodes[n].Connector != nil }) {
-			limit *= connectorPatience
-		}
+		c.Class, limit = fault.Retryable, j.Settings.MaxRetryable*j.Stages[t.Stage].Policy.Patience
 	}
 	why := Failure{Attempt: c.Attempt, Worker: c.Worker, Class: c.Class, Message: c.Message, At: c.At}
 	stage := *j.Stages[t.Stage]

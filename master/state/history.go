@@ -56,13 +56,10 @@ func (j *Job) compact() *Job {
 		after.summary.counters, after.summary.outputs = j.Counters(), j.Outputs()
 	}
 	after.Quarantined = j.compactQuarantine()
-	after.Graph = withoutLists(j.Graph)
-	if graphBytes(j.Graph) > maxKept && !j.Graph.HasConnector(plan.Sink) { // an executor compares the whole graph before it cleans up
-		after.Graph = outline(after.Graph)
-	}
+	after.Graph = plan.Compact(j.Graph, maxKept)
 	after.Loops = nil
 	for _, l := range j.Loops {
-		after.Loops = append(after.Loops, &Loop{Head: l.Head, Current: LoopState{Round: l.Current.Round}, Converged: l.Converged})
+		after.Loops = append(after.Loops, &Loop{LoopSpec: l.LoopSpec, Current: LoopState{Round: l.Current.Round}, Converged: l.Converged})
 	}
 	if splitsBytes(j.splits) > maxKept {
 		after.splits = nil
@@ -82,65 +79,11 @@ func (j *Job) compact() *Job {
 	return &after
 }
 
-// withoutLists returns a graph without the lists of pieces and of consumed files, or the graph itself if it has none.
-func withoutLists(g *plan.Graph) *plan.Graph {
-	if g.Earlier == nil && g.Consumes() == "" {
-		return g
-	}
-	l := plan.Listing{Found: map[int]plan.Found{}}
-	for i := range g.Nodes {
-		if in := g.Nodes[i].Source; in != nil && in.Found != nil && in.Found.Consumes != "" {
-			found := *in.Found
-			found.Consumes = "-" // the clean-up has to know that there was one
-			l.Found[i] = found
-		}
-	}
-	if g.Earlier != nil {
-		l.Earlier = new(*g.Earlier)
-		l.Earlier.Stored = slices.Clone(g.Earlier.Stored)
-		for i, s := range l.Earlier.Stored {
-			if s.Seal != nil {
-				l.Earlier.Stored[i].Seal = &plan.Seal{Layout: s.Seal.Layout, Origin: s.Seal.Origin, Quarantine: s.Seal.Quarantine[:min(len(s.Seal.Quarantine), 1)]}
-			}
-		}
-	}
-	return l.Graph(g)
-}
-
 // MadeOf reports whether the job was submitted with this graph. If an ended job kept only an outline, the outlines are
 // compared.
 func (j *Job) MadeOf(g *plan.Graph) bool {
-	own, g := unlisted(j.Graph), unlisted(g)
-	return reflect.DeepEqual(own, g) || j.summary != nil && reflect.DeepEqual(own, outline(g))
-}
-
-// unlisted returns a graph as it was before its inputs were listed, and without the fields that a leader may remove.
-func unlisted(g *plan.Graph) *plan.Graph {
-	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes)}
-	for i := range out.Nodes {
-		n := &out.Nodes[i]
-		*n = n.WithoutOptional()
-		n.Filtered, n.Reduces, n.Options = nil, 0, ""
-		if n.Source != nil {
-			source := *n.Source
-			source.Found, n.Source = nil, &source
-		}
-	}
-	return out
-}
-
-// outline returns a graph without the texts that only its author reads. The paths of sinks stay, because staged files
-// are removed after the job has ended.
-func outline(g *plan.Graph) *plan.Graph {
-	out := &plan.Graph{Job: g.Job, Nodes: slices.Clone(g.Nodes), Checkpoints: g.Checkpoints, Earlier: g.Earlier}
-	for i := range out.Nodes {
-		n := &out.Nodes[i]
-		n.Type, n.Site = "", ""
-		if n.Source != nil {
-			n.Source = &plan.Input{Items: n.Source.Items, ItemBytes: n.Source.ItemBytes, OnlyNew: n.Source.OnlyNew, Found: n.Source.Found}
-		}
-	}
-	return out
+	own, g := plan.Unlisted(j.Graph), plan.Unlisted(g)
+	return reflect.DeepEqual(own, g) || j.summary != nil && reflect.DeepEqual(own, plan.Outline(g))
 }
 
 // Estimates of memory in bytes: of a record without its texts, and of a map entry.
@@ -152,7 +95,7 @@ const (
 // weight estimates the bytes that an ended job takes. It decides which jobs are forgotten, so it must be the same in every build, and counts
 // nothing that a master of an earlier version would drop.
 func (j *Job) weight() int64 {
-	n := recordBytes + graphBytes(j.Graph) + splitsBytes(j.splits) + textBytes(j.Args) + int64(len(j.User)+len(j.Code.Plugin)+len(j.Code.Program))
+	n := recordBytes + plan.GraphBytes(j.Graph) + splitsBytes(j.splits) + plan.TextBytes(j.Args) + int64(len(j.User)+len(j.Code.Plugin)+len(j.Code.Program))
 	for _, s := range j.Stages {
 		n += recordBytes + 8*int64(len(s.Nodes)+2*len(s.Outputs)+len(s.Parents)+len(s.Sides)+2*len(s.If))
 	}
@@ -172,24 +115,6 @@ func (j *Job) weight() int64 {
 	return n
 }
 
-func graphBytes(g *plan.Graph) int64 {
-	n := int64(len(g.Job))
-	if g.Earlier != nil {
-		n += int64(len(g.Earlier.Record)) + textBytes(g.Earlier.Notes) + recordBytes*int64(len(g.Earlier.Stored))
-	}
-	for i := range g.Nodes {
-		node := &g.Nodes[i]
-		n += recordBytes + int64(len(node.Op)+len(node.Site)+len(node.Type)+8*len(node.Inputs)+8*len(node.Sides))
-		if node.Source != nil {
-			n += textBytes(node.Source.Patterns)
-		}
-		if node.Sink != nil {
-			n += int64(len(node.Sink.Path) + len(node.Sink.Suffix))
-		}
-	}
-	return n
-}
-
 func splitsBytes(splits map[int][]plan.Split) (n int64) {
 	for _, list := range splits {
 		n += entryBytes * int64(1+len(list))
@@ -197,16 +122,8 @@ func splitsBytes(splits map[int][]plan.Split) (n int64) {
 			for k := range list[i].Files {
 				n += entryBytes + int64(len(list[i].Files[k].Path))
 			}
-			n += textBytes(list[i].Opaque)
+			n += plan.TextBytes(list[i].Opaque)
 		}
-	}
-	return n
-}
-
-func textBytes(texts []string) int64 {
-	n := 16 * int64(len(texts))
-	for _, t := range texts {
-		n += int64(len(t))
 	}
 	return n
 }

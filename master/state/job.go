@@ -199,7 +199,7 @@ func (j *Job) Facts() plan.Facts {
 
 // Plan returns the job's plan. It has no stages while the job is unlisted.
 func (j *Job) Plan() *plan.Plan {
-	p := &plan.Plan{Stages: make([]plan.Spec, len(j.Stages)), Notes: j.Notes, RulesID: j.RulesID}
+	p := &plan.Plan{Stages: make([]plan.Spec, len(j.Stages)), Loops: j.LoopSpecs(), Notes: j.Notes, RulesID: j.RulesID}
 	for i, s := range j.Stages {
 		p.Stages[i] = s.Spec
 	}
@@ -236,7 +236,7 @@ type Producer struct {
 func (j *Job) Producers(stage int) map[int][]Producer {
 	s := j.Stages[stage]
 	all := make(map[int][]Producer)
-	for _, x := range s.Reads(j.Graph) {
+	for _, x := range s.Reads() {
 		if s.Filter != nil && s.Filter.Exchange == x && s.Len() > 0 && !s.Task(0).FiltersJoin {
 			continue // it is too large, so no task reads it
 		}
@@ -261,13 +261,12 @@ func (j *Job) Producers(stage int) map[int][]Producer {
 func (j *Job) Parts() map[int][]plan.Part {
 	parts, empty := make(map[int][]plan.Part), make(map[int]plan.Part)
 	for _, s := range j.Stages {
-		omit := j.omitsEmpty(s)
 		for t := range s.Tasks() {
 			for _, p := range t.Parts {
-				if j.Graph.Nodes[p.Sink].Kind != plan.Sink {
+				if !s.KindOf(p.Sink).IsSink() {
 					continue // a piece
 				}
-				if !omit || p.Rows > 0 || p.Receipt != "" {
+				if !s.OmitEmpty || p.Rows > 0 || p.Receipt != "" {
 					parts[p.Sink] = append(parts[p.Sink], p)
 				} else if _, more := empty[p.Sink]; !more {
 					empty[p.Sink] = p
@@ -281,13 +280,6 @@ func (j *Job) Parts() map[int][]plan.Part {
 		}
 	}
 	return parts
-}
-
-// omitsEmpty reports whether the outputs of a stage leave out parts without records. They don't if someone has asked for a number of
-// partitions.
-func (j *Job) omitsEmpty(s *Stage) bool {
-	return j.Graph.OmitEmpty && j.Settings.Partitions == 0 &&
-		!slices.ContainsFunc(s.Inputs(j.Graph), func(x int) bool { return j.Graph.Nodes[x].Exchange.Partitions > 0 })
 }
 
 // Counters returns the sums of the user's counters over the committed attempts. Of ended jobs, only those that
@@ -359,10 +351,15 @@ func (j *Job) nextStep() Step {
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
 	after.Status, after.Failure, after.Finished, after.NextStep = status, why, at, NoStep
-	if after.Leftovers = status != Succeeded || j.Graph.HasConnector(plan.Sink) || j.Graph.Checkpoints != nil; !after.Leftovers {
+	if after.Leftovers = status != Succeeded || j.writes(plan.Receipts) || j.Graph.Checkpoints != nil; !after.Leftovers {
 		after.Environment = Environment{}
 	}
 	return &after
+}
+
+// writes reports whether a stage has an output of a kind.
+func (j *Job) writes(kind plan.OutputKind) bool {
+	return slices.ContainsFunc(j.Stages, func(s *Stage) bool { return slices.Contains(s.Writes, kind) })
 }
 
 // TaskBytes estimates what a task reads, without the side inputs that every task of its stage reads in full.
@@ -371,7 +368,7 @@ func (j *Job) TaskBytes(t *Task) int64 {
 		return t.Split.Bytes
 	}
 	var n int64
-	for _, x := range j.Stages[t.Stage].Inputs(j.Graph) {
+	for _, x := range j.Stages[t.Stage].Inputs {
 		if bytes := j.bytesOf(x); len(bytes) >= t.Hi {
 			n += sum(bytes[t.Lo:t.Hi])
 		}

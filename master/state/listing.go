@@ -3,6 +3,7 @@ package state
 import (
 	"fmt"
 	"maps"
+	"slices"
 	"time"
 
 	"fletch/fault"
@@ -24,7 +25,7 @@ func (c Listed) change(j *Job) (*Job, error) {
 	}
 	after := *j
 	after.Graph = c.Graph(j.Graph)
-	if err := after.adopt(c.Splits, c.Plan, j.Graph.MayLookUp()); err != nil {
+	if err := after.adopt(c.Splits, c.Plan, j.legacyLookups()); err != nil {
 		return j, err
 	}
 	return &after, nil
@@ -47,7 +48,7 @@ func (j *Job) adopt(splits map[int][]plan.Split, p *plan.Plan, lookups bool) (er
 	for _, s := range p.Stages {
 		j.Stages = append(j.Stages, &Stage{Spec: s})
 	}
-	j.begin()
+	j.begin(p.Loops)
 	return nil
 }
 
@@ -76,7 +77,7 @@ func (c Replan) change(j *Job, ws workers) (*Job, error) {
 		return j, err
 	case c.Number != j.Replans:
 		return j, fault.WithClass(fault.Fenced, fmt.Errorf("a source of job %s was planned again meanwhile", j.ID))
-	case len(j.splits[c.Source]) == 0 || j.Graph.Nodes[c.Source].Connector == nil:
+	case len(j.splits[c.Source]) == 0 || j.connector(c.Source) == "":
 		return j, fmt.Errorf("operator %d of job %s is not a connector's source", c.Source, j.ID)
 	case j.Legacy:
 		c.Splits = j.legacySplits(&c)
@@ -101,7 +102,15 @@ func (c Replan) change(j *Job, ws workers) (*Job, error) {
 		}
 	}
 	l.restoreInvariants(len(j.Stages) - 1)
-	return l.job.note(c.At, fmt.Sprintf("%s is planned again, and read from its beginning: %s", j.Graph.Nodes[c.Source].Connector.Name, why.Message)), nil
+	return l.job.note(c.At, fmt.Sprintf("%s is planned again, and read from its beginning: %s", j.connector(c.Source), why.Message)), nil
+}
+
+// connector returns the name of a connector's source, and "" for any other node.
+func (j *Job) connector(source int) string {
+	if i := slices.IndexFunc(j.Stages, func(s *Stage) bool { return s.Root == source }); i >= 0 {
+		return j.Stages[i].Connector
+	}
+	return ""
 }
 
 // resplit gives the tasks of a source's stage, none of which is committed, the job's current splits.

@@ -21,7 +21,7 @@ const saveAfter = 30 * time.Second
 
 // Loop is a snapshot of one loop.
 type Loop struct {
-	Head    int       // node
+	plan.LoopSpec
 	Current LoopState // what the current round reads
 	Saved   LoopState // what the loop goes back to; it has no blocks
 	Saves   bool      // the current round saves the state that it makes
@@ -46,14 +46,12 @@ type LoopState struct {
 	Counters map[string]int64 // of those rounds
 }
 
-// loopsOf returns the loops of stages that have not begun.
-func (j *Job) loopsOf() (loops []*Loop) {
-	for _, s := range j.Stages {
-		if s.Loop != 0 && !slices.ContainsFunc(loops, func(l *Loop) bool { return l.Head == s.Loop }) {
-			loops = append(loops, &Loop{Head: s.Loop, SavedAt: j.Submitted, Saves: j.saveEvery() == 1})
-		}
+// LoopSpecs returns the loops as they were planned.
+func (j *Job) LoopSpecs() (specs []plan.LoopSpec) {
+	for _, l := range j.Loops {
+		specs = append(specs, l.LoopSpec)
 	}
-	return loops
+	return specs
 }
 
 func (j *Job) saveEvery() int {
@@ -66,7 +64,7 @@ func (j *Job) saveEvery() int {
 // loop returns the loop that has a node as its head or as an end, or nil.
 func (j *Job) loop(node int) *Loop {
 	for _, l := range j.Loops {
-		if ends := j.Graph.Nodes[l.Head].Loop; node == l.Head || node == ends.Next || node == ends.Done {
+		if node == l.Head || node == l.Next || node == l.Done {
 			return l
 		}
 	}
@@ -91,8 +89,7 @@ func (j *Job) writers(node int) (stages []*Stage) {
 
 // Ended reports whether the last round of a loop is complete.
 func (j *Job) Ended(l *Loop) bool {
-	ends := j.Graph.Nodes[l.Head].Loop
-	return !slices.ContainsFunc(slices.Concat(j.writers(ends.Next), j.writers(ends.Done)), func(s *Stage) bool { return !s.Complete() })
+	return !slices.ContainsFunc(slices.Concat(j.writers(l.Next), j.writers(l.Done)), func(s *Stage) bool { return !s.Complete() })
 }
 
 // carries reports whether the blocks of an attempt are the state of a loop.
@@ -110,14 +107,13 @@ func (j *Job) nextRounds(ws workers, at time.Time) *Job {
 		if !j.Ended(&l) {
 			continue
 		}
-		ends := j.Graph.Nodes[l.Head].Loop
 		l.Converged = true
-		for _, s := range j.writers(ends.Done) {
+		for _, s := range j.writers(l.Done) {
 			for t := range s.Tasks() {
 				l.Converged = l.Converged && !t.Continues
 			}
 		}
-		if l.Converged || l.Current.Round+1 == ends.Rounds {
+		if l.Converged || l.Current.Round+1 == l.Rounds {
 			j = j.withLoop(&l)
 			continue
 		}
@@ -134,9 +130,8 @@ func (j *Job) nextRounds(ws workers, at time.Time) *Job {
 
 // stateAfter returns the state that a complete round has made.
 func (j *Job) stateAfter(l *Loop) LoopState {
-	next := j.Graph.Nodes[l.Head].Loop.Next
-	state := LoopState{Round: l.Current.Round + 1, Bytes: l.Written[next], Counters: maps.Clone(l.Current.Counters)}
-	for _, s := range j.writers(next) {
+	state := LoopState{Round: l.Current.Round + 1, Bytes: l.Written[l.Next], Counters: maps.Clone(l.Current.Counters)}
+	for _, s := range j.writers(l.Next) {
 		state.Turn = s.FirstAttempt
 		for t := range s.Tasks() {
 			state.Blocks = append(state.Blocks, Producer{t.Winner, t.Holder})
@@ -229,15 +224,15 @@ func (l *loss) rollBackIfGone(stage int) bool {
 
 // rollBack makes a loop continue from an earlier state. Whatever has read its result restarts, because the result may differ the second time.
 func (l *loss) rollBack(from *Loop, to LoopState) {
-	loop, head := *from, &l.job.Graph.Nodes[from.Head]
+	loop := *from
 	loop.Current, loop.Saved = to, to
 	loop.Rollbacks++
-	text := fmt.Sprintf("%v goes back from round %d to round %d: %s", head, from.Current.Round+1, to.Round+1, l.why.Message)
+	text := fmt.Sprintf("%s goes back from round %d to round %d: %s", loop.Name, from.Current.Round+1, to.Round+1, l.why.Message)
 	l.job = l.job.beginRound(&loop, l.why.At).note(l.why.At, text)
-	for _, s := range l.job.writers(head.Loop.Next) {
+	for _, s := range l.job.writers(loop.Next) {
 		l.restartReaders(s.ID)
 	}
 	if loop.Rollbacks >= maxStageAttempts && !l.job.Status.Ended() {
-		l.fail(fmt.Sprintf("the state of %v was lost %d times, the last time", head, loop.Rollbacks))
+		l.fail(fmt.Sprintf("the state of %s was lost %d times, the last time", loop.Name, loop.Rollbacks))
 	}
 }

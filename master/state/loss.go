@@ -127,7 +127,7 @@ func (l *loss) restoreInvariants(last int) {
 
 // reopenGone makes those tasks of a needed stage pending again whose blocks no worker holds.
 func (l *loss) reopenGone(stage int) {
-	if !l.job.needs(&l.job.Stages[stage].Stage) {
+	if !l.job.needs(l.job.Stages[stage]) {
 		return
 	}
 	for t := range l.job.Stages[stage].Tasks() {
@@ -141,9 +141,9 @@ func (l *loss) reopenGone(stage int) {
 }
 
 // needs reports whether another stage still has to read the blocks that a stage wrote, perhaps for the second time.
-func (j *Job) needs(s *plan.Stage) bool {
+func (j *Job) needs(s *Stage) bool {
 	return slices.ContainsFunc(s.Outputs, func(out int) bool {
-		return j.Graph.Nodes[out].Kind == plan.Exchange && j.readsBlocks(out) && !j.wasRead(&j.exchanges[j.exchange(out)])
+		return s.KindOf(out) == plan.Blocks && j.readsBlocks(out) && !j.wasRead(&j.exchanges[j.exchange(out)])
 	})
 }
 
@@ -206,8 +206,8 @@ func (l *loss) restartReaders(stage int) (last int) {
 
 // readers returns the stages that read a stage's output directly.
 func (j *Job) readers(stage int) (readers []int) {
-	for _, out := range j.Stages[stage].Outputs {
-		if j.Graph.Nodes[out].Kind == plan.Exchange {
+	for k, out := range j.Stages[stage].Outputs {
+		if !j.Stages[stage].Writes[k].IsSink() {
 			readers = append(readers, j.exchanges[j.exchange(out)].readers...)
 		}
 	}

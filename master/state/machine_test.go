@@ -280,7 +280,7 @@ func (w *world) checkStep(t *rapid.T, before, after *Job, c Command) {
 				}
 			case was.Committed:
 				reported := failed && slices.Contains(fail.Lost, was.Winner)
-				if !anew && (!reported && w.m.workers.hold(was.Holder) || !after.needs(&s.Stage)) {
+				if !anew && (!reported && w.m.workers.hold(was.Holder) || !after.needs(s)) {
 					t.Fatalf("%#v took %s its win", c, was.Winner)
 				}
 			case now.Committed:
@@ -309,7 +309,7 @@ func beginsAnew(before, after *Job, stage int) bool {
 
 // writersFor returns the stages that write what a stage reads.
 func (j *Job) writersFor(stage int) (writers []int) {
-	reads := j.Stages[stage].Reads(j.Graph)
+	reads := j.Stages[stage].Reads()
 	for i, s := range j.Stages {
 		if slices.ContainsFunc(s.Outputs, func(out int) bool { return slices.Contains(reads, out) }) {
 			writers = append(writers, i)

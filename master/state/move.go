@@ -61,7 +61,7 @@ func (j *Job) Held() iter.Seq[Producer] {
 			}
 		}
 		for _, s := range j.Stages {
-			if !j.needs(&s.Stage) && !j.feedsLoop(s) {
+			if !j.needs(s) && !j.feedsLoop(s) {
 				continue
 			}
 			for t := range s.Tasks() {
@@ -76,7 +76,7 @@ func (j *Job) Held() iter.Seq[Producer] {
 // feedsLoop reports whether the next round of a loop would read the blocks of a stage outside it.
 func (j *Job) feedsLoop(s *Stage) bool {
 	return slices.ContainsFunc(s.Outputs, func(out int) bool {
-		if j.Graph.Nodes[out].Kind != plan.Exchange || !j.readsBlocks(out) {
+		if s.KindOf(out) != plan.Blocks || !j.readsBlocks(out) {
 			return false
 		}
 		return slices.ContainsFunc(j.exchanges[j.exchange(out)].readers, func(reader int) bool {

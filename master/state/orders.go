@@ -26,7 +26,7 @@ func (j *Job) Order(t plan.Task) plan.Task {
 	case s.Seals:
 		o.Pieces, o.Quarantine = j.piecesOf(s, t.Lo, t.Hi), j.quarantinedBefore(s, s.ID)
 		o.Origin = fmt.Sprintf("%s.%d.%d", j.ID, j.Resets, j.Restarts)
-	case j.Graph.Nodes[s.Root].Checkpoint != nil:
+	case j.sealer(s.Root) != nil:
 		o.Stored, o.Pieces = true, j.piecesOf(s, t.Lo, t.Hi)
 	}
 	if s.Loop == 0 {

@@ -119,7 +119,7 @@ func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 	if !j.Runnable(id) {
 		return nil, fmt.Errorf("plan of job %s: what stage %d reads is not complete", j.ID, id)
 	}
-	if j.Graph.Nodes[s.Root].Connector != nil && !slices.EqualFunc(tasks, j.splits[s.Root], func(t plan.Task, split plan.Split) bool { return sameSplit(t.Split, &split) }) {
+	if s.Connector != "" && !slices.EqualFunc(tasks, j.splits[s.Root], func(t plan.Task, split plan.Split) bool { return sameSplit(t.Split, &split) }) {
 		return nil, fault.WithClass(fault.Fenced, fmt.Errorf("the source of stage %d was planned again", id))
 	}
 	return s, s.checkTasks(j, tasks)
@@ -128,7 +128,7 @@ func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 // checkTasks checks that the tasks of a stage read all its partitions, in order and once. A sampling stage may leave
 // out partitions.
 func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
-	source := j.Graph.Nodes[s.Root].Kind == plan.Source
+	source := s.Rule.Kind.ReadsSource()
 	next := 0 // partition
 	for i, t := range tasks {
 		switch {

@@ -72,7 +72,7 @@ func (j *Job) checkQuarantine(q *plan.Quarantine) error {
 		return nil
 	case len(q.Records) == 0 || int64(len(q.Records)) != q.Part.Rows:
 		return fmt.Errorf("its quarantine names %d records but has %d lines", len(q.Records), q.Part.Rows)
-	case q.Part.Sink >= len(j.Graph.Nodes) || j.Graph.Nodes[q.Part.Sink].Kind != plan.Sink:
+	case !slices.ContainsFunc(j.Stages, func(s *Stage) bool { return s.KindOf(q.Part.Sink).IsSink() }):
 		return fmt.Errorf("its quarantine belongs to operator %d, which is not a sink", q.Part.Sink)
 	}
 	return nil
@@ -172,7 +172,7 @@ func (j *Job) earlierPasses(s *Stage) (earlier []int) {
 		}
 		earlier = append(earlier, o.ID)
 		for id, reads := range j.downstream(o.ID) {
-			if reads && !waiting[id] && j.Stages[id].MakesCalls(j.Graph) {
+			if reads && !waiting[id] && j.Stages[id].Policy.Costly {
 				kept = max(kept, o.Pass)
 			}
 		}

@@ -1,7 +1,6 @@
 package state
 
 import (
-	"errors"
 	"fmt"
 	"iter"
 	"slices"
@@ -80,15 +79,10 @@ func Load(s Saved) (*Job, error) {
 		}
 		j.Stages = append(j.Stages, stage)
 	}
-	for _, l := range j.Loops {
-		if l.Head >= len(j.Graph.Nodes) || j.Graph.Nodes[l.Head].Loop == nil {
-			return nil, fmt.Errorf("job %s: operator %d is not a loop", j.ID, l.Head)
-		}
-	}
 	if err := j.loadPlan(); err != nil {
 		return nil, err
 	}
-	j.exchanges = exchangesOf(j.Graph, j.Stages)
+	j.exchanges = exchangesOf(j.Stages, j.Loops)
 	for i := range j.exchanges {
 		x := &j.exchanges[i]
 		x.bytes = s.Bytes[x.node]
@@ -102,32 +96,14 @@ func Load(s Saved) (*Job, error) {
 
 // loadPlan checks the plan of a job whose stages are loaded, or derives it.
 func (j *Job) loadPlan() error {
-	if !j.Legacy || j.Unlisted {
-		return j.Plan().Check(j.Graph)
+	if j.Legacy && !j.Unlisted {
+		return j.loadLegacyPlan()
 	}
-	p := j.legacyPlanOfStages(j.Damaged)
-	for i, s := range j.Stages {
-		s.Spec = p.Stages[i]
-	}
-	j.Notes = p.Notes
-	return nil
+	return j.Plan().Check(j.Graph)
 }
 
 func (j *Job) load(s SavedStage) (*Stage, error) {
 	stage := s.Stage
-	for _, node := range append(slices.Concat(stage.Nodes, stage.Outputs, stage.Sides), stage.Root) {
-		if node >= len(j.Graph.Nodes) {
-			return nil, fmt.Errorf("has operator %d, the graph has %d", node, len(j.Graph.Nodes))
-		}
-	}
-	root := &j.Graph.Nodes[stage.Root]
-	isExchange := func(x int) bool { return x < len(j.Graph.Nodes) && j.Graph.Nodes[x].Exchange != nil }
-	if root.Kind == plan.Source && root.Source == nil || slices.ContainsFunc(plan.InputsOf(root), func(x int) bool { return !isExchange(x) }) {
-		return nil, errors.New("reads neither a source nor exchanges")
-	}
-	if len(stage.OutputPartitions) != len(stage.Outputs) {
-		return nil, fmt.Errorf("has %d outputs and %d numbers of partitions", len(stage.Outputs), len(stage.OutputPartitions))
-	}
 	if j.Status.Ended() {
 		stage.tasks = tree{len: s.Len}
 		return &stage, nil

@@ -140,8 +140,5 @@ func (c Submit) validate() (Settings, error) {
 	case len(c.User) > maxUser:
 		return Settings{}, fmt.Errorf("job %s: the user's name has %d bytes, the limit is %d", c.ID, len(c.User), maxUser)
 	}
-	if err := c.Graph.CheckQuarantine(c.Settings.MaxFailedRecords); err != nil {
-		return Settings{}, err
-	}
 	return c.Settings.withDefaults()
 }

@@ -72,8 +72,7 @@ func Job(j *state.Job, running []Attempt, now time.Time) report.Job {
 // loops describes the loops that have stages in a report.
 func loops(j *state.Job, r *report.Job) (out []report.Loop) {
 	for _, l := range j.Loops {
-		head := &j.Graph.Nodes[l.Head]
-		loop := report.Loop{Name: head.String(), Rounds: l.Current.Round, MaxRounds: head.Loop.Rounds, Ended: j.Ended(l)}
+		loop := report.Loop{Name: l.Name, Rounds: l.Current.Round, MaxRounds: l.Rounds, Ended: j.Ended(l)}
 		if loop.Ended {
 			loop.Rounds, loop.Converged = loop.Rounds+1, l.Converged
 		}

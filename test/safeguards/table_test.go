@@ -25,7 +25,7 @@ var table = []file{
 		{"one origin for two results of a stage", `«counted.Restarts++»`, skipped, "TestOriginChanges"},
 	}},
 	{"master/state/plan.go", []safeguard{
-		{"tasks of a lost plan", `if «j.Graph.Nodes[s.Root].Connector != nil» && !slices.EqualFunc(`, "false", "TestReplanFences"},
+		{"tasks of a lost plan", `if «s.Connector != ""» && !slices.EqualFunc(`, "false", "TestReplanFences"},
 	}},
 	{"master/state/quarantine.go", []safeguard{
 		{"passes with different tasks", `«slices.ContainsFunc(tasks, j.Stages[e].tasks.lacks)»`, "false", "TestPassesOfAnEarlierLeader"},

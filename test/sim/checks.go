@@ -244,7 +244,7 @@ func (c *checks) needed(j *state.Job, stage int) bool {
 		_, isDone := c.world.job(j.ID).converges[out]
 		begun := slices.ContainsFunc(j.Loops, func(l *state.Loop) bool { return l.Head == out && l.Current.Round > 0 })
 		return n.Kind == plan.Exchange && n.Checkpoint == nil && !isDone && !begun &&
-			slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { return slices.Contains(s.Reads(j.Graph), out) && !s.Complete() })
+			slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { return slices.Contains(s.Stage.Reads(j.Graph), out) && !s.Complete() })
 	}
 	if g := j.Graph; g.HasLoops() || g.HasCheckpoints() {
 		return slices.ContainsFunc(j.Stages[stage].Outputs, isRead)

@@ -31,9 +31,11 @@ func Rules() planner.Rules {
 		// The size of a split, so that such a task takes no longer than others.
 		MaxGroupBytes: 128 << 20,
 		// A task keeps an open file with a buffer for each part until it ends.
-		MaxParts:  128,
-		SkewBytes: 32 << 20,
-		SkewTimes: 4,
+		MaxParts: 128,
+		// A connector's system may be restarting. The pauses between nine attempts add up to 23 s.
+		ConnectorPatience: 3,
+		SkewBytes:         32 << 20,
+		SkewTimes:         4,
 
 		Sampling: plan.Sampling{Runs: 8, RunBytes: 256 << 10, WholeBytes: 4 << 20},
 		// Keeping the input of a sort takes space and another write.
@@ -79,6 +81,6 @@ func For(g *plan.Graph, build planner.Rules) *planner.Rules {
 
 // placement returns the rules without those that can't affect which task gets a record.
 func placement(r planner.Rules) planner.Rules {
-	r.SkewBytes, r.SkewTimes, r.MaxTasks = 0, 0, 0
+	r.SkewBytes, r.SkewTimes, r.MaxTasks, r.ConnectorPatience = 0, 0, 0, 0
 	return r
 }

@@ -16,7 +16,7 @@ import (
 func Rules() *planner.Rules {
 	return &planner.Rules{
 		PartitionBytes: 32 << 20, RangeBytes: 16 << 20, WantedPartitions: 8, MinPartitionBytes: 4 << 20, MaxAutoPartitions: 1024, AnswerPartitions: 16,
-		GroupBytes: 4 << 20, MaxGroupBytes: 128 << 20, MaxParts: 128, SkewBytes: 32 << 20, SkewTimes: 4,
+		GroupBytes: 4 << 20, MaxGroupBytes: 128 << 20, MaxParts: 128, ConnectorPatience: 3, SkewBytes: 32 << 20, SkewTimes: 4,
 		Sampling:        plan.Sampling{Runs: 8, RunBytes: 256 << 10, WholeBytes: 4 << 20},
 		AlwaysKeptBytes: 64 << 20, MaxKeptBytes: 1 << 30, KeptShare: 4,
 		Lookup:  plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
