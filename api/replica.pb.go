@@ -466,7 +466,7 @@ type LogCommand_Listed_ struct {
 }
 
 type LogCommand_Replan_ struct {
-	Replan *LogCommand_Replan `protobuf:"bytes,23,opt,name=replan,proto3,oneof"`
+	Replan *LogCommand_Replan `protobuf:"bytes,23,opt,name=replan,proto3,oneof"` // only for a legacy job
 }
 
 type LogCommand_Move_ struct {
@@ -1845,9 +1845,11 @@ type LogCommand_Fail struct {
 	OrderedUnixNanos int64                  `protobuf:"varint,7,opt,name=ordered_unix_nanos,json=orderedUnixNanos,proto3" json:"ordered_unix_nanos,omitempty"`
 	Running          []*LogCommand_Ordered  `protobuf:"bytes,8,rep,name=running,proto3" json:"running,omitempty"`
 	Damaged          bool                   `protobuf:"varint,9,opt,name=damaged,proto3" json:"damaged,omitempty"`
-	Plan             *JobPlan               `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"` // with damaged, unless it is a legacy job
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The result of planning again, unless it is a legacy job:
+	Plan          *JobPlan `protobuf:"bytes,10,opt,name=plan,proto3" json:"plan,omitempty"`
+	Splits        []*Split `protobuf:"bytes,11,rep,name=splits,proto3" json:"splits,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *LogCommand_Fail) Reset() {
@@ -1946,6 +1948,13 @@ func (x *LogCommand_Fail) GetDamaged() bool {
 func (x *LogCommand_Fail) GetPlan() *JobPlan {
 	if x != nil {
 		return x.Plan
+	}
+	return nil
+}
+
+func (x *LogCommand_Fail) GetSplits() []*Split {
+	if x != nil {
+		return x.Splits
 	}
 	return nil
 }
@@ -4039,7 +4048,7 @@ const file_replica_proto_rawDesc = "" +
 	"\rreplica.proto\x12\tfletch.v1\x1a\vgraph.proto\x1a\n" +
 	"plan.proto\"=\n" +
 	"\bLogEntry\x121\n" +
-	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\x92\"\n" +
+	"\bcommands\x18\x01 \x03(\v2\x15.fletch.v1.LogCommandR\bcommands\"\xbc\"\n" +
 	"\n" +
 	"LogCommand\x126\n" +
 	"\x06submit\x18\x01 \x01(\v2\x1c.fletch.v1.LogCommand.SubmitH\x00R\x06submit\x120\n" +
@@ -4116,7 +4125,7 @@ const file_replica_proto_rawDesc = "" +
 	"\x06result\x18\x02 \x01(\v2\x11.fletch.v1.ResultR\x06result\x12\x16\n" +
 	"\x06worker\x18\x03 \x01(\tR\x06worker\x12\x14\n" +
 	"\x05epoch\x18\x04 \x01(\x04R\x05epoch\x12,\n" +
-	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xf7\x02\n" +
+	"\x12ordered_unix_nanos\x18\x05 \x01(\x03R\x10orderedUnixNanos\x1a\xa1\x03\n" +
 	"\x04Fail\x126\n" +
 	"\aattempt\x18\x01 \x01(\v2\x1c.fletch.v1.ReplicatedAttemptR\aattempt\x12\x14\n" +
 	"\x05class\x18\x02 \x01(\rR\x05class\x12\x18\n" +
@@ -4128,7 +4137,8 @@ const file_replica_proto_rawDesc = "" +
 	"\arunning\x18\b \x03(\v2\x1d.fletch.v1.LogCommand.OrderedR\arunning\x12\x18\n" +
 	"\adamaged\x18\t \x01(\bR\adamaged\x12&\n" +
 	"\x04plan\x18\n" +
-	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x1a\x1b\n" +
+	" \x01(\v2\x12.fletch.v1.JobPlanR\x04plan\x12(\n" +
+	"\x06splits\x18\v \x03(\v2\x10.fletch.v1.SplitR\x06splits\x1a\x1b\n" +
 	"\aPublish\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x1a\x1d\n" +
 	"\tPublished\x12\x10\n" +
@@ -4432,13 +4442,14 @@ var file_replica_proto_goTypes = []any{
 	(*Task)(nil),                       // 50: fletch.v1.Task
 	(*Division)(nil),                   // 51: fletch.v1.Division
 	(*Result)(nil),                     // 52: fletch.v1.Result
-	(*CallCounts)(nil),                 // 53: fletch.v1.CallCounts
-	(*Part)(nil),                       // 54: fletch.v1.Part
-	(*Quarantine)(nil),                 // 55: fletch.v1.Quarantine
-	(*Stage)(nil),                      // 56: fletch.v1.Stage
-	(*Metrics)(nil),                    // 57: fletch.v1.Metrics
-	(*Skew)(nil),                       // 58: fletch.v1.Skew
-	(*StageSpec)(nil),                  // 59: fletch.v1.StageSpec
+	(*Split)(nil),                      // 53: fletch.v1.Split
+	(*CallCounts)(nil),                 // 54: fletch.v1.CallCounts
+	(*Part)(nil),                       // 55: fletch.v1.Part
+	(*Quarantine)(nil),                 // 56: fletch.v1.Quarantine
+	(*Stage)(nil),                      // 57: fletch.v1.Stage
+	(*Metrics)(nil),                    // 58: fletch.v1.Metrics
+	(*Skew)(nil),                       // 59: fletch.v1.Skew
+	(*StageSpec)(nil),                  // 60: fletch.v1.StageSpec
 }
 var file_replica_proto_depIdxs = []int32{
 	1,  // 0: fletch.v1.LogEntry.commands:type_name -> fletch.v1.LogCommand
@@ -4500,46 +4511,47 @@ var file_replica_proto_depIdxs = []int32{
 	3,  // 56: fletch.v1.LogCommand.Fail.lost:type_name -> fletch.v1.ReplicatedAttempt
 	23, // 57: fletch.v1.LogCommand.Fail.running:type_name -> fletch.v1.LogCommand.Ordered
 	48, // 58: fletch.v1.LogCommand.Fail.plan:type_name -> fletch.v1.JobPlan
-	23, // 59: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
-	23, // 60: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
-	3,  // 61: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	53, // 62: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
-	23, // 63: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
-	47, // 64: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
-	4,  // 65: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
-	37, // 66: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
-	44, // 67: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
-	36, // 68: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
-	35, // 69: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
-	34, // 70: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
-	5,  // 71: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
-	32, // 72: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
-	48, // 73: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
-	33, // 74: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
-	33, // 75: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
-	39, // 76: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
-	3,  // 77: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 78: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
-	54, // 79: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
-	45, // 80: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
-	55, // 81: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
-	3,  // 82: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
-	56, // 83: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
-	57, // 84: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
-	58, // 85: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
-	59, // 86: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
-	41, // 87: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
-	50, // 88: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
-	42, // 89: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
-	3,  // 90: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
-	42, // 91: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
-	52, // 92: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
-	37, // 93: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
-	94, // [94:94] is the sub-list for method output_type
-	94, // [94:94] is the sub-list for method input_type
-	94, // [94:94] is the sub-list for extension type_name
-	94, // [94:94] is the sub-list for extension extendee
-	0,  // [0:94] is the sub-list for field type_name
+	53, // 59: fletch.v1.LogCommand.Fail.splits:type_name -> fletch.v1.Split
+	23, // 60: fletch.v1.LogCommand.Cancel.running:type_name -> fletch.v1.LogCommand.Ordered
+	23, // 61: fletch.v1.LogCommand.Lose.running:type_name -> fletch.v1.LogCommand.Ordered
+	3,  // 62: fletch.v1.LogCommand.Ordered.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	54, // 63: fletch.v1.LogCommand.Ordered.calls:type_name -> fletch.v1.CallCounts
+	23, // 64: fletch.v1.LogCommand.Expire.running:type_name -> fletch.v1.LogCommand.Ordered
+	47, // 65: fletch.v1.SnapshotRecord.Job.graph:type_name -> fletch.v1.Graph
+	4,  // 66: fletch.v1.SnapshotRecord.Job.settings:type_name -> fletch.v1.ReplicatedSettings
+	37, // 67: fletch.v1.SnapshotRecord.Job.failure:type_name -> fletch.v1.SnapshotRecord.Failure
+	44, // 68: fletch.v1.SnapshotRecord.Job.counters:type_name -> fletch.v1.SnapshotRecord.Job.CountersEntry
+	36, // 69: fletch.v1.SnapshotRecord.Job.outputs:type_name -> fletch.v1.SnapshotRecord.Output
+	35, // 70: fletch.v1.SnapshotRecord.Job.events:type_name -> fletch.v1.SnapshotRecord.Event
+	34, // 71: fletch.v1.SnapshotRecord.Job.quarantined:type_name -> fletch.v1.SnapshotRecord.Quarantined
+	5,  // 72: fletch.v1.SnapshotRecord.Job.environment:type_name -> fletch.v1.ReplicatedEnvironment
+	32, // 73: fletch.v1.SnapshotRecord.Job.loops:type_name -> fletch.v1.SnapshotRecord.Loop
+	48, // 74: fletch.v1.SnapshotRecord.Job.plan:type_name -> fletch.v1.JobPlan
+	33, // 75: fletch.v1.SnapshotRecord.Loop.current:type_name -> fletch.v1.SnapshotRecord.LoopState
+	33, // 76: fletch.v1.SnapshotRecord.Loop.saved:type_name -> fletch.v1.SnapshotRecord.LoopState
+	39, // 77: fletch.v1.SnapshotRecord.Loop.written:type_name -> fletch.v1.SnapshotRecord.Exchange
+	3,  // 78: fletch.v1.SnapshotRecord.LoopState.attempts:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 79: fletch.v1.SnapshotRecord.LoopState.holders:type_name -> fletch.v1.SnapshotRecord.Holder
+	55, // 80: fletch.v1.SnapshotRecord.LoopState.pieces:type_name -> fletch.v1.Part
+	45, // 81: fletch.v1.SnapshotRecord.LoopState.counters:type_name -> fletch.v1.SnapshotRecord.LoopState.CountersEntry
+	56, // 82: fletch.v1.SnapshotRecord.Quarantined.quarantine:type_name -> fletch.v1.Quarantine
+	3,  // 83: fletch.v1.SnapshotRecord.Failure.attempt:type_name -> fletch.v1.ReplicatedAttempt
+	57, // 84: fletch.v1.SnapshotRecord.Stage.stage:type_name -> fletch.v1.Stage
+	58, // 85: fletch.v1.SnapshotRecord.Stage.metrics:type_name -> fletch.v1.Metrics
+	59, // 86: fletch.v1.SnapshotRecord.Stage.skew:type_name -> fletch.v1.Skew
+	60, // 87: fletch.v1.SnapshotRecord.Stage.spec:type_name -> fletch.v1.StageSpec
+	41, // 88: fletch.v1.SnapshotRecord.Tasks.tasks:type_name -> fletch.v1.SnapshotRecord.Task
+	50, // 89: fletch.v1.SnapshotRecord.Task.task:type_name -> fletch.v1.Task
+	42, // 90: fletch.v1.SnapshotRecord.Task.lost:type_name -> fletch.v1.SnapshotRecord.Holder
+	3,  // 91: fletch.v1.SnapshotRecord.Task.winner:type_name -> fletch.v1.ReplicatedAttempt
+	42, // 92: fletch.v1.SnapshotRecord.Task.holder:type_name -> fletch.v1.SnapshotRecord.Holder
+	52, // 93: fletch.v1.SnapshotRecord.Task.result:type_name -> fletch.v1.Result
+	37, // 94: fletch.v1.SnapshotRecord.Task.failures:type_name -> fletch.v1.SnapshotRecord.Failure
+	95, // [95:95] is the sub-list for method output_type
+	95, // [95:95] is the sub-list for method input_type
+	95, // [95:95] is the sub-list for extension type_name
+	95, // [95:95] is the sub-list for extension extendee
+	0,  // [0:95] is the sub-list for field type_name
 }
 
 func init() { file_replica_proto_init() }

@@ -197,8 +197,8 @@ func (l *loop) end(ctx context.Context, e ended) error {
 	delete(l.running, e.id)
 	delete(l.reads, e.id)
 	l.taskScheduler.End(e.id)
-	if source := l.stages[e.id.Stage].Root; errors.Is(e.err, plan.ErrLost) && l.graph.Nodes[source].Connector != nil && l.job().Fence(e.id) == nil {
-		return l.apply(l.replan(ctx, source, e.err))
+	if j := l.job(); errors.Is(e.err, plan.ErrLost) && j.Fence(e.id) == nil && j.Stages[e.id.Stage].Connector != "" {
+		return l.apply(l.replan(ctx, l.failure(e, ordered)))
 	}
 	if e.err != nil {
 		e.err = l.ofTempDir(e.err)
@@ -206,7 +206,11 @@ func (l *loop) end(ctx context.Context, e ended) error {
 		if class := fault.ClassOf(e.err); class == fault.Retryable || class == fault.FetchFailed {
 			l.config.Log.Warn("an attempt failed", "attempt", e.id, "class", class, "error", e.err)
 		}
-		return ignoreStale(l.apply(l.failure(e, ordered)))
+		f := l.failure(e, ordered)
+		if f.Damaged && l.job().Fence(e.id) == nil {
+			return l.apply(l.replan(ctx, f))
+		}
+		return ignoreStale(l.apply(f))
 	}
 	err := l.apply(state.Commit{Attempt: e.id, Result: masked(e.result), At: time.Now()})
 	if err == nil {
@@ -260,9 +264,6 @@ func (l *loop) failure(e ended, ordered time.Time) state.Fail {
 				f.Lost = append(f.Lost, id)
 			}
 		}
-	}
-	if f.Damaged && l.job().Fence(e.id) == nil {
-		f = planning.New().Damaged(l.job(), f)
 	}
 	if f.Ends(l.job()) {
 		f.Running = l.unfinished()

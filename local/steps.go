@@ -120,19 +120,20 @@ func interrupted(ctx context.Context, last error) error {
 	return fault.WithClass(fault.Cancelled, context.Cause(ctx))
 }
 
-// replan plans a source again whose plan is lost, and returns the command that says so.
-func (l *loop) replan(ctx context.Context, source int, why error) state.Command {
-	reason := mask.Own().Text(why.Error())
-	l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", reason)
+// replan returns the command for an attempt that has found a piece damaged, or else its connector's plan lost.
+func (l *loop) replan(ctx context.Context, f state.Fail) state.Command {
 	var splits []plan.Split
-	err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
-		splits, err = l.steps.Plan(ctx, source)
-		return err
-	})
-	if err != nil {
-		return l.abort(err)
+	if !f.Damaged {
+		l.config.Log.Warn("a source is planned again, and read from its beginning", "reason", f.Message)
+		err := l.retry(ctx, "plan a source", replanTimeout, func() (err error) {
+			splits, err = l.steps.Plan(ctx, l.stages[f.Attempt.Stage].Root)
+			return err
+		})
+		if f.At = time.Now(); err != nil {
+			return l.abort(err)
+		}
 	}
-	return planning.New().Replan(l.job(), source, splits, reason, time.Now())
+	return planning.New().Replan(l.job(), f, splits)
 }
 
 // commit commits the outputs, and returns the command that ends the job. The end of ctx interrupts no try, whose outcome would be unknown.

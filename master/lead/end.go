@@ -49,7 +49,7 @@ func (l *Coordinator) end(now time.Time, c *Connection, e *api.AttemptEnded) {
 		if e.GetError().GetOfMachine() {
 			c.Class = l.machineFaultClass(now, id.Job, c.Class)
 		}
-		if c.Ordered = a.ordered; e.GetError().GetPlanLost() && l.holdForReplan(now, a, c) || c.Damaged && l.holdForDamage(a, c) {
+		if c.Ordered = a.ordered; (e.GetError().GetPlanLost() || c.Damaged) && l.holdForReplan(now, a, c) {
 			return
 		}
 		command = c
@@ -69,6 +69,11 @@ func Outcomes() []string { return []string{succeeded, failed, refused} }
 
 // decide proposes the end of an attempt, and acknowledges it once the state has decided.
 func (l *Coordinator) decide(a *attempt, command state.Command) {
+	l.decideThen(a, command, func(time.Time) {})
+}
+
+// decideThen is decide, and calls then after the acknowledgement of a failure.
+func (l *Coordinator) decideThen(a *attempt, command state.Command, then func(now time.Time)) {
 	a.deciding = true
 	if fail, isFail := command.(state.Fail); isFail {
 		var j *state.Job
@@ -90,13 +95,14 @@ func (l *Coordinator) decide(a *attempt, command state.Command) {
 			return
 		}
 		a.deciding = false
-		outcome := succeeded
+		outcome := failed
 		switch fail, isFail := command.(state.Fail); {
 		case fenced:
 			outcome = refused
 			l.config.Log.Debug("the end of an attempt was refused", "attempt", a.name, "worker", a.worker.id, "reason", err)
+		case isCommit:
+			outcome = succeeded
 		case isFail:
-			outcome = failed
 			l.config.Log.Warn("an attempt failed", "attempt", a.name, "worker", a.worker.id, "error", fail.Message)
 			if fail.Class == fault.Retryable && err == nil {
 				a.worker.fault = firstLine(fail.Message)
@@ -109,6 +115,7 @@ func (l *Coordinator) decide(a *attempt, command state.Command) {
 			}
 		}
 		l.acknowledge(a, outcome, !isCommit || err != nil)
+		then(now)
 	})
 }
 

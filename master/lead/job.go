@@ -30,7 +30,8 @@ type job struct {
 	moved       map[state.AttemptID]int // by output that has moved in this term: state.Job.Moves after that
 
 	home             *worker       // where a step has last succeeded; nil if there is none
-	held             []heldFailure // the first one's source is being planned again
+	held             []heldFailure // they wait for a new plan
+	replanning       bool          // for the first of them, or for one that is proposed
 	unstaged         bool          // it was submitted in this term, and its outputs were not begun
 	mayHaveCommitted bool          // a try of its commit, perhaps of an earlier term, has not certainly failed
 	uncommitted      int32         // api.StepResult.uncommitted of the latest try of its commit

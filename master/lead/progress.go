@@ -128,7 +128,7 @@ func (l *Coordinator) waits(j *job) string {
 		return l.whyRolledBack(j)
 	case j.state.Decided && l.stepping(j):
 		return "its outputs are being published"
-	case l.stepping(j) || len(j.held) > 0:
+	case l.stepping(j) || j.replanning:
 		return "it is being planned"
 	case l.countRunning(j.state.ID) > 0:
 		return l.describeRunning(j.state.ID)

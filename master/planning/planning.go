@@ -67,18 +67,20 @@ func (p *Planner) Next(j *state.Job, at time.Time) state.Command {
 	return c
 }
 
-// Damaged adds to the failure of an attempt that has found a piece damaged the plan with which its job starts over. The attempt must not be fenced.
-func (p *Planner) Damaged(j *state.Job, c state.Fail) state.Fail {
-	if !j.Legacy {
-		c.Plan = planner.WithReuse(j.Graph, j.Plan(), j.DamagedAfter(c.Attempt.Stage))
+// Replan returns the command for an attempt that has found a piece damaged, or else its connector's plan lost. Splits are those of the connector's
+// new plan. The attempt must not be fenced.
+func (p *Planner) Replan(j *state.Job, c state.Fail, splits []plan.Split) state.Command {
+	s := j.Stages[c.Attempt.Stage]
+	c.Class = fault.FetchFailed
+	switch {
+	case j.Legacy && !c.Damaged:
+		return state.LegacyReplan{Job: j.ID, Source: s.Root, Number: j.Replans, Splits: splits, Reason: c.Message, At: c.At}
+	case !c.Damaged:
+		c.Replan.Splits = planner.Regroup(splits, s.Len())
+	case !j.Legacy:
+		c.Replan.Plan = planner.WithReuse(j.Graph, j.Plan(), j.DamagedAfter(s.ID))
 	}
 	return c
-}
-
-// Replan returns the command that gives a connector's source new splits, because its plan is lost.
-func (p *Planner) Replan(j *state.Job, source int, splits []plan.Split, reason string, at time.Time) state.Replan {
-	splits = planner.Regroup(splits, len(j.Facts().Splits[source]))
-	return state.Replan{Job: j.ID, Source: source, Number: j.Replans, Splits: splits, Reason: reason, At: at}
 }
 
 // Explain shows the plan of a job to its author.

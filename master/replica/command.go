@@ -28,7 +28,10 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Fail:
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
-			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Plan),
+			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Replan.Plan),
+		}
+		for i := range c.Replan.Splits {
+			fail.Splits = append(fail.Splits, api.SplitOf(&c.Replan.Splits[i]))
 		}
 		for _, lost := range c.Lost {
 			fail.Lost = append(fail.Lost, attemptOf(lost))
@@ -66,7 +69,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 	case state.Listed:
 		listed := &api.LogCommand_Listed{Job: api.Text(c.Job), Listing: api.ListingOf(c.Listing), Plan: api.JobPlanOf(c.Plan)}
 		return &api.LogCommand{Command: &api.LogCommand_Listed_{Listed: listed}}, nil
-	case state.Replan:
+	case state.LegacyReplan:
 		splits := api.SplitsOf(map[int][]plan.Split{c.Source: c.Splits})[0]
 		replan := &api.LogCommand_Replan{Job: api.Text(c.Job), Splits: splits, Number: narrow(c.Number), Reason: api.Text(c.Reason)}
 		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
@@ -120,10 +123,10 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		}, nil
 	case *api.LogCommand_Fail_:
 		class, err := classOf(c.Fail.GetClass())
-		p, unread := c.Fail.GetPlan().Plan()
+		replan, unread := replanOf(c.Fail)
 		fail := state.Fail{
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
-			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Plan: p,
+			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Replan: replan,
 		}
 		for _, lost := range c.Fail.GetLost() {
 			fail.Lost = append(fail.Lost, attempt(lost))
@@ -152,7 +155,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Replan_:
 		r, source := c.Replan, int(c.Replan.GetSplits().GetNode())
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
-		return state.Replan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
+		return state.LegacyReplan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
 	case *api.LogCommand_Move_:
 		return move(c.Move), nil
 	case *api.LogCommand_Reseal_:

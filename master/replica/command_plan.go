@@ -88,3 +88,15 @@ func planCommand(m *api.LogCommand_Plan, at time.Time) (state.Plan, error) {
 	}
 	return c, nil
 }
+
+func replanOf(m *api.LogCommand_Fail) (r state.Replan, err error) {
+	for _, s := range m.GetSplits() {
+		split, err := s.Plan()
+		if err != nil {
+			return r, err
+		}
+		r.Splits = append(r.Splits, *split)
+	}
+	r.Plan, err = m.GetPlan().Plan()
+	return r, err
+}

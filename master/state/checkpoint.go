@@ -2,11 +2,9 @@ package state
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"sort"
 
-	"fletch/fault"
 	"fletch/internal/plan"
 )
 
@@ -49,48 +47,6 @@ func (j *Job) sealer(node int) *Stage {
 		}
 	}
 	return nil
-}
-
-// DamagedAfter returns Job.Damaged as it will be if an attempt of the stage finds a piece damaged.
-func (j *Job) DamagedAfter(stage int) []int {
-	if s := j.Stages[stage]; s.Reuse.Stored {
-		return append(slices.Clip(j.Damaged), s.Root)
-	}
-	return j.Damaged
-}
-
-// planAfterDamage returns the plan with which the job starts over, or nil if the report has none that fits. The leader has made it from an
-// earlier snapshot. It is still right, because only starting over changes Job.Damaged, and that would have fenced the attempt.
-func (j *Job) planAfterDamage(c *Fail) *plan.Plan {
-	switch {
-	case j.Legacy:
-		return j.legacyPlanOfStages(j.DamagedAfter(c.Attempt.Stage))
-	case c.Plan == nil || len(c.Plan.Stages) != len(j.Stages) || c.Plan.Check(j.Graph) != nil:
-		return nil
-	}
-	return c.Plan
-}
-
-// startOver handles an attempt's report that a piece is damaged. All stages are planned again, including those that were skipped for the
-// piece's checkpoint. That is simple and rare, and costs little: the tasks that write checkpoints take the pieces that are intact.
-//
-// Of the new plan, only what is reused counts. The stages stay, because executors have loaded them.
-func (j *Job) startOver(c *Fail, p *plan.Plan) *Job {
-	after := *j
-	after.Resets++
-	after.Damaged, after.Notes = j.DamagedAfter(c.Attempt.Stage), p.Notes
-	if times := after.Resets - len(after.Damaged); times >= j.Settings.MaxLost {
-		message := fmt.Sprintf("what the job has stored in %s was lost %d times: all workers must see that directory, and no other job may use it; the last time: %s",
-			j.Graph.Checkpoints.Dir, times, c.Message)
-		return j.end(Failed, &Failure{Attempt: c.Attempt, Worker: c.Worker, Class: fault.FetchFailed, Message: message, At: c.At}, c.At)
-	}
-	after.Quarantined = nil
-	after.unplan(func(*Stage) bool { return true }, c.At)
-	for i, s := range after.Stages {
-		s.Reuse = p.Stages[i].Reuse
-	}
-	after.begin(j.LoopSpecs())
-	return after.note(c.At, "the job starts over, and keeps the intact pieces of its checkpoints: "+c.Message)
 }
 
 // piecesOf returns the pieces of some partitions of a stage's root: a checkpoint whose writers are complete.

@@ -23,7 +23,7 @@ const (
 func (d *driver) findDamage() {
 	d.t.Helper()
 	id := d.attempt(readsPieces, 0)
-	d.apply(Planner.Damaged(d.job(), Fail{Attempt: id, Class: fault.FetchFailed, Damaged: true}))
+	d.apply(Planner.Replan(d.job(), Fail{Attempt: id, Damaged: true}, nil))
 }
 
 func TestStartOverForgetsQuarantine(t *testing.T) {
@@ -75,7 +75,7 @@ func TestDamageNeedsAPlan(t *testing.T) {
 		g, splits := parseGraph(t, oneCheckpoint)
 		d := drive(t, g, splits)
 		d.finish(writesPieces, sealsPieces)
-		j := d.apply(Fail{Attempt: d.attempt(readsPieces, 0), Class: fault.FetchFailed, Damaged: true, Plan: p}).Job
+		j := d.apply(Fail{Attempt: d.attempt(readsPieces, 0), Class: fault.FetchFailed, Damaged: true, Replan: Replan{Plan: p}}).Job
 		if j.Resets > 0 || j.Stages[readsPieces].Failed != 1 {
 			t.Errorf("%s: the job has started over %d times, and %d attempts have failed", name, j.Resets, j.Stages[readsPieces].Failed)
 		}
@@ -87,7 +87,7 @@ func TestDamageNeedsAPlan(t *testing.T) {
 func TestOriginChanges(t *testing.T) {
 	for name, runAgain := range map[string]func(*driver){
 		"a damaged piece": (*driver).findDamage,
-		"a lost plan":     func(d *driver) { d.apply(Replan{Job: "a", Splits: []plan.Split{{Opaque: []string{"new"}}}}) },
+		"a lost plan":     func(d *driver) { d.losePlan("new") },
 	} {
 		t.Run(name, func(t *testing.T) {
 			g, splits := parseGraph(t, oneCheckpoint)

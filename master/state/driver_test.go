@@ -96,3 +96,14 @@ func (d *driver) finish(stages ...int) {
 		}
 	}
 }
+
+// losePlan reports that the connector which stage 0 reads has lost its plan. If its task has committed, only a legacy command can say so.
+func (d *driver) losePlan(split string) *Job {
+	d.t.Helper()
+	splits := []plan.Split{{Opaque: []string{split}}}
+	if d.planned(0).Task(0).Committed {
+		return d.apply(LegacyReplan{Job: "a", Number: d.job().Replans, Splits: splits}).Job
+	}
+	id := d.attempt(0, 0)
+	return d.apply(Planner.Replan(d.job(), Fail{Attempt: id}, splits)).Job
+}

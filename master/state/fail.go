@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"fletch/fault"
-	"fletch/internal/plan"
 )
 
 // Limits for a failure's text in bytes. The text is replicated, and a panic's stack can be long. Once maxLong attempts
@@ -47,10 +46,10 @@ type Fail struct {
 	// Lost are the committed attempts whose output could not be read, for FetchFailed. Their tasks become pending
 	// again.
 	Lost []AttemptID
-	// Damaged says that a stored piece could not be read, for FetchFailed. The job then starts over with Plan, which a legacy job does
-	// not need. Without one, the failure counts against the task.
+	// Damaged says that a stored piece could not be read, for FetchFailed.
 	Damaged bool
-	Plan    *plan.Plan
+	// Replan is for that, and for a connector's lost plan. Without one that fits, the failure counts against the task.
+	Replan  Replan
 	At      time.Time
 	Ordered time.Time // as in Commit
 	Running []Ordered // as in Cancel; only if the failure Ends the job
@@ -78,12 +77,13 @@ func (c Fail) change(j *Job, ws workers) (*Job, error) {
 		return j, err
 	}
 	c.Message = cut(c.Message, maxMessage)
+	if c.Class != fault.FetchFailed {
+		return j.blame(t, &c), nil
+	}
+	if after := j.replan(&c, ws); after != nil {
+		return after, nil
+	}
 	switch s := j.Stages[c.Attempt.Stage]; {
-	case c.Class != fault.FetchFailed:
-	case c.Damaged && j.Graph.Earlier != nil:
-		if p := j.planAfterDamage(&c); p != nil {
-			return j.startOver(&c, p), nil
-		}
 	case s.Loop != 0 && s.Root == s.Loop && slices.ContainsFunc(c.Lost, j.carries):
 		return j.lostState(&c, ws), nil
 	case j.blames(c.Lost, c.Attempt.Stage):

@@ -3,7 +3,9 @@ package state
 import (
 	"fmt"
 	"slices"
+	"time"
 
+	"fletch/fault"
 	"fletch/internal/plan"
 	"fletch/internal/planner/frozen"
 )
@@ -67,7 +69,29 @@ func (j *Job) legacyPlanOfStages(damaged []int) *plan.Plan {
 // legacySkew returns the skew of a stage that gets its tasks now.
 func (j *Job) legacySkew(s *Stage) *plan.Skew { return frozen.Skewed(j.Graph, &s.Stage, j.Facts()) }
 
-// legacySplits divides the splits of a Replan among the tasks of their source.
-func (j *Job) legacySplits(c *Replan) []plan.Split {
-	return frozen.Regroup(c.Splits, len(j.splits[c.Source]))
+// LegacyReplan replaces the splits of a connector's source in a legacy job, in place of a Fail with Replan.Splits.
+type LegacyReplan struct {
+	Job    string
+	Source int // node
+	// Number is Job.Replans of the snapshot in which the plan was found lost. The command is refused if the job has another one.
+	Number int
+	Splits []plan.Split // any number; they are divided among the tasks
+	Reason string
+	At     time.Time
+}
+
+func (c LegacyReplan) apply(m *Machine) (Outcome, error) {
+	return m.change(c.Job, func(j *Job) (*Job, error) {
+		reader := slices.IndexFunc(j.Stages, func(s *Stage) bool { return s.Root == c.Source && s.Connector != "" })
+		switch err := j.open(); {
+		case err != nil:
+			return j, err
+		case c.Number != j.Replans:
+			return j, fault.WithClass(fault.Fenced, fmt.Errorf("a source of job %s was planned again meanwhile", j.ID))
+		case reader < 0 || len(j.splits[c.Source]) == 0:
+			return j, fmt.Errorf("operator %d of job %s is not a connector's source", c.Source, j.ID)
+		}
+		splits := frozen.Regroup(c.Splits, len(j.splits[c.Source]))
+		return j.replaceSplits(j.Stages[reader], splits, Failure{Message: cut(c.Reason, maxMessage), At: c.At}, m.workers), nil
+	})
 }

@@ -33,27 +33,23 @@ func checkReplanFences(t *testing.T, legacy bool) {
 	}}
 	j := apply(Submit{ID: "a", Graph: g, Unlisted: true, Legacy: legacy}, false)
 	j = apply(Planner.Listed(j, plan.Listing{Splits: map[int][]plan.Split{0: splits("one")}}, j.Submitted), false)
-	stale := Planner.Next(j, j.Submitted)
-	j = apply(Replan{Job: "a", Splits: splits("two")}, false)
-	apply(stale, legacy) // only its tasks have copies of the splits
+	if stale := Planner.Next(j, j.Submitted); legacy { // its tasks have copies of the splits
+		j = apply(LegacyReplan{Job: "a", Splits: splits("two")}, false)
+		apply(stale, true)
+	}
 	j = apply(Planner.Next(j, j.Submitted), false)
-	if split := j.Stages[0].Task(0).Split; split.Opaque[0] != "two" {
-		t.Errorf("the task reads %v", split)
+	lose := func(j *Job, splits []plan.Split) Command {
+		return Planner.Replan(j, Fail{Attempt: AttemptID{Job: "a", Task: 1, StageAttempt: j.Stages[0].Task(1).StageAttempt}}, splits)
 	}
 
 	commit := func(task, stageAttempt int) Commit {
 		return Commit{Attempt: AttemptID{Job: "a", Task: task, StageAttempt: stageAttempt}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Partition: task}}}}
 	}
 	apply(commit(0, 0), false)
-	apply(Replan{Job: "a", Splits: splits("late")}, true)
-	var fewer Command = Replan{Job: "a", Number: 1, Splits: splits("three")[:1]} // as a leader of 1.8 writes it
-	if !legacy {
-		if _, err := m.Apply(fewer); fault.ClassOf(err) != fault.Permanent {
-			t.Errorf("one split for two tasks: %v", err)
-		}
-		fewer = Planner.Replan(m.Job("a"), 0, splits("three")[:1], "", j.Submitted)
-	}
-	j = apply(fewer, false)
+	late := lose(j, splits("late"))
+	j = apply(lose(j, splits("three")[:1]), false)
+	apply(late, true)
+	late = lose(j, splits("four"))
 	apply(commit(1, 0), true)
 	if s := j.Stages[0]; s.Committed != 0 || s.Task(0).Split.Opaque[0] != "three" || len(s.Task(1).Split.Opaque) > 0 {
 		t.Errorf("%d tasks are committed, and they read %v and %v", s.Committed, s.Task(0).Split, s.Task(1).Split)
@@ -61,7 +57,7 @@ func checkReplanFences(t *testing.T, legacy bool) {
 	apply(commit(0, 1), false)
 	apply(commit(1, 1), false)
 	apply(Publish{Job: "a"}, false)
-	apply(Replan{Job: "a", Number: 2, Splits: splits("four")}, true)
+	apply(late, true)
 }
 
 // TestReplanRestartsReaders loses the plan of a source that is joined with files. The join must not keep what it has made from the old
@@ -72,7 +68,7 @@ func TestReplanRestartsReaders(t *testing.T) {
 	d := drive(t, g, splits)
 	d.finish(0, 1, 2)
 	d.apply(Lose{Worker: d.worker.Worker, Epoch: d.worker.Epoch})
-	j := d.apply(Replan{Job: "a", Splits: []plan.Split{{Opaque: []string{"new"}}}}).Job
+	j := d.losePlan("new")
 	for _, s := range j.Stages {
 		if s.Committed > 0 {
 			t.Errorf("stage %d does not run again", s.ID)

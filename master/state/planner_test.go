@@ -11,6 +11,5 @@ var Planner interface {
 	Submit(Submit) Command
 	Listed(*Job, plan.Listing, time.Time) Command
 	Next(*Job, time.Time) Command
-	Damaged(*Job, Fail) Fail
-	Replan(j *Job, source int, splits []plan.Split, reason string, at time.Time) Replan
+	Replan(*Job, Fail, []plan.Split) Command
 }

@@ -30,7 +30,7 @@ import (
 // ErrNoJob means that the command names a job that does not exist.
 var ErrNoJob = errors.New("no such job")
 
-// Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, Replan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
+// Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, LegacyReplan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
 // Move, Reseal), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of the audit log (Audit), or of the cluster's version (Raise).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed

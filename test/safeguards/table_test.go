@@ -32,11 +32,13 @@ var table = []file{
 	}},
 	{"master/state/listing.go", []safeguard{
 		{"a plan that does not fit its graph", `«err = p.Check(j.Graph)»`, skipped, "TestSubmitRefusesWhatIsTooLarge"},
+	}},
+	{"master/state/legacy.go", []safeguard{
 		{"a plan for an earlier loss", `case «c.Number != j.Replans»:`, "false", "TestReplanFences"},
+	}},
+	{"master/state/replan.go", []safeguard{
 		{"readers keep what was made of a lost plan", `«l.restartReaders(s.ID)»`, skipped, "TestReplanRestartsReaders"},
 		{"lost blocks that those readers need again", `«l.restoreInvariants(len(j.Stages) - 1)»`, skipped, "TestReplanRestartsReaders"},
-	}},
-	{"master/state/checkpoint.go", []safeguard{
 		{"the quarantine of a job that starts over", `«after.Quarantined = nil»`, skipped, "TestStartOverForgetsQuarantine"},
 	}},
 	{"master/state/orders.go", []safeguard{

@@ -59,7 +59,7 @@ func (c *checks) applied(command state.Command, before []*state.Job) {
 	if lose, isLose := command.(state.Lose); isLose && lose.Reason == hasLeft {
 		c.letGo(lose)
 	}
-	if _, isReplan := command.(state.Replan); isReplan {
+	if replacesSplits(command) {
 		c.world.stats.Replans++
 	}
 	if fail, isFail := command.(state.Fail); isFail {
@@ -205,7 +205,7 @@ func (c *checks) lost(command state.Command, j *state.Job, t *state.Task) {
 	if fail, isFail := command.(state.Fail); isFail && slices.Contains(fail.Lost, t.Winner) {
 		return
 	}
-	if replan, isReplan := command.(state.Replan); isReplan && dependsOn(j, t.Stage, replan.Source) {
+	if replacesSplits(command) && dependsOn(j, t.Stage, sourceOf(command, j)) {
 		return
 	}
 	if _, isCommit := command.(state.Commit); isCommit && j.Settings.MaxFailedRecords > 0 && !j.Stages[t.Stage].MakesCalls(j.Graph) {

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"fletch/internal/plan"
+	"fletch/master/state"
 )
 
 // A connector's source has the same items in each plan, but each plan deals them to its splits in another way. So a job that mixes two plans
@@ -112,4 +113,20 @@ func (x *attemptChecker) checkConcurrency(latest *attempt) {
 			w.violated(concurrencyKept, "with %s, %d attempts use connector %d, whose limit is %d", latest.name, running, node, n.Connector.Concurrency)
 		}
 	}
+}
+
+// replacesSplits reports whether a command gives a connector's source a new plan.
+func replacesSplits(command state.Command) bool {
+	fail, _ := command.(state.Fail)
+	_, isLegacy := command.(state.LegacyReplan)
+	return isLegacy || fail.Replan.Splits != nil
+}
+
+// sourceOf returns that source.
+func sourceOf(command state.Command, j *state.Job) int {
+	if c, isLegacy := command.(state.LegacyReplan); isLegacy {
+		return c.Source
+	}
+	fail, _ := command.(state.Fail)
+	return j.Stages[fail.Attempt.Stage].Root
 }

@@ -111,7 +111,7 @@ func (c *checks) loops(command state.Command, was, j *state.Job) (back bool) {
 
 // whyNotBack returns why a loop should not have gone back as it has, or "".
 func (c *checks) whyNotBack(command state.Command, j *state.Job, before, l *state.Loop, lost bool) string {
-	_, replanned := command.(state.Replan)
+	replanned := replacesSplits(command)
 	changeable := slices.ContainsFunc(j.Stages, func(s *state.Stage) bool { // and before the loop's end
 		return s.Loop != l.Head && (s.OrderDependent || s.Loop != 0) && s.Root < j.Graph.Nodes[l.Head].Loop.Done
 	})
