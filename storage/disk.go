@@ -11,7 +11,7 @@ import (
 	"fletch/internal/sealed"
 )
 
-// disk holds the steps of an output that may fail on a full or broken disk, or during which a process may die. Tests
+// disk holds the operations of an output that may fail on a full or broken disk, or during which a process may die. Tests
 // replace them.
 type disk struct {
 	create          func(path string) (PartFile, error) // makes a new file; an existing one is an error

@@ -29,7 +29,7 @@ type Folder interface {
 	List(ctx context.Context, prefix string, wanted func(name string) bool) iter.Seq2[Info, error]
 	// Get returns at most the first file.Size bytes of a file, in new memory, or ErrGone.
 	Get(ctx context.Context, file Info) ([]byte, error)
-	// Put makes or replaces a file in one step. The file is durable when Put returns.
+	// Put makes or replaces a file atomically. The file is durable when Put returns.
 	Put(ctx context.Context, name string, content []byte) error
 	// Delete removes files. Missing files are not an error.
 	Delete(ctx context.Context, names ...string) error

@@ -19,7 +19,7 @@ import (
 // dead.
 //
 //   - claim: make a directory with a unique name, make the lock file, lock it, and check that it is still at its path.
-//     If a sweep interferes, one of these steps fails, and the claim starts again.
+//     If a sweep interferes, one of these operations fails, and the claim starts again.
 //   - sweep: lock a directory's file, check that it is still at its path, rename the directory to <name>.dead, and
 //     remove it. The rename frees the name at once, so that no new owner can get a directory that is being emptied.
 //

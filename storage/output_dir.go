@@ -23,10 +23,10 @@ import (
 //	.<base>.fletch-<job>/<attempt>.00003   an attempt's part of partition 3
 //	.<base>.fletch-<job>/publish/          becomes the output: the parts' final names, _SUCCESS, perhaps _quarantine.jsonl
 //
-// Publish takes these steps: link the parts into publish/, write the manifest, sync both, rename publish/ to the output
-// unless that exists, sync the directory above the output, remove the staging directory. Each step may find its work
+// Publish does this: link the parts into publish/, write the manifest, sync both, rename publish/ to the output
+// unless that exists, sync the directory above the output, remove the staging directory. Each operation may find its work
 // already done: by an earlier call, by a process that has died since, or by a process that publishes the same parts at
-// the same time. So nothing in publish/ is ever replaced with something else. If a step fails but the output exists
+// the same time. So nothing in publish/ is ever replaced with something else. If one fails but the output exists
 // with the same manifest, another process was faster, and that is a success. If the output replaces or extends a
 // directory, see swap.
 type dirOutput struct {

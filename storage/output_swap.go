@@ -72,7 +72,7 @@ func checkCompatible(path string, loc plan.Location) error {
 	return m.CheckCompatible(path, loc)
 }
 
-// probeSwap tries the steps of swap on scratch directories. The kernel lets users link only the files that they own or may
+// probeSwap tries the operations of swap on scratch directories. The kernel lets users link only the files that they own or may
 // write to (fs.protected_hardlinks), so it also links all files that are to stay.
 func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	a, b := filepath.Join(staging, "try-a"), filepath.Join(staging, "try-b")
@@ -80,7 +80,7 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 	err := errors.Join(d.mkdir(a), d.mkdir(b), os.WriteFile(file, nil, 0o600))
 	if err == nil {
 		if err = errors.Join(d.link(file, link), d.exchange(a, b)); err != nil {
-			return permanentf("this file system can't exchange directories in one step, or has no hard links: remove the output first, or choose another: %w", err)
+			return permanentf("this file system can't exchange directories atomically, or has no hard links: remove the output first, or choose another: %w", err)
 		}
 		err = copyPermissions(path, a)
 	}

@@ -8,7 +8,7 @@ import (
 // An error of Publish wraps one of these, unless the job has certainly not published the output. A user who takes a published output for a
 // failed one runs the job again, and appends its records twice.
 var (
-	// ErrPublished means that readers see the output, but a later step has failed.
+	// ErrPublished means that readers see the output, but something has failed after the commit point.
 	ErrPublished = errors.New("is published")
 	// ErrLeftovers means that the output is complete, and only cleaning up has failed. It wraps ErrPublished.
 	ErrLeftovers = fmt.Errorf("%w, but its temporary files are still there", ErrPublished)

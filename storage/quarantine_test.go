@@ -19,13 +19,13 @@ import (
 // TestQuarantineAfterDeath publishes a quarantine. The first master dies at each step in turn, and the next one
 // continues.
 func TestQuarantineAfterDeath(t *testing.T) {
-	pieces := []string{"{}\n", "", strings.Repeat("x", 100_000) + "\n"}
+	texts := []string{"{}\n", "", strings.Repeat("x", 100_000) + "\n"}
 	deaths(t, func(t *testing.T, d disk, m *mortal) {
 		path, parts := staged(t)
 		o, err := JoinOutput("job-1", at(path))
 		must(t, err)
 		var quarantine []plan.Part
-		for i, text := range pieces {
+		for i, text := range texts {
 			quarantine = append(quarantine, writePart(t, o, "q", i, text))
 		}
 		first, err := adoptOutput("job-1", at(path), m.disk(d))
@@ -46,7 +46,7 @@ func TestQuarantineAfterDeath(t *testing.T) {
 		content, err := os.ReadFile(QuarantineOf(path))
 		must(t, err)
 		sum := fmt.Sprintf("%08x", crc32.Checksum(content, castagnoli))
-		if want := strings.Join(pieces, ""); string(content) != want || got.Quarantine == nil || *got.Quarantine != (manifest.Part{Name: quarantineName, Rows: 2, Bytes: int64(len(want)), CRC32C: sum}) {
+		if want := strings.Join(texts, ""); string(content) != want || got.Quarantine == nil || *got.Quarantine != (manifest.Part{Name: quarantineName, Rows: 2, Bytes: int64(len(want)), CRC32C: sum}) {
 			t.Errorf("the quarantine has %d of %d bytes, the manifest says %+v", len(content), len(want), got.Quarantine)
 		}
 		files, err := local{}.List(t.Context(), path)
@@ -60,8 +60,8 @@ func TestDamagedQuarantine(t *testing.T) {
 	path, parts := staged(t)
 	o, err := openShared("job-1", at(path))
 	must(t, err)
-	piece := writePart(t, o, "q", 0, "{}\n")
-	piece.CRC32C++
-	faulttest.Want(t, o.Publish(parts, piece), fault.Permanent, "q.00000 has 3 bytes")
+	damaged := writePart(t, o, "q", 0, "{}\n")
+	damaged.CRC32C++
+	faulttest.Want(t, o.Publish(parts, damaged), fault.Permanent, "q.00000 has 3 bytes")
 	wantNothing(t, kinds[0], path)
 }

@@ -267,11 +267,11 @@ func cut(files []file, target int64, limit int) ([]plan.Split, error) {
 			continue
 		}
 		flush()
-		pieces := (plain-1)/target + 1
-		if int64(len(splits))+pieces > int64(limit) {
+		ranges := (plain-1)/target + 1
+		if int64(len(splits))+ranges > int64(limit) {
 			return nil, tooManySplits(total, limit)
 		}
-		splits = appendRanges(splits, f, pieces)
+		splits = appendRanges(splits, f, ranges)
 	}
 	flush()
 	if len(splits) > limit {
@@ -293,10 +293,10 @@ func (f *file) cuttable() bool {
 }
 
 // appendRanges divides f into ranges whose lengths differ by at most one byte.
-func appendRanges(splits []plan.Split, f *file, pieces int64) []plan.Split {
-	length, longer := f.Size/pieces, f.Size%pieces
+func appendRanges(splits []plan.Split, f *file, ranges int64) []plan.Split {
+	length, longer := f.Size/ranges, f.Size%ranges
 	var offset int64
-	for i := range pieces {
+	for i := range ranges {
 		n := length
 		if i < longer {
 			n++

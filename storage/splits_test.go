@@ -301,14 +301,14 @@ func TestCutAsTheSourceSays(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		splits, pieces := all[0], 1
+		splits, ranges := all[0], 1
 		if cut == plan.CutBlocks {
-			pieces = wantedSplits
+			ranges = wantedSplits
 		}
-		if f := splits[0].Files[0]; len(splits) != pieces || f.Whole != want.Whole || f.Blocks != want.Blocks || f.Plain {
+		if f := splits[0].Files[0]; len(splits) != ranges || f.Whole != want.Whole || f.Blocks != want.Blocks || f.Plain {
 			t.Errorf("cut %d: %d splits, the first is %+v", cut, len(splits), f)
 		}
-		if cut != plan.CutText && splits[0].Bytes != 100<<20/int64(pieces) {
+		if cut != plan.CutText && splits[0].Bytes != 100<<20/int64(ranges) {
 			t.Errorf("cut %d: the first split has %d bytes: only a compressed text is larger than its file", cut, splits[0].Bytes)
 		}
 	}

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	// maxBytes and maxBatches limit what a piece can make a reader allocate. No writer exceeds them.
+	// maxBytes and maxBatches limit what a segment can make a reader allocate. No writer exceeds them.
 	maxBytes   = 256 << 20
 	maxBatches = 256
 
@@ -23,9 +23,9 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// decode verifies the content of a piece and returns its batches, which are views of it. It does not use Arrow's reader, which allocates
+// decode verifies the content of a segment and returns its batches, which are views of it. It does not use Arrow's reader, which allocates
 // whatever the metadata asks for.
-func (s *Store) decode(p piece, content []byte) (batches []arrow.Record, err error) {
+func (s *Store) decode(p segment, content []byte) (batches []arrow.Record, err error) {
 	if crc32.Checksum(content, castagnoli) != p.sum {
 		return nil, errors.New("its checksum does not match")
 	}

@@ -75,8 +75,8 @@ func TestOpensFormat1(t *testing.T) {
 	wantAnswers(t, must(drain[everything](s.Read(t.Context(), all))))
 }
 
-// onlyPiece returns the name and the content of the one file of a Store.
-func onlyPiece(t testing.TB, s *Store) (name string, content []byte) {
+// onlySegment returns the name and the content of the one file of a Store.
+func onlySegment(t testing.TB, s *Store) (name string, content []byte) {
 	for file, err := range s.folder.List(t.Context(), namePrefix, func(string) bool { return true }) {
 		check(t, err)
 		name, content = file.Name, must(s.folder.Get(t.Context(), file))
@@ -88,7 +88,7 @@ func TestEveryDamagedByteIsFound(t *testing.T) {
 	bucket, root := newBucket()
 	s := open(t, root)
 	saveEach(t, s, 1, 2)
-	name, whole := onlyPiece(t, s)
+	name, whole := onlySegment(t, s)
 	saveEach(t, s, 0, 1)
 	var warnings []string
 	s.cfg.Warn = func(text string) { warnings = append(warnings, text) }
@@ -102,7 +102,7 @@ func TestEveryDamagedByteIsFound(t *testing.T) {
 				t.Fatalf("byte %d: read %v, with the warnings %q", i, got, warnings)
 			}
 			if bucket.Has("root/fetch/1/" + name) {
-				t.Fatalf("byte %d: the piece would be reported again", i)
+				t.Fatalf("byte %d: the segment would be reported again", i)
 			}
 		}
 	}
@@ -111,10 +111,10 @@ func TestEveryDamagedByteIsFound(t *testing.T) {
 	}
 }
 
-func TestSkipsHugePiece(t *testing.T) {
+func TestSkipsHugeSegment(t *testing.T) {
 	s := open(t, t.TempDir())
 	saveEach(t, s, 2, 3)
-	name, _ := onlyPiece(t, s)
+	name, _ := onlySegment(t, s)
 	saveEach(t, s, 0, 2)
 	check(t, os.Truncate(filepath.Join(s.folder.String(), name), 8*maxBytes))
 	var warnings []string
@@ -128,18 +128,18 @@ func TestSkipsHugePiece(t *testing.T) {
 	}
 }
 
-// hostile returns a piece, and a function that treats bytes as a piece with the right checksum. They must be refused, or else be fit to decode and
+// hostile returns a segment, and a function that treats bytes as a segment with the right checksum. They must be refused, or else be fit to decode and
 // to merge, in little memory.
 func hostile(t testing.TB) (content []byte, try func(testing.TB, []byte)) {
 	_, root := newBucket()
 	s := must(Open(t.Context(), configOf[everything](t, root)))
 	check(t, s.Save(t.Context(), recordOf(0, answers...)))
-	_, content = onlyPiece(t, s)
+	_, content = onlySegment(t, s)
 	s.folder = discarding{}
 	d := must(batch.CodecOf[result[everything]]()).NewDecoder()
 	return content, func(t testing.TB, content []byte) {
 		before := allocated()
-		batches, _ := s.decode(piece{last: math.MaxUint64, sum: crc32.Checksum(content, castagnoli)}, content)
+		batches, _ := s.decode(segment{last: math.MaxUint64, sum: crc32.Checksum(content, castagnoli)}, content)
 		for _, rec := range batches {
 			if d.Reset(rec) == nil {
 				d.Read(make([]result[everything], d.Len()), 0)
@@ -147,7 +147,7 @@ func hostile(t testing.TB) (content []byte, try func(testing.TB, []byte)) {
 		}
 		must(s.write(t.Context(), 1, batches...))
 		if n := allocated() - before; n > uint64(4<<20+200*len(content)) {
-			t.Fatalf("%d bytes were allocated for a piece of %d", n, len(content))
+			t.Fatalf("%d bytes were allocated for a segment of %d", n, len(content))
 		}
 	}
 }

@@ -10,9 +10,9 @@ import (
 	"fletch/storage"
 )
 
-// load is a piece that a goroutine reads and decodes.
+// load is a segment that a goroutine reads and decodes.
 type load struct {
-	piece
+	segment
 	done chan struct{} // closed by the goroutine, after it has set the rest
 
 	content []byte
@@ -21,8 +21,8 @@ type load struct {
 	err     error
 }
 
-func (s *Store) startLoad(ctx context.Context, p piece) *load {
-	l := &load{piece: p, done: make(chan struct{})}
+func (s *Store) startLoad(ctx context.Context, p segment) *load {
+	l := &load{segment: p, done: make(chan struct{})}
 	go func() {
 		defer close(l.done)
 		if p.bytes > maxBytes {
@@ -34,7 +34,7 @@ func (s *Store) startLoad(ctx context.Context, p piece) *load {
 	return l
 }
 
-// finishLoad waits for the batches of a piece. There are none if it is gone or damaged.
+// finishLoad waits for the batches of a segment. There are none if it is gone or damaged.
 func (s *Store) finishLoad(ctx context.Context, l *load) ([]arrow.Record, error) {
 	<-l.done
 	switch {
@@ -50,7 +50,7 @@ func (s *Store) finishLoad(ctx context.Context, l *load) ([]arrow.Record, error)
 	return l.batches, l.err
 }
 
-// setAside hides a damaged piece from all readers. It keeps the bytes, because they were paid for and someone may want to recover them.
+// setAside hides a damaged segment from all readers. It keeps the bytes, because they were paid for and someone may want to recover them.
 func (s *Store) setAside(ctx context.Context, l *load) error {
 	if len(l.content) > 0 {
 		if err := s.folder.Put(ctx, ".damaged-"+l.name(), l.content); err != nil {

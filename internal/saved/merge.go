@@ -8,11 +8,11 @@ import (
 )
 
 // isSmall reports whether so many bytes are worth merging with more.
-func (s *Store) isSmall(bytes int) bool { return bytes < s.cfg.PieceBytes/2 }
+func (s *Store) isSmall(bytes int) bool { return bytes < s.cfg.SegmentBytes/2 }
 
-// add notes the small ones among pieces, and merges each level that fills up.
-func (s *Store) add(ctx context.Context, pieces ...piece) error {
-	for _, p := range pieces {
+// add notes the small ones among segments, and merges each level that fills up.
+func (s *Store) add(ctx context.Context, segments ...segment) error {
+	for _, p := range segments {
 		if p.level == topLevel || !s.isSmall(p.bytes) || slices.Contains(s.small[p.level], p) { // tidy may list what it has just written
 			continue
 		}
@@ -32,13 +32,13 @@ func (s *Store) add(ctx context.Context, pieces ...piece) error {
 	return nil
 }
 
-// merge replaces pieces below the top level. It reads them again, so that results that a user has deleted or another job has merged are not
+// merge replaces segments below the top level. It reads them again, so that results that a user has deleted or another job has merged are not
 // brought back.
-func (s *Store) merge(ctx context.Context, pieces []piece) ([]piece, error) {
+func (s *Store) merge(ctx context.Context, segments []segment) ([]segment, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var loads []*load
 	defer func() { abandon(cancel, loads) }()
-	for _, p := range pieces {
+	for _, p := range segments {
 		loads = append(loads, s.startLoad(ctx, p))
 	}
 	var batches []arrow.Record
@@ -63,8 +63,8 @@ func (s *Store) merge(ctx context.Context, pieces []piece) ([]piece, error) {
 	return merged, s.folder.Delete(ctx, names...)
 }
 
-func bytesOf(pieces []piece) (n int) {
-	for _, p := range pieces {
+func bytesOf(segments []segment) (n int) {
+	for _, p := range segments {
 		n += p.bytes
 	}
 	return n

@@ -120,7 +120,7 @@ func TestReaderFollowsMerges(t *testing.T) {
 	})
 }
 
-// Both merge the same pieces, and so write the same bytes.
+// Both merge the same segments, and so write the same bytes.
 func TestTwoMergersLoseNothing(t *testing.T) {
 	atEachStep(t, func(t *testing.T, root string, at func(*Store, func() error)) {
 		first, second := open(t, root), open(t, root)
@@ -196,7 +196,7 @@ func TestConcurrentJobs(t *testing.T) {
 	})
 }
 
-// Jobs that start together merge the same pieces. Their copies must not be copied again at each level.
+// Jobs that start together merge the same segments. Their copies must not be copied again at each level.
 func TestJobsInStepDoNotMultiplyRows(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const rounds, jobs = 12, 4

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// maxAhead is the most pieces that a Reader loads at once.
+// maxAhead is the most segments that a Reader loads at once.
 const maxAhead = 8
 
 // Reader reads saved results. It finds all that were saved before it began, even while they are merged. One goroutine may use it at a time.
@@ -18,22 +18,22 @@ type Reader struct {
 	store  *Store
 	ctx    context.Context
 	cancel context.CancelFunc
-	wanted func(piece) bool
+	wanted func(segment) bool
 
-	level  int                         // to list next
-	listed func() (piece, error, bool) // pulls from the listing of the current level
-	stop   func()                      // ends that listing
-	held   *piece                      // listed, but too large to load beside those ahead
+	level  int                           // to list next
+	listed func() (segment, error, bool) // pulls from the listing of the current level
+	stop   func()                        // ends that listing
+	held   *segment                      // listed, but too large to load beside those ahead
 
 	ahead   []*load
 	bytes   int            // of ahead
-	batches []arrow.Record // of the current piece
+	batches []arrow.Record // of the current segment
 	err     error          // sticky
 }
 
-// Read returns a Reader of the pieces that overlap the task's range, and whose range of key prefixes is wanted. The caller closes it.
+// Read returns a Reader of the segments that overlap the task's range, and whose range of key prefixes is wanted. The caller closes it.
 func (s *Store) Read(ctx context.Context, wanted func(first, last uint64) bool) *Reader {
-	r := &Reader{store: s, wanted: func(p piece) bool { return s.overlaps(p.first, p.last) && wanted(p.first, p.last) }}
+	r := &Reader{store: s, wanted: func(p segment) bool { return s.overlaps(p.first, p.last) && wanted(p.first, p.last) }}
 	r.ctx, r.cancel = context.WithCancel(ctx)
 	r.nextLevel()
 	return r
@@ -43,7 +43,7 @@ func (s *Store) Read(ctx context.Context, wanted func(first, last uint64) bool) 
 // outside the range, and a key may come more than once.
 func (r *Reader) Next() (arrow.Record, error) {
 	for len(r.batches) == 0 && r.err == nil {
-		if r.err = r.nextPiece(); r.err != nil && r.err != io.EOF { //nolint:errorlint // only nextPiece's own
+		if r.err = r.nextSegment(); r.err != nil && r.err != io.EOF { //nolint:errorlint // only nextSegment's own
 			r.err = fmt.Errorf("read saved results: %w", r.err)
 		}
 	}
@@ -55,7 +55,7 @@ func (r *Reader) Next() (arrow.Record, error) {
 	return rec, nil
 }
 
-func (r *Reader) nextPiece() (err error) {
+func (r *Reader) nextSegment() (err error) {
 	if err := r.loadAhead(); err != nil {
 		return err
 	}
@@ -66,7 +66,7 @@ func (r *Reader) nextPiece() (err error) {
 		r.batches, err = r.store.finishLoad(r.ctx, l)
 	case r.level > topLevel:
 		return io.EOF
-	default: // Only now: the rows of a piece that was gone are in a higher level, which an earlier listing might not show.
+	default: // Only now: the rows of a segment that was gone are in a higher level, which an earlier listing might not show.
 		r.nextLevel()
 	}
 	return err
@@ -77,7 +77,7 @@ func (r *Reader) nextLevel() {
 	r.level++
 }
 
-// loadAhead starts to load as many pieces of the current level as fit, and at least one if there is any.
+// loadAhead starts to load as many segments of the current level as fit, and at least one if there is any.
 func (r *Reader) loadAhead() error {
 	for len(r.ahead) < maxAhead {
 		if r.held == nil {
@@ -87,7 +87,7 @@ func (r *Reader) loadAhead() error {
 			}
 			r.held = &p
 		}
-		if len(r.ahead) > 0 && r.bytes+r.held.bytes > 2*max(r.store.cfg.PieceBytes, batchBytes) {
+		if len(r.ahead) > 0 && r.bytes+r.held.bytes > 2*max(r.store.cfg.SegmentBytes, batchBytes) {
 			break
 		}
 		r.ahead, r.bytes, r.held = append(r.ahead, r.store.startLoad(r.ctx, *r.held)), r.bytes+r.held.bytes, nil

@@ -1,12 +1,12 @@
-// Package saved stores the results of calls in a directory or an object store, as immutable Arrow files called pieces. A Store saves results
-// and merges small pieces, and a Reader reads them back. It knows keys and batches, not calls. Layout: docs/format/saved.md.
+// Package saved stores the results of calls in a directory or an object store, as immutable Arrow files called segments. A Store saves results
+// and merges small segments, and a Reader reads them back. It knows keys and batches, not calls. Layout: docs/format/saved.md.
 //
 // Any number of processes may do all of this at once, without locks, because of two invariants:
 //
-//  1. A piece is deleted only after its rows are durable in pieces of a higher level.
+//  1. A segment is deleted only after its rows are durable in segments of a higher level.
 //  2. No name is used twice.
 //
-// So some piece always has a saved row, and a reader that finishes each level before it lists the next one finds it.
+// So some segment always has a saved row, and a reader that finishes each level before it lists the next one finds it.
 package saved
 
 import (
@@ -30,16 +30,16 @@ type Config struct {
 	Schema *arrow.Schema
 	// First and Last are the task's range of the keys' first 8 bytes, inclusive.
 	First, Last uint64
-	// PieceBytes is the size that merged pieces aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about three times as much.
-	PieceBytes int
-	// Warn reports a damaged piece. It is called by the goroutine that uses the Store or the Reader.
+	// SegmentBytes is the size that merged segments aim for, from 256 KiB to 8 MiB. A merge or a Reader holds about three times as much.
+	SegmentBytes int
+	// Warn reports a damaged segment. It is called by the goroutine that uses the Store or the Reader.
 	Warn func(text string)
 }
 
 const (
-	minPieceBytes = 256 << 10
-	maxPieceBytes = 8 << 20
-	// fanIn is how many small pieces of a level are merged. A row is written once for each level that it passes.
+	minSegmentBytes = 256 << 10
+	maxSegmentBytes = 8 << 20
+	// fanIn is how many small segments of a level are merged. A row is written once for each level that it passes.
 	fanIn = 8
 )
 
@@ -47,12 +47,12 @@ const (
 type Store struct {
 	cfg    Config
 	folder storage.Folder
-	stored *arrow.Schema     // of the pieces
-	types  uint64            // see typesOf
-	small  [topLevel][]piece // that wait to be merged, by level
+	stored *arrow.Schema       // of the segments
+	types  uint64              // see typesOf
+	small  [topLevel][]segment // that wait to be merged, by level
 }
 
-// Open makes the directory, and checks that it is writable and has no results of other types. It merges the small pieces that earlier
+// Open makes the directory, and checks that it is writable and has no results of other types. It merges the small segments that earlier
 // tasks have left in the range.
 func Open(ctx context.Context, cfg Config) (*Store, error) {
 	for _, part := range []string{cfg.Name, cfg.Version} {
@@ -60,7 +60,7 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 			return nil, permanentf("%q can't name a directory of saved results: choose a Name and a Version without a slash or a leading dot", part)
 		}
 	}
-	cfg.PieceBytes = min(max(cfg.PieceBytes, minPieceBytes), maxPieceBytes)
+	cfg.SegmentBytes = min(max(cfg.SegmentBytes, minSegmentBytes), maxSegmentBytes)
 	s := &Store{cfg: cfg, stored: fileSchema(cfg.Schema)}
 	s.types = typesOf(s.stored)
 	var err error
@@ -88,9 +88,9 @@ func (s *Store) probe(ctx context.Context) error {
 	return s.folder.Delete(ctx, name)
 }
 
-// tidy merges the small pieces that begin in the range. So each piece is one task's to merge, whichever range it was written for.
+// tidy merges the small segments that begin in the range. So each segment is one task's to merge, whichever range it was written for.
 func (s *Store) tidy(ctx context.Context) error {
-	for p, err := range s.list(ctx, "", func(p piece) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
+	for p, err := range s.list(ctx, "", func(p segment) bool { return p.level < topLevel && s.overlaps(p.first, p.first) }) {
 		if err == nil {
 			err = s.add(ctx, p)
 		}
@@ -116,13 +116,13 @@ func (s *Store) Save(ctx context.Context, rec arrow.Record) error {
 	return nil
 }
 
-// Close merges the small pieces that Save has left. It does nothing if ctx has ended.
+// Close merges the small segments that Save has left. It does nothing if ctx has ended.
 func (s *Store) Close(ctx context.Context) error {
 	rest := slices.Concat(s.small[:]...)
 	clear(s.small[:])
 	for len(rest) > 1 && ctx.Err() == nil {
 		n := 2
-		for n < len(rest) && bytesOf(rest[:n+1]) <= s.cfg.PieceBytes {
+		for n < len(rest) && bytesOf(rest[:n+1]) <= s.cfg.SegmentBytes {
 			n++
 		}
 		if _, err := s.merge(ctx, rest[:n]); err != nil && ctx.Err() == nil {

@@ -24,7 +24,7 @@ func TestSavesAndMerges(t *testing.T) {
 		s := open(t, root)
 		saveEach(t, s, 0, 75)
 		if names := files(t, s); len(names) != 1+1+3 {
-			t.Errorf("75 saves left %q, want pieces of 64, 8, 1, 1 and 1", names)
+			t.Errorf("75 saves left %q, want segments of 64, 8, 1, 1 and 1", names)
 		}
 		if got := requests(t, s); !slices.Equal(got, upTo(75)) {
 			t.Errorf("before Close: %v", got)
@@ -79,7 +79,7 @@ func TestLongTaskWritesLittleAndKeepsFewFiles(t *testing.T) {
 	for i := range saves {
 		check(t, s.Save(t.Context(), recordOf(i, strings.Repeat("x", each))))
 	}
-	if n := len(files(t, s)); n > saves*each/(minPieceBytes/2)+3*fanIn {
+	if n := len(files(t, s)); n > saves*each/(minSegmentBytes/2)+3*fanIn {
 		t.Errorf("%d files", n)
 	}
 	if put.bytes > 6*saves*each {
@@ -90,7 +90,7 @@ func TestLongTaskWritesLittleAndKeepsFewFiles(t *testing.T) {
 func TestLargeResults(t *testing.T) {
 	onBoth(t, func(t *testing.T, root string) {
 		cfg := configOf[string](t, root)
-		cfg.PieceBytes = 3 << 20
+		cfg.SegmentBytes = 3 << 20
 		s := must(Open(t.Context(), cfg))
 		answers := slices.Repeat([]string{strings.Repeat("x", 10_000)}, 500)
 		answers[150] = strings.Repeat("y", 5<<20)
@@ -161,7 +161,7 @@ func isPermanent(t *testing.T, err error, text string) {
 	}
 }
 
-func TestRefusesOtherPieces(t *testing.T) {
+func TestRefusesOtherSegments(t *testing.T) {
 	onBoth(t, func(t *testing.T, root string) {
 		cfg := configOf[[]byte](t, root)
 		cfg.Last = 1 // far from the key
@@ -228,8 +228,8 @@ func TestLeavesForeignFilesAndSweepsItsOwn(t *testing.T) {
 	for _, name := range kept {
 		must(os.Stat(filepath.Join(dir, name)))
 	}
-	if piece, plain := must(os.Stat(filepath.Join(dir, name))), must(os.Stat(filepath.Join(dir, "notes.txt"))); piece.Mode() != plain.Mode() {
-		t.Errorf("a piece has the mode %v, and the umask gives %v", piece.Mode(), plain.Mode())
+	if segment, plain := must(os.Stat(filepath.Join(dir, name))), must(os.Stat(filepath.Join(dir, "notes.txt"))); segment.Mode() != plain.Mode() {
+		t.Errorf("a segment has the mode %v, and the umask gives %v", segment.Mode(), plain.Mode())
 	}
 	if _, err := os.Stat(filepath.Join(dir, ".fletch-unfinished-old")); err == nil {
 		t.Error("an abandoned file is still there")

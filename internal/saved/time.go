@@ -9,11 +9,11 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
-// timeColumn is the index of the time of a result. Batches hold a time as seconds and nanoseconds. Pieces have a timestamp there, so that
+// timeColumn is the index of the time of a result. Batches hold a time as seconds and nanoseconds. Segments have a timestamp there, so that
 // other programs can filter by it. Times in requests and results stay as they are, because a timestamp can't hold all of them.
 const timeColumn = 1
 
-// fileSchema returns the schema of the pieces for batches of a schema.
+// fileSchema returns the schema of the segments for batches of a schema.
 func fileSchema(schema *arrow.Schema) *arrow.Schema {
 	fields := slices.Clone(schema.Fields())
 	fields[timeColumn].Type = arrow.FixedWidthTypes.Timestamp_ns
@@ -26,7 +26,7 @@ func nanosOf(rec arrow.Record, row int) int64 {
 	return int64(times.Field(0).(*array.Timestamp).Value(row))*1e9 + int64(times.Field(1).(*array.Int32).Value(row))
 }
 
-// toFile converts a batch to the schema of pieces.
+// toFile converts a batch to the schema of segments.
 func toFile(rec arrow.Record, schema *arrow.Schema) arrow.Record {
 	stamps := make([]int64, rec.NumRows())
 	for i := range stamps {

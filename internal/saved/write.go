@@ -18,20 +18,20 @@ import (
 // batchBytes is the size at which a batch ends.
 const batchBytes = 1 << 20
 
-// writer cuts rows into batches and pieces.
+// writer cuts rows into batches and segments.
 type writer struct {
 	*Store
-	level   int // of small pieces
+	level   int // of small segments
 	rows    *gather.Builder
-	file    *ipc.FileWriter // nil between pieces
+	file    *ipc.FileWriter // nil between segments
 	content buffer
-	piece   piece
-	written []piece
+	segment segment
+	written []segment
 }
 
-// write stores the rows of batches in new pieces. Those that are small get the level. It drops copies of a row: jobs that start together
-// merge the same pieces, and would multiply the rows at each level.
-func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) ([]piece, error) {
+// write stores the rows of batches in new segments. Those that are small get the level. It drops copies of a row: jobs that start together
+// merge the same segments, and would multiply the rows at each level.
+func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) ([]segment, error) {
 	rows, err := gather.NewBuilder(s.cfg.Schema)
 	if err != nil {
 		return nil, err
@@ -48,21 +48,21 @@ func (s *Store) write(ctx context.Context, level int, batches ...arrow.Record) (
 				continue
 			}
 			seen[id] = true
-			if rows.Append(from, row); rows.Bytes() < batchBytes && w.content.Len()+int(rows.Bytes()) < s.cfg.PieceBytes {
+			if rows.Append(from, row); rows.Bytes() < batchBytes && w.content.Len()+int(rows.Bytes()) < s.cfg.SegmentBytes {
 				continue
 			}
 			if err := w.endBatch(rows.Bytes()-before > batchBytes/8); err != nil {
 				return nil, err
 			}
-			if w.content.Len() >= s.cfg.PieceBytes {
-				if err := w.endPiece(ctx); err != nil {
+			if w.content.Len() >= s.cfg.SegmentBytes {
+				if err := w.endSegment(ctx); err != nil {
 					return nil, err
 				}
 			}
 		}
 	}
 	if err = w.endBatch(false); err == nil && w.file != nil {
-		err = w.endPiece(ctx)
+		err = w.endSegment(ctx)
 	}
 	return w.written, err
 }
@@ -83,13 +83,13 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 	if n == 0 {
 		return nil
 	}
-	if w.rows.Bytes() > maxBytes-2*maxPieceBytes {
+	if w.rows.Bytes() > maxBytes-2*maxSegmentBytes {
 		return permanentf("a request and its result have %d MiB, but at most %d MiB can be saved: store large values elsewhere, and return their names",
-			w.rows.Bytes()>>20, (maxBytes-2*maxPieceBytes)>>20)
+			w.rows.Bytes()>>20, (maxBytes-2*maxSegmentBytes)>>20)
 	}
 	w.content.Grow(int(w.rows.Bytes()) + 8<<10) // with room for the metadata, so that it seldom has to double
 	if w.file == nil {
-		w.piece = piece{first: math.MaxUint64, types: w.types, id: rand.Uint64()}
+		w.segment = segment{first: math.MaxUint64, types: w.types, id: rand.Uint64()}
 		if w.file, err = ipc.NewFileWriter(&w.content, ipc.WithSchema(w.stored)); err != nil {
 			return err
 		}
@@ -100,18 +100,18 @@ func (w *writer) endBatch(lastIsLarge bool) (err error) {
 	if err != nil {
 		return err
 	}
-	w.piece.first, w.piece.last = min(w.piece.first, first), max(w.piece.last, last)
+	w.segment.first, w.segment.last = min(w.segment.first, first), max(w.segment.last, last)
 	if lastIsLarge && n > 1 {
 		return errors.Join(w.file.Write(rec.NewSlice(0, n-1)), w.file.Write(rec.NewSlice(n-1, n)))
 	}
 	return w.file.Write(rec)
 }
 
-func (w *writer) endPiece(ctx context.Context) error {
+func (w *writer) endSegment(ctx context.Context) error {
 	if err := w.file.Close(); err != nil {
 		return err
 	}
-	p, content := w.piece, w.content.Bytes()
+	p, content := w.segment, w.content.Bytes()
 	p.level, p.bytes, p.sum = w.level, len(content), crc32.Checksum(content, castagnoli)
 	if !w.isSmall(p.bytes) {
 		p.level = topLevel

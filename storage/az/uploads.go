@@ -19,14 +19,14 @@ import (
 	"fletch/storage/object"
 )
 
-// A piece is a staged block, and Complete commits a list of blocks. Azure keeps staged blocks by the name of their blob and knows no uploads. So
+// A chunk is a staged block, and Complete commits a list of blocks. Azure keeps staged blocks by the name of their blob and knows no uploads. So
 // all uploads of a key are one, and completing it discards the blocks of the others. Those write the same bytes, or belong to a stale process, or
 // are repeated. Blocks that nobody commits vanish after a week.
 
 // staged is the ID of every upload.
 const staged = "staged"
 
-// empty is the tag of a piece without bytes, as there are no empty blocks.
+// empty is the tag of a chunk without bytes, as there are no empty blocks.
 const empty = "empty"
 
 // Begin implements object.Client.

@@ -7,7 +7,7 @@
 // STORAGE_EMULATOR_HOST is set, requests go there, without credentials. gs://bucket/dir?billing_project=ID names the project that pays
 // for the requests to a bucket with Requester Pays.
 //
-// Objects are read and listed by the store's JSON API, and uploaded in pieces by its XML API, which is the only one that keeps them invisible
+// Objects are read and listed by the store's JSON API, and uploaded in chunks by its XML API, which is the only one that keeps them invisible
 // until they are complete. Incomplete uploads cost money until a lifecycle rule of the bucket deletes them (AbortIncompleteMultipartUpload).
 package gs
 

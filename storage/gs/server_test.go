@@ -30,7 +30,7 @@ func emulated(t *testing.T) *client {
 	return c.(*client)
 }
 
-// The emulator is a real server for everything but uploads in pieces, which a small one of ours stands in for (see package servers).
+// The emulator is a real server for everything but uploads in chunks, which a small one of ours stands in for (see package servers).
 func TestClient(t *testing.T) {
 	c := emulated(t)
 	objecttest.Test(t, c)

@@ -39,7 +39,7 @@ func (c *client) Begin(ctx context.Context, key string) (string, error) {
 	return begun.ID, err
 }
 
-// Upload implements object.Client. An empty piece is not sent, as the store need not accept it. Its tag is empty.
+// Upload implements object.Client. An empty chunk is not sent, as the store need not accept it. Its tag is empty.
 func (c *client) Upload(ctx context.Context, key, upload string, number int, content []byte) (string, error) {
 	if len(content) == 0 {
 		return "", nil
@@ -52,7 +52,7 @@ func (c *client) Upload(ctx context.Context, key, upload string, number int, con
 	}
 	tag := header.Get("ETag")
 	if tag == "" {
-		return "", fmt.Errorf("gs://%s/%s: the store gives no ETag for a piece", c.bucket, key)
+		return "", fmt.Errorf("gs://%s/%s: the store gives no ETag for a chunk", c.bucket, key)
 	}
 	return tag, nil
 }
@@ -77,7 +77,7 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 		key: key, right: mayUpload, absent: object.ErrNotFound}, &made)
 }
 
-// completeEmpty makes an object without bytes, as the store refuses an upload without pieces.
+// completeEmpty makes an object without bytes, as the store refuses an upload without chunks.
 func (c *client) completeEmpty(ctx context.Context, key, upload string) error {
 	begun, err := c.Unfinished(ctx, key)
 	if err != nil {

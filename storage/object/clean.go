@@ -40,7 +40,7 @@ func (o *output) clean(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if reserved { // the process that has published the output may have failed or died before this step
+	if reserved { // the process that has published the output may have failed or died before it got here
 		if err := o.publishQuarantine(ctx, m); err != nil {
 			return err
 		}

@@ -24,7 +24,7 @@ type Client interface {
 	Get(ctx context.Context, key, version string, offset, length int64) (io.ReadCloser, error)
 	// Stat returns an object, or ErrNotFound.
 	Stat(ctx context.Context, key string) (Object, error)
-	// Put stores a small object in one step and returns its version. If the condition does not hold, the error is ErrChanged. That also
+	// Put stores a small object atomically and returns its version. If the condition does not hold, the error is ErrChanged. That also
 	// happens if an earlier try of the same call succeeded but its response was lost.
 	Put(ctx context.Context, key string, content []byte, when Condition) (version string, err error)
 	// Delete removes objects. Missing objects are not an error.
@@ -32,16 +32,16 @@ type Client interface {
 	// DeleteVersion removes an object only if it has this version. Otherwise it does nothing, which is not an error.
 	DeleteVersion(ctx context.Context, key, version string) error
 
-	// Begin starts a multipart upload. Its parts are called pieces here, because an output has parts too. The object is invisible until
+	// Begin starts a multipart upload. Its parts are called chunks here, because an output has parts too. The object is invisible until
 	// Complete.
 	Begin(ctx context.Context, key string) (upload string, err error)
-	// Upload stores a piece. Pieces are numbered from 0. Each has at least MinPiece bytes, except the last one, which may be empty. A piece that is
-	// stored again replaces the earlier one. It returns the piece's tag, which Complete needs.
+	// Upload stores a chunk. Chunks are numbered from 0. Each has at least MinChunk bytes, except the last one, which may be empty. A chunk that is
+	// stored again replaces the earlier one. It returns the chunk's tag, which Complete needs.
 	Upload(ctx context.Context, key, upload string, number int, content []byte) (tag string, err error)
-	// Complete assembles the object from all pieces, and replaces one that has the key. If it does not know the upload, the error is ErrNotFound:
+	// Complete assembles the object from all chunks, and replaces one that has the key. If it does not know the upload, the error is ErrNotFound:
 	// it was abandoned, or completed by an earlier call.
 	Complete(ctx context.Context, key, upload string, tags []string) error
-	// Abandon removes the pieces of an upload that was not completed. An unknown upload is not an error.
+	// Abandon removes the chunks of an upload that was not completed. An unknown upload is not an error.
 	Abandon(ctx context.Context, key, upload string) error
 	// Unfinished returns uploads below a prefix that were neither completed nor abandoned. A store that removes them by itself may return none.
 	Unfinished(ctx context.Context, prefix string) ([]Upload, error)
@@ -52,8 +52,8 @@ type Limits struct {
 	// Unordered means that the store lists objects in no order. List still sorts them, but needs many requests for that. So a page does not show
 	// the bucket at one moment, and a prefix that does not end in a slash costs as much as its whole directory.
 	Unordered bool
-	// PieceBytes is the size that all pieces but the last one must have. 0: sizes may differ.
-	PieceBytes int
+	// ChunkBytes is the size that all chunks but the last one must have. 0: sizes may differ.
+	ChunkBytes int
 }
 
 // Object is an object as a listing shows it.
@@ -89,14 +89,14 @@ type Condition struct {
 	Version string // only if it has this version
 }
 
-// MinPiece is the smallest size of a piece that all stores accept, in bytes, and MaxPieces the most pieces that an object may have.
+// MinChunk is the smallest size of a chunk that all stores accept, in bytes, and MaxChunks the most chunks that an object may have.
 const (
-	MinPiece  = 5 << 20
-	MaxPieces = 10_000
+	MinChunk  = 5 << 20
+	MaxChunks = 10_000
 )
 
-// EqualPieces is how many pieces of an object have the same size in any store: 54 GiB in all.
-const EqualPieces = 7000
+// EqualChunks is how many chunks of an object have the same size in any store: 54 GiB in all.
+const EqualChunks = 7000
 
 // Errors of a Client.
 var (

@@ -267,7 +267,7 @@ func heapBytes() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// A large list is uploaded in pieces, and read from a temporary file. Neither it nor the consumed objects are held in memory.
+// A large list is uploaded in chunks, and read from a temporary file. Neither it nor the consumed objects are held in memory.
 func TestLargeList(t *testing.T) {
 	const objects = 70_000
 	temporary := t.TempDir()

@@ -67,18 +67,18 @@ func (m *missesParts) List(ctx context.Context, prefix string, from object.Curso
 	return page, err
 }
 
-// tinyPieces wants pieces of two bytes.
-type tinyPieces struct{ *objecttest.Memory }
+// tinyChunks wants chunks of two bytes.
+type tinyChunks struct{ *objecttest.Memory }
 
-func (tinyPieces) Limits() object.Limits { return object.Limits{PieceBytes: 2} }
+func (tinyChunks) Limits() object.Limits { return object.Limits{ChunkBytes: 2} }
 
-// TestTooManyPieces fails as soon as a file has outgrown its upload, and not when the job is published.
-func TestTooManyPieces(t *testing.T) {
-	o, err := storage.NewOutput(job, plan.Location{Path: serve(tinyPieces{new(objecttest.Memory)}) + "out"})
+// TestTooManyChunks fails as soon as a file has outgrown its upload, and not when the job is published.
+func TestTooManyChunks(t *testing.T) {
+	o, err := storage.NewOutput(job, plan.Location{Path: serve(tinyChunks{new(objecttest.Memory)}) + "out"})
 	must(t, err)
-	_, err = write(o, attempt(job, 0, 1), 0, strings.Repeat("ab", object.MaxPieces))
+	_, err = write(o, attempt(job, 0, 1), 0, strings.Repeat("ab", object.MaxChunks))
 	must(t, err)
-	_, err = write(o, attempt(job, 1, 1), 1, strings.Repeat("ab", object.MaxPieces)+"c")
-	faulttest.Want(t, err, fault.Permanent, "10000 pieces", "FileSize", "piece_mib")
+	_, err = write(o, attempt(job, 1, 1), 1, strings.Repeat("ab", object.MaxChunks)+"c")
+	faulttest.Want(t, err, fault.Permanent, "10000 chunks", "FileSize", "piece_mib")
 	must(t, o.Abort())
 }

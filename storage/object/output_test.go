@@ -275,7 +275,7 @@ func TestFaults(t *testing.T) {
 // faulty runs a job with a fault at one of its requests. It returns false if there were fewer requests.
 func faulty(t *testing.T, mode plan.Mode, f failure, before int, abort bool) bool {
 	b := newBucket()
-	// A part of two pieces costs most of the time, so only make soak combines it with every fault. The others upload one piece.
+	// A part of two chunks costs most of the time, so only make soak combines it with every fault. The others upload one chunk.
 	fresh := []string{"one", "", large[:object.InlineBytes+1]}
 	if f == fails && !abort || f == diesAfter && abort || os.Getenv(seed.Variable) != "" {
 		fresh[2] = large

@@ -84,7 +84,7 @@ func (o *output) fenceQuarantine(ctx context.Context, version string) error {
 		return err
 	}
 	_, is, err := o.readManifest(ctx)
-	if err != nil || is != version || holder.Decided != nil { // another publisher is past this step, and the uploads may be its own
+	if err != nil || is != version || holder.Decided != nil { // another publisher is past this point, and the uploads may be its own
 		return err
 	}
 	return o.abandon(ctx, uploads)

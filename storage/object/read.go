@@ -87,8 +87,8 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 	if is.Size < length {
 		return 0, permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, length)
 	}
-	for offset := int64(0); offset < length; offset += firstPiece {
-		text, err := o.bytes(ctx, is, offset, min(firstPiece, length-offset))
+	for offset := int64(0); offset < length; offset += firstChunk {
+		text, err := o.bytes(ctx, is, offset, min(firstChunk, length-offset))
 		if err != nil {
 			return 0, err
 		}

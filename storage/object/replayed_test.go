@@ -14,7 +14,7 @@ import (
 
 // replayed is the Client of a process that the explorer runs. It adds the requests to the process's tree.
 //
-// The requests must come in a fixed order, so a job has one part, of one piece. Only abandons are sent concurrently, and the checks of
+// The requests must come in a fixed order, so a job has one part, of one chunk. Only abandons are sent concurrently, and the checks of
 // permissions, which touch nothing.
 type replayed struct {
 	*explorer
@@ -67,8 +67,8 @@ func (r *replayed) sendAbandons() {
 	r.abandons = nil
 }
 
-// Limits makes pieces larger than any file, but cheap to allocate.
-func (*replayed) Limits() object.Limits { return object.Limits{PieceBytes: 256} }
+// Limits makes chunks larger than any file, but cheap to allocate.
+func (*replayed) Limits() object.Limits { return object.Limits{ChunkBytes: 256} }
 
 func (r *replayed) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
 	return ask(r, false, func(m *objecttest.Memory) (object.Page, error) { return m.List(ctx, prefix, from) }, "List", prefix, from.Token)

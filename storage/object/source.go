@@ -173,10 +173,10 @@ func (f *source) extend(most int64) {
 	if len(f.window) > 0 {
 		begin = f.window[0].at
 	}
-	step := max(most/4, blockBytes)
-	for end := min(begin+most, f.end()); f.next < end && (end-f.next >= step || end == f.end() || len(f.window) == 0); {
+	stride := max(most/4, blockBytes)
+	for end := min(begin+most, f.end()); f.next < end && (end-f.next >= stride || end == f.end() || len(f.window) == 0); {
 		var blocks []*block
-		for to := min(f.next+step, end); f.next < to; {
+		for to := min(f.next+stride, end); f.next < to; {
 			b := newBlock(f.next, int(min(to-f.next, blockBytes)))
 			if b == nil {
 				break

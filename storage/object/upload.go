@@ -18,7 +18,7 @@ type committed struct {
 	Bytes int64  `json:"bytes"`
 	// Content holds a small part inline, so that it needs no upload.
 	Content []byte `json:"content,omitempty"`
-	// Upload and Tags are those of the pieces that are stored.
+	// Upload and Tags are those of the chunks that are stored.
 	Upload string   `json:"upload,omitempty"`
 	Tags   []string `json:"tags,omitempty"`
 }
@@ -26,10 +26,10 @@ type committed struct {
 // inlineBytes is how large a part may be to pass through the process that publishes it.
 const inlineBytes = 256 << 10
 
-// maxRecord limits how much of a record is read, in bytes. It has room for the tags of MaxPieces.
+// maxRecord limits how much of a record is read, in bytes. It has room for the tags of MaxChunks.
 const maxRecord = 8 << 20
 
-// file is a storage.PartFile. Its pieces are uploaded while it is written.
+// file is a storage.PartFile. Its chunks are uploaded while it is written.
 type file struct {
 	output *output
 	name   string // of the staged file
@@ -37,12 +37,12 @@ type file struct {
 	key    string // of the object
 	listed bool   // a list of such files is committed after it
 
-	filled *piece // what is not being uploaded yet; nil if there is nothing
+	filled *chunk // what is not being uploaded yet; nil if there is nothing
 	bytes  int64
 	sent   int64 // of bytes
 
 	uploads sync.WaitGroup
-	stop    context.CancelFunc // nil until the first piece is uploaded
+	stop    context.CancelFunc // nil until the first chunk is uploaded
 	ctx     context.Context
 	begin   func() (string, error)
 
@@ -59,7 +59,7 @@ func (f *file) Name() string { return f.name }
 func (f *file) Write(p []byte) (n int, err error) {
 	for n < len(p) {
 		if f.filled == nil {
-			if err := f.nextPiece(); err != nil {
+			if err := f.nextChunk(); err != nil {
 				return n, err
 			}
 		}
@@ -76,14 +76,14 @@ func (f *file) Write(p []byte) (n int, err error) {
 	return n, nil
 }
 
-func (f *file) nextPiece() (err error) {
-	size := cmp.Or(f.output.client.Limits().PieceBytes, pieceBytes(f.sent))
-	if len(f.tags) == MaxPieces {
-		return permanentf("%s would have more than the %d pieces of %d MiB that the store allows: write smaller files with the option FileSize, or "+
-			"larger pieces, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxPieces, size>>20)
+func (f *file) nextChunk() (err error) {
+	size := cmp.Or(f.output.client.Limits().ChunkBytes, chunkBytes(f.sent))
+	if len(f.tags) == MaxChunks {
+		return permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
+			"larger chunks, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxChunks, size>>20)
 	}
-	if f.filled, err = pieceMemory.take(size); err != nil {
-		return fmt.Errorf("hold a piece of %s: %w", f.output.name.with(f.key), err)
+	if f.filled, err = chunkMemory.take(size); err != nil {
+		return fmt.Errorf("hold a chunk of %s: %w", f.output.name.with(f.key), err)
 	}
 	return nil
 }
@@ -94,7 +94,7 @@ func (f *file) failed() error {
 	return f.err
 }
 
-// send uploads the piece that was filled, while the next one is filled.
+// send uploads the chunk that was filled, while the next one is filled.
 func (f *file) send() {
 	if f.stop == nil {
 		f.ctx, f.stop = context.WithCancel(afterReserve())
@@ -106,9 +106,9 @@ func (f *file) send() {
 	f.mu.Lock()
 	f.tags = append(f.tags, "")
 	f.mu.Unlock()
-	pieceMemory.sends(p)
+	chunkMemory.sends(p)
 	f.uploads.Go(func() {
-		defer pieceMemory.release(p)
+		defer chunkMemory.release(p)
 		tag, err := f.upload(number, p.content)
 		f.mu.Lock()
 		defer f.mu.Unlock()
@@ -157,11 +157,11 @@ func (f *file) store() error {
 	return err
 }
 
-// flush uploads the remaining pieces, unless the file is small. The result is valid until Close.
+// flush uploads the remaining chunks, unless the file is small. The result is valid until Close.
 func (f *file) flush() (c committed, err error) {
 	c = committed{Part: f.part, Bytes: f.bytes}
 	if f.filled != nil {
-		pieceMemory.shrink(f.filled)
+		chunkMemory.shrink(f.filled)
 	}
 	if f.stop == nil && f.bytes <= f.output.inline {
 		if f.filled != nil {
@@ -188,7 +188,7 @@ func (f *file) Close() error {
 	}
 	f.uploads.Wait()
 	if f.filled != nil {
-		pieceMemory.release(f.filled)
+		chunkMemory.release(f.filled)
 		f.filled = nil
 	}
 	return nil
@@ -208,7 +208,7 @@ func (f *file) abandon() (err error) {
 	return err
 }
 
-// complete creates the object from the committed content or pieces. It succeeds if that was already done.
+// complete creates the object from the committed content or chunks. It succeeds if that was already done.
 func (o *output) complete(ctx context.Context, key string, c committed, when Condition) error {
 	if c.Upload == "" {
 		_, err := o.client.Put(ctx, key, c.Content, when)

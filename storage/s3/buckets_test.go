@@ -199,7 +199,7 @@ func TestObjectLock(t *testing.T) {
 			if n := refusals.Swap(0); n != test.refusals {
 				t.Errorf("%d requests were refused, want %d", n, test.refusals)
 			}
-			executor := opened(t, "locked", url.Values{"endpoint": {endpoint}}) // its first request with content is a piece
+			executor := opened(t, "locked", url.Values{"endpoint": {endpoint}}) // its first request with content is a chunk
 			id, err := executor.Begin(t.Context(), "x")
 			must(t, err)
 			_, err = executor.Upload(t.Context(), "x", id, 0, []byte("text"))
@@ -223,15 +223,15 @@ func TestRequesterPays(t *testing.T) {
 	faulttest.Want(t, err, fault.Permanent, "leave out anonymous=true")
 }
 
-// TestEqualPieces writes to a store that, like R2, completes an upload only if all pieces but the last have one size.
-func TestEqualPieces(t *testing.T) {
-	var pieces atomic.Int32
+// TestEqualChunks writes to a store that, like R2, completes an upload only if all chunks but the last have one size.
+func TestEqualChunks(t *testing.T) {
+	var chunks atomic.Int32
 	endpoint := serveMock(t, "equal", func(r *http.Request, body []byte) *storeError {
 		if r.Method != http.MethodPost || !r.URL.Query().Has("uploadId") {
 			return nil
 		}
 		tags, sizes := tagsIn(body), map[string]bool{}
-		pieces.Store(int32(len(tags)))
+		chunks.Store(int32(len(tags)))
 		for _, tag := range tags[:len(tags)-1] {
 			_, size, _ := strings.Cut(tag, ":")
 			sizes[size] = true
@@ -242,21 +242,21 @@ func TestEqualPieces(t *testing.T) {
 		return nil
 	})
 	roundTrip(t, "s3://equal/out?piece_mib=5&endpoint="+endpoint, 11<<20)
-	if pieces.Load() != 3 {
-		t.Errorf("the upload has %d pieces, want 3", pieces.Load())
+	if chunks.Load() != 3 {
+		t.Errorf("the upload has %d chunks, want 3", chunks.Load())
 	}
-	grown := append(slices.Repeat([]string{"0:8"}, object.EqualPieces), "0:9", "0:1")
+	grown := append(slices.Repeat([]string{"0:8"}, object.EqualChunks), "0:9", "0:1")
 	err := opened(t, "equal", url.Values{"endpoint": {endpoint}}).Complete(t.Context(), "x", "id", grown)
 	faulttest.Want(t, err, fault.Permanent, "differ in length", "piece_mib")
 }
 
-func TestPieceBytes(t *testing.T) {
+func TestChunkBytes(t *testing.T) {
 	const r2 = "https://account.eu.r2.cloudflarestorage.com"
 	for _, test := range []struct {
 		option, endpoint string
 		want             int // -1: an error
 	}{{"", "", 0}, {"", "https://example.com", 0}, {"", r2, 8 << 20}, {"512", r2, 512 << 20}, {"4", "", -1}, {"4097", "", -1}, {"8MiB", "", -1}} {
-		if got, err := pieceBytes(test.option, test.endpoint); got != max(test.want, 0) || (err != nil) != (test.want < 0) {
+		if got, err := chunkBytes(test.option, test.endpoint); got != max(test.want, 0) || (err != nil) != (test.want < 0) {
 			t.Errorf("%+v: %d, %v", test, got, err)
 		}
 	}

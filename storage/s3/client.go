@@ -33,12 +33,12 @@ type client struct {
 	needsMD5         atomic.Bool  // the bucket has refused an upload without a checksum
 	directory        bool         // see isDirectoryBucket
 	pays             bool         // requests accept the charges of a bucket with Requester Pays
-	pieceBytes       int          // see object.Limits
+	chunkBytes       int          // see object.Limits
 }
 
 // Limits implements object.Client.
 func (c *client) Limits() object.Limits {
-	return object.Limits{Unordered: c.directory, PieceBytes: c.pieceBytes}
+	return object.Limits{Unordered: c.directory, ChunkBytes: c.chunkBytes}
 }
 
 // List implements object.Client.

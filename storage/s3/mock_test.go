@@ -204,7 +204,7 @@ func (m *mock) multipart(w http.ResponseWriter, r *http.Request, key string, bod
 	return err
 }
 
-// tagsIn returns the tags in a request that completes an upload. Each is the piece's number, a colon and its size.
+// tagsIn returns the tags in a request that completes an upload. Each is the chunk's number, a colon and its size.
 func tagsIn(body []byte) []string {
 	var all struct {
 		Tags []string `xml:"Part>ETag"`

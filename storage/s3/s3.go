@@ -11,7 +11,7 @@
 //   - profile: a profile of the files that AWS's tools read
 //   - anonymous: true to use no credentials, for a bucket that is open to everybody
 //   - requester_pays: true to accept the charges of a bucket with Requester Pays
-//   - piece_mib: the size of all pieces of an upload, from 5 to 4096 MiB; an object has at most 10,000
+//   - piece_mib: the size of all chunks of an upload, from 5 to 4096 MiB; an object has at most 10,000
 package s3
 
 import (
@@ -78,7 +78,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		o.Credentials = c.credentials
 		o.HTTPClient = c
 		o.Retryer, o.RetryMaxAttempts = aws.NopRetryer{}, 0 // package retry does that for all stores
-		o.ContinueHeaderThresholdBytes = -1                 // asking before each piece would cost a round trip
+		o.ContinueHeaderThresholdBytes = -1                 // asking before each chunk would cost a round trip
 		o.RequestChecksumCalculation = checksumSetting(settings)
 		o.ResponseChecksumValidation = aws.ResponseChecksumValidationWhenRequired
 		if endpoint = cmp.Or(options.Get("endpoint"), aws.ToString(o.BaseEndpoint)); endpoint != "" {
@@ -99,7 +99,7 @@ func open(ctx context.Context, bucket string, options url.Values) (*client, erro
 		}
 		c.endpoint = endpoint
 	}
-	if c.pieceBytes, err = pieceBytes(options.Get("piece_mib"), endpoint); err != nil {
+	if c.chunkBytes, err = chunkBytes(options.Get("piece_mib"), endpoint); err != nil {
 		return nil, err
 	}
 	return c, nil
@@ -114,19 +114,19 @@ func flag(options url.Values, name string, unset bool) (bool, error) {
 	return is, nil
 }
 
-// r2PieceMiB is the default size of the pieces in Cloudflare's R2, which refuses pieces of different sizes.
-const r2PieceMiB = 8
+// r2ChunkMiB is the default size of the chunks in Cloudflare's R2, which refuses chunks of different sizes.
+const r2ChunkMiB = 8
 
-// pieceBytes returns the size that all pieces must have, or 0. option is the value of piece_mib.
-func pieceBytes(option, endpoint string) (int, error) {
+// chunkBytes returns the size that all chunks must have, or 0. option is the value of piece_mib.
+func chunkBytes(option, endpoint string) (int, error) {
 	if option == "" {
 		if u, err := url.Parse(endpoint); err == nil && strings.HasSuffix(strings.ToLower(u.Hostname()), ".r2.cloudflarestorage.com") {
-			return r2PieceMiB << 20, nil
+			return r2ChunkMiB << 20, nil
 		}
 		return 0, nil
 	}
 	mib, err := strconv.Atoi(option)
-	if err != nil || mib < object.MinPiece>>20 || mib > 4096 {
+	if err != nil || mib < object.MinChunk>>20 || mib > 4096 {
 		return 0, fault.WithClass(fault.Permanent, fmt.Errorf("the option piece_mib is %q: give a number from 5 to 4096", option))
 	}
 	return mib << 20, nil

@@ -29,8 +29,8 @@ func (c *client) Begin(ctx context.Context, key string) (string, error) {
 	return aws.ToString(begun.UploadId), nil
 }
 
-// numbered returns the number that a piece has in the store.
-func numbered(piece int) *int32 { return aws.Int32(int32(piece) + 1) } //nolint:gosec // there are at most object.MaxPieces
+// numbered returns the number that a chunk has in the store.
+func numbered(chunk int) *int32 { return aws.Int32(int32(chunk) + 1) } //nolint:gosec // there are at most object.MaxChunks
 
 // Upload implements object.Client.
 func (c *client) Upload(ctx context.Context, key, upload string, number int, content []byte) (string, error) {
@@ -49,19 +49,19 @@ func (c *client) Upload(ctx context.Context, key, upload string, number int, con
 
 // Complete implements object.Client.
 func (c *client) Complete(ctx context.Context, key, upload string, tags []string) error {
-	pieces := &types.CompletedMultipartUpload{}
+	chunks := &types.CompletedMultipartUpload{}
 	for i, tag := range tags {
-		pieces.Parts = append(pieces.Parts, types.CompletedPart{PartNumber: numbered(i), ETag: etag(tag)})
+		chunks.Parts = append(chunks.Parts, types.CompletedPart{PartNumber: numbered(i), ETag: etag(tag)})
 	}
 	err := c.call(retry.Slow(ctx), "s3:PutObject", key, func(ctx context.Context) error {
-		_, err := c.s3.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload, MultipartUpload: pieces})
+		_, err := c.s3.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload, MultipartUpload: chunks})
 		return err
 	})
 	if code(err) != "InvalidPart" {
 		return err
 	}
-	if c.pieceBytes == 0 && len(tags) > object.EqualPieces {
-		err = fmt.Errorf("%w: if the store wants pieces of one size, name one, as in s3://%s/dir?piece_mib=128", err, c.bucket)
+	if c.chunkBytes == 0 && len(tags) > object.EqualChunks {
+		err = fmt.Errorf("%w: if the store wants chunks of one size, name one, as in s3://%s/dir?piece_mib=128", err, c.bucket)
 	}
 	return fault.WithClass(fault.Permanent, err)
 }

@@ -139,7 +139,7 @@ func testProcess(t *testing.T, path string) {
 	want(t, path, "text\n")
 }
 
-// testLarge writes more than one piece of an upload.
+// testLarge writes more than one chunk of an upload.
 func testLarge(t *testing.T, path string) {
 	large := string(bytes.Repeat([]byte("0123456789abcde\n"), 17<<20/16))
 	publish(t, "words-1-0", at(path, plan.Create), large)

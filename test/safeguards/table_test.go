@@ -117,10 +117,10 @@ var table = []file{
 		{"fsync of their directories", `if err = «sealed.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "internal/saved.TestIsSynced"},
 	}},
 	{"internal/saved/decode.go", []safeguard{
-		{"a damaged piece", `if «crc32.Checksum(content, castagnoli) != p.sum» {`, "false", "TestEveryDamagedByteIsFound"},
+		{"a damaged segment", `if «crc32.Checksum(content, castagnoli) != p.sum» {`, "false", "TestEveryDamagedByteIsFound"},
 	}},
-	{"internal/saved/piece.go", []safeguard{
-		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherPieces"},
+	{"internal/saved/segment.go", []safeguard{
+		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherSegments"},
 	}},
 	{"storage/shared.go", []safeguard{
 		{"fsync of a part's name", `return «f.disk.syncDir(filepath.Dir(f.Name()))»`, "nil", "TestOutputIsSyncedStepByStep"},

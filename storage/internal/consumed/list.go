@@ -44,7 +44,7 @@ func Open(file io.ReaderAt, d *manifest.Consumed) (*List, error) {
 // Len returns the number of files in the list.
 func (l *List) Len() int64 { return l.length }
 
-// Batch returns how many files FindAll should get at once. With one for each block, it reads the list in long pieces.
+// Batch returns how many files FindAll should get at once. With one for each block, it reads the list in long runs.
 func (l *List) Batch() int { return min(max(len(l.firsts), 1000), 1<<16) }
 
 // Query asks for a file.

@@ -58,8 +58,8 @@ func (m *Memory) Clone() *Memory {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	c := &Memory{Hashes: m.Hashes, objects: maps.Clone(m.objects), uploads: maps.Clone(m.uploads), made: maps.Clone(m.made), requests: map[string]int{}}
-	for u, pieces := range c.uploads {
-		c.uploads[u] = maps.Clone(pieces)
+	for u, chunks := range c.uploads {
+		c.uploads[u] = maps.Clone(chunks)
 	}
 	return c
 }
@@ -242,11 +242,11 @@ func (m *Memory) Upload(_ context.Context, key, upload string, number int, conte
 	}
 	m.mu.Lock()
 	defer m.mu.Unlock()
-	pieces, ok := m.uploads[object.Upload{Key: key, ID: upload}]
+	chunks, ok := m.uploads[object.Upload{Key: key, ID: upload}]
 	if !ok {
 		return "", fmt.Errorf("upload of %s: %w", key, object.ErrNotFound)
 	}
-	pieces[number] = slices.Clone(content)
+	chunks[number] = slices.Clone(content)
 	return fmt.Sprintf("%d:%d", number, len(content)), nil
 }
 
@@ -258,20 +258,20 @@ func (m *Memory) Complete(_ context.Context, key, upload string, tags []string) 
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	id := object.Upload{Key: key, ID: upload}
-	pieces, ok := m.uploads[id]
+	chunks, ok := m.uploads[id]
 	if !ok {
 		return fmt.Errorf("upload of %s: %w", key, object.ErrNotFound)
 	}
 	var content []byte
 	for i, tag := range tags {
-		piece, ok := pieces[i]
-		if is := fmt.Sprintf("%d:%d", i, len(piece)); !ok || is != tag {
-			return fmt.Errorf("upload of %s: piece %d is %s, not %s", key, i, is, tag)
+		chunk, ok := chunks[i]
+		if is := fmt.Sprintf("%d:%d", i, len(chunk)); !ok || is != tag {
+			return fmt.Errorf("upload of %s: chunk %d is %s, not %s", key, i, is, tag)
 		}
-		if len(piece) < object.MinPiece && i < len(tags)-1 {
-			return fmt.Errorf("upload of %s: piece %d has only %d bytes", key, i, len(piece))
+		if len(chunk) < object.MinChunk && i < len(tags)-1 {
+			return fmt.Errorf("upload of %s: chunk %d has only %d bytes", key, i, len(chunk))
 		}
-		content = append(content, piece...)
+		content = append(content, chunk...)
 	}
 	delete(m.uploads, id)
 	m.store(key, content)

@@ -151,19 +151,19 @@ func testList(t *testing.T, c object.Client) {
 
 func testUpload(t *testing.T, c object.Client) {
 	ctx := t.Context()
-	big := bytes.Repeat([]byte("0123456789abcdef"), object.MinPiece/16)
-	for name, pieces := range map[string][][]byte{"empty": {nil}, "small": {[]byte("x")}, "large": {big, big, []byte("end")}} {
+	big := bytes.Repeat([]byte("0123456789abcdef"), object.MinChunk/16)
+	for name, chunks := range map[string][][]byte{"empty": {nil}, "small": {[]byte("x")}, "large": {big, big, []byte("end")}} {
 		key := "up/" + name + " ü"
 		id, err := c.Begin(ctx, key)
 		if err != nil {
 			t.Fatal(err)
 		}
-		tags := make([]string, len(pieces))
-		for i := len(pieces) - 1; i >= 0; i-- {
+		tags := make([]string, len(chunks))
+		for i := len(chunks) - 1; i >= 0; i-- {
 			if _, err := c.Upload(ctx, key, id, i, []byte("an earlier try")); err != nil {
 				t.Fatal(err)
 			}
-			if tags[i], err = c.Upload(ctx, key, id, i, pieces[i]); err != nil {
+			if tags[i], err = c.Upload(ctx, key, id, i, chunks[i]); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -176,7 +176,7 @@ func testUpload(t *testing.T, c object.Client) {
 		if err := c.Complete(ctx, key, id, tags); err != nil && !errors.Is(err, object.ErrNotFound) {
 			t.Errorf("%s: complete again: %v", name, err)
 		}
-		if text, want := get(t, c, key, "", 0, 1<<30), string(bytes.Join(pieces, nil)); text != want {
+		if text, want := get(t, c, key, "", 0, 1<<30), string(bytes.Join(chunks, nil)); text != want {
 			t.Errorf("%s has %d bytes, want %d", name, len(text), len(want))
 		}
 		remove(t, c, key)

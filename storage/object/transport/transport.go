@@ -17,7 +17,7 @@ const (
 	stallTimeout = time.Minute
 	// idle is how long a connection waits for the next request. Stores close theirs after about as long.
 	idle = 20 * time.Second
-	// connections is how many idle ones are kept for each host: about as many as a process has ranges and pieces under way.
+	// connections is how many idle ones are kept for each host: about as many as a process has ranges and chunks under way.
 	connections = 256
 )
 

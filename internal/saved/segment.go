@@ -16,12 +16,12 @@ const (
 	formatVersion = 1
 	namePrefix    = "saved"
 	nameSuffix    = ".arrow"
-	// topLevel is the level of pieces that are never merged. Each level costs a reader one listing.
+	// topLevel is the level of segments that are never merged. Each level costs a reader one listing.
 	topLevel = 7
 )
 
-// piece is a file of results. All but its size is in its name.
-type piece struct {
+// segment is a file of results. All but its size is in its name.
+type segment struct {
 	level       int
 	first, last uint64 // the smallest and the largest prefix of its keys
 	types       uint64 // see typesOf
@@ -32,32 +32,32 @@ type piece struct {
 
 func levelPrefix(level int) string { return fmt.Sprintf("%s%d-%d-", namePrefix, formatVersion, level) }
 
-func (p piece) name() string {
+func (p segment) name() string {
 	return fmt.Sprintf("%s%016x-%016x-%016x-%016x-%08x%s", levelPrefix(p.level), p.first, p.last, p.types, p.id, p.sum, nameSuffix)
 }
 
-// parseName returns the version of a file's format, or 0 for a foreign file. The piece is set only for formatVersion.
-func parseName(name string) (p piece, version uint64) {
+// parseName returns the version of a file's format, or 0 for a foreign file. The segment is set only for formatVersion.
+func parseName(name string) (p segment, version uint64) {
 	rest, begins := strings.CutPrefix(name, namePrefix)
 	rest, ends := strings.CutSuffix(rest, nameSuffix)
 	parts := strings.Split(rest, "-")
 	var n [7]uint64
 	if !begins || !ends || len(parts) < len(n) {
-		return piece{}, 0
+		return segment{}, 0
 	}
 	for i := range n {
 		n[i], _ = strconv.ParseUint(parts[i], 16, 64) //nolint:errcheck // the name is compared below
 	}
-	p = piece{level: int(n[1]), first: n[2], last: n[3], types: n[4], id: n[5], sum: uint32(n[6])}
+	p = segment{level: int(n[1]), first: n[2], last: n[3], types: n[4], id: n[5], sum: uint32(n[6])}
 	if n[0] <= formatVersion && (n[1] > topLevel || p.name() != name) {
-		return piece{}, 0
+		return segment{}, 0
 	}
 	return p, n[0]
 }
 
-// list yields the wanted pieces whose names begin with prefix. A piece that this job could not read is an error, even if it is not wanted.
-func (s *Store) list(ctx context.Context, prefix string, wanted func(piece) bool) iter.Seq2[piece, error] {
-	return func(yield func(piece, error) bool) {
+// list yields the wanted segments whose names begin with prefix. A segment that this job could not read is an error, even if it is not wanted.
+func (s *Store) list(ctx context.Context, prefix string, wanted func(segment) bool) iter.Seq2[segment, error] {
+	return func(yield func(segment, error) bool) {
 		for file, err := range s.folder.List(ctx, prefix, func(name string) bool {
 			p, version := parseName(name)
 			return version > formatVersion || version == formatVersion && (p.types != s.types || wanted(p))
@@ -78,7 +78,7 @@ func (s *Store) list(ctx context.Context, prefix string, wanted func(piece) bool
 	}
 }
 
-// typesOf returns a hash of a schema's names and types. It stands in for the schema in a piece, which is never parsed.
+// typesOf returns a hash of a schema's names and types. It stands in for the schema in a segment, which is never parsed.
 func typesOf(schema *arrow.Schema) uint64 {
 	h := fnv.New64a()
 	describe(h, schema.Fields())
