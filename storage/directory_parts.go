@@ -21,6 +21,9 @@ import (
 //	<attempt>-<n>.<partition>   the nth file
 //	<attempt>.<partition>       a directoryPart on each line, as JSON; missing if there are no files
 //
+// The list is committed after all its files, and the attempt's result has the list's checksum. So a result names only durable files, and a
+// publisher takes exactly those. Files that a crash leaves without a list are never published.
+//
 // The caller must call Commit or Discard. Only one goroutine may use it at a time, except for Add.
 type DirectoryParts struct {
 	output    Output

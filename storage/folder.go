@@ -158,6 +158,9 @@ func (f localFolder) Get(_ context.Context, file Info) (content []byte, err erro
 	return content, f.explain(err)
 }
 
+// Put syncs the content before the rename, or a crash of the machine could leave the name with a part of it. It syncs the directory after the
+// rename, because callers act on the file's existence: they delete what it replaces, or commit. A crash leaves the old file or the new one,
+// and perhaps an unfinished file, which List never yields.
 func (f localFolder) Put(_ context.Context, name string, content []byte) error {
 	file, err := systemDisk.create(f.path(unfinishedPrefix + rand.Text()))
 	if err != nil {

@@ -17,6 +17,17 @@ import (
 	"fletch/storage/internal/manifest"
 )
 
+// With OnlyNewFiles, the records of each input file reach the output exactly once. Invariants:
+//
+//  1. The list of consumed files and the parts that were made from them have one commit point, because the manifest describes both. After any
+//     crash, the output has both or neither.
+//  2. The list step writes nothing to the output. So a job that fails before its commit has consumed nothing.
+//  3. A job commits only if the output still has the list against which it chose its files (consumed.ChangeFor). So of two jobs that chose
+//     the same file, one fails. The check holds until the commit point: the rename of a new directory replaces nothing, an exchange is
+//     made under the lock (checkLocked), and a store writes the manifest conditionally.
+//  4. A list is verified against the manifest before it is used or extended. A damaged or missing list fails the job unless the user adopts
+//     the present files. If it counted as empty, all files would be read again.
+
 // consumingOutput is a StoreOutput that can keep a list of consumed files.
 type consumingOutput interface {
 	Consumed(ctx context.Context) (consumed.Output, error)

@@ -23,12 +23,25 @@ import (
 //	.<base>.fletch-<job>/<attempt>.00003   an attempt's part of partition 3
 //	.<base>.fletch-<job>/publish/          becomes the output: the parts' final names, _SUCCESS, perhaps _quarantine.jsonl
 //
-// Publish does this: link the parts into publish/, write the manifest, sync both, rename publish/ to the output
-// unless that exists, sync the directory above the output, remove the staging directory. Each operation may find its work
-// already done: by an earlier call, by a process that has died since, or by a process that publishes the same parts at
-// the same time. So nothing in publish/ is ever replaced with something else. If one fails but the output exists
-// with the same manifest, another process was faster, and that is a success. If the output replaces or extends a
-// directory, see swap.
+// Any number of processes may publish it, one after the other or at once, but always with the same parts. Invariants:
+//
+//  1. The output's name never refers to an incomplete directory. A single rename makes the parts visible: that is the commit point. If the
+//     name is taken and the job may replace or append, the commit point is an exchange: see output_swap.go.
+//  2. The directory's files and their names are durable before the commit point. Otherwise a crash of the machine could keep the rename,
+//     and lose what was renamed.
+//  3. Publish returns nil only after it has synced the output's name, even if another process has renamed it. That one may have died first.
+//  4. The manifest alone says whether the job has committed. So a publisher that fails reads it again: another one may have been faster.
+//  5. Nothing in publish/ is replaced by other content, so publishers can't disturb each other.
+//  6. The source of the rename is inside the staging directory. So once that is gone, a stale publisher can't commit.
+//
+// What a crash leaves, and what the next call of Publish does:
+//
+//	before the rename            no output, and a part of publish/   accepts what is there, adds the rest, and renames
+//	before the name is synced    the output; if the machine has      finds the manifest and syncs, or renames again
+//	                             crashed, perhaps publish/ instead
+//	before staging is removed    the output, and leftovers           finds the manifest, and removes them
+//
+// If the job ran in the process that has crashed, there is no next call. The next job with this output sweeps the staging directory.
 type dirOutput struct {
 	jobID    string
 	path     string // of the output
@@ -194,6 +207,7 @@ func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if o.hasSwapped() {
 		o.disk.listed()
 	}
+	// Only now: until the sync, a crash of the machine may undo the commit point, and the next call would need the staged parts.
 	o.owner.remove() //nolint:errcheck // the output is complete; the next output with this name removes what remains
 	return nil
 }
@@ -210,7 +224,8 @@ func (o *dirOutput) explain(err error) error {
 	return err
 }
 
-// ensureVisible makes the output visible, unless this was already done.
+// ensureVisible makes the output visible, unless this was already done. An error of makeVisible may only mean that a faster publisher has
+// renamed publish/ or removed the staging directory, so the manifest is read again after it (invariant 4).
 func (o *dirOutput) ensureVisible(names partNames, parts, quarantine []plan.Part) error {
 	m := newManifest(o.jobID, names, parts, quarantine)
 	text := m.Encode()
@@ -297,7 +312,8 @@ func (o *dirOutput) wrap(err error) error {
 	return err
 }
 
-// assemble fills the directory that becomes the output.
+// assemble fills the directory that becomes the output, and makes it durable (invariant 2). The content of the parts was synced when they were
+// committed, so only their new names need a sync: first in the directories of sink.By, and last in ready, which also has the manifest.
 func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantine []plan.Part, text []byte) error {
 	directories := directoriesOf(m)
 	for _, dir := range directories {

@@ -27,17 +27,31 @@ import (
 //	.<base>.fletch-<job>/previous                       identifies the directory that had the name when the job began
 //	.<base>.fletch-<job>/swap-<16 hex digits>-<inode>/  gets the output's name, and then holds what was there before, which has this inode
 //
-// Each call assembles a directory of its own, of hard links. It swaps once, from a name that no other call knows. So a
-// stale process can't bring the old directory back: at worst, it swaps the output with an identical copy.
+// An exchange has no condition, and a second one would undo the first. The invariants of dirOutput hold, and these:
+//
+//  1. Each call assembles a directory of its own, of hard links, and exchanges it at most once, from a name that no other call uses for that.
+//     So a stale publisher can't bring the old directory back. At worst, it exchanges the output with an equal copy.
+//  2. A publisher holds the lock (flock) of the old directory from its checks until the exchange. So what it replaces or extends is what it
+//     has checked. For the exception, see lockWait.
+//  3. Under that lock, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
+//  4. An append also locks the new directory before the exchange, and holds that lock until it has linked the files that other programs have
+//     added to the old directory meanwhile.
+//
+// A crash before the exchange leaves the old output, and an unused directory in the staging directory. A crash after it leaves the new output,
+// and the old one in the staging directory. The next call recognises the old one by its inode, and links the late files: see resumeAppend.
+// Without such a call, they are removed with the staging directory.
 const (
 	previousName = "previous"
 	swapName     = "swap-"
 	maxIdentity  = 100 // bytes
 )
 
-// lockWait is how long a process waits for another one that changes the same output. A process may be stopped while it
-// does that. Even then nothing is lost, but readers may miss what others have appended for a moment. An output with a list of
-// consumed files does need the lock: see checkLocked.
+// lockWait is how long a process waits for another one that changes the same output. That process may be stopped, so the waiter then continues
+// without the lock, unless the output has a list of consumed files: see checkLocked.
+//
+// This gives up invariant 2. If the stopped process continues, it exchanges the waiter's output for a directory without the waiter's parts.
+// An append links them back as late files, but not into the manifest. So they are lost if it dies first, and they are appended twice if the
+// waiter's commit is repeated while its staging directory still exists.
 const lockWait = 10 * time.Second
 
 // recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file

@@ -73,7 +73,8 @@ func (w *PartWriter) Size() int64 { return w.part.Bytes + int64(w.buf.Buffered()
 // AddRows adds to the number of records in the part, for the manifest.
 func (w *PartWriter) AddRows(n int64) { w.part.Rows += n }
 
-// Commit makes the part durable. If it fails, it removes the part.
+// Commit makes the part durable. If it fails, it removes the part: a second fsync could succeed without the data. A committed part never
+// changes, so publishing only has to link it. A crash before that leaves a file that no result names, and that goes with the staging directory.
 func (w *PartWriter) Commit() (plan.Part, error) {
 	if w.closed {
 		return plan.Part{}, w.wrap(errors.New("it was already committed or discarded"))

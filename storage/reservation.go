@@ -20,9 +20,20 @@ import (
 //	.<base>.fletch-<job>.new-<16 hex digits>/<job>/     one that is being made
 //	.<base>.fletch-<job>.dead/                          one that is being removed
 //
-// It is made by renaming the outer directory with the inner one in it. This fails if another job's is there, so two
-// jobs can't write the same output. It is removed by renaming the inner directory, which affects only this job's. An
-// empty outer directory reserves nothing.
+// Invariants:
+//
+//  1. At most one job has the reservation. It is made by renaming the outer directory with the inner one in it, which fails if another job's
+//     is there. An empty outer directory reserves nothing.
+//  2. A staging directory is filled before it gets its name, so whoever finds it also finds what recordPrevious has written.
+//  3. Its removal begins with a rename of the inner directory. That affects only this job, so a stale process can't remove a later job's
+//     reservation. It also takes all parts from attempts and publishers at once, so none of them sees a half-empty directory.
+//  4. Only make creates the staging directory. Attempts and publishers of an ended job fail instead.
+//
+// A crash in make leaves a .new- directory, and one in remove a .dead directory or an empty outer one. None of these reserves the output,
+// and the next call of remove deletes them.
+//
+// A worker that was cut off may call make after the job has ended. The new staging directory has no parts, so a stale commit still fails.
+// That is not so for an empty result of sink.By, which has no files to miss: its stale commit publishes it again, even over a later output.
 type reservation struct {
 	job     string
 	outer   string

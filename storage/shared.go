@@ -40,6 +40,7 @@ func stage(jobID string, loc plan.Location, d disk) error {
 	if err := r.make(o.path, func(dir string) error { return recordPrevious(dir, o.path, loc, d) }); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
+	// The masters record commits of parts in this directory, so its name must be durable first. An earlier call may have died before its sync.
 	if err := syncUp(r.outer, synced, d); err != nil {
 		return fmt.Errorf("output %s: %w", o.path, err)
 	}
@@ -196,7 +197,8 @@ func (o *adoptedOutput) Publish(parts []plan.Part, quarantine ...plan.Part) erro
 	return fmt.Errorf("output %s %w: %w", o.path, ErrMaybePublished, err)
 }
 
-// durableFile is a part whose name must survive a crash of the machine, like the commit of its attempt.
+// durableFile is a part whose name must survive a crash of the machine, like the commit of its attempt. The masters do not run a task again
+// for its parts, so a lost name would fail the job. In one process, the job ends with the machine, and the name needs no sync.
 type durableFile struct {
 	PartFile
 	disk disk

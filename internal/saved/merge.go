@@ -34,6 +34,9 @@ func (s *Store) add(ctx context.Context, segments ...segment) error {
 
 // merge replaces segments below the top level. It reads them again, so that results that a user has deleted or another job has merged are not
 // brought back.
+//
+// It deletes only the segments that it has read, and only after it has written all new ones (invariant 2). A crash in between leaves rows in
+// both, which readers tolerate. For the same reason, the deletions need no sync.
 func (s *Store) merge(ctx context.Context, segments []segment) ([]segment, error) {
 	ctx, cancel := context.WithCancel(ctx)
 	var loads []*load

@@ -1,12 +1,15 @@
 // Package saved stores the results of calls in a directory or an object store, as immutable Arrow files called segments. A Store saves results
 // and merges small segments, and a Reader reads them back. It knows keys and batches, not calls. Layout: docs/format/saved.md.
 //
-// Any number of processes may do all of this at once, without locks, because of two invariants:
+// Any number of processes may do all of this at once, without locks. Invariants:
 //
-//  1. A segment is deleted only after its rows are durable in segments of a higher level.
-//  2. No name is used twice.
+//  1. A segment appears atomically, and is durable before Save returns.
+//  2. An intact segment is deleted only after its rows are durable in segments of a higher level.
+//  3. No name is used twice. So a process that deletes what it has merged can't hit a newer segment.
+//  4. A segment is verified before any of its rows is used. Damage costs calls, and never gives a wrong result.
 //
-// So some segment always has a saved row, and a reader that finishes each level before it lists the next one finds it.
+// So some segment always has a saved row, and rows only move to higher levels. A reader that finishes each level before it lists the next one
+// therefore finds the row. A crash can repeat rows, or lose those that Save had not finished, whose calls are then made again.
 package saved
 
 import (

@@ -17,6 +17,13 @@ import (
 //
 // Another process may have done that already, and another job may have begun. Its parts and uploads are safe: the listings were made before the
 // reservation was read, so they do not contain them.
+//
+// The order lets the next call continue after a crash at any request:
+//
+//  1. A decided commit and the quarantine are finished first, because they need the parts and the staged file.
+//  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher could still commit a manifest that names them.
+//  3. Staged records go after the parts, because they tell which other jobs may have left parts.
+//  4. The reservation goes last. Without it, readers take every file for published, and the next job may begin.
 func (o *output) clean(ctx context.Context) error {
 	there, err := o.list(ctx, nil)
 	if err != nil {

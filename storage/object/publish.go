@@ -93,6 +93,14 @@ func (o *output) isPublished(m manifest.Manifest) bool {
 }
 
 // commitParts completes the parts' uploads, and then writes the manifest. m is the existing manifest, with the given version.
+//
+// The list of consumed files, the parts and the staged quarantine come first, because the manifest may name only what exists (invariant 1).
+// Their keys belong to this job alone, so writing them changes nothing that is published. What a crash leaves:
+//
+//   - Before the manifest: objects that it does not name. The reservation hides them from Fletch's readers. Another publisher accepts them,
+//     and an abort removes them, unless the commit is already decided: see first_commit.go.
+//   - After the manifest: a published output, perhaps with the earlier quarantine and with replaced parts. The reservation is still there,
+//     so whoever cleans up finishes both.
 func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version string, parts, quarantine []plan.Part) (manifest.Manifest, error) {
 	there, err := o.unchanged(ctx, m, version)
 	if err != nil {

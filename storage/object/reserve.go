@@ -23,6 +23,10 @@ type reserved struct {
 }
 
 // Reserve implements storage.StoreOutput.
+//
+// At most one job has the reservation, because it is created only if there is none, and changed or removed only in a version that was
+// read. A job writes nothing before it, so a crash leaves either nothing or a reservation that says whose objects to remove.
+// Previous is read before the write. If another job publishes in between, a job that replaces fails at its commit, and removes nothing of it.
 func (o *output) Reserve(shared bool) error {
 	ctx := context.Background()
 	mine := reserved{reservation: reservation{Job: o.jobID, Mode: o.loc.Mode}}

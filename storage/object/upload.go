@@ -133,6 +133,9 @@ func (f *file) upload(number int, content []byte) (tag string, err error) {
 
 // Sync stores what is missing, and then the record that the part is committed. Another attempt may have won, and the job may have published the
 // output and removed the rest. Then Sync returns an error, so that this part is removed as well.
+//
+// Sync writes the record and then reads the reservation, while clean removes the reservation and then lists the records. So at least one of them
+// notices the other. A crash before the record leaves only an invisible upload, which clean abandons.
 func (f *file) Sync() error {
 	err := f.store()
 	if err == nil && !f.listed {

@@ -20,7 +20,12 @@ const (
 // MaxBytes limits how much of a manifest is read. A part takes about 150 bytes.
 const MaxBytes = 512 << 20
 
-// Manifest is the content of _SUCCESS, as indented JSON.
+// Manifest is the content of _SUCCESS, as indented JSON. It is an output's commit record:
+//
+//  1. It becomes visible atomically, and not before the parts and the list of consumed files that it names.
+//  2. It has no time and nothing else about its writer. So all publishers of a job that start from the same output write the same bytes.
+//  3. An append keeps the entries of earlier parts, and the names of appended parts contain their job. So a job recognises its own commit
+//     after later appends have changed Job.
 type Manifest struct {
 	Job   string `json:"job"`
 	Parts []Part `json:"parts"`
