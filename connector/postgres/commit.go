@@ -13,6 +13,22 @@ import (
 	"fletch/connector"
 )
 
+// The winners' rows reach the target exactly once, however often the commit is tried, and also if tries overlap or come late. Invariants:
+//
+//  1. An attempt stages its rows in one transaction, under a random tag, and returns its receipt after that has committed. So the rows of a
+//     receipt are complete and never change, and those of other attempts are never selected.
+//  2. One transaction moves the rows and sets the marker, which is the staging table's comment. So the marker is there if and only if the
+//     rows were moved.
+//  3. A try locks the staging table before it reads the marker, and reads at READ COMMITTED. So tries run one at a time, and each sees the
+//     marker of those before it.
+//  4. The clean-up drops the marker together with the rows. A later try finds no table, or one that a late begin step has made, whose OID is
+//     not that of the receipts. It fails in both cases.
+//  5. A try counts the staged rows before it moves them, because a crash of the server empties an unlogged table. It reads the marker first,
+//     which survives that crash.
+//
+// A crash before COMMIT rolls everything back, including the marker. If the reply to COMMIT is lost, the outcome is unknown, so the error is not
+// marked as rolled back. The next try finds out from the marker.
+
 // blockedCommit is a try of a commit that has timed out on a lock. Until the blocker's transaction ends, another try would only write the same
 // rows again, hold their locks, and leave them to VACUUM.
 type blockedCommit struct {

@@ -12,7 +12,7 @@ import (
 )
 
 // Release removes what the previous run of a resumed job has staged and reserved, in case its cluster or its machine is gone. After that, the
-// run can't publish any more.
+// run can't publish any more. It may have published since the list step, so an output that appends is checked again, after the release.
 func Release(ctx context.Context, g *plan.Graph) error {
 	r, err := recordOf(g)
 	if err != nil || len(r.Runs) < 2 {
@@ -44,7 +44,11 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 	return err
 }
 
-// Begin makes the directory and writes the job's record. Then it removes what no later run could use.
+// Begin makes the directory and writes the job's record. Then it removes what no later run could use. In this order, a crash leaves only files
+// that the record does not name, which a later run removes. In the other order, the old record could outlive its marks.
+//
+// Nothing fences a late call for a first run, because checkAsListed has no earlier run to compare with. Such a call overwrites the record of
+// a later run, and without Resume it removes the marks of its own. A resumed job then commits those sinks again.
 func Begin(ctx context.Context, g *plan.Graph) error {
 	r, err := recordOf(g)
 	if err != nil {

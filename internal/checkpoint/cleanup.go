@@ -11,6 +11,10 @@ import (
 )
 
 // Cleanup removes what is not needed any more after a job has ended, unless a later job has begun to use the directory.
+//
+// After a success it removes the pieces and seals, then the record, and then the marks. A crash before the record is gone leaves a job that
+// skips its published outputs if it is resumed. A crash after that leaves marks that no record refers to. The marks must not go first: a
+// record without them says that nothing was committed (invariant 5).
 func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) error {
 	d, err := Open(ctx, g)
 	if err != nil {

@@ -12,7 +12,13 @@ import (
 )
 
 // Commit calls commit for a connector's sink, between two marks. A connector can't be asked whether it has committed, so they tell
-// a resumed job. refused reports whether an error of commit proves that nothing is committed.
+// a resumed job. refused reports whether an error of commit proves that nothing is committed. After a crash:
+//
+//	no mark         commit was not called, or has certainly failed; a resumed job commits
+//	committing      commit may have succeeded; a resumed job asks the user
+//	and committed   it has succeeded; a resumed job skips the sink
+//
+// So the first mark must be durable before commit is called. Failing to write the second one, or to remove the first, only causes a question.
 func Commit(ctx context.Context, g *plan.Graph, job string, sink int, commit func() error, refused func(error) bool) error {
 	id := storage.OutputID(job, sink)
 	d, err := Open(ctx, g)

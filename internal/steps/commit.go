@@ -14,6 +14,14 @@ import (
 	"fletch/storage"
 )
 
+// Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:
+//
+//  1. Every try commits the sinks in the same order, and passes a sink only when that is published. So after any crash, the published sinks
+//     are a prefix of that order.
+//  2. Committing a published sink again changes nothing. So a try always begins with the first sink, and needs no record of earlier progress.
+//  3. A sink is reported as unpublished only with proof, because the user will then write its records again. For files, the manifest is the
+//     proof. A connector can only vouch for one call, so its refusal counts only if no earlier try may have committed: see Tries.
+
 // Tries is what is known about the earlier tries of a commit.
 type Tries struct {
 	// Repeated says that one of them may have committed something. Then no error of a connector proves that its sink is not committed.

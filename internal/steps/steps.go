@@ -1,6 +1,13 @@
 // Package steps does what a job needs from its sources and sinks besides its tasks: it lists the sources, and begins, commits and cleans up the
 // sinks. Executors perform these steps for a cluster, and package local for a job in one process. Files and the connectors of jobs take the
-// same path. Every step may be repeated. The protocol: docs/format/steps.md.
+// same path. The protocol: docs/format/steps.md.
+//
+// A step may be repeated, overlap with itself, or run after its job has ended, because a worker that is cut off can't be stopped. Callers
+// guarantee this order, and each sink has to cope with the rest:
+//
+//  1. No attempt starts before a call of Begin has succeeded.
+//  2. Commit is called only once the winners can't change any more. So all its calls have the same parts.
+//  3. Cleanup is called only when no further Commit of what is staged will be ordered. An earlier one may still be running.
 package steps
 
 import (
@@ -70,8 +77,11 @@ func (j *Job) sinks() (nodes []*plan.Node) {
 	return nodes
 }
 
-// Begin begins all sinks, up to the first that fails. The checkpoint directory comes last, so that a job that can't have its outputs
-// leaves it alone.
+// Begin begins all sinks, up to the first that fails.
+//
+// The previous run is released first: its reservations are in the way, and the next run releases only the latest one in the record. The
+// checkpoint directory comes last, so that a job that can't have its outputs leaves it alone. The price is that a crash in between leaves
+// reservations that no record names. If their cluster is lost too, the user has to remove them.
 func (j *Job) Begin(ctx context.Context) error {
 	if j.Graph.Earlier != nil {
 		if err := checkpoint.Release(ctx, j.Graph); err != nil {
