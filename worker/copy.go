@@ -12,6 +12,9 @@ import (
 )
 
 // copyOutputs handles the order to take over outputs from a worker that leaves. They are copied one after the other, and kept on disk.
+//
+// A copy is downloaded under a temporary name, verified, renamed, and served before it is reported. So the leader never makes this worker
+// the holder of something that readers can't fetch. A crash at any point ends this worker's epoch, and the copies with it.
 func (a *agent) copyOutputs(m *api.CopyOrder) {
 	j, broken := a.holding(m.GetJob())
 	access := transfer.Access{}

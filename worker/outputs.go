@@ -21,6 +21,12 @@ import (
 
 // outputs are what attempts have left on this worker for others to read. They are in memory files as long as the budget
 // allows, and otherwise in files in the directories of their jobs.
+//
+// They are never synced, because the task that made one can run again. That is safe for these reasons:
+//
+//  1. The masters count on an output only during the epoch in which this worker has reported it.
+//  2. A new process is a new incarnation, which ends the epoch, unless it has checked that it has all outputs: see restartState.
+//  3. Each output has its attempt's name and checksums. So a missing or damaged one fails its reader, and never yields other records.
 type outputs struct {
 	registry *transfer.Registry
 	budget   int64 // for the bytes in memory

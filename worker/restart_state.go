@@ -21,6 +21,18 @@ import (
 // process is a new incarnation.
 //
 // The contents of the files are not checked here. Each has its attempt's name and its checksums, which are verified when it is served or read.
+//
+// Invariants:
+//
+//  1. The state lists all outputs that the worker holds. The agent is frozen first, so none is added or dropped while it is written.
+//  2. The outputs are in files before the state is written, and the state before the leader is told to wait for the next process.
+//  3. The state is valid only in the same boot. Until then the kernel's cache has the outputs, so they need no sync.
+//  4. The state is used at most once: adopt removes it before the agent takes an order. Otherwise a later crash would bring back a list that
+//     is out of date, under an incarnation that the masters trust.
+//
+// A crash before the state is written, or after adopt, leaves none. The next process then deletes all outputs, and their tasks run again.
+// After a crash in between, it continues as after a graceful shutdown. If the leader has declared the worker lost by then, it gets a new
+// epoch and drops the outputs.
 type restartState struct {
 	Format      int         `json:"format"`
 	Incarnation string      `json:"incarnation"`

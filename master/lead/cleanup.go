@@ -10,6 +10,14 @@ import (
 	"fletch/master/state"
 )
 
+// Invariants of the clean-up:
+//
+//  1. It is ordered only after the state has the job's end. No leader orders a commit after that, so it removes nothing that one still needs.
+//  2. The state marks the job as having leftovers until state.Cleaned, which is proposed after the step has succeeded or was given up. So a
+//     new leader repeats an unfinished clean-up. Only job.untidy is not replicated: what repeated commits have left may then stay.
+//  3. It waits for the job's begin step and attempts only so that they leave nothing behind, and only for stopTimeout. What they stage later
+//     is never committed.
+
 // cleanupPatience is how long what a job has staged is tried to be removed.
 const cleanupPatience = 24 * time.Hour
 

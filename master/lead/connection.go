@@ -26,7 +26,17 @@ type Stream interface {
 	Close(why error)
 }
 
-// Connection is one stream of a worker.
+// Connection is one stream of a worker. Invariants:
+//
+//  1. A worker has at most one current connection. Messages on any other are ignored, which loses nothing: the worker repeats the end of an
+//     attempt until it is acknowledged.
+//  2. A connection becomes current only after state.Register is applied. So every order is given in an epoch that the state has recorded, and
+//     that all later leaders know.
+//  3. The first message on it is the Welcome, with the term and the epoch. So the worker drops what an ended epoch has left before it gets
+//     an order.
+//  4. What the worker was told is remembered for each connection, because messages may have been lost with the previous one.
+//  5. The end of a connection changes nothing in the state. Attempts keep running, and the next Hello says which ones still do. That is
+//     also how a new leader learns of them. Tries of steps end with the connection, with an unknown outcome.
 type Connection struct {
 	hello   *api.Hello
 	stream  Stream

@@ -19,6 +19,16 @@ import (
 //  3. Earlier attempts keep reading from the leaving worker until it is released. Then they are redirected.
 //
 // Only the moves are replicated. If the leader, a receiver or a connection changes, what has not moved is ordered again.
+//
+// Invariants:
+//
+//   - The state names one holder for each output, and changes it only to a worker that already serves a copy. The bytes are the same, so
+//     nothing that has read them has to run again.
+//   - A move names the epochs of both workers. It is refused if the receiver was lost since it made the copy, and ignored if the leaving
+//     worker was: those tasks already run again.
+//   - While the leaving worker is connected, it is not released before its proposed moves are applied.
+//
+// So a crash of either worker costs what its loss always does: the outputs that the state says it holds.
 type handover struct {
 	copies  map[state.AttemptID]*copying
 	gone    map[state.AttemptID]int // how often a receiver has found an output missing or damaged

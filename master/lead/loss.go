@@ -13,6 +13,16 @@ import (
 
 // A worker is always lost by state.Lose, for one of these reasons: it was silent for too long; its address refuses
 // connections, as its process has ended; or it has left.
+//
+// Invariants:
+//
+//  1. Declaring a living worker lost costs work, but never changes a result. Lose ends its epoch, and the state refuses all later reports
+//     about that epoch. So the timeouts here need not be right.
+//  2. The leader forgets the worker's attempts only after Lose is applied. Until then the worker may come back, and they still count.
+//  3. Lose names the epoch that the leader has watched. If a new process has registered meanwhile, the command is refused, and can't end
+//     that process's epoch.
+//
+// How long a worker has been missing is not replicated. A new leader begins to count again, so a change of leader can only delay a loss.
 
 // refusalPeriod is how long the address of a missing worker has to refuse connections before the worker is lost. If the
 // worker has only lost its connection to this master, it is back by then.

@@ -17,6 +17,9 @@ import (
 
 // staging begins the outputs of a job. A worker that lacks their file system would stage them in its empty mount point, and the job's result
 // would end up on its disk. So a worker with other mounts has to see the staging directories, if there is one.
+//
+// None of this is replicated. The job keeps the status Waiting, and has no tasks, until the begin step has succeeded. So a new leader that finds
+// that status begins again.
 type staging struct {
 	*Coordinator
 	job  *job
@@ -127,7 +130,15 @@ const (
 	missingPatience = 2 * time.Minute
 )
 
-// commit publishes the outputs of a job whose commit is decided.
+// commit publishes the outputs of a job whose commit is decided. Invariants:
+//
+//  1. state.Publish is applied before the first try is ordered. From then on the winners can't change, so the tries of all leaders have the
+//     same parts.
+//  2. state.Published is proposed only after a try has reported that all outputs are complete. If the leader is lost before it is applied, the
+//     next one orders the step again, which finds its work done.
+//  3. A try without a result may have committed, and so may any try of an earlier leader. job.mayHaveCommitted records both, so that a failure
+//     does not claim that nothing is published.
+//  4. What a try has found published stays published. So the job's error keeps that, even if later tries fail earlier.
 func (l *Coordinator) commit(now time.Time, j *job, then func(time.Time, state.Command)) {
 	snapshot := j.state
 	order := &api.Step{Kind: api.Step_COMMIT, Parts: api.PartsOf(snapshot.Parts()), Quarantine: api.PartsOf(snapshot.QuarantineParts())}

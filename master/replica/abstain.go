@@ -18,7 +18,12 @@ import (
 //   - So many masters are new, including itself, that the others can't have committed anything without them.
 //   - All others have answered, and none of them has a longer log.
 //
-// abstainsKey is stored beside the vote meanwhile, because a restart does not change any of this.
+// The first rule can't tell a new cluster from one in which this master has lost its data, and the other new ones have never received an
+// entry. In that case, what the remaining minority has is not protected.
+//
+// abstainsKey is stored beside the vote meanwhile, because a restart does not change any of this. It is set before the first entry is written:
+// after a crash in between, the log would no longer be empty, and the master would vote. It is cleared on the disk first, and then in memory.
+// An abstaining master still stores entries and acknowledges them, which is how it catches up.
 var abstainsKey = []byte("fletch-abstains")
 
 // voteKey is where raft records the term in which it votes, before it votes.

@@ -51,7 +51,8 @@ type reservedFS struct {
 	reserve *reserve
 }
 
-// Create implements types.VFS.
+// Create implements types.VFS. A failed try removes its file, because raft-wal creates files exclusively. If a crash leaves that file, repairTail
+// removes it.
 func (v reservedFS) Create(dir, name string, size uint64) (types.WritableFile, error) {
 	var f types.WritableFile
 	err := v.reserve.spend(int(size), func() (err error) {

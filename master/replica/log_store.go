@@ -10,6 +10,16 @@ import (
 	"github.com/hashicorp/raft"
 )
 
+// Raft is safe only if a master never forgets an entry that it has acknowledged, its term or its vote. Invariants:
+//
+//  1. A write is durable when it returns nil. Raft acknowledges and votes only after that.
+//  2. After a write has failed or timed out, no other one is started, and the master stops. So only the last write can be incomplete.
+//  3. An entry is verified whenever it is read, and all entries are read before raft starts. So damage is never applied or sent to a follower.
+//  4. Damage stops the master. Cutting the log there would drop entries that a quorum may depend on.
+//
+// The exception to 4 is damage in the last write before a crash, which looks like an interrupted write, and is dropped: see repairTail and
+// endKey. A master that has lost its whole directory is handled in abstain.go.
+
 // store is the log, with the few numbers that raft stores beside it. raft-wal implements it.
 type store interface {
 	raft.LogStore
@@ -120,6 +130,9 @@ func (d *disk) IsMonotonic() bool { return true }
 
 // endKey stores the last index of the log after a clean shutdown. raft-wal takes damage at the very end of the log for a
 // write that a crash interrupted, and drops it. After a clean shutdown there is no such write.
+//
+// It is written after raft has stopped, and reset before raft starts, because raft may cut off entries that conflict with a new leader's. With
+// a stale value, a crash after that would look like damage.
 var endKey = []byte("fletch-end")
 
 // verify reads the whole log, because the disk may have changed it since it was written. Like GetLog, it ends the

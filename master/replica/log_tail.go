@@ -105,6 +105,19 @@ func frameLength(payload uint32) int {
 // repairTail prepares the last file on the list for raft-wal, which can't handle everything that a crash or a full disk
 // leaves there. It returns the updated list. If the last file is sealed, raft-wal would still try to write to it, and
 // refuse every entry.
+//
+// What a crash or a full disk leaves, and the repair:
+//
+//	a listed file that does not exist        none: raft-wal creates it
+//	a short file without a complete write    remove it
+//	an incomplete last write                 overwrite it with zeros; it was never acknowledged
+//	a full file with its index, still last   add the next file to the list
+//
+// No repair touches a complete write, and each can be repeated, so a crash during the repair does no harm. A complete write after an incomplete
+// one can't result from a crash, and is reported as damage.
+//
+// The file is synced only if something is overwritten. So a complete write whose process was killed before its fsync counts as a part of the
+// log, although it may not be durable before the next append.
 func repairTail(dir string, list types.PersistentState) (types.PersistentState, error) {
 	n := len(list.Segments)
 	if n == 0 || !list.Segments[n-1].SealTime.IsZero() {

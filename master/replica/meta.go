@@ -20,6 +20,14 @@ const metaName = "meta.json"
 // meta stores the list of the log's files, the term and the vote. It implements types.MetaStore with one small file,
 // which is replaced at each change. Changes are rare. raft-wal's own store (bbolt) does not check what it reads: a byte
 // that the disk has changed could take back a vote, or crash the process.
+//
+// Invariants:
+//
+//  1. The file is replaced atomically, and the value in memory changes only once the file is durable. So raft never acts on a term or a vote
+//     that a crash could take back.
+//  2. raft-wal adds a file to the list before it creates it, and takes one off the list before it deletes it. So a crash leaves at worst a
+//     last file that is missing, which is created again, or unlisted files, which are deleted.
+//  3. It follows that this file exists before any other one in the directory. If only the others exist, it was lost, and the vote with it.
 type meta struct {
 	failure *failure // see files
 	reserve *reserve

@@ -19,6 +19,13 @@ import (
 // reserve is a file that holds the disk space into which the log and the snapshots will grow. Neither this master's other files,
 // nor other masters, nor other programs can take that space. A write of the replica that finds the disk full shrinks the file
 // and tries again.
+//
+// Invariants:
+//
+//  1. The file has no content, and nothing depends on its size. After a crash it may be missing or have any size, and fill corrects that.
+//  2. spend repeats only operations that supply their data again: creating a file, a write, or replacing a whole file. It never repeats an
+//     fsync alone, which could succeed although the kernel has dropped the data.
+//  3. If no space can be found, the write fails like any other. A full disk can stop a master, but loses nothing that it has acknowledged.
 type reserve struct {
 	dir  string                 // the replica's
 	free func(bytes int64) bool // Config.Free

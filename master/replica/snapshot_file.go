@@ -80,6 +80,13 @@ func (s *sink) Close() error {
 	return s.err
 }
 
+// finish gives the file its name. The order keeps the invariants of snapshots:
+//
+//  1. The content is synced before the rename. A crash up to here leaves a .tmp file, which openSnapshots removes. The log is still whole.
+//  2. The directory is synced before anything is deleted: older snapshots here, and entries of the log once Close has returned. Otherwise a
+//     crash of the machine could keep the deletions and lose the rename.
+//  3. A crash after that leaves a surplus snapshot or surplus entries. If the snapshot came from the leader, the log may end before it: see
+//     node.checkGap.
 func (s *sink) finish() error {
 	err := s.to.Flush()
 	if err == nil {

@@ -28,6 +28,13 @@ const snapshotSuffix = ".snapshot"
 // snapshots are the files of a directory, as a raft.SnapshotStore. Each file has a frame with raft's data about the
 // snapshot, followed by the records of the state. A file gets its final name once it is complete on the disk and
 // checked.
+//
+// Invariants:
+//
+//  1. The newest snapshot and the log together have every entry, without a gap. Raft cuts the log only after sink.Close has returned nil,
+//     and node.checkGap verifies the result at each start.
+//  2. A file with its final name was complete and durable when it got that name. So an unreadable one is damaged, not unfinished.
+//  3. An older snapshot is no substitute for the newest one, because the log may have been cut since. It is kept only for transfers.
 type snapshots struct {
 	dir     string
 	reserve *reserve
