@@ -24,11 +24,15 @@
 //
 // # Order
 //
-// The same job on the same input gives the same bytes, whatever the number of cores and the memory. The exceptions are sums of floats,
-// the order of a join's records and the size of Parquet row groups: see docs/guide/data.md#determinism. Keys leave a keyed operator
-// in increasing order within each partition. The keys may come in another order in two cases: with the option Unordered, or if the order
-// can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition after partition. Records that
-// SortBy considers equal stay in the order of the input. NaN comes last among floats and equals itself; -0 equals 0.
+// The same job on the same input gives the same bytes, whatever the number of cores and the memory. There are five exceptions: the last
+// digits of sums and statistics of floats, the order of a join's records, the size of Parquet row groups, the order of a Union of a Pipe's
+// output with its input, and whether a Parquet value that does not fit its field fails the job if a join drops its row. See
+// docs/guide/data.md#determinism.
+//
+// Keys leave a keyed operator in increasing order within each partition. The keys may come in another order in two cases: with the option
+// Unordered, or if the order can't affect the operators downstream, such as a Map and then a Count. SortBy orders all records, partition
+// after partition. Records that SortBy considers equal stay in the order of the input. NaN comes last among floats and equals itself; -0
+// equals 0.
 //
 // # Memory
 //
