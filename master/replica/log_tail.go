@@ -111,13 +111,11 @@ func frameLength(payload uint32) int {
 //	a listed file that does not exist        none: raft-wal creates it
 //	a short file without a complete write    remove it
 //	an incomplete last write                 overwrite it with zeros; it was never acknowledged
+//	a complete write without its fsync       sync the file, because raft will acknowledge these entries without writing them again
 //	a full file with its index, still last   add the next file to the list
 //
-// No repair touches a complete write, and each can be repeated, so a crash during the repair does no harm. A complete write after an incomplete
+// No repair changes a complete write, and each can be repeated, so a crash during the repair does no harm. A complete write after an incomplete
 // one can't result from a crash, and is reported as damage.
-//
-// The file is synced only if something is overwritten. So a complete write whose process was killed before its fsync counts as a part of the
-// log, although it may not be durable before the next append.
 func repairTail(dir string, list types.PersistentState) (types.PersistentState, error) {
 	n := len(list.Segments)
 	if n == 0 || !list.Segments[n-1].SealTime.IsZero() {
@@ -145,6 +143,9 @@ func repairTail(dir string, list types.PersistentState) (types.PersistentState, 
 	}
 	err = clearRest(f, content, t.end)
 	if err == nil {
+		err = f.Sync()
+	}
+	if err == nil {
 		err = sealed.SyncDir(dir) // raft-wal syncs the name of a file that it creates, but not of one that it finds
 	}
 	if err != nil || t.index == 0 {
@@ -159,10 +160,8 @@ func clearRest(f *os.File, content []byte, end int) error {
 	if len(rest) == 0 {
 		return nil
 	}
-	if _, err := f.WriteAt(make([]byte, len(rest)), int64(end)); err != nil {
-		return err
-	}
-	return f.Sync()
+	_, err := f.WriteAt(make([]byte, len(rest)), int64(end))
+	return err
 }
 
 // withNext marks the last file as sealed, and adds the next file to the list.

@@ -44,7 +44,7 @@ func TestLogIsSynced(t *testing.T) {
 		"log/meta.json.tmp", "log", // a new log
 		"log/*.wal", "log", // the entry
 		"log/meta.json.tmp", "log", // the vote
-		"log", // the process that created the file may have been killed before it was synced
+		"log/*.wal", "log", // the last process may have been killed before it synced its last write, or the file's name
 	)
 }
 
