@@ -3,6 +3,8 @@ package replica
 import (
 	"context"
 	"errors"
+	"math"
+	"slices"
 	"sync"
 	"time"
 
@@ -15,11 +17,11 @@ import (
 // its data. In the second case it has helped to commit entries that it no longer has. Its vote could then elect a
 // leader that never had them, and they would be lost. So it abstains from elections until one of these is true:
 //
-//   - So many masters are new, including itself, that the others can't have committed anything without them.
+//   - Most masters are new, including itself, and no master that answers has entries or is still reading its log.
 //   - All others have answered, and none of them has a longer log.
 //
-// The first rule can't tell a new cluster from one in which this master has lost its data, and the other new ones have never received an
-// entry. In that case, what the remaining minority has is not protected.
+// The first rule lets a cluster start before all its masters run. So if most masters are empty and all others are unreachable, it starts a new
+// cluster: no answer can tell that from a first start. The rule delays no first election, because no log grows before most masters vote.
 //
 // abstainsKey is stored beside the vote meanwhile, because a restart does not change any of this. It is set before the first entry is written:
 // after a crash in between, the log would no longer be empty, and the master would vote. It is cleared on the disk first, and then in memory.
@@ -34,6 +36,10 @@ var errAbstains = errors.New("this master started with an empty directory: it vo
 const (
 	abstentionPause = 50 * time.Millisecond // between two rounds of polling the other masters
 	firstEntries    = 1                     // in the log of a new master: the first members
+
+	// In place of the last index of a master that does not say it.
+	unreachable  = -1
+	stillReading = math.MaxInt64
 )
 
 // watchAbstention waits until this master may vote, and ends the abstention. It returns early when the stream is shut
@@ -76,14 +82,17 @@ func (n *node) mayVote() bool {
 		}
 		caughtUp = caughtUp && last[i] >= 0 && last[i] <= own
 	}
-	return caughtUp || fresh > len(voters)/2
+	return caughtUp || fresh > len(voters)/2 && slices.Max(last) <= firstEntries
 }
 
-// lastIndexOf returns the last index of another master's log, or -1 if that master does not say.
+// lastIndexOf returns the last index of another master's log, unreachable or stillReading.
 func (s *stream) lastIndexOf(ctx context.Context, address string) int64 {
 	conn, _, err := s.dial(ctx, address, dialTimeout)
 	if err != nil || conn.Close() != nil {
-		return -1
+		return unreachable
+	}
+	if conn.last < 0 {
+		return stillReading
 	}
 	return conn.last
 }

@@ -37,3 +37,49 @@ func TestLostDirectory(t *testing.T) {
 		c.fill("last", 1)
 	})
 }
+
+// slowStart is a log that can't be read until a channel is closed.
+type slowStart struct {
+	store
+	read <-chan struct{}
+}
+
+func (s slowStart) FirstIndex() (uint64, error) {
+	<-s.read
+	return s.store.FirstIndex()
+}
+
+// Two masters are empty, because they have lost their directories or have never run. They must not start a new cluster beside the third.
+func TestEmptyMajority(t *testing.T) {
+	for name, reading := range map[string]bool{"the third runs": false, "the third still reads its log": true} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCluster(t, 3)
+				c.fill("early", 3)
+				eventually(t, c.masters["m3"].replica, "has all jobs", jobs(3))
+				c.stop("m1", "m2", "m3")
+				read := make(chan struct{})
+				defer close(read)
+				c.runWith("m3", Config{}, func(s store) store {
+					if reading {
+						return slowStart{s, read}
+					}
+					return s
+				})
+				c.masters["m3"].fails = false
+				synctest.Wait()
+				for _, id := range []string{"m1", "m2"} {
+					if err := os.RemoveAll(c.masters[id].dir); err != nil {
+						t.Fatal(err)
+					}
+					c.run(id, Config{Bootstrap: c.servers})
+				}
+				for deadline := time.Now().Add(5 * time.Second); time.Now().Before(deadline); <-time.After(20 * time.Millisecond) {
+					if m := c.tryLeader(); m != nil {
+						t.Fatalf("%s leads with the vote of an empty master", m.ID)
+					}
+				}
+			})
+		})
+	}
+}
