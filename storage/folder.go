@@ -162,7 +162,33 @@ func (f localFolder) Get(_ context.Context, file Info) (content []byte, err erro
 // rename, because callers act on the file's existence: they delete what it replaces, or commit. A crash leaves the old file or the new one,
 // and perhaps an unfinished file, which List never yields.
 func (f localFolder) Put(_ context.Context, name string, content []byte) error {
-	file, err := systemDisk.create(f.path(unfinishedPrefix + rand.Text()))
+	return f.put(unfinishedPrefix+rand.Text(), name, content, func() error { return nil })
+}
+
+// PutIf is Put with a condition. It writes nothing if check fails, or if another PutIf has written the file since check was called.
+//
+// A rename has no condition, but it needs its source. So each call writes its unfinished file, removes those of all other calls, and only then
+// checks. Of two calls, either one sees what the other has written, or one has lost its file. Calls that overlap may both fail.
+func (f localFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
+	prefix := unfinishedPrefix + name + "."
+	own := prefix + rand.Text()
+	return f.put(own, name, content, func() error {
+		entries, err := os.ReadDir(string(f))
+		for _, e := range entries {
+			if strings.HasPrefix(e.Name(), prefix) && e.Name() != own {
+				err = errors.Join(err, f.Delete(ctx, e.Name()))
+			}
+		}
+		if err != nil {
+			return err
+		}
+		return check()
+	})
+}
+
+// put writes a file under the name unfinished, and renames it unless ready fails.
+func (f localFolder) put(unfinished, name string, content []byte, ready func() error) error {
+	file, err := systemDisk.create(f.path(unfinished))
 	if err != nil {
 		return f.explain(err)
 	}
@@ -170,7 +196,12 @@ func (f localFolder) Put(_ context.Context, name string, content []byte) error {
 		err = file.Sync()
 	}
 	if err = errors.Join(err, file.Close()); err == nil {
-		err = os.Rename(file.Name(), f.path(name))
+		if err := ready(); err != nil {
+			return errors.Join(err, file.Remove())
+		}
+		if err = os.Rename(file.Name(), f.path(name)); isGone(err) {
+			err = fmt.Errorf("another process has removed the unfinished file: %w", err)
+		}
 	}
 	if err != nil {
 		return f.explain(errors.Join(err, file.Remove()))

@@ -47,8 +47,8 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 // Begin makes the directory and writes the job's record. Then it removes what no later run could use. In this order, a crash leaves only files
 // that the record does not name, which a later run removes. In the other order, the old record could outlive its marks.
 //
-// Nothing fences a late call for a first run, because checkAsListed has no earlier run to compare with. Such a call overwrites the record of
-// a later run, and without Resume it removes the marks of its own. A resumed job then commits those sinks again.
+// A worker that was cut off may call it at any later time, or stall in it. So the write is conditional, and never replaces the record of a later
+// run. And only marks that the list step has found are removed, because the others may be those of this run or a later one.
 func Begin(ctx context.Context, g *plan.Graph) error {
 	r, err := recordOf(g)
 	if err != nil {
@@ -56,13 +56,16 @@ func Begin(ctx context.Context, g *plan.Graph) error {
 	}
 	folder, err := storage.OpenFolder(ctx, g.Checkpoints.Dir, "")
 	d := Dir{folder}
+	var refused error
 	if err == nil {
-		if err := d.checkAsListed(ctx, &r); err != nil {
-			return err
-		}
-		err = put(ctx, d, recordName, &r)
+		err = putIf(ctx, d, recordName, &r, func() error {
+			refused = d.checkAsListed(ctx, &r)
+			return refused
+		})
 	}
-	if err != nil {
+	if refused != nil {
+		return refused
+	} else if err != nil {
 		return fmt.Errorf("%w (--checkpoints names the directory for checkpoints)", err)
 	}
 	if err := d.checkAsListed(ctx, &r); err != nil { // again, now that the other run would notice this one
@@ -73,6 +76,9 @@ func Begin(ctx context.Context, g *plan.Graph) error {
 			if name == sealPrefix+e.ID || strings.HasPrefix(name, piecePrefix+e.ID+".") {
 				return false
 			}
+		}
+		if r.Replaces != nil && hasPrefix(name, markPrefix) && !slices.Contains(r.Marks, name) {
+			return false
 		}
 		return name != recordName && (!g.Checkpoints.Resume || hasPrefix(name, sealPrefix, piecePrefix, loopPrefix))
 	})

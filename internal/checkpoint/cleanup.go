@@ -15,6 +15,9 @@ import (
 // After a success it removes the pieces and seals, then the record, and then the marks. A crash before the record is gone leaves a job that
 // skips its published outputs if it is resumed. A crash after that leaves marks that no record refers to. The marks must not go first: a
 // record without them says that nothing was committed (invariant 5).
+//
+// A file system has no conditional removal. So a call that stalls between its last check and the record's removal can remove the record of a
+// later run. That run then can't commit a connector, and resuming it starts from the beginning.
 func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) error {
 	d, err := Open(ctx, g)
 	if err != nil {

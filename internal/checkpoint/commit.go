@@ -3,6 +3,7 @@ package checkpoint
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -70,10 +71,10 @@ func (d Dir) checkNotResumed(ctx context.Context, job string) error {
 // checkAsListed returns an error if another run has begun, committed a connector's sink or succeeded since the last one in r was listed.
 func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	if len(r.Runs) < 2 {
-		return nil
+		return d.checkFirstRun(ctx, r)
 	}
 	previous, own := r.Runs[len(r.Runs)-2].ID, r.Runs[len(r.Runs)-1].ID
-	marks, unlisted := d.marks(ctx)
+	marks, unlisted := d.marks(ctx, startedPrefix)
 	latest, _, err := d.latestRun(ctx) // second, because a clean-up removes the marks after it
 	if err = errors.Join(unlisted, err); err != nil {
 		return err
@@ -85,9 +86,22 @@ func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	return nil
 }
 
-// marks returns the names of the marks that precede commits.
-func (d Dir) marks(ctx context.Context) ([]string, error) {
-	return d.list(ctx, startedPrefix, func(string) bool { return true })
+// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters. The error is not permanent, because that may be a job
+// ahead in a cluster's queue, whose clean-up is about to remove its record.
+func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
+	if r.Replaces == nil {
+		return nil
+	}
+	latest, _, err := d.latestRun(ctx)
+	if err == nil && latest != "" && latest != *r.Replaces && latest != r.latest() {
+		return fmt.Errorf("job %s has begun to use %s since this job was submitted: only one job at a time may use it", latest, d.folder)
+	}
+	return err
+}
+
+// marks returns the names of the marks with a prefix.
+func (d Dir) marks(ctx context.Context, prefix string) ([]string, error) {
+	return d.list(ctx, prefix, func(string) bool { return true })
 }
 
 // committed reports whether a run has committed a connector's sink.

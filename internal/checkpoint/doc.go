@@ -14,5 +14,5 @@
 //  6. If a run is resumed before it has ended, the two runs never both add their records to a sink: see checkNotResumed for connectors, and
 //     Release for files.
 //
-// Invariants 4 to 6 assume that the begin step of a first run is not repeated late: see Begin.
+// A late or stalled begin step keeps them: see Begin. A clean-up that stalls at its last step may not: see Cleanup.
 package checkpoint

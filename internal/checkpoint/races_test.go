@@ -17,13 +17,13 @@ const pausingScheme = "pausing"
 
 func init() { storage.Register(pausingScheme, pausing{}) }
 
-// pausing provides local directories that call the hook of a context before each Put and List.
+// pausing provides local directories that call the hook of a context before each Put and List, and after the check of PutIf.
 type pausing struct{ storage.Provider }
 
 type hookKey struct{}
 
 func (pausing) Folder(ctx context.Context, root, _ string) (storage.Folder, error) {
-	folder, err := storage.FolderAt(ctx, strings.TrimPrefix(root, pausingScheme+"://"))
+	folder, err := storage.OpenFolder(ctx, strings.TrimPrefix(root, pausingScheme+"://"), "")
 	return pausingFolder{folder, ctx.Value(hookKey{}).(func(string))}, err
 }
 
@@ -35,6 +35,13 @@ type pausingFolder struct {
 func (f pausingFolder) Put(ctx context.Context, name string, content []byte) error {
 	f.before("Put")
 	return f.Folder.Put(ctx, name, content)
+}
+
+func (f pausingFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
+	return f.Folder.(conditionalFolder).PutIf(ctx, name, content, func() error {
+		defer f.before("Put")
+		return check()
+	})
 }
 
 func (f pausingFolder) List(ctx context.Context, prefix string, wanted func(string) bool) iter.Seq2[storage.Info, error] {
@@ -67,6 +74,22 @@ func TestCommitDuringBegin(t *testing.T) {
 	first, second := begun(t, dir, "first"), listed(t, dir, "second")
 	ctx := pausedAt(t, second, "Put", func() { must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil)) })
 	wantError(t, Begin(ctx, second), "only if it has failed")
+}
+
+// A begin step stalls just before its record appears, until a later run has committed.
+func TestRunDuringBegin(t *testing.T) {
+	for _, resumes := range []bool{false, true} {
+		dir := t.TempDir()
+		if resumes {
+			begun(t, dir, "earlier")
+		}
+		stalled := listed(t, dir, "stalled")
+		ctx := pausedAt(t, stalled, "Put", func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
+		wantError(t, Begin(ctx, stalled), "another process")
+		if listed(t, dir, "last").Commits(tableSink) {
+			t.Errorf("resumes %t: the last run commits the sink again", resumes)
+		}
+	}
 }
 
 func TestBeginDuringCommit(t *testing.T) {

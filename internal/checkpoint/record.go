@@ -22,8 +22,18 @@ type record struct {
 	Checkpoints map[string]entry `json:"checkpoints"`
 	// Sizes has the sizes of the splits of each connector's source. With them, a run that does not read the source has the same plan.
 	Sizes map[string][]int64 `json:"sizes,omitempty"`
-	// Marks names the commits that had begun when the latest run was listed.
+	// Marks names the marks that were there when the latest run was listed.
 	Marks []string `json:"marks,omitempty"`
+	// Replaces is the run that owned the directory when a first run was listed, or "". It is nil if the job can't be resumed, or if 1.8 has listed it.
+	Replaces *string `json:"replaces,omitempty"`
+}
+
+// latest returns the ID of the last run, or "".
+func (r *record) latest() string {
+	if len(r.Runs) == 0 {
+		return ""
+	}
+	return r.Runs[len(r.Runs)-1].ID
 }
 
 type run struct {
@@ -72,10 +82,10 @@ func (d Dir) latestRun(ctx context.Context) (id string, missing bool, err error)
 	switch err := d.readRecord(ctx, &r); {
 	case errors.Is(err, plan.ErrDamaged):
 		return "", errors.Is(err, storage.ErrGone), nil
-	case err != nil || len(r.Runs) == 0:
+	case err != nil:
 		return "", false, err
 	}
-	return r.Runs[len(r.Runs)-1].ID, false, nil
+	return r.latest(), false, nil
 }
 
 func permanentf(format string, args ...any) error {

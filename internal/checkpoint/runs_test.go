@@ -21,7 +21,12 @@ const (
 // listed returns the graph of a run with --resume, after its list step.
 func listed(t *testing.T, dir, job string) *plan.Graph {
 	t.Helper()
-	g := &plan.Graph{Job: "runs", Checkpoints: &plan.Checkpoints{Dir: dir + "/c", Resume: true}, Nodes: []plan.Node{
+	return listedWith(t, dir, job, true)
+}
+
+func listedWith(t *testing.T, dir, job string, resume bool) *plan.Graph {
+	t.Helper()
+	g := &plan.Graph{Job: "runs", Checkpoints: &plan.Checkpoints{Dir: dir + "/c", Resume: resume}, Nodes: []plan.Node{
 		{Kind: plan.Source, Source: &plan.Input{Items: 1}},
 		{ID: fileSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: dir + "/out", Suffix: ".txt", Mode: plan.Append}},
 		{ID: tableSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "table"}, Connector: &plan.Connector{Name: "table"}},
@@ -132,5 +137,48 @@ func TestRunThatSucceedsMeanwhileIsNotResumed(t *testing.T) {
 func TestResumeNeedsANewID(t *testing.T) {
 	if _, err := Load(t.Context(), "first", begun(t, t.TempDir(), "first")); err == nil || !strings.Contains(err.Error(), "choose another ID") {
 		t.Error(err)
+	}
+}
+
+// A worker that was cut off performs the begin step again, after the run has committed.
+func TestLateBeginKeepsMarks(t *testing.T) {
+	dir := t.TempDir()
+	first := listedWith(t, dir, "first", false)
+	must(t, Begin(t.Context(), first))
+	must(t, Commit(t.Context(), first, "first", tableSink, succeeds, nil))
+	must(t, Begin(t.Context(), first))
+	if listed(t, dir, "second").Commits(tableSink) {
+		t.Error("the resumed run commits the sink again")
+	}
+}
+
+func TestLateBeginSparesALaterRun(t *testing.T) {
+	for _, resume := range []bool{true, false} {
+		dir := t.TempDir()
+		first := begun(t, dir, "first")
+		second := listedWith(t, dir, "second", resume)
+		must(t, Begin(t.Context(), second))
+		must(t, Commit(t.Context(), second, "second", tableSink, succeeds, nil))
+		wantError(t, Begin(t.Context(), first), "job second has begun")
+		if listed(t, dir, "third").Commits(tableSink) {
+			t.Errorf("resume %t: the third run commits the sink again", resume)
+		}
+	}
+}
+
+// A run without --resume may have the ID of an earlier run. The marks of that run must not count as its own.
+func TestBeginRemovesDiscardedMarks(t *testing.T) {
+	for _, listedBy18 := range []bool{false, true} {
+		dir := t.TempDir()
+		must(t, Commit(t.Context(), begun(t, dir, "nightly"), "nightly", tableSink, succeeds, nil))
+		again := listedWith(t, dir, "nightly", false)
+		if listedBy18 {
+			older, _, _ := strings.Cut(again.Earlier.Record, `,"marks"`) // only "replaces" follows
+			again.Earlier.Record = older + "}"
+		}
+		must(t, Begin(t.Context(), again))
+		if !listed(t, dir, "resumed").Commits(tableSink) {
+			t.Errorf("listed by 1.8 %t: the resumed run skips a sink that its first run has not committed", listedBy18)
+		}
 	}
 }

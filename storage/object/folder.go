@@ -62,6 +62,23 @@ func (f folder) Put(ctx context.Context, name string, content []byte) error {
 	return err
 }
 
+// PutIf is Put with a condition. It writes nothing if check fails, or if the file has changed since check was last called.
+func (f folder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
+	for tries := 0; ; tries++ { // the change may be that of an earlier try whose answer was lost
+		was, err := f.client.Stat(ctx, f.key+name)
+		if err != nil && !errors.Is(err, ErrNotFound) {
+			return err
+		}
+		when := Condition{Absent: err != nil, Version: was.Version}
+		if err := check(); err != nil {
+			return err
+		}
+		if _, err = f.client.Put(ctx, f.key+name, content, when); !errors.Is(err, ErrChanged) || tries == maxReads {
+			return err
+		}
+	}
+}
+
 func (f folder) Delete(ctx context.Context, names ...string) error {
 	keys := make([]string, len(names))
 	for i, name := range names {

@@ -2,6 +2,7 @@ package storagetest
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"maps"
 	"testing"
@@ -53,6 +54,7 @@ func TestFolder(t *testing.T, root string) {
 		t.Errorf("read a deleted file: %v", err)
 	}
 	wantListed("", map[string]int64{".b": 10})
+	testPutIf(t, f)
 
 	// A large file is uploaded in parts.
 	large := bytes.Repeat([]byte("0123456789"), 2<<20)
@@ -73,5 +75,29 @@ func TestFolder(t *testing.T, root string) {
 	}
 	if _, err := f.Open(ctx, "c-discarded"); !errors.Is(err, storage.ErrGone) {
 		t.Errorf("open a discarded file: %v", err)
+	}
+}
+
+// testPutIf lets another writer change a file just after the check of a conditional write: first a new file, and then an existing one.
+func testPutIf(t *testing.T, folder storage.Folder) {
+	f, ok := folder.(interface {
+		PutIf(ctx context.Context, name string, content []byte, check func() error) error
+	})
+	if !ok {
+		t.Fatal("the folder has no conditional write")
+	}
+	for _, faster := range []string{"first", "second"} {
+		checked := false
+		err := f.PutIf(t.Context(), "d", []byte("stale"), func() error {
+			if checked {
+				return errors.New("it has changed")
+			}
+			checked = true
+			must(t, f.PutIf(t.Context(), "d", []byte(faster), func() error { return nil }))
+			return nil
+		})
+		if got, unread := folder.Get(t.Context(), storage.Info{Name: "d", Size: int64(len(faster))}); err == nil || string(got) != faster {
+			t.Errorf("the stale write returns %v, and the file has %q, %v; want %q", err, got, unread, faster)
+		}
 	}
 }
