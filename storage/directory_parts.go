@@ -19,10 +19,13 @@ import (
 // Until the output is published, these are parts in the staging directory, and the part itself is a list of them:
 //
 //	<attempt>-<n>.<partition>   the nth file
-//	<attempt>.<partition>       a directoryPart on each line, as JSON; missing if there are no files
+//	<attempt>.<partition>       a directoryPart on each line, as JSON; missing if there are no files, except in partition 0
 //
 // The list is committed after all its files, and the attempt's result has the list's checksum. So a result names only durable files, and a
 // publisher takes exactly those. Files that a crash leaves without a list are never published.
+//
+// Partition 0 has a list even without files, so that every commit needs something that an attempt has staged. Otherwise a stale commit of an
+// empty result would succeed after a late begin. That list is an empty line, because the checksum 0 means that there is none.
 //
 // The caller must call Commit or Discard. Only one goroutine may use it at a time, except for Add.
 type DirectoryParts struct {
@@ -86,7 +89,7 @@ func (d *DirectoryParts) Add(directory string, w *PartWriter) error {
 func (d *DirectoryParts) Commit() (plan.Part, error) {
 	listed := d.mu.listed
 	slices.SortFunc(listed, func(a, b directoryPart) int { return a.number - b.number })
-	if len(listed) == 0 {
+	if len(listed) == 0 && d.partition > 0 {
 		return plan.Part{Name: partName(d.attempt, d.partition) + plan.ListMark, Partition: d.partition}, nil
 	}
 	create := d.output.Create
@@ -96,6 +99,11 @@ func (d *DirectoryParts) Commit() (plan.Part, error) {
 	var err error
 	if d.list, err = create(d.attempt, d.partition); err != nil {
 		return plan.Part{}, err
+	}
+	if len(listed) == 0 {
+		if _, err := d.list.Write([]byte("\n")); err != nil {
+			return plan.Part{}, err
+		}
 	}
 	e := json.NewEncoder(d.list)
 	var sum plan.Part
@@ -126,7 +134,8 @@ func (d *DirectoryParts) Discard() error {
 // maxList limits how much of a list is read, in bytes.
 const maxList = plan.MaxFiles * 8 << 10
 
-// expandLists replaces each list among the parts by its files, and returns their directories. Other parts have none.
+// expandLists replaces each list among the parts by its files, and returns their directories. Other parts have none. If there are no files at all, it
+// returns the lists, which assemble checks in their place.
 func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directories []string, err error) {
 	for _, p := range parts {
 		name, isList := strings.CutSuffix(p.Name, plan.ListMark)
@@ -149,7 +158,22 @@ func (o *dirOutput) expandLists(parts []plan.Part) (files []plan.Part, directori
 			files, directories = append(files, f.Part), append(directories, f.Directory)
 		}
 	}
+	if len(files) == 0 {
+		return parts, nil, nil
+	}
 	return files, directories, nil
+}
+
+// checkEmptyList returns an error if a part without files had a list, and that is gone.
+func (o *dirOutput) checkEmptyList(p plan.Part) error {
+	if p.CRC32C == 0 {
+		return nil
+	}
+	path, err := o.staged(strings.TrimSuffix(p.Name, plan.ListMark))
+	if err == nil {
+		_, err = readList(path, p.CRC32C)
+	}
+	return err
 }
 
 func readList(path string, sum uint32) (listed []directoryPart, err error) {

@@ -131,3 +131,32 @@ func TestNothingAppended(t *testing.T) {
 		}
 	}
 }
+
+// A publisher of an empty result stalls until a later job has replaced the output, and a late begin has staged the job again.
+func TestStalePublisherOfNothing(t *testing.T) {
+	loc := replacing(filepath.Join(t.TempDir(), "out"))
+	publish(t, "job-0", loc, "old")
+	must(t, Stage("job-1", loc))
+	attempt, err := JoinOutput("job-1", loc)
+	must(t, err)
+	parts := []plan.Part{writeDirectories(t, attempt, "a", 0), writeDirectories(t, attempt, "a", 1)}
+	stale, err := adoptOutput("job-1", loc, systemDisk)
+	must(t, err)
+	parts, _, err = stale.expandLists(parts)
+	must(t, errors.Join(err, stale.Abort()))
+	publish(t, "job-2", loc, "later")
+	must(t, Stage("job-1", loc))
+	if stale.ensureVisible(stale.names(), parts, nil) == nil {
+		t.Error("the aborted job is published")
+	}
+	wantParts(t, kinds[0], loc.Path, "later")
+}
+
+// An attempt of 1.8 writes no list for a part without files.
+func TestEmptyResultWithoutList(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "out")
+	o, err := NewOutput("job-1", at(path))
+	must(t, err)
+	must(t, o.Publish([]plan.Part{{Name: partName("a", 0) + plan.ListMark}}))
+	wantDirectories(t, path)
+}

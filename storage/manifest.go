@@ -57,6 +57,9 @@ func (n partNames) among(parts []manifest.Part) bool {
 }
 
 func newManifest(jobID string, names partNames, parts, quarantine []plan.Part) manifest.Manifest {
+	if len(parts) > 0 && parts[0].Count() == 0 { // the lists of an empty result: see expandLists
+		parts = nil
+	}
 	return manifest.New(jobID, func(i int) string { return names.of(i, len(parts)) }, parts, quarantine)
 }
 

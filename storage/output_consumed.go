@@ -103,9 +103,9 @@ func isNamed(dir *os.File, path string) bool {
 	return failed == nil && missing == nil && os.SameFile(opened, named)
 }
 
-// checkLocked returns an error unless this process holds the lock of the output, which openPrevious has returned. An exchange has no
+// checkLocked returns an error unless this process holds the lock of the output, which lockPrevious has returned. An exchange has no
 // condition, so only the lock keeps a job from bringing back an earlier list of consumed files, or from committing what another one has just
-// committed. Outputs without a list go on without it.
+// committed. For outputs without a list, lockPrevious decides.
 func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
 	if o.consumes == "" && m.Consumed == nil {
 		return nil
@@ -116,8 +116,7 @@ func (o *dirOutput) checkLocked(previous *os.File, m manifest.Manifest) error {
 	case err != nil:
 		return err
 	case !locked || !isNamed(previous, o.path):
-		return fmt.Errorf("another process has kept the output locked for %v, so this job has published nothing: "+
-			"run it again when that process has ended", lockWait)
+		return lockedError(lockWait)
 	}
 	return nil
 }

@@ -69,12 +69,13 @@ func newDirOutput(jobID string, loc plan.Location, d disk) (*dirOutput, error) {
 	if err := prepare(path, loc.Mode); err != nil {
 		return nil, err
 	}
-	if holder := reservationOf(path, jobID, d).holder(); holder != "" {
-		return nil, reservedError(path, holder)
-	}
 	staging, err := claimStaging(filepath.Join(parent, prefix+jobID), d)
 	if err != nil {
 		return nil, fmt.Errorf("output %s: %w", path, err)
+	}
+	// After the claim, so that either this process sees the reservation, or its job sees the staging directory: see isOnlyJob.
+	if holder := reservationOf(path, jobID, d).holder(); holder != "" {
+		return nil, errors.Join(reservedError(path, holder), staging.remove())
 	}
 	if err := recordPrevious(staging.dir, path, loc, d); err != nil {
 		return nil, errors.Join(fmt.Errorf("output %s: %w", path, err), staging.remove())
@@ -322,7 +323,13 @@ func (o *dirOutput) assemble(ready string, m manifest.Manifest, parts, quarantin
 		}
 	}
 	for i, p := range parts {
-		if err := o.place(p, filepath.Join(ready, m.Parts[i].Name)); err != nil {
+		var err error
+		if p.Count() == 0 { // only now that ready exists, so that both are in the same staging directory
+			err = o.checkEmptyList(p)
+		} else {
+			err = o.place(p, filepath.Join(ready, m.Parts[i].Name))
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -32,7 +32,7 @@ import (
 //  1. Each call assembles a directory of its own, of hard links, and exchanges it at most once, from a name that no other call uses for that.
 //     So a stale publisher can't bring the old directory back. At worst, it exchanges the output with an equal copy.
 //  2. A publisher holds the lock (flock) of the old directory from its checks until the exchange. So what it replaces or extends is what it
-//     has checked. For the exception, see lockWait.
+//     has checked. It goes on without the lock only if no other job can publish: see lockPrevious.
 //  3. Under that lock, an append first looks for its own parts in the manifest. So a repeated commit adds nothing.
 //  4. An append also locks the new directory before the exchange, and holds that lock until it has linked the files that other programs have
 //     added to the old directory meanwhile.
@@ -46,13 +46,12 @@ const (
 	maxIdentity  = 100 // bytes
 )
 
-// lockWait is how long a process waits for another one that changes the same output. That process may be stopped, so the waiter then continues
-// without the lock, unless the output has a list of consumed files: see checkLocked.
-//
-// This gives up invariant 2. If the stopped process continues, it exchanges the waiter's output for a directory without the waiter's parts.
-// An append links them back as late files, but not into the manifest. So they are lost if it dies first, and they are appended twice if the
-// waiter's commit is repeated while its staging directory still exists.
-const lockWait = 10 * time.Second
+const (
+	// lockWait is how long a process waits for the lock of an output before it considers that the holder may be stopped.
+	lockWait = 10 * time.Second
+	// lockPatience is how long a publisher waits if it can't go on without the lock. An append holds it while it links all files.
+	lockPatience = 5 * time.Minute
+)
 
 // recordPrevious records in a new staging directory the identity of the existing output. If there is one, it checks that the file
 // system can exchange directories, before any work is done.
@@ -125,7 +124,7 @@ func inodeSuffix(old fs.FileInfo) string { return fmt.Sprint("-", stampOf(old).i
 
 // swap exchanges the output with the existing directory.
 func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
-	previous, err := openPrevious(o.path, o.mode)
+	previous, err := o.lockPrevious()
 	if err != nil {
 		return err
 	}
@@ -187,7 +186,48 @@ func (o *dirOutput) hasSwapped() bool {
 	return err == nil && slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return strings.HasPrefix(e.Name(), swapName) })
 }
 
-// openPrevious opens the existing output directory. Until it is closed, no other process exchanges it.
+// lockPrevious opens the existing output directory. Until it is closed, no other job exchanges it, unless the file system has no locks.
+//
+// The holder of the lock may be stopped just before its exchange. Once it continues, it would undo whatever was published meanwhile. That is
+// harmless only if it belongs to the same job or an ended one, so a cluster's commit need not wait for a worker that is frozen.
+func (o *dirOutput) lockPrevious() (*os.File, error) {
+	for range lockPatience / lockWait {
+		previous, err := openPrevious(o.path, o.mode)
+		if err != nil || o.consumes != "" { // checkLocked is stricter
+			return previous, err
+		}
+		locked, err := o.disk.tryLock(previous)
+		if (locked || err != nil || o.isOnlyJob()) && isNamed(previous, o.path) { // last, because another job may just have published and ended
+			return previous, nil
+		}
+		if err := previous.Close(); err != nil {
+			return nil, err
+		}
+	}
+	return nil, lockedError(lockPatience)
+}
+
+func lockedError(waited time.Duration) error {
+	return fmt.Errorf("another process has kept the output locked for %v, so this job has published nothing: run it again when that process has ended", waited)
+}
+
+// isOnlyJob reports whether no other job can publish the output before this one has ended. A publisher needs its staging directory, and a
+// reservation keeps other jobs from making one.
+func (o *dirOutput) isOnlyJob() bool {
+	r, reserved := o.owner.(*reservation)
+	if !reserved {
+		return false
+	}
+	parent, prefix := stagingOf(o.path)
+	sweepStaging(parent, prefix)
+	entries, err := os.ReadDir(parent)
+	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
+		id, staged := strings.CutPrefix(e.Name(), prefix)
+		return staged && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) && !strings.HasPrefix(e.Name(), filepath.Base(r.partial))
+	})
+}
+
+// openPrevious opens the existing output directory, and locks it as lockDir does.
 func openPrevious(path string, mode plan.Mode) (*os.File, error) {
 	for {
 		dir, err := lockDir(path)
@@ -212,7 +252,7 @@ func lockDir(path string) (*os.File, error) {
 		ctx, cancel := context.WithTimeout(context.Background(), lockWait)
 		defer cancel()
 		// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
-		withTimeout(path, lockWait+time.Second, func() (any, error) { return nil, flock.Wait(ctx, dir) }, func(any) {}) //nolint:errcheck // see lockWait
+		withTimeout(path, lockWait+time.Second, func() (any, error) { return nil, flock.Wait(ctx, dir) }, func(any) {}) //nolint:errcheck // see lockPrevious
 	}
 	return dir, err
 }

@@ -11,6 +11,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -257,6 +259,62 @@ func TestAppendInParallel(t *testing.T) {
 		t.Errorf("there are %d different parts, want %d", len(got), jobs*rounds+1)
 	}
 	wantAlone(t, path, "out")
+}
+
+// A job stalls just before its exchange, for longer than others wait. If they published meanwhile, it would remove their parts from the manifest.
+func TestStalledJobKeepsTheLock(t *testing.T) {
+	for name, shared := range map[string][2]bool{"two processes": {}, "a cluster waits": {false, true}, "a cluster stalls": {true, false}} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				loc := appending(filepath.Join(t.TempDir(), "out"))
+				publish(t, "job-0", loc, "old")
+				begin := func(job string, shared bool, d disk) func() error {
+					var o Output
+					var err error
+					if shared {
+						must(t, Stage(job, loc))
+						o, err = adoptOutput(job, loc, d)
+					} else {
+						o, err = newDirOutput(job, loc, d)
+					}
+					must(t, err)
+					parts := []plan.Part{writePart(t, o, "a", 0, job)}
+					return func() error { return o.Publish(parts) }
+				}
+				var stalled, waiting func() error
+				d := systemDisk
+				d.exchange = func(a, b string) error {
+					if b == loc.Path {
+						faulttest.Want(t, waiting(), fault.Retryable, "locked", "published nothing")
+					}
+					return exchange(a, b)
+				}
+				if shared[0] { // a process can't begin once a cluster has the reservation
+					waiting, stalled = begin("waiting", false, systemDisk), begin("stalled", true, d)
+				} else {
+					stalled, waiting = begin("stalled", false, d), begin("waiting", shared[1], systemDisk)
+				}
+				must(t, stalled())
+				must(t, waiting())
+				wantParts(t, kinds[0], loc.Path, "old", "stalled", "waiting")
+			})
+		})
+	}
+}
+
+// An append to a large output holds the lock for longer than lockWait. That must not fail the next one.
+func TestAppendWaitsForASlowOne(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loc := appending(filepath.Join(t.TempDir(), "out"))
+		publish(t, "job-0", loc, "old")
+		o, err := NewOutput("job-1", loc)
+		must(t, err)
+		slow, err := lockDir(loc.Path)
+		must(t, err)
+		time.AfterFunc(5*lockWait, func() { slow.Close() })
+		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
+		wantParts(t, kinds[0], loc.Path, "old", "new")
+	})
 }
 
 // Parts that nothing could read together are refused when the job begins.

@@ -33,7 +33,7 @@ import (
 // and the next call of remove deletes them.
 //
 // A worker that was cut off may call make after the job has ended. The new staging directory has no parts, so a stale commit still fails.
-// That is not so for an empty result of sink.By, which has no files to miss: its stale commit publishes it again, even over a later output.
+// An empty result of sink.By has a list for that purpose: see DirectoryParts.
 type reservation struct {
 	job     string
 	outer   string

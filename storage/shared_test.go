@@ -58,6 +58,19 @@ var disks = map[string]disk{"hard links": systemDisk, "no hard links": linkless(
 
 var errDied = errors.New("the process died")
 
+// A cluster's job reserves the output while a process claims its staging directory. The cluster may have overlooked that directory.
+func TestReservedDuringClaim(t *testing.T) {
+	loc := appending(filepath.Join(t.TempDir(), "out"))
+	d := systemDisk
+	d.renameNoReplace = func(from, to string) error {
+		must(t, Stage("job-1", loc))
+		return renameNoReplace(from, to)
+	}
+	if _, err := newDirOutput("job-2", loc, d); !errors.As(err, new(*ReservedError)) {
+		t.Errorf("the process begins with %v", err)
+	}
+}
+
 // mortal is a process that dies at one of its steps on a disk. That step fails, whether it had its effect or not, and
 // so do all later ones.
 type mortal struct {

@@ -21,7 +21,7 @@ func (o *output) expandLists(ctx context.Context, parts []plan.Part) (files []pl
 			files = append(files, p)
 			continue
 		}
-		if p.Files == 0 {
+		if p.Files == 0 && p.CRC32C == 0 { // it has no list: see storage.DirectoryParts
 			continue
 		}
 		list, _, err := o.read(ctx, o.staged(name))

@@ -19,7 +19,7 @@ import (
 func Test(t *testing.T, place func(t *testing.T) string) {
 	for name, test := range map[string]func(*testing.T, string){
 		"cluster": testCluster, "process": testProcess, "large": testLarge, "modes": testModes, "reserved": testReserved, "aborted": testAborted,
-		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles,
+		"quarantine": testQuarantine, "consumes": testConsumes, "new files": testNewFiles, "late begin": testLateBegin,
 	} {
 		t.Run(name, func(t *testing.T) { test(t, place(t)) })
 	}
@@ -204,6 +204,29 @@ func testReserved(t *testing.T, path string) {
 	publish(t, "words-2-0", loc, "text\n")
 	must(t, master.Abort())
 	want(t, path, "text\n")
+}
+
+// testLateBegin repeats the begin and the commit of a job with an empty result of sink.By, after a later job has replaced its output.
+func testLateBegin(t *testing.T, path string) {
+	loc := at(path, plan.Replace)
+	must(t, storage.Stage("empty-1", loc))
+	executor, err := storage.JoinOutput("empty-1", loc)
+	must(t, err)
+	part, err := storage.NewDirectoryParts(executor, attempt("empty-1", 0, 1), 0).Commit()
+	must(t, err)
+	commit := func() error {
+		o, err := storage.AdoptOutput("empty-1", loc)
+		must(t, err)
+		return o.Publish([]plan.Part{part})
+	}
+	must(t, commit())
+	must(t, commit())
+	publish(t, "later-1", loc, "later\n")
+	must(t, storage.Stage("empty-1", loc))
+	if commit() == nil {
+		t.Error("the job is published again")
+	}
+	want(t, path, "later\n")
 }
 
 func testAborted(t *testing.T, path string) {
