@@ -102,9 +102,20 @@ linters:
         exec:
           list-mode: lax
           files: ["${config-path}/engine/exec/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
+          allow: [fletch/internal/ratelimit, fletch/internal/warning, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/internal/mask]
           deny:
             - { pkg: fletch, desc: "exec is built on plan, batch, coro and budget alone; worker/attempt plugs the rest in" }
+        operators:
+          list-mode: lax
+          files: ["${config-path}/engine/internal/operator/**", "!$test"]
+          allow: [fletch/internal/backoff, fletch/internal/ratelimit, fletch/internal/keyset, fletch/fault, fletch/engine/plan, fletch/engine/batch, fletch/engine/coro, fletch/engine/budget, fletch/engine/internal/layout, fletch/engine/exec, fletch/engine/internal/operator]
+          deny:
+            - { pkg: fletch, desc: "operators are built on exec and what is below it; package engine declares them" }
+        optest:
+          list-mode: lax
+          files: ["!$test"]
+          deny:
+            - { pkg: fletch/engine/internal/operator/optest, desc: "only tests import it" }
         engine:
           list-mode: lax
           files: ["${config-path}/engine/*.go", "!$test"]
@@ -118,7 +129,7 @@ linters:
             - { pkg: fletch, desc: "layout imports the standard library alone" }
         aggregates:
           list-mode: lax
-          files: ["${config-path}/engine/agg/**", "${config-path}/engine/internal/**", "!$test"]
+          files: ["${config-path}/engine/agg/**", "${config-path}/engine/internal/**", "!${config-path}/engine/internal/operator/**", "!$test"]
           allow: [fletch/internal/convert, fletch/engine/batch, fletch/engine/exec, fletch/engine/internal, fletch/engine/agg$]
           deny:
             - { pkg: fletch, desc: "these describe fields and folds; package engine makes operators of them" }

@@ -19,6 +19,7 @@ import (
 //go:embed master/journal/*.go master/planning/*.go master/schedule/*.go master/state/*.go master/view/*.go shuffle/*.go shuffle/extent/*.go shuffle/spill/*.go shuffle/transfer/*.go storage/*.go storage/content/*.go storage/internal/consumed/*.go storage/internal/glob/*.go storage/internal/manifest/*.go storage/internal/table/*.go worker/attempt/*.go worker/confine/*.go worker/executor/*.go
 //go:embed storage/az/*.go storage/gs/*.go storage/https/*.go storage/s3/*.go storage/object/*.go storage/object/retry/*.go storage/object/transport/*.go
 //go:embed format/internal/absent/*.go format/internal/form/*.go internal/convert/*.go format/internal/exact/*.go format/internal/names/*.go format/internal/strict/*.go internal/keyset/*.go internal/warning/*.go
+//go:embed engine/internal/operator/*.go engine/internal/operator/aggregate/*.go engine/internal/operator/call/*.go engine/internal/operator/check/*.go engine/internal/operator/group/*.go engine/internal/operator/join/*.go engine/internal/operator/keyed/*.go engine/internal/operator/pipe/*.go engine/internal/operator/quantile/*.go engine/internal/operator/sorting/*.go engine/internal/operator/spill/*.go
 //go:embed engine/httpcall/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go
 //go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go

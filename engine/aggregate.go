@@ -12,6 +12,8 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
+	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 )
 
@@ -35,14 +37,14 @@ type aggregation struct {
 	must     string // a requirement on the fold, for the error of a run that checks it; empty if there is nothing to check
 	wrong    error
 	exact    bool // the fold gives the same result in any order and any grouping
-	fold     exec.Fold
+	fold     aggregate.Fold
 	acc, out reflect.Type
 	// value stores the result of an accumulator as the value of a KV. If it is nil, that is the accumulator.
 	value func(value, acc unsafe.Pointer)
 }
 
 // aggregate adds the exchange of an aggregation. X says where keys and values are, and how results are finished.
-func (in dataset) aggregate(a aggregation, x *exec.Keyed, opts []Option) dataset {
+func (in dataset) aggregate(a aggregation, x *aggregate.Keyed, opts []Option) dataset {
 	x.Fold, x.In, x.Acc = a.fold, in.typ, a.acc
 	moved, err := x.Compile()
 	shuffle := plan.Shuffle{Partitioning: plan.ByHash, Combine: true, Ordered: true}
@@ -54,14 +56,14 @@ func (in dataset) aggregate(a aggregation, x *exec.Keyed, opts []Option) dataset
 	x.Node, x.Out = out.node, out.typ
 	op.Moved, op.Reduces = moved.Schema(), 1
 	op.Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		s := exec.Combine(t, port, partitions, x)
+		s := aggregate.Combine(t, port, partitions, x)
 		if t.Check && a.must != "" {
-			s = exec.CheckFold(t, x, s, a.must)
+			s = check.Fold(t, x, s, a.must)
 		}
 		return s
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Aggregate(t, src, x, op.Exchange.Ordered, to)
+		return aggregate.Pull(t, src, x, op.Exchange.Ordered, to)
 	}
 	return out
 }
@@ -101,29 +103,29 @@ func (in dataset) aggregateTo(keyType reflect.Type, value batch.KeyField, a aggr
 	if finish == nil {
 		finish = layout.Of(a.acc).Copy
 	}
-	return in.aggregate(a, &exec.Keyed{
+	return in.aggregate(a, &aggregate.Keyed{
 		Key: key, Value: value, OutKey: key, Finish: func(result, acc unsafe.Pointer) { finish(unsafe.Add(result, offset), acc) },
 	}, opts)
 }
 
 // noValue is the value of records that are all key.
-var noValue = batch.KeyField{Type: reflect.TypeFor[exec.None]()}
+var noValue = batch.KeyField{Type: reflect.TypeFor[aggregate.None]()}
 
 // Reduce folds the values of each key to one value of the same type. The fold must be associative, which local.Config.Check tests. It gets
 // the values in their order. It may change the slices, maps and pointers' targets of its first argument and return them. But an
 // element that it moves there from the second argument still points to what other records have: clone it, if the fold may change it later.
 func Reduce[K, V any](in Dataset[KV[K, V]], fold func(V, V) V, opts ...Option) Dataset[KV[K, V]] {
-	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), exec.Reducing(fold), fold != nil, opts)}
+	return Dataset[KV[K, V]]{d: in.d.reduce(reflect.TypeFor[KV[K, V]](), aggregate.Reducing(fold), fold != nil, opts)}
 }
 
-func (in dataset) reduce(kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) exec.Folder, isGiven bool, opts []Option) dataset {
+func (in dataset) reduce(kv reflect.Type, reducing func(own func(acc, v unsafe.Pointer)) aggregate.Folder, isGiven bool, opts []Option) dataset {
 	value := kv.Field(1).Type
 	var own func(acc, v unsafe.Pointer) // others may hold the slices of v, too
 	if _, err := batch.RowCodecOf(value); err == nil {
 		own = batch.RowOwner(value)
 	}
 	return in.aggregatePairs(kv, aggregation{
-		op: "Reduce", wrong: given(isGiven), fold: exec.Fold{Add: reducing(own), Merge: reducing(nil)}, acc: value, out: kv,
+		op: "Reduce", wrong: given(isGiven), fold: aggregate.Fold{Add: reducing(own), Merge: reducing(nil)}, acc: value, out: kv,
 		must: "the function must be associative, so that f(f(a, b), c) is f(a, f(b, c))",
 	}, opts)
 }
@@ -133,7 +135,7 @@ func Aggregate[K, V, A, R any](in Dataset[KV[K, V]], agg Aggregator[V, A, R], op
 	acc := reflect.TypeFor[A]()
 	return Dataset[KV[K, R]]{d: in.d.aggregatePairs(reflect.TypeFor[KV[K, V]](), aggregation{
 		op: "Aggregate", wrong: cmp.Or(given(agg != nil), fold.CheckAccumulator(acc)), must: mergeMust, acc: acc, out: reflect.TypeFor[KV[K, R]](),
-		fold:  exec.Aggregating[V, A](agg),
+		fold:  aggregate.Aggregating[V, A](agg),
 		value: func(value, acc unsafe.Pointer) { *(*R)(value) = agg.Finish(*(*A)(acc)) },
 	}, opts)}
 }
@@ -142,7 +144,7 @@ const mergeMust = "Merge must make of two accumulators what Add makes of the val
 
 // Count returns each distinct record with the number of its occurrences.
 func Count[T any](in Dataset[T], opts ...Option) Dataset[KV[T, int64]] {
-	a := aggregation{op: "Count", exact: true, fold: exec.CountFold, acc: reflect.TypeFor[int64](), out: reflect.TypeFor[KV[T, int64]]()}
+	a := aggregation{op: "Count", exact: true, fold: aggregate.CountFold, acc: reflect.TypeFor[int64](), out: reflect.TypeFor[KV[T, int64]]()}
 	return Dataset[KV[T, int64]]{d: in.d.aggregateTo(reflect.TypeFor[T](), noValue, a, opts)}
 }
 
@@ -154,8 +156,8 @@ func Distinct[T any](in Dataset[T], opts ...Option) Dataset[T] {
 
 func (in dataset) distinct(typ reflect.Type, opts []Option) dataset {
 	key := []batch.KeyField{{Type: typ}}
-	a := aggregation{op: "Distinct", exact: true, fold: exec.DistinctFold, acc: noValue.Type, out: typ}
-	x := &exec.Keyed{Key: key, Value: noValue, OutKey: key, Finish: func(_, _ unsafe.Pointer) {}}
+	a := aggregation{op: "Distinct", exact: true, fold: aggregate.DistinctFold, acc: noValue.Type, out: typ}
+	x := &aggregate.Keyed{Key: key, Value: noValue, OutKey: key, Finish: func(_, _ unsafe.Pointer) {}}
 	if nils := fold.NilsOf(typ); nils != nil {
 		a.fold, a.acc, x.Value, x.Finish = nils.Fold(), reflect.TypeFor[string](), key[0], nils.Restore
 	}

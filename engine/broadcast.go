@@ -6,6 +6,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 )
 
@@ -25,7 +26,7 @@ func Broadcast[T, B, U any](in Dataset[T], small Dataset[B], f func(rec T, small
 func (in dataset) broadcast(typ reflect.Type, small dataset, smallType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Expander) dataset {
 	return in.with("Broadcast", typ, small, smallType, isGiven, exec.ReadSideInput,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f(all), to)
+			return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, check.Expander(t, out.node, out.typ, f(all)), to)
 		})
 }
 
@@ -41,7 +42,7 @@ func MapWith[T, S, U any](in Dataset[T], value Dataset[S], f func(rec T, value S
 func (in dataset) mapWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Mapper) dataset {
 	return in.with("MapWith", typ, value, valueType, isGiven, exec.ReadSingle,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.Map(t, out.node, in.typ, out.typ, f(all), to)
+			return exec.Map(t, out.node, in.typ, out.typ, check.Mapper(t, out.node, out.typ, f(all)), to)
 		})
 }
 
@@ -56,7 +57,7 @@ func FilterWith[T, S any](in Dataset[T], value Dataset[S], keep func(rec T, valu
 func (in dataset) filterWith(typ reflect.Type, value dataset, valueType reflect.Type, isGiven bool, f func(all func() exec.Records) exec.Selector) dataset {
 	out := in.with("FilterWith", typ, value, valueType, isGiven, exec.ReadSingle,
 		func(t *exec.Task, out dataset, all func() exec.Records, to exec.Stream) exec.Stream {
-			return exec.Filter(t, out.node, out.typ, f(all), to)
+			return exec.Filter(t, out.node, out.typ, check.Selector(t, out.node, f(all)), to)
 		})
 	out.op().Reduces = 1
 	return out
@@ -78,7 +79,7 @@ func (in dataset) with(
 		}
 		stream := link(t, out, all, to)
 		if t.Check {
-			return exec.CheckSideInput(t, out.node, stream, side.typ, all)
+			return check.SideInput(t, out.node, stream, side.typ, all)
 		}
 		return stream
 	})

@@ -10,6 +10,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/call"
+	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 )
 
@@ -58,7 +60,7 @@ func Final(err error) error {
 	if err == nil {
 		return nil
 	}
-	return &exec.CallError{Err: err, Final: true}
+	return &call.Error{Err: err, Final: true}
 }
 
 // RetryAfter marks an error of a Call's function as the service's request to slow down. All calls that share a rate limit with this one
@@ -72,23 +74,23 @@ func RetryAfter(err error, d time.Duration) error {
 	if err == nil {
 		return nil
 	}
-	return &exec.CallError{Err: err, After: max(d, exec.MinCallPause)}
+	return &call.Error{Err: err, After: max(d, call.MinPause)}
 }
 
 // IdempotencyKey returns 32 hexadecimal digits that identify the call whose context ctx is, or an empty string for another context. They
 // follow from the request and from CallOptions.Name and Version, so they are the same in every attempt and in every job. Without a Name
 // they depend on the job's name and on the number of operators before the Call, and the job warns. The key of a batch follows from all its
 // requests: see IdempotencyKeys.
-func IdempotencyKey(ctx context.Context) string { return exec.CallKey(IdempotencyKeys(ctx)) }
+func IdempotencyKey(ctx context.Context) string { return call.Key(IdempotencyKeys(ctx)) }
 
 // IdempotencyKeys returns the key of each request of a CallBatch. Prefer them to the key of the batch if the service allows it, because a
 // later attempt leaves out the requests whose results are saved, and so makes other batches.
-func IdempotencyKeys(ctx context.Context) []string { return exec.CallKeys(ctx) }
+func IdempotencyKeys(ctx context.Context) []string { return call.Keys(ctx) }
 
-func callOf[T, U any](f exec.CallFunc, batch int, opts *CallOptions[T]) *exec.Call {
-	c := &exec.Call{Func: f, Batch: batch, Request: reflect.TypeFor[T](), Result: reflect.TypeFor[U](), Failure: reflect.TypeFor[Failure[T]]()}
+func callOf[T, U any](f call.Func, batch int, opts *CallOptions[T]) *call.Operator {
+	c := &call.Operator{Func: f, Batch: batch, Request: reflect.TypeFor[T](), Result: reflect.TypeFor[U](), Failure: reflect.TypeFor[Failure[T]]()}
 	for _, l := range opts.Limits {
-		limit := exec.CallLimit{Name: l.Name, Rate: l.Rate, Per: cmp.Or(l.Per, time.Second)}
+		limit := call.Limit{Name: l.Name, Rate: l.Rate, Per: cmp.Or(l.Per, time.Second)}
 		if l.Key != nil {
 			limit.Key = func(request unsafe.Pointer) string { return l.Key(*(*T)(request)) }
 		}
@@ -108,12 +110,12 @@ func callOf[T, U any](f exec.CallFunc, batch int, opts *CallOptions[T]) *exec.Ca
 //	     +--> count                    +--> tally
 //
 // The count lets the calls' tasks number the requests, to restore their order. The tally lets the checks see all failures.
-func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], isGiven bool) (results, failures dataset) {
+func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}], isGiven bool) (results, failures dataset) {
 	opts.setDefaults()
 	_, wrongResult := exec.TypeOf(c.Result)
 	// Rounds: the service may answer a task that runs again differently, so everything that has read the earlier answers starts over.
-	requests := in.exchange(name, exec.RequestType(c.Request), plan.Rounds, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
-	count := in.gather(name+".count", reflect.TypeFor[exec.CallCount](), plan.KeepsOrder)
+	requests := in.exchange(name, call.RequestType(c.Request), plan.Rounds, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
+	count := in.gather(name+".count", reflect.TypeFor[call.Count](), plan.KeepsOrder)
 	requests.require(isGiven, "the function is nil")
 	opts.check(requests, c)
 
@@ -121,10 +123,10 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 	c.Name, c.Version = cmp.Or(opts.Name, fmt.Sprintf("%s/%d", in.job.name, requests.node)), opts.Version
 	c.Unnamed, c.Timeout, c.Attempts, c.MaxFailed = opts.Name == "", opts.Timeout, opts.Attempts, opts.MaxFailed
 	op := requests.withOptions(fmt.Sprintf("%q %q", opts.Name, opts.Version)).op()
-	op.Moved, op.Out, op.Calls = requests.typ.Schema(), exec.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
+	op.Moved, op.Out, op.Calls = requests.typ.Schema(), call.OutcomeType(), &plan.Calls{Concurrency: opts.Concurrency, Saved: opts.Saved}
 	op.Write, op.Pull, count.op().Write = c.WriteRequests, c.Run, c.WriteCount
 
-	tally := requests.gather(name+".tally", reflect.TypeFor[exec.CallTally](), plan.KeepsOrder)
+	tally := requests.gather(name+".tally", reflect.TypeFor[call.Tally](), plan.KeepsOrder)
 	tally.op().Write, tally.op().Sides = c.WriteTally, []int{count.node}
 	c.Tally, c.Tallies = tally.node, tally.typ
 	results = requests.answers(name+".results", c, c.Result, false, wrongResult)
@@ -134,7 +136,7 @@ func (in dataset) call(name string, c *exec.Call, opts CallOptions[struct{}], is
 }
 
 // answers adds the operators that bring the results of calls, or their failures, back into the order of the input.
-func (in dataset) answers(name string, c *exec.Call, typ reflect.Type, failures bool, wrong error) dataset {
+func (in dataset) answers(name string, c *call.Operator, typ reflect.Type, failures bool, wrong error) dataset {
 	numbered := in.exchange(name, exec.NumberedType(typ), plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, wrong)
 	op := numbered.op()
 	op.Moved, op.Sides = numbered.typ.Schema(), []int{c.Count}
@@ -142,7 +144,7 @@ func (in dataset) answers(name string, c *exec.Call, typ reflect.Type, failures 
 		return c.WriteAnswers(t, numbered.node, port, partitions, numbered.typ, failures)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Sort(t, numbered.node, src, numbered.typ, exec.ByNumber, to)
+		return sorting.Sort(t, numbered.node, src, numbered.typ, call.ByNumber, to)
 	}
 	out := numbered.narrow(in.op().Op+".check", typ, plan.KeepsOrder, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return c.Check(t, out.node, numbered.typ, out.typ, to)

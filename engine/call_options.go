@@ -6,7 +6,7 @@ import (
 	"regexp"
 	"time"
 
-	"fletch/engine/exec"
+	"fletch/engine/internal/operator/call"
 	"fletch/engine/plan"
 )
 
@@ -74,7 +74,7 @@ func (o *CallOptions[T]) setDefaults() {
 }
 
 // check records the mistakes of the options and of the limits of c as those of the operator d.
-func (o *CallOptions[T]) check(d dataset, c *exec.Call) {
+func (o *CallOptions[T]) check(d dataset, c *call.Operator) {
 	d.require(o.Concurrency >= 1 && o.Concurrency <= plan.MaxConcurrency, "Concurrency is %d: use 1 to %d", o.Concurrency, plan.MaxConcurrency)
 	d.require(o.Concurrency < 1 || o.Tasks >= 1 && o.Tasks <= plan.MaxCallTasks, "Tasks is %d: use 1 to %d", o.Tasks, plan.MaxCallTasks)
 	d.require(c.Batch >= 1 && c.Batch <= maxCallBatch, "a batch has %d requests: use 1 to %d", c.Batch, maxCallBatch)

@@ -27,6 +27,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/exec"
 	"fletch/engine/httpcall"
+	"fletch/engine/internal/operator/call"
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/textio"
@@ -741,7 +742,7 @@ func TestSavedResults(t *testing.T) {
 func TestReusedResultsHideNoOutage(t *testing.T) {
 	opts := options{Name: "text", Saved: t.TempDir(), Tasks: 2}
 	missing, expired := engine.Final(errors.New("no such item")), engine.Final(errors.New("the key has expired"))
-	unauthorized := &exec.CallError{Err: expired, Final: true, Unauthorized: true}
+	unauthorized := &call.Error{Err: expired, Final: true, Unauthorized: true}
 	for _, c := range []struct {
 		name      string
 		requests  int64
@@ -795,7 +796,7 @@ func TestCallWaitsForAnEarlierAttempt(t *testing.T) {
 		began := time.Now()
 		s := &service{fail: func(_ context.Context, r int64, _ int) error {
 			if r == 1 || time.Since(began) < 50*time.Second {
-				return &exec.InProgressError{Err: errors.New("in use")}
+				return &call.InProgressError{Err: errors.New("in use")}
 			}
 			return nil
 		}}

@@ -28,7 +28,7 @@ type hooks struct {
 
 func (h hooks) source() engine.Source[int64] {
 	return engine.Source[int64]{Op: "mine.Read", Input: plan.Input{Items: 1}, Open: func(t *engine.Task, _ plan.Split) (engine.Reader, error) {
-		call(h.open)
+		invoke(h.open)
 		codec, err := batch.CodecOf[int64]()
 		if err != nil {
 			return nil, err
@@ -37,7 +37,7 @@ func (h hooks) source() engine.Source[int64] {
 	}}
 }
 
-func call(f func()) {
+func invoke(f func()) {
 	if f != nil {
 		f()
 	}
@@ -69,25 +69,25 @@ func (r *hookReader) Next() (arrow.Record, error) {
 }
 
 func (r *hookReader) Position(row int) string {
-	call(r.position)
+	invoke(r.position)
 	return fmt.Sprintf("row %d of batch %d", row, r.batches-1)
 }
 
 func (r *hookReader) Close() error {
 	r.builder.Release()
-	call(r.closing)
+	invoke(r.closing)
 	return nil
 }
 
 // hookWriter is a sink's writer with what happens in its calls.
 type hookWriter struct{ open, write, closing func() }
 
-func (w hookWriter) Write(arrow.Record) error { call(w.write); return nil }
-func (w hookWriter) Close() error             { call(w.closing); return nil }
+func (w hookWriter) Write(arrow.Record) error { invoke(w.write); return nil }
+func (w hookWriter) Close() error             { invoke(w.closing); return nil }
 
 func (w hookWriter) sink(t *testing.T) engine.Sink[int64] {
 	return engine.Sink[int64]{Op: "mine.Write", Location: location(t), Open: func(*engine.Task, io.Writer) (engine.Writer, error) {
-		call(w.open)
+		invoke(w.open)
 		return w, nil
 	}}
 }

@@ -4,6 +4,7 @@ import (
 	"iter"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Generic code is compiled in the job's package. There the compiler can inline only the functions whose bodies it finds in the packages that
@@ -17,6 +18,6 @@ var _ = func(a, b Decimal[Places2]) {
 	exec.Selecting(func(Decimal[Places2]) bool {
 		return a.Less(b) || a.Cmp(b) < a.Sign() || RoundDecimal[Decimal[Places4]](a).Float64() > 0
 	})
-	exec.Reducing(Decimal[Places2].Add)
+	aggregate.Reducing(Decimal[Places2].Add)
 	exec.Sequences(func(string) iter.Seq[string] { return nil })
 }

@@ -12,7 +12,7 @@ func TestJobsInlineHelpers(t *testing.T) {
 	if err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
-	for _, name := range []string{"exec.(*Task).advance", "exec.textBytes", "exec.(*Folding).Acc", "decimal.smallProduct", "decimal128.Num.Add"} {
+	for _, name := range []string{"exec.(*Task).Advance", "exec.textBytes", "aggregate.(*Folding).Acc", "decimal.smallProduct", "decimal128.Num.Add"} {
 		if !strings.Contains(string(out), "inlining call to "+name+"\n") {
 			t.Errorf("a job calls %s instead of inlining it: see inline.go", name)
 		}

@@ -15,6 +15,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 	"fletch/fault"
 	internalplan "fletch/internal/plan"
@@ -164,7 +165,7 @@ func (j *Job) add(op *exec.Operator, out reflect.Type, wrong ...error) dataset {
 		panic(fmt.Sprintf("%s (%s) is called while the job runs, where it has no effect: call operators in the function that makes the job, "+
 			"not in those that the job runs", op.Op, caller()))
 	}
-	op.ID, op.Site, op.Running, op.Resources = len(j.ops), caller(), &j.running, &j.resources
+	op.ID, op.Site, op.Running, op.Resources, op.Check = len(j.ops), caller(), &j.running, &j.resources, check.Slices
 	var err error
 	var nulls string
 	if op.Out, err = exec.TypeOf(out); err == nil {

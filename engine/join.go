@@ -8,6 +8,8 @@ import (
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 	"fletch/engine/internal/field"
+	"fletch/engine/internal/operator/join"
+	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/plan"
 )
 
@@ -104,7 +106,7 @@ type input struct {
 	dataset
 	records reflect.Type
 	key     []batch.KeyField
-	valid   []uintptr // see exec.Side
+	valid   []uintptr // see keyed.Side
 }
 
 type inputs struct {
@@ -121,13 +123,13 @@ func pairs[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) inputs 
 	return pairsOf(left.d, right.d, reflect.TypeFor[KV[K, V]](), reflect.TypeFor[KV[K, W]]())
 }
 
-// join adds a join. For result, see exec.Join.
+// join adds a join. For result, see join.Operator.
 func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(out, left, right unsafe.Pointer)) dataset {
 	out, sides := in.meet(name, typ, plan.LosesOrder, []Option{Unordered()})
 	if sides[0] == nil || sides[1] == nil || in.sides[1].job != out.job {
 		return out // the job has an error
 	}
-	j := &exec.Join{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
+	j := &join.Operator{Node: out.node, In: sides, Out: out.typ, Result: result, Keyed: in.keyed, Pairs: kind.pairs, Matched: kind.matched, Alone: kind.alone}
 	j.RightFromSource = in.sides[1].fromSource()
 	op := out.withOptions(field.Signature(in.sides[0].key...) + field.Signature(in.sides[1].key...)).op()
 	op.Join, op.Probe, op.Lookup, op.Filtered = j.Run, j.Probe, j.Lookups(), j.Filtered()
@@ -149,7 +151,7 @@ func (in dataset) fromSource() bool {
 }
 
 // meet adds the two exchanges that bring the records of a key together, and the node that reads both. A side is nil if it has a mistake.
-func (in inputs) meet(name string, typ reflect.Type, order plan.Order, opts []Option) (out dataset, sides [2]*exec.Side) {
+func (in inputs) meet(name string, typ reflect.Type, order plan.Order, opts []Option) (out dataset, sides [2]*keyed.Side) {
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Join, Op: name, Order: order}}
 	for i, s := range in.sides {
 		var err error

@@ -8,6 +8,8 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/group"
+	"fletch/engine/internal/operator/keyed"
 	"fletch/engine/plan"
 )
 
@@ -39,7 +41,7 @@ func (in dataset) exchange(name string, out reflect.Type, order plan.Order, x pl
 }
 
 // byKey returns records of a type with a key. The error says why they can't be shuffled by it.
-func byKey(typ reflect.Type, key []batch.KeyField, valid []uintptr) (*exec.Side, error) {
+func byKey(typ reflect.Type, key []batch.KeyField, valid []uintptr) (*keyed.Side, error) {
 	if _, err := batch.RowKeyerOfFields(key); err != nil { // it explains more than an error about the records
 		return nil, err
 	}
@@ -47,20 +49,20 @@ func byKey(typ reflect.Type, key []batch.KeyField, valid []uintptr) (*exec.Side,
 	if err != nil {
 		return nil, err
 	}
-	return exec.NewSide(records, key, valid)
+	return keyed.NewSide(records, key, valid)
 }
 
 // keyOf returns the key of a KV.
 func keyOf(kv reflect.Type) []batch.KeyField { return []batch.KeyField{{Type: kv.Field(0).Type}} }
 
 // scatter adds an exchange that brings the records of a key together.
-func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side *exec.Side, opts []Option, wrong ...error) dataset {
+func (in dataset) scatter(name string, out reflect.Type, order plan.Order, side *keyed.Side, opts []Option, wrong ...error) dataset {
 	d := in.exchange(name, out, order, plan.Shuffle{Partitioning: plan.ByHash, Ordered: true}, opts, wrong...)
 	if side != nil {
 		d.op().Moved = side.Type.Schema()
 	}
 	d.op().Write = func(t *exec.Task, port exec.Port, partitions int) exec.Stream {
-		return exec.Scatter(t, d.node, port, partitions, side)
+		return keyed.Scatter(t, d.node, port, partitions, side)
 	}
 	return d
 }
@@ -79,24 +81,24 @@ func GroupSorted[K, V, U any](in Dataset[KV[K, V]], f func(K, iter.Seq[V]) iter.
 }
 
 //go:noinline
-func grouper[K, V, U any](f func(K, iter.Seq[V]) iter.Seq[U]) exec.Grouper {
-	return func(feed *exec.Feed) func(unsafe.Pointer, exec.Values, exec.Values) {
+func grouper[K, V, U any](f func(K, iter.Seq[V]) iter.Seq[U]) group.Grouper {
+	return func(feed *exec.Feed) func(unsafe.Pointer, group.Values, group.Values) {
 		yield := exec.Yielding[U](feed)
-		return func(key unsafe.Pointer, values, _ exec.Values) {
-			if elements := f(*(*K)(key), exec.Seq[V](values)); elements != nil {
+		return func(key unsafe.Pointer, values, _ group.Values) {
+			if elements := f(*(*K)(key), group.Seq[V](values)); elements != nil {
 				elements(yield)
 			}
 		}
 	}
 }
 
-func (in dataset) group(name string, kv, typ reflect.Type, f exec.Grouper, wrong error, opts []Option) dataset {
+func (in dataset) group(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) dataset {
 	out, g := in.grouping(name, kv, typ, f, wrong, opts)
 	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return g.Run(t, to, src) }
 	return out
 }
 
-func (in dataset) groupSorted(kv, typ reflect.Type, f exec.Grouper, isGiven bool, by criteria) dataset {
+func (in dataset) groupSorted(kv, typ reflect.Type, f group.Grouper, isGiven bool, by criteria) dataset {
 	out, g := in.grouping("GroupSorted", kv, typ, f, cmp.Or(given(isGiven), by.check()), nil)
 	offset := kv.Field(1).Offset
 	out.op().Given = []uint64{by.directions()}
@@ -108,10 +110,10 @@ func (in dataset) groupSorted(kv, typ reflect.Type, f exec.Grouper, isGiven bool
 }
 
 // grouping adds the exchange of a grouping, without its reading side.
-func (in dataset) grouping(name string, kv, typ reflect.Type, f exec.Grouper, wrong error, opts []Option) (dataset, *exec.Group) {
+func (in dataset) grouping(name string, kv, typ reflect.Type, f group.Grouper, wrong error, opts []Option) (dataset, *group.Operator) {
 	side, err := byKey(kv, keyOf(kv), nil)
 	out := in.scatter(name, typ, plan.UsesOrder, side, opts, err, wrong)
-	return out, &exec.Group{Node: out.node, In: []*exec.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
+	return out, &group.Operator{Node: out.node, In: []*keyed.Side{side}, Out: out.typ, Call: f, Ordered: out.op().Exchange.Ordered}
 }
 
 // CoGroup calls f with each key that is in either input, together with its values in both, and returns everything that f yields. Values are
@@ -119,10 +121,10 @@ func (in dataset) grouping(name string, kv, typ reflect.Type, f exec.Grouper, wr
 func CoGroup[K, V, W, U any](
 	left Dataset[KV[K, V]], right Dataset[KV[K, W]], f func(K, iter.Seq[V], iter.Seq[W]) iter.Seq[U], opts ...Option,
 ) Dataset[U] {
-	call := func(feed *exec.Feed) func(unsafe.Pointer, exec.Values, exec.Values) {
+	call := func(feed *exec.Feed) func(unsafe.Pointer, group.Values, group.Values) {
 		yield := exec.Yielding[U](feed)
-		return func(key unsafe.Pointer, vs, ws exec.Values) {
-			if elements := f(*(*K)(key), exec.Seq[V](vs), exec.Seq[W](ws)); elements != nil {
+		return func(key unsafe.Pointer, vs, ws group.Values) {
+			if elements := f(*(*K)(key), group.Seq[V](vs), group.Seq[W](ws)); elements != nil {
 				elements(yield)
 			}
 		}
@@ -130,10 +132,10 @@ func CoGroup[K, V, W, U any](
 	return Dataset[U]{d: pairs(left, right).coGroup(reflect.TypeFor[U](), call, f != nil, opts)}
 }
 
-func (in inputs) coGroup(typ reflect.Type, f exec.Grouper, isGiven bool, opts []Option) dataset {
+func (in inputs) coGroup(typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) dataset {
 	out, sides := in.meet("CoGroup", typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
-	g := &exec.Group{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
+	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }
 	return out
 }

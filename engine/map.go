@@ -9,6 +9,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/check"
 	"fletch/engine/plan"
 )
 
@@ -31,7 +32,7 @@ func Map[T, U any](in Dataset[T], f func(T) U) Dataset[U] {
 
 func (in dataset) mapTo(name string, typ reflect.Type, f exec.Mapper, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Map(t, out.node, in.typ, out.typ, f, to)
+		return exec.Map(t, out.node, in.typ, out.typ, check.Mapper(t, out.node, out.typ, f), to)
 	})
 }
 
@@ -42,7 +43,7 @@ func Filter[T any](in Dataset[T], keep func(T) bool) Dataset[T] {
 
 func (in dataset) filter(typ reflect.Type, keep exec.Selector, isGiven bool) dataset {
 	out := in.narrow("Filter", typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Filter(t, out.node, out.typ, keep, to)
+		return exec.Filter(t, out.node, out.typ, check.Selector(t, out.node, keep), to)
 	})
 	out.op().Reduces = 1
 	return out
@@ -56,7 +57,7 @@ func FlatMap[T, U any](in Dataset[T], f func(T) iter.Seq[U]) Dataset[U] {
 
 func (in dataset) flatMap(name string, typ reflect.Type, f exec.Expander, isGiven bool) dataset {
 	return in.narrow(name, typ, plan.KeepsOrder, given(isGiven), func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, f, to)
+		return exec.FlatMap(t, out.node, "yield", in.typ, out.typ, check.Expander(t, out.node, out.typ, f), to)
 	})
 }
 

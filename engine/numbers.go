@@ -6,8 +6,8 @@ import (
 	"time"
 	"unsafe"
 
-	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Number is the constraint for Go's integer and floating-point types.
@@ -46,8 +46,8 @@ func Max[K any, V Orderable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K,
 func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset {
 	value := kv.Field(1).Type
 	all := fold.Of(value)
-	f := map[string]exec.Folder{"Sum": all.Sum, "Min": all.Min, "Max": all.Max}[op]
-	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Rounds, fold: exec.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
+	f := map[string]aggregate.Folder{"Sum": all.Sum, "Min": all.Min, "Max": all.Max}[op]
+	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Rounds, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.
@@ -58,7 +58,7 @@ func Mean[K any, V Summable](in Dataset[KV[K, V]], opts ...Option) Dataset[KV[K,
 func (in dataset) mean(kv, out reflect.Type, opts []Option) dataset {
 	f := fold.Of(kv.Field(1).Type)
 	return in.aggregatePairs(kv, aggregation{
-		op: "Mean", fold: exec.Fold{Add: f.Mean, Merge: fold.MergeMeans}, acc: reflect.TypeFor[fold.MeanSum](), out: out,
+		op: "Mean", fold: aggregate.Fold{Add: f.Mean, Merge: fold.MergeMeans}, acc: reflect.TypeFor[fold.MeanSum](), out: out,
 		value: func(value, p unsafe.Pointer) {
 			acc := (*fold.MeanSum)(p)
 			*(*float64)(value) = acc.Sum / (float64(acc.Count) * f.Units)

@@ -8,6 +8,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 )
 
@@ -108,10 +109,10 @@ func (in dataset) topN(typ reflect.Type, n int, by criteria) dataset {
 	op.Moved, op.Given = out.typ.Schema(), []uint64{uint64(n), by.directions()} // the number that was submitted takes its place
 	out.require(n >= 0, "the number of records, %d, is negative", n)
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteTop(t, out.node, port, out.typ, int(op.Given[0]), by.key(t, out.node))
+		return sorting.WriteTop(t, out.node, port, out.typ, int(op.Given[0]), by.key(t, out.node))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.PullTop(t, out.node, src, out.typ, int(op.Given[0]), by.key(t, out.node), to)
+		return sorting.PullTop(t, out.node, src, out.typ, int(op.Given[0]), by.key(t, out.node), to)
 	}
 	return out
 }

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 	"fletch/fault"
 )
@@ -37,7 +38,7 @@ func (in dataset) toDirectories(typ reflect.Type, sink anySink) {
 		return exec.Sink(t, x.ID, out, records)
 	}
 	x.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.GroupByDirectory(t, x.ID, src, x.Moved, records.Codec(), to.Batches)
+		return sorting.GroupByDirectory(t, src, x.Moved, records.Codec(), to.Batches)
 	}
 	together.toBatches(typ, sink)
 }

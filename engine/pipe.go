@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/pipe"
 	"fletch/engine/plan"
 )
 
@@ -27,7 +28,7 @@ func Pipe(lines Dataset[string], command string, args ...string) Dataset[string]
 	args = slices.Clone(args)
 	// Another attempt may get other output for the same input: Python, for one, iterates over a set in another order in each process.
 	out := lines.d.narrow("Pipe", reflect.TypeFor[string](), plan.Rounds, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
-		return exec.Pipe(t, out.node, command, args, to)
+		return pipe.Stream(t, out.node, command, args, to)
 	})
 	out.require(command != "", "the command is empty")
 	return Dataset[string]{d: out.withOptions(fmt.Sprintf("%q %q", command, args))}

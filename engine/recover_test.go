@@ -86,7 +86,7 @@ func TestRecoverHidesNothing(t *testing.T) {
 func TestFunctionsThatIgnoreStop(t *testing.T) {
 	first := func(in engine.Dataset[int64]) []int64 {
 		return collect(t, engine.TopN(in, 0, engine.Asc(func(n int64) int64 {
-			if n >= exec.MaxVector {
+			if n >= exec.VectorRows {
 				panic("a record is fed to who wants no more")
 			}
 			return n
@@ -117,7 +117,7 @@ func TestFunctionsThatIgnoreStop(t *testing.T) {
 // TestRecoverAndGoOn has a function emit more after it has recovered from a panic of a later operator, which is what it is told of.
 func TestRecoverAndGoOn(t *testing.T) {
 	emitted := engine.Process(engine.Range(engine.NewJob("test"), 0, 10), func(_ *engine.Task, n int64, emit func(int64)) error {
-		for i := range int64(2 * exec.MaxVector) {
+		for i := range int64(2 * exec.VectorRows) {
 			func() {
 				defer func() { _ = recover() }()
 				emit(n + i)

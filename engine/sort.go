@@ -4,6 +4,7 @@ import (
 	"reflect"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
 )
 
@@ -22,24 +23,24 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	// The planner recognises a sort by these four exchanges, in this order.
 	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
 	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
-	samples := in.exchange("SortBy.sample", reflect.TypeFor[exec.Sampled](), plan.UsesOrder, thin, nil)
-	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[exec.Bound](), plan.KeepsOrder)
+	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, thin, nil)
+	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[sorting.Bound](), plan.KeepsOrder)
 	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
 
 	op := kept.op()
 	op.Moved = kept.typ.Schema()
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.Keep(t, kept.node, port, kept.typ, by.key(t, sorted.node))
+		return sorting.Keep(t, kept.node, port, kept.typ, by.key(t, sorted.node))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error { return exec.Pull(t, src, kept.typ, to) }
 
 	op = samples.op()
 	op.Moved, op.Out = samples.typ.Schema(), bounds.typ // the operator emits bounds, not samples
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
-		return exec.WriteSample(t, samples.node, sorted.node, port, sorted.typ, samples.typ, by.key(t, samples.node))
+		return sorting.WriteSample(t, samples.node, sorted.node, port, sorted.typ, samples.typ, by.key(t, samples.node))
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Bounds(t, samples.node, src, samples.typ, t.Partitions(sorted.node), to)
+		return sorting.Bounds(t, samples.node, src, samples.typ, t.Partitions(sorted.node), to)
 	}
 
 	op = sorted.op()
@@ -49,10 +50,10 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 		if partitions > 1 {
 			between = exec.ReadSideInput(t, bounds.node, bounds.typ)
 		}
-		return exec.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), between)
+		return sorting.WriteRanges(t, sorted.node, port, sorted.typ, by.key(t, sorted.node), between)
 	}
 	op.Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)
+		return sorting.Sort(t, sorted.node, src, sorted.typ, by.key(t, sorted.node), to)
 	}
 	return sorted
 }

@@ -11,6 +11,9 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
+	"fletch/engine/internal/operator/keyed"
+	"fletch/engine/internal/operator/quantile"
 )
 
 // Summarize computes several aggregates in one pass, as SQL's GROUP BY does. It returns a record for each key, or exactly one record if there
@@ -39,17 +42,17 @@ func (in dataset) summarize(records, result reflect.Type, isGiven bool, describe
 		s, err = fold.NewSummary(from, to, columns)
 	}
 	if err != nil || in.typ == nil {
-		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(exec.Keyed), nil)
+		return in.aggregate(aggregation{op: "Summarize", wrong: err, acc: noValue.Type, out: result}, new(aggregate.Keyed), nil)
 	}
 	a := aggregation{op: "Summarize", exact: s.Exact(), fold: s.Fold(), acc: s.Acc, out: result}
 	if a.fold.Custom = s.Custom(); a.fold.Custom != nil {
 		a.must = mergeMust
 	}
-	x := &exec.Keyed{Key: s.Key, Value: batch.KeyField{Type: records}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
+	x := &aggregate.Keyed{Key: s.Key, Value: batch.KeyField{Type: records}, OutKey: s.OutKey, Finish: s.Finish, Total: len(s.Key) == 0}
 	if slices.ContainsFunc(s.States, func(p fold.Placed) bool { return p.Add == nil }) {
 		p := newPartials(in, s)
 		in, x.Key, x.Value = p.all(a), p.key, p.acc
-		a.fold, a.must = exec.Fold{Add: s.Merge, Merge: s.Merge}, ""
+		a.fold, a.must = aggregate.Fold{Add: s.Merge, Merge: s.Merge}, ""
 	}
 	return in.aggregate(a, x, opts).withOptions(s.Signature)
 }
@@ -91,7 +94,7 @@ func (p *partials) all(a aggregation) dataset {
 	if slices.ContainsFunc(p.States, func(s fold.Placed) bool { return s.Add != nil }) {
 		a.op, a.out = "Summarize.folds", p.typ
 		acc := layout.Of(p.Acc)
-		parts = append(parts, p.in.aggregate(a, &exec.Keyed{
+		parts = append(parts, p.in.aggregate(a, &aggregate.Keyed{
 			Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key,
 			Finish: func(result, from unsafe.Pointer) { acc.Copy(unsafe.Add(result, p.acc.Offset), from) },
 		}, []Option{Unordered()}))
@@ -123,9 +126,9 @@ func (p *partials) distinct(s fold.Placed, value, flags uintptr) dataset {
 		valid = append(valid, flags+uintptr(i))
 		key, outKey = append(key, batch.KeyField{Offset: offset, Type: flag}), append(outKey, batch.KeyField{Offset: valid[i], Type: flag})
 	}
-	a := aggregation{op: "Summarize.distinct", exact: true, fold: exec.DistinctFold, acc: noValue.Type, out: p.typ}
-	return p.in.aggregate(a, &exec.Keyed{Key: key, Value: noValue, OutKey: outKey, Finish: func(result, _ unsafe.Pointer) {
-		if exec.Present(result, valid) {
+	a := aggregation{op: "Summarize.distinct", exact: true, fold: aggregate.DistinctFold, acc: noValue.Type, out: p.typ}
+	return p.in.aggregate(a, &aggregate.Keyed{Key: key, Value: noValue, OutKey: outKey, Finish: func(result, _ unsafe.Pointer) {
+		if keyed.Present(result, valid) {
 			*(*int64)(unsafe.Add(result, p.acc.Offset+s.At)) = 1
 		}
 	}}, []Option{Unordered()})
@@ -143,12 +146,12 @@ func (p *partials) quantiles(states []fold.Placed) dataset {
 			*(*fold.QuantileState)(unsafe.Add(result, p.acc.Offset+states[i].At)) = fold.QuantileState{Value: v, Known: true}
 		}
 	}
-	a := aggregation{op: "Summarize.quantiles", exact: true, acc: reflect.TypeFor[exec.Bundle](), out: p.typ}
-	a.fold = exec.Bundling(fold.Of(of.Type).Floats, of.Offset, states[0].Valid)
-	x := &exec.Keyed{Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key}
+	a := aggregation{op: "Summarize.quantiles", exact: true, acc: reflect.TypeFor[quantile.Bundle](), out: p.typ}
+	a.fold = quantile.Bundling(fold.Of(of.Type).Floats, of.Offset, states[0].Valid)
+	x := &aggregate.Keyed{Key: p.Key, Value: batch.KeyField{Type: p.in.typ.Type}, OutKey: p.key}
 	out := p.in.aggregate(a, x, []Option{Unordered()})
 	out.op().Pull = func(t *exec.Task, src exec.Source, to exec.Stream) error {
-		return exec.PullQuantiles(t, src, x, probabilities, store, to)
+		return quantile.Pull(t, src, x, probabilities, store, to)
 	}
 	return out
 }

@@ -29,10 +29,10 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch/decimal"
-	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Column says how one field of a result is computed. Make it with a function of this package or of sketch: its fields are not an API.
@@ -98,10 +98,10 @@ func Max[V Ordered](into, of *V) Column {
 }
 
 // extreme returns a column whose state is a value and whether there is one. A key may have records before its first value.
-func extreme(name string, into, of field.Pointer, keep exec.Folder) Column {
+func extreme(name string, into, of field.Pointer, keep aggregate.Folder) Column {
 	typ := fold.StructOf(of.Type, reflect.TypeFor[bool]())
 	seen := []uintptr{typ.Field(1).Offset}
-	add := func(f exec.Folding) {
+	add := func(f aggregate.Folding) {
 		if !anyUnseen(&f, seen[0]) {
 			keep(f)
 			return
@@ -114,12 +114,12 @@ func extreme(name string, into, of field.Pointer, keep exec.Folder) Column {
 		f.Fresh = first
 		keep(f)
 	}
-	merge := func(f exec.Folding) { fold.Present(f, seen, add) }
+	merge := func(f aggregate.Folding) { fold.Present(f, seen, add) }
 	return simple(name, into, fold.State{Name: name, Type: typ, Add: ofField(add), Merge: merge, Exact: true}, of)
 }
 
 // anyUnseen reports whether the flag at an offset of one of the accumulators is not set.
-func anyUnseen(f *exec.Folding, flag uintptr) bool {
+func anyUnseen(f *aggregate.Folding, flag uintptr) bool {
 	for i := range f.Fresh {
 		if !*(*bool)(unsafe.Add(f.Acc(i), flag)) {
 			return true
@@ -140,7 +140,7 @@ var errNilAggregator = errors.New("the aggregator is nil")
 // Fold is the result of an aggregator. To fold whole records, pass the input itself instead of a field. Merge may get empty
 // accumulators. The memory of an accumulator is counted as if it kept each value, so Add must not allocate much more than that.
 func Fold[V, A, R any](into *R, of *V, with Aggregator[V, A, R]) Column {
-	acc, f := reflect.TypeFor[A](), exec.Aggregating[V, A](with)
+	acc, f := reflect.TypeFor[A](), aggregate.Aggregating[V, A](with)
 	c := Column{Name: "Fold", Into: field.To(into), Of: []field.Pointer{field.To(of)}, Err: fold.CheckAccumulator(acc)}
 	if with == nil {
 		c.Err = errNilAggregator
@@ -163,6 +163,6 @@ func simple(name string, into field.Pointer, state fold.State, of ...field.Point
 }
 
 // ofField returns the fold of records that folds the column's first field.
-func ofField(add exec.Folder) func(exec.Folding, []uintptr) {
-	return func(f exec.Folding, of []uintptr) { add(f.Fields(0, of[0])) }
+func ofField(add aggregate.Folder) func(aggregate.Folding, []uintptr) {
+	return func(f aggregate.Folding, of []uintptr) { add(f.Fields(0, of[0])) }
 }

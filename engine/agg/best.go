@@ -7,9 +7,9 @@ import (
 	"sort"
 	"unsafe"
 
-	"fletch/engine/exec"
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // MinBy is a field of the record in which another field, by, is smallest. Of several such records it takes the first. To get the whole
@@ -53,7 +53,7 @@ func best[V, B any](name string, into, of *V, by *B, greatest bool) Column {
 		Seen  bool
 	}
 	beats := better(reflect.TypeFor[B](), greatest)
-	add := func(f exec.Folding, of []uintptr) {
+	add := func(f aggregate.Folding, of []uintptr) {
 		for i := range f.Fresh {
 			if s, by := (*state)(f.Acc(i)), unsafe.Add(f.Value(i), of[1]); !s.Seen || beats(by, unsafe.Pointer(&s.By)) {
 				*s = state{*(*V)(unsafe.Add(f.Value(i), of[0])), *(*B)(by), true}
@@ -62,7 +62,7 @@ func best[V, B any](name string, into, of *V, by *B, greatest bool) Column {
 	}
 	var zero state
 	seen, fields := []uintptr{unsafe.Offsetof(zero.Seen)}, []uintptr{0, unsafe.Offsetof(zero.By)}
-	merge := func(f exec.Folding) { fold.Present(f, seen, func(f exec.Folding) { add(f, fields) }) }
+	merge := func(f aggregate.Folding) { fold.Present(f, seen, func(f aggregate.Folding) { add(f, fields) }) }
 	return simple(name, field.To(into), fold.State{Type: reflect.TypeFor[state](), Add: add, Merge: merge}, field.To(of), field.To(by))
 }
 
@@ -88,11 +88,11 @@ func first[V, B any](name string, into *[]V, of *V, by *B, n int, greatest bool)
 		l.Best = slices.Insert(l.Best[:min(len(l.Best), n-1)], at, ranked[V, B]{*value, *by})
 		l.Last = l.Best[len(l.Best)-1].By
 	}
-	state := fold.State{Type: reflect.TypeFor[list](), Grows: 2 * int64(unsafe.Sizeof(ranked[V, B]{})), Add: func(f exec.Folding, of []uintptr) {
+	state := fold.State{Type: reflect.TypeFor[list](), Grows: 2 * int64(unsafe.Sizeof(ranked[V, B]{})), Add: func(f aggregate.Folding, of []uintptr) {
 		for i := range f.Fresh {
 			insert((*list)(f.Acc(i)), (*V)(unsafe.Add(f.Value(i), of[0])), (*B)(unsafe.Add(f.Value(i), of[1])))
 		}
-	}, Merge: func(f exec.Folding) {
+	}, Merge: func(f aggregate.Folding) {
 		for i := range f.Fresh {
 			for k, other := 0, (*list)(f.Value(i)).Best; k < len(other); k++ {
 				insert((*list)(f.Acc(i)), &other[k].Value, &other[k].By)

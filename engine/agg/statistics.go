@@ -11,6 +11,7 @@ import (
 	"fletch/engine/internal/field"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Mean is the arithmetic mean. That of decimals is computed from their exact sum.
@@ -81,19 +82,19 @@ func (m *moments) merge(other moments) (shift float64) {
 func (m *moments) spread() float64 { return max(m.Squares-m.Sum/m.N*m.Sum, 0) }
 
 // buffers has room for the values of two fields as floats. Tasks share a fold, so it can't have its own.
-var buffers = sync.Pool{New: func() any { return new([2][exec.MaxVector]float64) }}
+var buffers = sync.Pool{New: func() any { return new([2][exec.VectorRows]float64) }}
 
 func spread(name string, into, of field.Pointer, result func(variance float64) float64) Column {
 	floats := fold.Of(of.Type).Floats
-	state := fold.State{Name: "moments", Type: reflect.TypeFor[moments](), Add: func(f exec.Folding, of []uintptr) {
+	state := fold.State{Name: "moments", Type: reflect.TypeFor[moments](), Add: func(f aggregate.Folding, of []uintptr) {
 		at, accs, values := f.Parts()
-		buffer := buffers.Get().(*[2][exec.MaxVector]float64)
+		buffer := buffers.Get().(*[2][exec.VectorRows]float64)
 		floats(buffer[0][:len(at)], values.Field(of[0]))
 		for i, place := range at {
 			(*moments)(accs.At(int(place))).add(buffer[0][i])
 		}
 		buffers.Put(buffer)
-	}, Merge: exec.Each(func(m *moments, other moments, _ bool) {
+	}, Merge: aggregate.Each(func(m *moments, other moments, _ bool) {
 		if other.N > 0 {
 			m.merge(other)
 		}
@@ -114,9 +115,9 @@ type comoments struct {
 
 func correlation(into, x, y field.Pointer) Column {
 	xFloats, yFloats := fold.Of(x.Type).Floats, fold.Of(y.Type).Floats
-	state := fold.State{Name: "comoments", Type: reflect.TypeFor[comoments](), Add: func(f exec.Folding, of []uintptr) {
+	state := fold.State{Name: "comoments", Type: reflect.TypeFor[comoments](), Add: func(f aggregate.Folding, of []uintptr) {
 		at, accs, values := f.Parts()
-		buffer := buffers.Get().(*[2][exec.MaxVector]float64)
+		buffer := buffers.Get().(*[2][exec.VectorRows]float64)
 		xFloats(buffer[0][:len(at)], values.Field(of[0]))
 		yFloats(buffer[1][:len(at)], values.Field(of[1]))
 		for i, place := range at {
@@ -124,7 +125,7 @@ func correlation(into, x, y field.Pointer) Column {
 			c.Products += c.X.add(buffer[0][i]) * c.Y.add(buffer[1][i])
 		}
 		buffers.Put(buffer)
-	}, Merge: exec.Each(func(c *comoments, other comoments, _ bool) {
+	}, Merge: aggregate.Each(func(c *comoments, other comoments, _ bool) {
 		if other.X.N > 0 {
 			x, y := c.X.merge(other.X), c.Y.merge(other.Y)
 			c.Products += other.Products + x*other.Y.Sum + y*other.X.Sum + other.X.N*x*y

@@ -11,42 +11,69 @@ import (
 	"fletch/fault"
 )
 
+// A task knows which operator is running, and on which record, so that a failure can name both.
+
+// Enter records that the code of a node begins to run. Failures are reported with that operator.
+func (t *Task) Enter(node int) { t.op = node }
+
+// EnterMany is Enter for code that works on many records, none of which can be blamed for a failure. The caller restores the
+// row that it returns.
+func (t *Task) EnterMany(node int) (row int) {
+	row, t.op, t.row = t.row, node, -1
+	return row
+}
+
+// Node returns the node whose code is running.
+func (t *Task) Node() int { return t.op }
+
+// SetRow makes a row of the source's last batch the current record. A negative row means that there is none.
+func (t *Task) SetRow(row int) { t.row = row }
+
+// SetKey says that functions get groups of records, and how to find the key of the current one. Key is nil after the last group.
+func (t *Task) SetKey(key func() any) { t.key, t.record, t.row = key, nil, -1 }
+
+// SwapSource replaces the source of the current record, and returns the earlier one. While it is nil, no record is to blame for a failure.
+func (t *Task) SwapSource(src Source) (earlier Source) {
+	earlier, t.source = t.source, src
+	return earlier
+}
+
 // abort carries an error out of nested operators.
 type abort struct{ error }
 
-// check unwinds the run with err unless it is nil. User code on the way may recover from the panic. Run still fails.
-func (t *Task) check(err error) {
+// AbortOn unwinds the run with err unless it is nil. User code on the way may recover from the panic. Run still fails.
+func (t *Task) AbortOn(err error) {
 	if err != nil {
 		t.aborted = cmp.Or(t.aborted, err)
 		panic(abort{t.aborted})
 	}
 }
 
-// blame adds the current operator and record to err. A failure after the attempt was cancelled counts as a result of that.
-func (t *Task) blame(err error, stack []byte) error {
+// Blame adds the current operator and record to err. A failure after the attempt was cancelled counts as a result of that.
+func (t *Task) Blame(err error, stack []byte) error {
 	class := fault.User
 	if t.Context.Err() != nil {
 		class = fault.Cancelled
 	}
-	e := &OperatorError{Op: t.operator(), Position: t.position(), Group: t.group(), Err: err, Stack: stack}
+	e := &OperatorError{Op: t.OperatorName(), Position: t.position(), Group: t.group(), Err: err, Stack: stack}
 	if e.Position != "" && t.record != nil {
-		e.Record = beginning(textOf(t.record()))
+		e.Record = Excerpt(t.record())
 	}
 	return fault.WithClass(class, e)
 }
 
-// blameFunction is blame for a function of the job, which may have failed because of the current record.
-func (t *Task) blameFunction(err error, stack []byte) error {
-	ofResource := isOfResource(err)
-	err = t.blame(err, stack)
+// BlameFunction is Blame for a function of the job, which may have failed because of the current record.
+func (t *Task) BlameFunction(err error, stack []byte) error {
+	ofResource := IsOfResource(err)
+	err = t.Blame(err, stack)
 	if e, ok := errors.AsType[*OperatorError](err); ok && !ofResource {
 		e.ofRecord = t.source != nil && t.op != t.root && (t.op >= len(t.program) || t.program[t.op].Kind != plan.Join) // however the join runs
 	}
 	return err
 }
 
-// operator returns the name of the current operator.
-func (t *Task) operator() string {
+// OperatorName returns the name of the current operator.
+func (t *Task) OperatorName() string {
 	if t.op < len(t.program) {
 		return t.program[t.op].String()
 	}
@@ -75,15 +102,15 @@ func (t *Task) group() string {
 	case t.key == nil:
 		return fmt.Sprintf("in partition %d", t.Ordinal)
 	}
-	return fmt.Sprintf("at the key %s of partition %d", beginning(textOf(t.key())), t.Ordinal)
+	return fmt.Sprintf("at the key %s of partition %d", Excerpt(t.key()), t.Ordinal)
 }
 
-// withOperator adds the name of the current operator to err, unless it has one.
-func (t *Task) withOperator(err error) error {
+// WithOperator adds the name of the current operator to err, unless it has one.
+func (t *Task) WithOperator(err error) error {
 	if _, ok := errors.AsType[*OperatorError](err); ok || err == nil {
 		return err
 	}
-	return fmt.Errorf("%s: %w", t.operator(), err)
+	return fmt.Errorf("%s: %w", t.OperatorName(), err)
 }
 
 // recovered returns the error of a run. A deferred function calls it with the value of recover, and with whether the run
@@ -97,10 +124,28 @@ func (t *Task) recovered(value any, ended bool) error {
 		if ended {
 			return nil
 		}
-		return t.blame(ErrGoexit, nil)
+		return t.Blame(ErrGoexit, nil)
 	case *batch.ValueError:
-		return t.verified(t.blameFunction(v, nil))
+		return t.verified(t.BlameFunction(v, nil))
 	default:
-		return t.verified(t.blameFunction(&PanicError{v}, debug.Stack()))
+		return t.verified(t.BlameFunction(&PanicError{v}, debug.Stack()))
 	}
+}
+
+// verified returns the error of an Indirect source instead of the failure of a function that it may have caused. So the file is not
+// quarantined, and the error keeps its class.
+func (t *Task) verified(failure error) error {
+	if src, ok := t.source.(Indirect); ok && OfRecord(failure) != nil {
+		if err := src.Verify(); err != nil {
+			t.op = t.root
+			return t.WithOperator(err)
+		}
+	}
+	return failure
+}
+
+// Fail unwinds the run because of what a node's function has done.
+func (t *Task) Fail(node int, err error) {
+	t.op = node
+	t.AbortOn(t.Blame(err, nil))
 }

@@ -16,7 +16,7 @@ var errRecovered = errors.New("the function recovered from a panic of a later op
 // There is no lock, as that would cost more than many functions do. Other goroutines are noticed by the state they find or
 // leave.
 type Feed struct {
-	output
+	Output
 	name   string // "yield" or "emit"
 	at     uint32 // what the task's goroutine is doing
 	placed int    // the records whose rows are known
@@ -34,15 +34,22 @@ const (
 	over              // the run has ended well
 )
 
-func newFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
-	f := &Feed{output: *newOutput(t, node, typ, to), name: name}
+// NewFeed returns the feed of a node whose function gets a callback with the given name.
+func NewFeed(t *Task, node int, name string, typ *Type, to Stream) *Feed {
+	f := &Feed{Output: *NewOutput(t, node, typ, to), name: name}
 	t.feeds = append(t.feeds, f)
 	return f
 }
 
-// begin precedes each call of the function.
-func (f *Feed) begin() {
-	f.task.op = f.node
+// Intercept replaces the feed's consumer by what wrap makes of it.
+func (f *Feed) Intercept(wrap func(to func(Vector) bool) func(Vector) bool) { f.to = wrap(f.to) }
+
+// Ready reports whether the function is running and may feed another record.
+func (f *Feed) Ready() bool { return f.at == inFunction }
+
+// Begin precedes each call of the function.
+func (f *Feed) Begin() {
+	f.task.Enter(f.node)
 	f.at = inFunction
 }
 
@@ -58,10 +65,10 @@ func (f *Feed) place() {
 // pass passes on a full vector while the function runs.
 func (f *Feed) pass() bool {
 	f.place()
-	f.task.publishSteps()
+	f.task.PublishSteps()
 	f.task.emitting++
 	defer f.task.emitted(f.task.steps)
-	more := f.flush()
+	more := f.Flush()
 	if f.at != inConsumer {
 		return f.refuse() // another goroutine has been here in the meantime
 	}
@@ -71,8 +78,8 @@ func (f *Feed) pass() bool {
 	return more
 }
 
-// end follows each call of the function. It reports whether the consumer wants more.
-func (f *Feed) end() bool {
+// End follows each call of the function. It reports whether the consumer wants more.
+func (f *Feed) End() bool {
 	if f.at != inFunction && f.at != stopped || f.refused || f.late {
 		f.fail()
 	}
@@ -81,9 +88,10 @@ func (f *Feed) end() bool {
 	return f.more
 }
 
-func (f *Feed) flush() bool {
+// Flush passes on the records. It returns false if no more are wanted.
+func (f *Feed) Flush() bool {
 	f.placed = 0
-	return f.output.flush()
+	return f.Output.Flush()
 }
 
 // refuse notes that a record is lost, unless the consumer wants no more. After the end of the run nothing reads such a note, so
@@ -92,7 +100,7 @@ func (f *Feed) refuse() bool {
 	switch {
 	case !f.more:
 	case f.at == over:
-		panic(fmt.Sprintf("%v: %v", f.task.program[f.node], f.stray()))
+		panic(fmt.Sprintf("%v: %v", f.task.Program()[f.node], f.stray()))
 	case f.at == outside:
 		f.late = true
 	default:
@@ -105,9 +113,9 @@ func (f *Feed) refuse() bool {
 func (f *Feed) fail() {
 	if f.at == inConsumer && !f.late && !f.left() {
 		f.task.Enter(f.node)
-		f.task.check(f.task.blameFunction(errRecovered, nil))
+		f.task.AbortOn(f.task.BlameFunction(errRecovered, nil))
 	}
-	f.task.check(f.blame())
+	f.task.AbortOn(f.blame())
 }
 
 // left waits a moment for another goroutine to leave the consumer. None does if the function has recovered from a panic there.
@@ -132,8 +140,8 @@ func (f *Feed) close() error {
 
 // blame names no record, as the current one may be later than the lost one.
 func (f *Feed) blame() error {
-	f.task.enterMany(f.node)
-	return f.task.blame(f.stray(), nil)
+	f.task.EnterMany(f.node)
+	return f.task.Blame(f.stray(), nil)
 }
 
 func (f *Feed) stray() error {

@@ -6,13 +6,14 @@ import (
 	"unsafe"
 
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 )
 
 // BenchmarkCallBack has functions that feed one record or many records per call.
 func BenchmarkCallBack(b *testing.B) {
 	const records = 1 << 12
 	var sum int64
-	out, number := exec.Consuming(func(n int64) bool { sum += n; return true }), exec.TypeFor[int64]()
+	out, number := optest.Consuming(func(n int64) bool { sum += n; return true }), optest.TypeFor[int64]()
 	in := make([]int64, records)
 	for _, c := range []struct {
 		name   string
@@ -36,10 +37,10 @@ func BenchmarkCallBack(b *testing.B) {
 		}
 		for _, name := range []string{"Process", "FlatMap"} {
 			b.Run(name+"/"+c.name, func(b *testing.B) {
-				exec.OnCoroutine(b, func(t *exec.Task) error {
+				optest.OnCoroutine(b, func(t *exec.Task) error {
 					s := exec.FlatMap(t, 0, "yield", number, number, functions[name], out)
 					for b.Loop() {
-						exec.Send(s, in...)
+						optest.Send(s, in...)
 					}
 					b.ReportMetric(float64(b.Elapsed().Nanoseconds())/float64(int64(b.N)*records*c.output), "ns/record")
 					return nil

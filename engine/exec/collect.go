@@ -9,21 +9,21 @@ import (
 // longVector is the length from which the fixed costs of a vector are less than those of copying it.
 const longVector = 32
 
-// collect returns the stream of an operator that ends a stage. It calls take with vectors that are rarely short, and not too large. Each is
+// Collect returns the stream of an operator that ends a stage. It calls take with vectors that are rarely short, and not too large. Each is
 // valid during the call. Long vectors are passed on as they come, which saves copying them. Finish is called after the last one.
-func collect(t *Task, node int, typ *Type, take func(first unsafe.Pointer, n int), finish func() error) Stream {
+func Collect(t *Task, node int, typ *Type, take func(first unsafe.Pointer, n int), finish func() error) Stream {
 	c := &collector{task: t, typ: typ, take: take, most: t.blamedRows()} // a fold is a function of the job
 	return c.stream(node, finish)
 }
 
 // collectExactly returns the stream that adds records to a batcher, after it has called adding with their number. Where batches end depends
 // only on the records, not on how these arrive. Otherwise it would depend on the memory of earlier tasks, and show in an output.
-func collectExactly(t *Task, typ *Type, out *batcher, adding func(n int)) Stream {
-	c := &collector{task: t, typ: typ, most: vectorRows, exact: out, take: func(first unsafe.Pointer, n int) {
+func collectExactly(t *Task, typ *Type, out *Batcher, adding func(n int)) Stream {
+	c := &collector{task: t, typ: typ, most: VectorRows, exact: out, take: func(first unsafe.Pointer, n int) {
 		adding(n)
-		t.check(out.appendRows(first, n))
+		t.AbortOn(out.appendRows(first, n))
 	}}
-	return c.stream(out.node, out.write)
+	return c.stream(out.node, out.Write)
 }
 
 // collector has the records of the next vector.
@@ -31,7 +31,7 @@ type collector struct {
 	task  *Task
 	typ   *Type
 	take  func(first unsafe.Pointer, n int)
-	exact *batcher // whose batches may end after a vector; nil if it does not matter where vectors end
+	exact *Batcher // whose batches may end after a vector; nil if it does not matter where vectors end
 	most  int
 
 	recs  vectorBuffer
@@ -54,17 +54,17 @@ func (c *collector) stream(node int, finish func() error) Stream {
 }
 
 func (c *collector) consume(v Vector) bool {
-	recs, n := c.typ.values(v.First), len(v.Rows)
-	if n > 1 && c.typ.size.Bound(recs.First, recs.Stride, uintptr(n)) <= largeBytes {
+	recs, n := c.typ.Values(v.First), len(v.Rows)
+	if n > 1 && c.typ.Sizer.Bound(recs.First, recs.Stride, uintptr(n)) <= LargeBytes {
 		c.addSmall(recs, n)
 		return true
 	}
 	for i := range n {
 		c.typ.Copy(c.recs.At(c.n), recs.At(i))
-		if bytes := c.typ.size.Of(recs.At(i)); bytes > largeBytes {
+		if bytes := c.typ.Sizer.Of(recs.At(i)); bytes > LargeBytes {
 			c.bytes += bytes
 		}
-		if c.n++; c.taken+c.n >= c.most || c.bytes >= vectorBytes {
+		if c.n++; c.taken+c.n >= c.most || c.bytes >= VectorBytes {
 			c.flush()
 		}
 	}
@@ -107,7 +107,7 @@ func (c *collector) flush() {
 
 func (c *collector) pass(n int) {
 	if n > 0 {
-		c.task.maybeYield() // a function may emit records endlessly
+		c.task.MaybeYield() // a function may emit records endlessly
 		c.take(c.recs.First, n)
 	}
 	c.recs.used(n)
@@ -115,6 +115,6 @@ func (c *collector) pass(n int) {
 
 func (c *collector) ended() {
 	if c.exact != nil {
-		c.task.check(c.exact.writeIfFull())
+		c.task.AbortOn(c.exact.writeIfFull())
 	}
 }

@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"errors"
 	"runtime/debug"
 	"unsafe"
 
@@ -47,15 +48,15 @@ func (op *Operator) CheckInSearch(open func(context.Context) (func(record unsafe
 
 func (op *Operator) checkRecords(t *Task, open func(context.Context) (func(unsafe.Pointer) error, error)) Stream {
 	var check func(unsafe.Pointer) error
-	return Stream{Consume: t.each(op.Out, func(one Vector) bool {
+	return Stream{Consume: t.Each(op.Out, func(one Vector) bool {
 		if t.op = op.ID; check == nil {
-			t.check(t.withOperator(t.Do(func() (err error) {
+			t.AbortOn(t.WithOperator(t.Do(func() (err error) {
 				check, err = open(t.Context)
 				return err
 			})))
 		}
 		if err := check(one.First); err != nil {
-			t.check(t.blameFunction(err, nil))
+			t.AbortOn(t.BlameFunction(err, nil))
 		}
 		return true
 	})}
@@ -74,4 +75,22 @@ func (op *Operator) Go(f func() error, done func(error)) {
 		}()
 		err = f()
 	}()
+}
+
+// rolledBack marks an error, and keeps its text and class.
+type rolledBack struct{ error }
+
+func (e rolledBack) Unwrap() error { return e.error }
+
+// RolledBack is connector.RolledBack.
+func RolledBack(err error) error {
+	if err == nil {
+		return nil
+	}
+	return rolledBack{err}
+}
+
+// IsRolledBack reports whether RolledBack has marked an error that another try may fix.
+func IsRolledBack(err error) bool {
+	return errors.As(err, new(rolledBack)) && fault.ClassOf(err) == fault.Retryable
 }

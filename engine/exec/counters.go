@@ -28,9 +28,9 @@ func (t *Task) Count(name string, n int64) {
 func (t *Task) newCounter(name string) *int64 {
 	switch {
 	case len(name) > maxCounterBytes:
-		t.check(t.blame(fmt.Errorf("a counter's name has %d bytes, at most %d are kept: %.40q", len(name), maxCounterBytes, name), nil))
+		t.AbortOn(t.Blame(fmt.Errorf("a counter's name has %d bytes, at most %d are kept: %.40q", len(name), maxCounterBytes, name), nil))
 	case len(t.counters) == maxCounters:
-		t.check(t.blame(fmt.Errorf("more than %d counters, the last is %q: count by key with an operator such as Count instead", maxCounters, name), nil))
+		t.AbortOn(t.Blame(fmt.Errorf("more than %d counters, the last is %q: count by key with an operator such as Count instead", maxCounters, name), nil))
 	case t.counters == nil:
 		t.counters = map[string]*int64{}
 	}

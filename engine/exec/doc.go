@@ -4,11 +4,14 @@
 //
 // Operators know their records by a Type, and their keys and values as offsets. Only the loops that call a job's functions are generic.
 //
-// The package knows batches and operators, but no files, sockets or jobs: package worker/attempt plugs in the sources and
-// ports. Everything in one Task runs on one coroutine. Nothing here is safe for concurrent use unless its comment says so.
+// This package is the core that all operators use, with the simple ones, such as Map, Filter and FlatMap. Those that hold data or wait are in
+// the packages below engine/internal/operator, which it does not import. It knows no files, sockets or jobs: package worker/attempt plugs in
+// the sources and ports. Everything in one Task runs on one coroutine. Nothing here is safe for concurrent use unless its comment says so.
 //
-// Operators that keep records take memory from the task's share before they do. If the share refuses, they spill sorted runs.
-// Package hashtable has the table of the keyed operators, package mergesort sorts and merges.
+// Read task.go and vector.go first. Then follow a record: program.go and linker.go connect the operators of a stage, pull.go decodes batches,
+// narrow.go and output.go transform vectors, and write.go and encoder.go make batches again.
+//
+// Operators that keep records take memory from the task's share before they do (memory.go). If the share refuses, they spill.
 //
 // # Ownership
 //
@@ -17,8 +20,8 @@
 // another batch. An operator that keeps Go values after the call of Consume follows one of these rules:
 //
 //   - Values that wait for a full vector are copied to columns, or folded, when the task calls dropViews. It does so before it reads a batch,
-//     and after each batchBytes of results or spilled records. The types collector and encoder do this.
-//   - A table of accumulators takes all bytes that Task.views has counted since it was empty from the task's share.
+//     and after each BatchBytes of results or spilled records. Collect and Encoder do this.
+//   - A table of accumulators takes all bytes that Task.Views has counted since it was empty from the task's share.
 //   - Other values are copied, as keys are, or the operator holds their whole batches and has taken the memory for these.
 //
 // Memory that is used again for the next vector is cleared unless that is sure to overwrite it: see vectorBuffer. The task does not see what a

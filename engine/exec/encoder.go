@@ -8,15 +8,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// Sink returns the stream that writes records to the port of a node in the order in which they come.
-func Sink(t *Task, node int, port Port, typ *Type) Stream {
-	b := newBatcher(t, node, port, typ.codec)
-	return collectExactly(t, typ, b, func(int) {})
-}
-
-// encoder collects records one by one into batches, and writes these to the port of a node.
-type encoder struct {
-	*batcher
+// Encoder collects records one by one into batches, and writes these to the port of a node.
+type Encoder struct {
+	*Batcher
 	typ   *Type
 	recs  vectorBuffer
 	n     int   // records in recs
@@ -24,61 +18,72 @@ type encoder struct {
 	bytes int64 // that the records of the vector point to
 }
 
-func newEncoder(t *Task, node int, port Port, typ *Type) *encoder {
-	e := &encoder{batcher: newBatcher(t, node, port, typ.codec), typ: typ, recs: typ.newBuffer(vectorRows)}
-	t.onDropViews(node, e.dropViews)
+// NewEncoder returns the encoder for the port of a node.
+func NewEncoder(t *Task, node int, port Port, typ *Type) *Encoder {
+	e := &Encoder{Batcher: NewBatcher(t, node, port, typ.codec), typ: typ, recs: typ.newBuffer(VectorRows)}
+	t.onDropViews(node, e.DropViews)
 	return e
 }
 
-// newInnerEncoder returns an encoder for batches that stay in the task. They have about the given size in bytes.
-func newInnerEncoder(t *Task, node int, typ *Type, limit int, write func(arrow.Record) error) *encoder {
-	e := newEncoder(t, node, portFunc(func(rec arrow.Record, _ []uint32) error { return write(rec) }), typ)
+// NewInnerEncoder returns an encoder for batches that stay in the task. They have about the given size in bytes.
+func NewInnerEncoder(t *Task, node int, typ *Type, limit int, write func(arrow.Record) error) *Encoder {
+	e := NewEncoder(t, node, portFunc(func(rec arrow.Record, _ []uint32) error { return write(rec) }), typ)
 	e.inner, e.limit = true, limit
 	return e
 }
 
-// add adds a record. It unwinds the run if that fails.
-func (e *encoder) add(rec unsafe.Pointer) {
+// Add adds a record. It unwinds the run if that fails.
+func (e *Encoder) Add(rec unsafe.Pointer) {
 	e.typ.Copy(e.recs.At(e.n), rec)
-	e.added()
+	e.Added()
 }
 
-func (e *encoder) added() {
-	e.bytes += e.typ.size.Of(e.recs.At(e.n))
-	if e.n++; e.moved+e.n == vectorRows || e.bytes >= vectorBytes {
-		e.task.maybeYield() // a function may emit records endlessly
-		e.task.check(e.flush())
+// Next returns the place of the next record, which has an earlier record or is zero.
+func (e *Encoder) Next() unsafe.Pointer { return e.recs.At(e.n) }
+
+// Len returns how many records are not in columns yet.
+func (e *Encoder) Len() int { return e.n }
+
+// Filled counts n records from Next on, without measuring them. The caller must call Flush or Added before there are more than VectorRows.
+func (e *Encoder) Filled(n int) { e.n += n }
+
+// Added counts the record at Next. It unwinds the run if that fails.
+func (e *Encoder) Added() {
+	e.bytes += e.typ.Sizer.Of(e.recs.At(e.n))
+	if e.n++; e.moved+e.n == VectorRows || e.bytes >= VectorBytes {
+		e.task.MaybeYield() // a function may emit records endlessly
+		e.task.AbortOn(e.Flush())
 	}
 }
 
-// dropViews moves the collected records to columns, but does not end the vector. It unwinds the run if that fails.
-func (e *encoder) dropViews() {
+// DropViews moves the collected records to columns, but does not end the vector. It unwinds the run if that fails.
+func (e *Encoder) DropViews() {
 	n := e.n
 	e.n, e.moved = 0, e.moved+n
-	e.task.check(e.appendRows(e.recs.First, n))
+	e.task.AbortOn(e.appendRows(e.recs.First, n))
 	e.recs.used(n)
 }
 
-// flush moves the collected records to columns, and writes a batch if there are enough.
-func (e *encoder) flush() error {
+// Flush moves the collected records to columns, and writes a batch if there are enough.
+func (e *Encoder) Flush() error {
 	n := e.n
 	e.n, e.moved, e.bytes = 0, 0, 0
-	err := e.addRows(e.recs.First, n)
+	err := e.AddRows(e.recs.First, n)
 	e.recs.used(n)
 	return err
 }
 
-// finish writes the remaining records.
-func (e *encoder) finish() error {
-	if err := e.flush(); err != nil {
+// Finish writes the remaining records.
+func (e *Encoder) Finish() error {
+	if err := e.Flush(); err != nil {
 		return err
 	}
 	e.recs.used(0)
-	return e.write()
+	return e.Write()
 }
 
-// batcher is the part of an encoder that works on columns.
-type batcher struct {
+// Batcher is the part of an encoder that works on columns.
+type Batcher struct {
 	task    *Task
 	node    int
 	port    Port
@@ -88,44 +93,48 @@ type batcher struct {
 	limit   int      // the size of a batch in bytes
 }
 
-func newBatcher(t *Task, node int, port Port, codec *batch.RowCodec) *batcher {
-	b := &batcher{task: t, node: node, port: port, builder: codec.NewBuilder(t.Memory), limit: batchBytes}
+// NewBatcher returns the batcher for the port of a node.
+func NewBatcher(t *Task, node int, port Port, codec *batch.RowCodec) *Batcher {
+	b := &Batcher{task: t, node: node, port: port, builder: codec.NewBuilder(t.Memory), limit: BatchBytes}
 	t.atEnd = append(t.atEnd, b.builder.Release)
 	return b
 }
 
-// addRows moves n rows to columns, and writes a batch if there are enough.
-func (b *batcher) addRows(first unsafe.Pointer, n int) error {
+// AddRows moves n rows to columns, and writes a batch if there are enough.
+func (b *Batcher) AddRows(first unsafe.Pointer, n int) error {
 	if err := b.appendRows(first, n); err != nil {
 		return err
 	}
 	return b.writeIfFull()
 }
 
-func (b *batcher) appendRows(first unsafe.Pointer, n int) error {
+func (b *Batcher) appendRows(first unsafe.Pointer, n int) error {
 	if err := b.builder.Append(first, n); err != nil {
-		b.task.enterMany(b.node)
-		return b.task.blame(err, nil)
+		b.task.EnterMany(b.node)
+		return b.task.Blame(err, nil)
 	}
 	return nil
 }
 
-func (b *batcher) writeIfFull() error {
+func (b *Batcher) writeIfFull() error {
 	if b.builder.Bytes() < b.limit {
 		return nil
 	}
-	return b.write()
+	return b.Write()
 }
 
-// partition notes the partitions of the next rows by the hashes of their keys.
-func (b *batcher) partition(keys *batch.Vector, partitions int) {
+// Assign notes the partition of the next row.
+func (b *Batcher) Assign(partition uint32) { b.parts = append(b.parts, partition) }
+
+// Partition notes the partitions of the next rows by the hashes of their keys.
+func (b *Batcher) Partition(keys *batch.Vector, partitions int) {
 	for i := range keys.Words {
 		b.parts = append(b.parts, batch.Partition(keys.Words[i].Hash, partitions))
 	}
 }
 
-// write writes the rows that the builder has.
-func (b *batcher) write() error {
+// Write writes the rows that the builder has.
+func (b *Batcher) Write() error {
 	rows := b.builder.Len()
 	if rows == 0 {
 		return nil
@@ -140,8 +149,19 @@ func (b *batcher) write() error {
 	if !b.inner {
 		b.task.metrics.RowsOut += int64(rows)
 	}
-	row := b.task.enterMany(b.node)
-	err := b.task.withOperator(b.port.Write(rec, parts))
+	row := b.task.EnterMany(b.node)
+	err := b.task.WithOperator(b.port.Write(rec, parts))
 	b.task.row = row
 	return err
+}
+
+// WriteInner writes records to an exchange with one partition. They are not the job's, so they are not counted.
+func WriteInner(t *Task, node int, port Port, typ *Type, recs ...unsafe.Pointer) error {
+	e := NewEncoder(t, node, port, typ)
+	e.inner = true
+	for _, rec := range recs {
+		e.Assign(0)
+		e.Add(rec)
+	}
+	return e.Finish()
 }

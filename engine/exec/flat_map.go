@@ -27,7 +27,7 @@ func Yielding[U any](f *Feed) func(U) bool {
 		} else {
 			f.bytes += textBytes(unsafe.Pointer(&recs[n]), texts)
 		}
-		if n+1 == len(recs) || f.bytes >= vectorBytes {
+		if n+1 == len(recs) || f.bytes >= VectorBytes {
 			return f.pass()
 		}
 		if atomic.LoadUint32(&f.at) != inConsumer { // the compiler must not assume that nothing has changed it
@@ -53,30 +53,27 @@ func Sequences[T, U any](f func(T) iter.Seq[U]) Expander {
 }
 
 // FlatMap returns the stream that feeds the results of a function for each record to another stream. The function gets a callback with the
-// given name. If it is yield, the function must return the same results when it is called again.
+// given name.
 func FlatMap(t *Task, node int, name string, from, typ *Type, f Expander, to Stream) Stream {
-	feed := newFeed(t, node, name, typ, to)
+	feed := NewFeed(t, node, name, typ, to)
 	call := f(feed)
-	if t.Check && name == "yield" {
-		call = checkRepeatableFeed(feed, call)
-	}
 	return Stream{Consume: func(v Vector) bool {
-		recs := from.values(v.First)
+		recs := from.Values(v.First)
 		for i, row := range v.Rows {
-			t.advance()
+			t.Advance()
 			t.row = int(row)
-			feed.begin()
+			feed.Begin()
 			call(recs.At(i))
-			if !feed.end() {
+			if !feed.End() {
 				return false
 			}
 		}
-		return feed.flush()
+		return feed.Flush()
 	}}
 }
 
 // Add feeds a copy of a record. It is for functions of the engine, which need no guard.
-func (f *Feed) Add(rec unsafe.Pointer) { f.add(rec, -1) }
+func (f *Feed) Add(rec unsafe.Pointer) { f.Output.Add(rec, -1) }
 
 // Fail unwinds the run because the function has returned an error.
-func (f *Feed) Fail(err error) { f.task.check(f.task.blameFunction(err, nil)) }
+func (f *Feed) Fail(err error) { f.task.AbortOn(f.task.BlameFunction(err, nil)) }

@@ -6,12 +6,13 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 )
 
 // TestLimit has a source that would take long, and two tasks that read it. Each reads no batch after the one with its last record.
 func TestLimit(t *testing.T) {
 	const batchItems = 4096
-	for _, n := range []int{0, 1, exec.MaxVector - 1, exec.MaxVector, exec.MaxVector + 1, batchItems, batchItems + 1} {
+	for _, n := range []int{0, 1, exec.VectorRows - 1, exec.VectorRows, exec.VectorRows + 1, batchItems, batchItems + 1} {
 		job := engine.NewJob("test")
 		out := write(engine.Limit(engine.Range(job, 0, 1<<40), n))
 		b := newJobRunner(t, job)
@@ -33,8 +34,8 @@ func TestLimit(t *testing.T) {
 }
 
 func TestLimitStopsWithItsConsumer(t *testing.T) {
-	exec.OnCoroutine(t, func(task *exec.Task) error {
-		if exec.Send(exec.Limit(task, 10, exec.Consuming(func(int) bool { return false })), 1) {
+	optest.OnCoroutine(t, func(task *exec.Task) error {
+		if optest.Send(exec.Limit(task, 10, optest.Consuming(func(int) bool { return false })), 1) {
 			t.Error("the limit wants more than its consumer")
 		}
 		return nil

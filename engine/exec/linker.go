@@ -40,7 +40,7 @@ func (l *linker) consumersOf(node int) Stream {
 	for _, id := range l.users[node] {
 		out := l.consumer(id)
 		if l.task.Check && out.Consume != nil {
-			out = checkSlices(l.task, node, id, l.program[node].Out, out)
+			out = l.program[node].Check(l.task, node, id, out)
 		}
 		if l.task.Profile && out.Consume != nil {
 			out.Consume = l.task.labelled(node, id, out.Consume)
@@ -51,7 +51,7 @@ func (l *linker) consumersOf(node int) Stream {
 	if len(all) == 1 {
 		out = all[0]
 	} else if l.rejoin(l.users[node]) && !l.task.anyOrder { // the order must not show where vectors end, which depends on the memory
-		out.Consume = l.task.each(l.program[node].Out, out.Consume)
+		out.Consume = l.task.Each(l.program[node].Out, out.Consume)
 	}
 	if out.Consume != nil && slices.Contains(l.task.CountedForLater, node) {
 		consume, more := out.Consume, true

@@ -6,39 +6,37 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/engine/batch"
 	"fletch/engine/budget"
-	"fletch/engine/exec/hashtable"
 )
 
 // minRunBytes is the smallest amount worth spilling as a run. Each run costs memory and a seek when it is read.
 const minRunBytes = 1 << 20
 
-// grant takes n more bytes for an operator that can release held bytes by spilling. It returns false if the operator must spill
-// first and retry. If spilling would make only a small run, grant waits instead. Small runs would not help if others hold the
+// Grant takes n more bytes for an operator that can release held bytes by spilling. It returns false if the operator must spill
+// first and retry. If spilling would make only a small run, Grant waits instead. Small runs would not help if others hold the
 // memory until the end, such as a side input or another operator of the task: every few records would become a run.
-func (t *Task) grant(n, held int64) (granted bool, err error) {
+func (t *Task) Grant(n, held int64) (granted bool, err error) {
 	if t.Share.Take(n) {
 		return true, nil
 	}
-	if held > 0 && !t.small(held+n) {
+	if held > 0 && !t.SmallRun(held+n) {
 		return false, nil
 	}
-	return true, t.await(n)
+	return true, t.Await(n)
 }
 
-// small reports whether a run with so many bytes would be too small to be worth spilling.
-func (t *Task) small(bytes int64) bool { return bytes <= min(minRunBytes, t.Share.Sure()/2) }
+// SmallRun reports whether a run with so many bytes would be too small to be worth spilling.
+func (t *Task) SmallRun(bytes int64) bool { return bytes <= min(minRunBytes, t.Share.Sure()/2) }
 
-// await takes n bytes that the caller cannot do without, and waits for them. The caller has released what it can. If that is not
-// enough, await empties the tables of the task's combiners.
+// Await takes n bytes that the caller cannot do without, and waits for them. The caller has released what it can. If that is not
+// enough, Await empties the tables of the task's combiners.
 //
 // Other operators of the task may hold the rest of the share until the end, as one does that feeds its groups downstream. The
 // caller still gets up to half of the share's guaranteed minimum then, which overdraws the share. If it needs more, its records
-// are too large, and await returns that as an error of the current operator.
-func (t *Task) await(n int64) error {
+// are too large, and Await returns that as an error of the current operator.
+func (t *Task) Await(n int64) error {
 	granted := n == 0 || t.Share.Take(n)
-	for !granted && t.emptyLargest(nil) {
+	for !granted && t.EmptyLargest(nil) {
 		granted = t.Share.Take(n)
 	}
 	if granted {
@@ -55,26 +53,28 @@ func (t *Task) await(n int64) error {
 		t.Share.Must(n)
 		return nil
 	default:
-		return t.blame(tooLarge, nil)
+		return t.Blame(tooLarge, nil)
 	}
 }
 
-// awaitReserve waits until a table has room for keys. The next call of Reserve returns true.
-func awaitReserve(t *Task, table *hashtable.Table, keys *batch.Vector) error {
-	if err := t.await(table.Missing(keys)); err != nil {
-		return err
-	}
-	table.Grow(keys)
-	return nil
+// Combiner is an operator that can release its memory whenever another operator needs it, by writing to the shuffle early.
+type Combiner interface {
+	// Held returns the memory that Empty may release.
+	Held() int64
+	// Empty writes what the combiner holds. If others is true, another operator needs the memory.
+	Empty(others bool) error
 }
 
-// emptyLargest empties the largest table of the task's combiners. The argument by is the combiner that needs the memory, or nil if
+// AddCombiner registers a combiner until the run ends.
+func (t *Task) AddCombiner(c Combiner) { t.combiners = append(t.combiners, c) }
+
+// EmptyLargest empties the largest table of the task's combiners. The argument by is the combiner that needs the memory, or nil if
 // another operator does. It returns false if no combiner holds any memory.
-func (t *Task) emptyLargest(by *combiner) bool {
-	var largest *combiner
+func (t *Task) EmptyLargest(by Combiner) bool {
+	var largest Combiner
 	most := int64(0)
 	for _, c := range t.combiners {
-		if n := c.held(); n > most {
+		if n := c.Held(); n > most {
 			largest, most = c, n
 		}
 	}
@@ -82,7 +82,7 @@ func (t *Task) emptyLargest(by *combiner) bool {
 		return false
 	}
 	op, row := t.op, t.row
-	t.check(largest.empty(largest != by))
+	t.AbortOn(largest.Empty(largest != by))
 	t.op, t.row = op, row
 	return true
 }
@@ -111,7 +111,7 @@ func (b Buffers) Hold(n int64) error {
 	if all, sure := b.held.Load()+n, b.task.Share.Sure(); all > sure {
 		return &budget.TooLargeError{Bytes: all, Share: sure}
 	}
-	err := b.task.await(n)
+	err := b.task.Await(n)
 	if err == nil {
 		b.held.Add(n)
 	}
@@ -132,10 +132,6 @@ func (b Buffers) Drop(n int64) {
 	b.held.Add(-n)
 	b.task.Share.Give(n)
 }
-
-// Alive reports progress during long work that yields no records. A task without progress counts as stuck. It may be called from
-// any goroutine.
-func (t *Task) Alive() { t.Progress.Steps.Add(1) }
 
 // Counted returns the allocator of a task, which takes what it allocates from the task's share. It never refuses, as its callers
 // cannot do without the bytes. Instead the share is overdrawn, and refuses the next request of an operator.
@@ -165,4 +161,22 @@ func (a *counted) Reallocate(bytes int, b []byte) []byte {
 func (a *counted) Free(b []byte) {
 	a.Allocator.Free(b)
 	a.share.Give(int64(len(b)))
+}
+
+// WithSeat calls f with a share of the memory like that of an ordinary task, in place of the task's own.
+func (t *Task) WithSeat(f func() error) error {
+	own := t.Share
+	t.Progress.Waits.Store(true)
+	seat, err := own.Pool().Join(t.Coroutine)
+	t.Progress.Waits.Store(false)
+	if err != nil {
+		return err
+	}
+	t.Share = seat
+	defer func() {
+		t.Share = own
+		t.metrics.PeakBytes = seat.Peak()
+		seat.Close()
+	}()
+	return f()
 }

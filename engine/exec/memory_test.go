@@ -1,4 +1,4 @@
-package exec
+package exec_test
 
 import (
 	"context"
@@ -8,6 +8,8 @@ import (
 
 	"fletch/engine/budget"
 	"fletch/engine/coro"
+	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 )
 
 // TestHold takes memory for buffers in small steps. They get the share's guaranteed minimum, even if operators of the task hold
@@ -26,7 +28,7 @@ func TestHold(t *testing.T) {
 		if err != nil {
 			return err
 		}
-		task := &Task{Context: ctx, Coroutine: c, Share: share, Progress: &Progress{}}
+		task := &exec.Task{Context: ctx, Coroutine: c, Share: share, Progress: &exec.Progress{}}
 		share.Must(limit - 2*step)
 		held := int64(0)
 		for err == nil && held < 10*limit {
@@ -56,7 +58,7 @@ func TestHold(t *testing.T) {
 // TestHoldBesideSink has a sink that has taken all that was free. The source must still get more buffers.
 func TestHoldBesideSink(t *testing.T) {
 	const limit = 16 << 20
-	OnCoroutineWithin(t, limit, func(task *Task) error {
+	optest.OnCoroutineWithin(t, limit, func(task *exec.Task) error {
 		source, sink := task.Buffers(false), task.Buffers(true)
 		if !sink.TryHold(limit) {
 			t.Fatal("the share is not free")

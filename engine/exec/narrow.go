@@ -9,7 +9,7 @@ import (
 )
 
 // Mapper stores a function's results for the first records of a vector at out, and returns their number. It stops when the strings of the
-// results, which are at the offsets texts, have vectorBytes.
+// results, which are at the offsets texts, have VectorBytes.
 type Mapper func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int)
 
 // Mapping returns the Mapper of f. If it were inlined, it would be compiled for each call, and nothing would be inlined in its result.
@@ -19,10 +19,10 @@ func Mapping[T, U any](f func(T) U) Mapper {
 	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
 		recs, results := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*U)(out), len(in.Rows))
 		for i, row := range in.Rows {
-			t.advance()
+			t.Advance()
 			t.row = int(row)
 			results[i] = f(recs[i])
-			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= vectorBytes {
+			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= VectorBytes {
 				return i + 1, bytes
 			}
 		}
@@ -37,10 +37,10 @@ func Keying[K, T any](key func(T) K) Mapper {
 	return func(t *Task, in Vector, out unsafe.Pointer, texts []uintptr) (n, bytes int) {
 		recs, results := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*batch.KV[K, T])(out), len(in.Rows))
 		for i, row := range in.Rows {
-			t.advance()
+			t.Advance()
 			t.row = int(row)
 			results[i].Key, results[i].Value = key(recs[i]), recs[i]
-			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= vectorBytes {
+			if bytes += textBytes(unsafe.Pointer(&results[i]), texts); bytes >= VectorBytes {
 				return i + 1, bytes
 			}
 		}
@@ -50,15 +50,14 @@ func Keying[K, T any](key func(T) K) Mapper {
 
 // Map returns the stream that feeds a function's result for each record to another stream.
 func Map(t *Task, node int, from, typ *Type, f Mapper, to Stream) Stream {
-	f = checkRepeatable(t, node, typ, f)
-	out := newOutput(t, node, typ, to)
+	out := NewOutput(t, node, typ, to)
 	return Stream{Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); {
 			some := v.cut(from, at, min(at+out.most, len(v.Rows)))
 			out.n, out.bytes = f(t, some, out.recs.First, typ.texts)
 			at += copy(out.rows[:out.n], some.Rows)
-			if !out.flush() {
+			if !out.Flush() {
 				return false
 			}
 		}
@@ -76,7 +75,7 @@ func Selecting[T any](keep func(T) bool) Selector {
 	return func(t *Task, in Vector, out unsafe.Pointer, rows []int32) (n int) {
 		recs, kept := unsafe.Slice((*T)(in.First), len(in.Rows)), unsafe.Slice((*T)(out), len(in.Rows))
 		for i, row := range in.Rows {
-			t.advance()
+			t.Advance()
 			t.row = int(row)
 			if keep(recs[i]) {
 				kept[n], rows[n] = recs[i], row
@@ -89,14 +88,13 @@ func Selecting[T any](keep func(T) bool) Selector {
 
 // Filter returns the stream that feeds the records that keep selects to another stream.
 func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
-	keep = checkRepeatableSelector(t, node, keep)
-	out := newOutput(t, node, typ, to)
+	out := NewOutput(t, node, typ, to)
 	out.extents = nil
 	return Stream{Wants: to.Wants, Consume: func(v Vector) bool {
 		t.op = node
 		for at := 0; at < len(v.Rows); at += out.most {
 			out.n = keep(t, v.cut(typ, at, min(at+out.most, len(v.Rows))), out.recs.First, out.rows[:])
-			if !out.flush() {
+			if !out.Flush() {
 				return false
 			}
 		}
@@ -106,7 +104,7 @@ func Filter(t *Task, node int, typ *Type, keep Selector, to Stream) Stream {
 
 // Limit returns the stream that feeds its first n records to another stream, and then wants no more.
 func Limit(t *Task, n int64, to Stream) Stream {
-	restoreOnFailure(t, &n)
+	RestoreOnFailure(t, &n)
 	t.singly = t.MaxFailed > 0 // a search would not find a record that fails after the last one that is wanted
 	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
 		v.Rows = v.Rows[:min(int64(len(v.Rows)), n)]
@@ -119,27 +117,27 @@ func Limit(t *Task, n int64, to Stream) Stream {
 // returns to another stream. It releases both batches. So f may return the batch that it was given, after it has retained it. It may also
 // return nil for no rows.
 func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.Record, error), to Stream) Stream {
-	d, rows, more := typ.codec.NewDecoder(), typ.newBuffer(vectorRows), true
+	d, rows, more := typ.codec.NewDecoder(), typ.newBuffer(VectorRows), true
 	var level int64
-	e := newInnerEncoder(t, node, from, batchBytes, func(rec arrow.Record) error {
+	e := NewInnerEncoder(t, node, from, BatchBytes, func(rec arrow.Record) error {
 		if !more {
 			return nil
 		}
 		got, err := f(rec)
 		if err != nil {
-			return t.blameFunction(err, nil)
+			return t.BlameFunction(err, nil)
 		}
 		if got == nil {
 			return nil
 		}
 		defer got.Release()
 		if err := d.Reset(got); err != nil {
-			return t.blame(err, nil)
+			return t.Blame(err, nil)
 		}
 		due := t.countMade(&level, int(batch.SizeOf(got)))
-		for at := 0; at < d.Len() && more; at += vectorRows {
-			n := min(vectorRows, d.Len()-at)
-			t.advance()
+		for at := 0; at < d.Len() && more; at += VectorRows {
+			n := min(VectorRows, d.Len()-at)
+			t.Advance()
 			t.op = node
 			d.Read(rows.First, at, n)
 			more = to.Consume(Vector{rows.First, noRows[:n]})
@@ -150,11 +148,11 @@ func MapBatches(t *Task, node int, from, typ *Type, f func(arrow.Record) (arrow.
 		}
 		return nil
 	})
-	return Stream{Consume: t.each(from, func(one Vector) bool {
-		e.add(one.First)
+	return Stream{Consume: t.Each(from, func(one Vector) bool {
+		e.Add(one.First)
 		if t.Search != nil { // a failure has to belong to the current record
-			t.check(e.finish())
+			t.AbortOn(e.Finish())
 		}
 		return more
-	}), Finish: e.finish}
+	}), Finish: e.Finish}
 }

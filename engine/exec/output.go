@@ -2,9 +2,9 @@ package exec
 
 import "unsafe"
 
-// output collects the records that an operator makes, and passes them on as vectors. Its owner calls flush before it returns to the operator
+// Output collects the records that an operator makes, and passes them on as vectors. Its owner calls Flush before it returns to the operator
 // upstream, because the rows refer to the current batch.
-type output struct {
+type Output struct {
 	task *Task
 	node int
 	typ  *Type
@@ -13,7 +13,7 @@ type output struct {
 	more bool // to wants more
 
 	recs  vectorBuffer
-	rows  [vectorRows]int32
+	rows  [VectorRows]int32
 	n     int
 	bytes int // of the strings in recs
 
@@ -22,37 +22,47 @@ type output struct {
 	level   int64 // see Task.countMade
 }
 
-func newOutput(t *Task, node int, typ *Type, to Stream) *output {
+// NewOutput returns the output of a node, which feeds a stream.
+func NewOutput(t *Task, node int, typ *Type, to Stream) *Output {
 	most := t.vectorLimit(typ)
-	return &output{task: t, node: node, typ: typ, to: to.Consume, most: most, more: true, recs: typ.newBuffer(most), rows: noRows, extents: typ.extents}
+	return &Output{task: t, node: node, typ: typ, to: to.Consume, most: most, more: true, recs: typ.newBuffer(most), rows: noRows, extents: typ.extents}
 }
 
-// next returns the place of the next record, which has an earlier record or is zero.
-func (o *output) next() unsafe.Pointer { return o.recs.At(o.n) }
+// More reports whether the consumer wants more records.
+func (o *Output) More() bool { return o.more }
 
-// added counts the record at next, which came from a row. It returns false if no more are wanted.
-func (o *output) added(row int32) bool {
+// Len returns how many records have not been passed on yet.
+func (o *Output) Len() int { return o.n }
+
+// Room returns how many more records fit into the vector.
+func (o *Output) Room() int { return o.most - o.n }
+
+// Next returns the place of the next record, which has an earlier record or is zero.
+func (o *Output) Next() unsafe.Pointer { return o.recs.At(o.n) }
+
+// Added counts the record at Next, which came from a row. It returns false if no more are wanted.
+func (o *Output) Added(row int32) bool {
 	o.rows[o.n] = row
-	o.bytes += textBytes(o.next(), o.typ.texts)
+	o.bytes += textBytes(o.Next(), o.typ.texts)
 	o.n++
-	return o.n < o.most && o.bytes < vectorBytes || o.flush()
+	return o.n < o.most && o.bytes < VectorBytes || o.Flush()
 }
 
-// add adds a copy of a record.
-func (o *output) add(rec unsafe.Pointer, row int32) bool {
-	o.typ.Copy(o.next(), rec)
-	return o.added(row)
+// Add adds a copy of a record.
+func (o *Output) Add(rec unsafe.Pointer, row int32) bool {
+	o.typ.Copy(o.Next(), rec)
+	return o.Added(row)
 }
 
-// flush passes on the records. It returns false if no more are wanted.
-func (o *output) flush() bool {
+// Flush passes on the records. It returns false if no more are wanted.
+func (o *Output) Flush() bool {
 	t, n, bytes := o.task, o.n, o.bytes
 	o.n, o.bytes = 0, 0
 	if n == 0 || !o.more {
 		o.recs.used(n)
 		return o.more
 	}
-	t.maybeYield() // a function may emit records endlessly
+	t.MaybeYield() // a function may emit records endlessly
 	row, due := t.row, t.countMade(&o.level, bytes+extentBytes(o.recs.First, o.extents))
 	if o.more = o.to(Vector{o.recs.First, o.rows[:n]}); due {
 		t.dropViews()

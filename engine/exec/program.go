@@ -40,6 +40,8 @@ type Operator struct {
 	Link func(t *Task, out Stream) Stream
 	// Write returns the consumer of a sink's input, or of the writing side of an exchange with the given number of partitions.
 	Write func(t *Task, port Port, partitions int) Stream
+	// Check returns the stream that passes the records of a node to out, the stream of the node reader, in a checked run.
+	Check func(t *Task, node, reader int, out Stream) Stream
 }
 
 // Program is a job's graph in executable form: Program[i] is node i.
@@ -110,7 +112,7 @@ func (p Program) Guard(t *Task, node int, f func() error) (err error) {
 			err, t.failure = e, e
 		}
 	}()
-	err = t.withOperator(f())
+	err = t.WithOperator(f())
 	ended = true
 	return err
 }

@@ -56,7 +56,7 @@ func TestTeeSkipsStoppedConsumers(t *testing.T) {
 	if got := rowsOf[int64](t, b.ports[all]); !slices.Equal(got, want) || calls != n {
 		t.Errorf("%d rows of %d calls, want 0 to %d in order", len(got), calls, n-1)
 	}
-	if stopped < 2 || stopped > 2*exec.MaxVector {
+	if stopped < 2 || stopped > 2*exec.VectorRows {
 		t.Errorf("the consumers that stop were fed %d records, want one vector each, of any length", stopped)
 	}
 	if got := rowsOf[int64](t, b.ports[both]); len(got) != 2*n {

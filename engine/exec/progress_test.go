@@ -29,7 +29,7 @@ func TestSteps(t *testing.T) {
 	write(engine.Process(engine.GroupByKey(keyed, func(_ int64, ns iter.Seq[int64]) iter.Seq[int64] { return ns }), wait))
 	counts := engine.Count(records)
 	write(engine.Process(engine.Map(counts, func(kv engine.KV[int64, int64]) int64 { return kv.Key }), wait))
-	many := make([]int64, 4*exec.MaxVector)
+	many := make([]int64, 4*exec.VectorRows)
 	emitted := engine.FlatMap(counts, func(engine.KV[int64, int64]) iter.Seq[int64] { return slices.Values(many) })
 	write(engine.Process(emitted, wait))
 	b := newJobRunner(t, job)

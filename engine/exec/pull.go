@@ -15,10 +15,10 @@ import (
 // Pull decodes the batches of src and feeds their rows to a stream, until the end of src or until the stream wants no more.
 func Pull(t *Task, src Source, typ *Type, to Stream) error {
 	var current Vector
-	var rows [vectorRows]int32
+	var rows [VectorRows]int32
 	t.restrict(typ, to)
-	t.record = func() any { return typ.shown(typ.values(current.First).At(t.row - int(rows[0]))) }
-	return vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
+	t.record = func() any { return typ.shown(typ.Values(current.First).At(t.row - int(rows[0]))) }
+	return Vectors(t, src, typ, func(first unsafe.Pointer, from, n int) bool {
 		for i := range rows {
 			rows[i] = int32(from + i)
 		}
@@ -35,8 +35,8 @@ func (t *Task) restrict(typ *Type, to Stream) {
 		return
 	}
 	for _, w := range to.Wants() {
-		if column, ok := typ.codec.IntegerColumn(w.offset); ok {
-			src.Restrict(column, w.keys)
+		if column, ok := typ.codec.IntegerColumn(w.Offset); ok {
+			src.Restrict(column, w.Keys)
 		}
 	}
 }
@@ -44,71 +44,71 @@ func (t *Task) restrict(typ *Type, to Stream) {
 // PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
 func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {
 	for {
-		rec, err := t.next(src)
-		if err == io.EOF { //nolint:errorlint // see vectors
+		rec, err := t.NextBatch(src)
+		if err == io.EOF { //nolint:errorlint // see Vectors
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		t.countRows(int(rec.NumRows()))
+		t.CountRows(int(rec.NumRows()))
 		err = out(rec)
 		rec.Release()
 		if err != nil {
 			return err
 		}
-		t.maybeYield()
+		t.MaybeYield()
 	}
 }
 
-// vectors decodes the batches of src and calls f with a vector of rows at a time, until the end of src or until f returns false.
+// Vectors decodes the batches of src and calls f with a vector of rows at a time, until the end of src or until f returns false.
 // The argument from is the number of the first row in its batch. The rows are overwritten after the call.
-func vectors(t *Task, src Source, typ *Type, f func(first unsafe.Pointer, from, n int) bool) error {
-	d, rows := typ.codec.NewDecoder(), typ.Make(vectorRows).First
+func Vectors(t *Task, src Source, typ *Type, f func(first unsafe.Pointer, from, n int) bool) error {
+	d, rows := typ.codec.NewDecoder(), typ.Make(VectorRows).First
 	for {
-		rec, err := t.next(src)
+		rec, err := t.NextBatch(src)
 		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
 			return nil
 		}
 		if err != nil {
 			return err
 		}
-		if more, err := recordVectors(t, typ, d, rec, rows, f); err != nil || !more {
+		if more, err := BatchVectors(t, typ, d, rec, rows, f); err != nil || !more {
 			return err
 		}
 	}
 }
 
-// next returns the next batch of src.
-func (t *Task) next(src Source) (arrow.Record, error) {
+// NextBatch returns the next batch of src.
+func (t *Task) NextBatch(src Source) (arrow.Record, error) {
 	t.dropViews()
 	t.op, t.row, t.dropped = t.root, -1, t.views.made
 	rec, err := src.Next()
-	if err == io.EOF { //nolint:errorlint // see vectors
+	if err == io.EOF { //nolint:errorlint // see Vectors
 		return nil, err
 	}
-	return rec, t.withOperator(err)
+	return rec, t.WithOperator(err)
 }
 
-// recordVectors is vectors for one batch, which it releases. It returns false if f wants no more.
-func recordVectors(
+// BatchVectors is Vectors for one batch, which it releases. It returns false if f wants no more.
+func BatchVectors(
 	t *Task, typ *Type, d *batch.RowDecoder, rec arrow.Record, rows unsafe.Pointer, f func(first unsafe.Pointer, from, n int) bool,
 ) (more bool, err error) {
 	defer rec.Release()
 	if err := d.Reset(rec); err != nil {
-		return false, t.blame(err, nil)
+		return false, t.Blame(err, nil)
 	}
 	t.countDecoded(rec)
-	for from := 0; from < d.Len(); from += vectorRows {
-		t.advance()
-		n := min(vectorRows, d.Len()-from)
+	for from := 0; from < d.Len(); from += VectorRows {
+		t.Advance()
+		n := min(VectorRows, d.Len()-from)
 		if !typ.codec.Converts() {
 			d.Read(rows, from, n)
 		} else if t.tryDecode(func() { d.Read(rows, from, n) }) != nil {
 			for row := from; row < from+n; row++ {
 				if wrong := t.tryDecode(func() { d.Read(rows, row, 1) }); wrong != nil {
 					err = t.rejectRow(rec, row, wrong)
-				} else if t.countRows(1); !f(rows, row, 1) {
+				} else if t.CountRows(1); !f(rows, row, 1) {
 					return false, nil
 				}
 				if err != nil {
@@ -117,12 +117,12 @@ func recordVectors(
 			}
 			continue
 		}
-		t.countRows(n)
+		t.CountRows(n)
 		if !f(rows, from, n) {
 			return false, nil
 		}
 	}
-	typ.clearShort(rows, d.Len())
+	typ.ClearShort(rows, d.Len())
 	return true, nil
 }
 
@@ -144,7 +144,7 @@ func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
 	t.row, t.record = row, nil
 	placed, ok := t.source.(Placed)
 	if !ok {
-		return t.blame(wrong, nil)
+		return t.Blame(wrong, nil)
 	}
 	one := rec.NewSlice(int64(row), int64(row)+1)
 	defer one.Release()
@@ -158,17 +158,28 @@ func (t *Task) rejectRow(rec arrow.Record, row int, wrong error) error {
 	if quarantined, err := t.Quarantine(file, offset, bytes.TrimSpace(text.Bytes()), wrong); quarantined || err != nil {
 		return err
 	}
-	return t.blame(fmt.Errorf("%w (--max-failed-records quarantines such records)", wrong), nil)
+	return t.Blame(fmt.Errorf("%w (--max-failed-records quarantines such records)", wrong), nil)
 }
 
-// countRows counts n rows that the stage has read.
-func (t *Task) countRows(n int) {
+// CountRows counts n rows that the stage has read.
+func (t *Task) CountRows(n int) {
 	t.metrics.RowsIn += int64(n)
 	t.Progress.Rows.Add(int64(n))
 }
 
-func releaseAll(records []arrow.Record) {
+// ReleaseAll releases batches.
+func ReleaseAll(records []arrow.Record) {
 	for _, rec := range records {
 		rec.Release()
+	}
+}
+
+// UncountRows returns a function that subtracts the rows that were counted since. These are rows of a side input, which do not
+// count, and rows that were counted before they were spilled.
+func (t *Task) UncountRows() (restore func()) {
+	rows := t.metrics.RowsIn
+	return func() {
+		t.Progress.Rows.Add(rows - t.metrics.RowsIn)
+		t.metrics.RowsIn = rows
 	}
 }

@@ -32,9 +32,9 @@ const tries = 2
 // failures of out.
 func filterQuarantined(t *Task, typ *Type, out Stream) Stream {
 	keyer, err := batch.RowKeyerOf(typ.Type)
-	t.check(err) // cannot fail: jobs with types that have no columns do not run
+	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
 	s := &quarantineFilter{task: t, typ: typ, keyer: keyer, out: out.Consume}
-	return Stream{Consume: t.each(typ, func(one Vector) bool {
+	return Stream{Consume: t.Each(typ, func(one Vector) bool {
 		if s.current = one; t.Search != nil {
 			return s.search()
 		}
@@ -56,22 +56,22 @@ type quarantineFilter struct {
 // skips reports whether the current record is quarantined.
 func (s *quarantineFilter) skips() bool {
 	s.number++
-	return len(s.task.Quarantined) > 0 && s.task.skips(s.id())
+	return len(s.task.Quarantined) > 0 && s.task.Skips(s.id())
 }
 
 func (s *quarantineFilter) id() plan.RecordID {
 	s.scratch = s.keyer.Append(s.scratch[:0], s.current.First)
-	return idOf(s.scratch)
+	return IDOf(s.scratch)
 }
 
-// idOf returns the identity of a record from its bytes.
-func idOf(b []byte) plan.RecordID {
+// IDOf returns the identity of a record from its bytes.
+func IDOf(b []byte) plan.RecordID {
 	sum := sha256.Sum256(b)
 	return plan.RecordID(sum[:len(plan.RecordID{})])
 }
 
-// skips reports whether a record is quarantined, and decrements its count.
-func (t *Task) skips(id plan.RecordID) bool {
+// Skips reports whether a record is quarantined, and decrements its count.
+func (t *Task) Skips(id plan.RecordID) bool {
 	if t.Quarantined[id] == 0 {
 		return false
 	}
@@ -88,7 +88,7 @@ func (s *quarantineFilter) search() bool {
 	if s.skips() {
 		return true
 	}
-	for _, m := range s.task.checkpoints {
+	for _, m := range s.task.savepoints {
 		m.save()
 	}
 	for try := 1; ; try++ {
@@ -123,7 +123,7 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 			panic(abort{err})
 		}
 		t.aborted, t.op = nil, op
-		for _, m := range t.checkpoints {
+		for _, m := range t.savepoints {
 			m.restore()
 		}
 	}()
@@ -132,15 +132,15 @@ func (s *quarantineFilter) try() (more bool, failure *OperatorError) {
 	return more, nil
 }
 
-// checkpoint saves and restores what a consumer keeps between records, if that decides which records functions see.
-type checkpoint struct{ save, restore func() }
+// savepoint saves and restores what a consumer keeps between records, if that decides which records functions see.
+type savepoint struct{ save, restore func() }
 
-// restoreOnFailure makes a search restore state after a record on which functions fail. The next try and the next record must not see
+// RestoreOnFailure makes a search restore state after a record on which functions fail. The next try and the next record must not see
 // changes by such a record, as the final run skips it.
-func restoreOnFailure[S any](t *Task, state *S) {
+func RestoreOnFailure[S any](t *Task, state *S) {
 	if t.Search != nil {
 		var before S
-		t.checkpoints = append(t.checkpoints, checkpoint{func() { before = *state }, func() { *state = before }})
+		t.savepoints = append(t.savepoints, savepoint{func() { before = *state }, func() { *state = before }})
 	}
 }
 
@@ -155,7 +155,7 @@ func OfRecord(err error) *OperatorError {
 // found adds the current record to the failing ones.
 func (s *quarantineFilter) found(failure *OperatorError) {
 	t := s.task
-	f := newFailedRecord(s.id(), failure, s.typ.shown(s.current.First))
+	f := NewFailedRecord(s.id(), failure, s.typ.shown(s.current.First))
 	if failure.Position == "" { // the operator had collected the record, or the source did not have it
 		failure.Position = cmp.Or(t.position(), fmt.Sprintf("%d of partition %d", s.number-1, t.Ordinal))
 	}

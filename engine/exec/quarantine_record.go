@@ -7,7 +7,6 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
-	"fletch/internal/mask"
 )
 
 // FailedRecord is a record on which a function of the job fails, or which its source cannot read.
@@ -23,8 +22,8 @@ type FailedRecord struct {
 // shownFailed is how many records the error of TooManyFailed shows.
 const shownFailed = 3
 
-// newFailedRecord returns the failed record, and adds it to its failure.
-func newFailedRecord(id plan.RecordID, failure *OperatorError, rec any) FailedRecord {
+// NewFailedRecord returns the failed record, and adds it to its failure.
+func NewFailedRecord(id plan.RecordID, failure *OperatorError, rec any) FailedRecord {
 	text := textOf(rec)
 	failure.Record = beginning(text)
 	f := FailedRecord{ID: id, Failure: failure, text: text}
@@ -50,7 +49,7 @@ func (f *FailedRecord) Line() []byte {
 		Position string          `json:"position,omitempty"`
 		Record   json.RawMessage `json:"record"`
 		Size     int             `json:"record_bytes,omitempty"`
-	}{Operator: f.Failure.Op, Error: cut(mask.Own().Text(fmt.Sprint(f.Failure.Err)), maxErrorText), File: f.File, Record: f.text, Size: f.size}
+	}{Operator: f.Failure.Op, Error: ErrorText(f.Failure.Err), File: f.File, Record: f.text, Size: f.size}
 	if f.File != "" {
 		line.Offset = &f.Offset
 	} else {
@@ -74,17 +73,22 @@ func (t *Task) Quarantine(file string, offset int64, record []byte, why error) (
 	if t.MaxFailed == 0 {
 		return false, nil
 	}
-	id := idOf(fmt.Appendf(nil, "%s\x00%d\x00%s", file, offset, record))
-	if t.skips(id) {
+	id := IDOf(fmt.Appendf(nil, "%s\x00%d\x00%s", file, offset, record))
+	if t.Skips(id) {
 		return true, nil
 	}
-	f := newFailedRecord(id, &OperatorError{Op: t.program[t.root].String(), Position: fmt.Sprintf("%s byte %d", file, offset), Err: why}, string(record))
+	f := NewFailedRecord(id, &OperatorError{Op: t.program[t.root].String(), Position: fmt.Sprintf("%s byte %d", file, offset), Err: why}, string(record))
 	f.File, f.Offset = file, offset
-	t.unreadable = append(t.unreadable, f)
-	if len(t.unreadable) > t.MaxFailed {
-		return false, TooManyFailed(t.unreadable, t.MaxFailed)
+	err = t.AddFailed(f)
+	return err == nil, err
+}
+
+// AddFailed quarantines a record that has had no effect downstream. It returns an error if the task then has more than its job allows.
+func (t *Task) AddFailed(f FailedRecord) error {
+	if t.unreadable = append(t.unreadable, f); len(t.unreadable) > t.MaxFailed {
+		return TooManyFailed(t.unreadable, t.MaxFailed)
 	}
-	return true, nil
+	return nil
 }
 
 // Unreadable returns the records that sources could not read, except those that were already in Quarantined.

@@ -4,7 +4,11 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
+	"reflect"
 	"strings"
+	"unsafe"
+
+	"fletch/internal/mask"
 )
 
 // The limits of what is kept of a record and of an error, in bytes.
@@ -42,10 +46,33 @@ func textOf(rec any) (text []byte) {
 // beginning returns as much of a record's text as an error message shows.
 func beginning(text []byte) string { return cut(string(text), maxBeginning) }
 
+// Excerpt returns as much of a record as an error message shows.
+func Excerpt(rec any) string { return beginning(textOf(rec)) }
+
+// ErrorText returns as much of an error's text as is stored, without secrets.
+func ErrorText(err error) string { return cut(mask.Own().Text(fmt.Sprint(err)), maxErrorText) }
+
 // cut shortens a text to the given number of bytes, and marks that with dots.
 func cut(s string, most int) string {
 	if len(s) <= most {
 		return s
 	}
 	return strings.ToValidUTF8(s[:most], "") + "..."
+}
+
+// NumberedType returns the type of records that are values with their numbers in the input.
+func NumberedType(value reflect.Type) reflect.Type {
+	return reflect.StructOf([]reflect.StructField{{Name: "Number", Type: reflect.TypeFor[inputNumber]()}, {Name: "Value", Type: value}})
+}
+
+// inputNumber marks a NumberedType, as no job can name it.
+type inputNumber int64
+
+// shown returns a record as errors and the quarantine show it to users, who know nothing of its number.
+func (t *Type) shown(rec unsafe.Pointer) any {
+	v := reflect.NewAt(t.Type, rec).Elem()
+	if v.Kind() == reflect.Struct && v.NumField() == 2 && v.Field(0).Type() == reflect.TypeFor[inputNumber]() {
+		v = v.Field(1)
+	}
+	return v.Interface()
 }

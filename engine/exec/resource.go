@@ -19,9 +19,11 @@ const (
 	maxOpening = time.Hour
 )
 
+// ErrOpening means that a caller of Resource.Get has given up waiting.
+var ErrOpening = errors.New("it is still being opened")
+
 var (
 	errNotRunning = errors.New("its job is not running: call Get only in the functions that the job runs")
-	errOpening    = errors.New("it is still being opened")
 	errGoexited   = errors.New("the function called runtime.Goexit (as t.Fatal does); return an error instead")
 )
 
@@ -64,8 +66,8 @@ type resourceError struct{ error }
 
 func (e resourceError) Unwrap() error { return e.error }
 
-// isOfResource reports whether an error of the job's code wraps a resourceError.
-func isOfResource(err error) (is bool) {
+// IsOfResource reports whether an error of the job's code wraps a resourceError.
+func IsOfResource(err error) (is bool) {
 	guarded(func() error { // the error's own methods may panic
 		_, is = errors.AsType[resourceError](err)
 		return nil
@@ -87,7 +89,7 @@ func (r *Resource) Get(ctx context.Context) (any, error) {
 	}
 	select {
 	case <-ctx.Done():
-		return nil, resourceError{fmt.Errorf("wait for %s: %w: %w", r.Name, errOpening, context.Cause(ctx))}
+		return nil, resourceError{fmt.Errorf("wait for %s: %w: %w", r.Name, ErrOpening, context.Cause(ctx))}
 	case <-o.done:
 	}
 	if o.err != nil {

@@ -11,7 +11,7 @@ import (
 func Sample(t *Task, typ *Type, fraction float64, seed uint64, to Stream) Stream {
 	s := &skips{source: *rand.NewPCG(seed, uint64(t.Ordinal)), log: math.Log1p(-fraction)}
 	s.skip()
-	restoreOnFailure(t, s)
+	RestoreOnFailure(t, s)
 	return Stream{Consume: func(v Vector) bool {
 		at := 0
 		for s.left < int64(len(v.Rows)-at) {

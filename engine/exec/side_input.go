@@ -15,15 +15,13 @@ import (
 // not change them. An attempt reads a side input once, however many partitions it works through, and keeps the records in its
 // share until it ends. ReadSideInput unwinds the run if the side input cannot be read or does not fit into the share.
 func ReadSideInput(t *Task, exchange int, typ *Type) Records {
-	if known, ok := t.sideCache[exchange]; ok {
-		return known.(Records)
-	}
-	row := t.enterMany(t.op) // the current record is not to blame for the side input
-	all, err := readAllRecords(t, exchange, typ)
-	t.check(t.withOperator(err))
-	t.row = row
-	t.cacheSide(exchange, all)
-	return all
+	return CachedSide(t, exchange, func() Records {
+		row := t.EnterMany(t.op) // the current record is not to blame for the side input
+		all, err := readAllRecords(t, exchange, typ)
+		t.AbortOn(t.WithOperator(err))
+		t.row = row
+		return all
+	})
 }
 
 // Records are any number of adjacent records.
@@ -36,19 +34,24 @@ type Records struct {
 func ReadSingle(t *Task, exchange int, typ *Type) Records {
 	all := ReadSideInput(t, exchange, typ)
 	if all.Len != 1 {
-		t.enterMany(t.op)
-		t.check(t.blame(fmt.Errorf("the second dataset has %d records, but must have exactly one: "+
+		t.EnterMany(t.op)
+		t.AbortOn(t.Blame(fmt.Errorf("the second dataset has %d records, but must have exactly one: "+
 			"make it with Summarize without keys, or use Broadcast for any number of records", all.Len), nil))
 	}
 	return all
 }
 
-// cacheSide caches what an operator has built from a side input for the next runs of the attempt.
-func (t *Task) cacheSide(node int, made any) {
+// CachedSide returns what a node builds from a side input. An attempt calls build once, and keeps the result for its next runs.
+func CachedSide[T any](t *Task, node int, build func() T) T {
+	if known, ok := t.sideCache[node]; ok {
+		return known.(T)
+	}
+	made := build()
 	if t.sideCache == nil {
 		t.sideCache = map[int]any{}
 	}
 	t.sideCache[node] = made
+	return made
 }
 
 func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
@@ -62,11 +65,11 @@ func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 		}
 	}()
 	var records []arrow.Record
-	defer func() { releaseAll(records) }()
+	defer func() { ReleaseAll(records) }()
 	rows := 0
 	for {
 		rec, err := src.Next()
-		if err == io.EOF { //nolint:errorlint // see vectors
+		if err == io.EOF { //nolint:errorlint // see Vectors
 			break
 		}
 		if err != nil {
@@ -74,7 +77,7 @@ func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 		}
 		records = append(records, rec)
 		rows += int(rec.NumRows())
-		if err := t.takeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(typ.Size)); err != nil {
+		if err := t.TakeForSideInput(batch.SizeOf(rec) + rec.NumRows()*int64(typ.Size)); err != nil {
 			return all, err
 		}
 	}
@@ -93,21 +96,38 @@ func readAllRecords(t *Task, exchange int, typ *Type) (all Records, err error) {
 			bytes += listed(recs.At(all.Len + i))
 		}
 		all.Len += d.Len()
-		if err := t.takeForSideInput(bytes); err != nil {
+		if err := t.TakeForSideInput(bytes); err != nil {
 			return all, err
 		}
 	}
 	return all, nil
 }
 
-// takeForSideInput takes n bytes until the attempt ends, and waits for them.
-func (t *Task) takeForSideInput(n int64) error {
+// TakeForSideInput takes n bytes until the attempt ends, and waits for them.
+func (t *Task) TakeForSideInput(n int64) error {
 	t.sideBytes += n
 	if t.Share.Take(n) {
 		return nil
 	}
 	if most := t.Share.Most(); t.sideBytes > most {
-		return t.blame(fmt.Errorf("%w (the rest of the dataset is not counted, so it may need much more)", &budget.TooLargeError{Bytes: t.sideBytes, Share: most}), nil)
+		return t.Blame(fmt.Errorf("%w (the rest of the dataset is not counted, so it may need much more)", &budget.TooLargeError{Bytes: t.sideBytes, Share: most}), nil)
 	}
-	return t.await(n)
+	return t.Await(n)
+}
+
+// SideBytes returns how much TakeForSideInput has taken.
+func (t *Task) SideBytes() int64 { return t.sideBytes }
+
+// Aside begins work of a node on a side input, for which the current record is not to blame. The function that it returns ends it.
+func (t *Task) Aside(node int) (end func()) {
+	op, uncount := t.op, t.UncountRows()
+	row := t.row
+	t.dropViews() // now, because a fold may wait for memory, and other attempts may soon wait for this one's table
+	t.EnterMany(node)
+	return func() {
+		uncount()
+		if t.aborted == nil {
+			t.op, t.row = op, row
+		}
+	}
 }

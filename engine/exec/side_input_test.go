@@ -1,4 +1,4 @@
-package exec
+package exec_test
 
 import (
 	"errors"
@@ -12,34 +12,10 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/budget"
+	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 	"fletch/fault"
 )
-
-// sideSource yields records, then an error.
-type sideSource struct {
-	records []arrow.Record
-	end     error
-	closed  *int
-}
-
-func (s *sideSource) Next() (arrow.Record, error) {
-	if len(s.records) == 0 {
-		return nil, s.end
-	}
-	rec := s.records[0]
-	s.records = s.records[1:]
-	return rec, nil
-}
-
-func (s *sideSource) Position(int) string { return "nowhere" }
-
-func (s *sideSource) Close() error {
-	for _, rec := range s.records {
-		rec.Release()
-	}
-	*s.closed++
-	return nil
-}
 
 func TestReadSideInput(t *testing.T) {
 	codec, err := batch.CodecOf[string]()
@@ -62,8 +38,8 @@ func TestReadSideInput(t *testing.T) {
 			checked := memory.NewCheckedAllocator(memory.NewGoAllocator())
 			defer checked.AssertSize(t, 0)
 			opened, closed := 0, 0
-			task := &Task{Memory: checked, program: Program{{}}}
-			task.SideInput = func(exchange, _, _ int) (Source, error) {
+			task := &exec.Task{Memory: checked}
+			task.SideInput = func(exchange, _, _ int) (exec.Source, error) {
 				if opened++; exchange != 7 {
 					t.Errorf("exchange %d is opened", exchange)
 				}
@@ -76,12 +52,12 @@ func TestReadSideInput(t *testing.T) {
 					}
 					records = append(records, b.Record())
 				}
-				return &sideSource{records, test.end, &closed}, nil
+				return optest.EndingWith(records, test.end, &closed), nil
 			}
-			err := runOnCoroutine(t, task, test.shareBytes, func(task *Task) error {
+			err := optest.RunOnCoroutine(t, task, test.shareBytes, func(task *exec.Task) error {
 				defer func() { task.Share.Give(task.Share.Used()) }() // as the end of the attempt does
 				for range 2 {
-					if got := readSideInput(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
+					if got := optest.ReadSideInput(task, 7, codec); !slices.Equal(got, []string{"a", "b", strings.Repeat("c", 100)}) {
 						t.Errorf("got %q", got)
 					}
 				}
@@ -102,4 +78,22 @@ func TestReadSideInput(t *testing.T) {
 			}
 		})
 	}
+}
+
+// aggregate.TestListsAreCounted checks that lists in side inputs are counted with the size of their Go values.
+func TestListsAreCounted(t *testing.T) {
+	const n, elements, least = 6000, 20, 6000 * 20 * 16
+	in := optest.Lists(n, elements)
+	optest.OnCoroutine(t, func(task *exec.Task) error {
+		codec := optest.CodecOf[batch.KV[int64, []string]]()
+		task.SideInput = func(_, _, _ int) (exec.Source, error) {
+			return optest.NewSource(memory.NewGoAllocator(), codec, in, 1000), nil
+		}
+		all := optest.ReadSideInput(task, 0, codec)
+		defer task.Share.Give(task.SideBytes())
+		if used := task.Share.Used(); used < least || used > 2*least || len(all) != n {
+			t.Errorf("a side input of %d records and %d bytes is counted as %d", len(all), least, used)
+		}
+		return nil
+	})
 }

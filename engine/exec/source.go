@@ -63,7 +63,7 @@ func (in *input) Next() (arrow.Record, error) {
 		t.Progress.Bytes.Add(read - in.read)
 		t.metrics.BytesIn += read - in.read
 		if _, ok := in.Source.(Indirect); ok { // a function may have kept parts of the content
-			t.views.read += read - in.read
+			t.views.Read += read - in.read
 		}
 		in.read = read
 	}
@@ -71,4 +71,11 @@ func (in *input) Next() (arrow.Record, error) {
 		return nil, errors.New("the source returned neither a batch nor an error: io.EOF ends it")
 	}
 	return rec, err
+}
+
+// Indirect is a Source whose records only name files. The next operator reads the content from the source, so it is in no batch, and its
+// errors reach the job's functions before they reach the engine.
+type Indirect interface {
+	// Verify is called after a function has failed. An error means that the current file has changed or could not be read, and ends the run.
+	Verify() error
 }

@@ -1,11 +1,6 @@
 package exec
 
-import (
-	"fmt"
-	"io"
-
-	"github.com/apache/arrow/go/v15/arrow"
-)
+import "github.com/apache/arrow/go/v15/arrow"
 
 // Spill is where an attempt puts what does not fit into memory: sorted runs, and the buckets of joins. It is deleted when
 // the attempt ends, and belongs to the attempt's coroutine.
@@ -35,29 +30,4 @@ type Run interface {
 	ReadBytes() int64
 	// Drop deletes the run. It must not be read afterwards.
 	Drop()
-}
-
-// openRun opens a run for reading. The source fails if the run ends before its last row.
-func openRun(run Run) (Source, error) {
-	src, err := run.Open()
-	if err != nil {
-		return nil, err
-	}
-	return &runSource{src, run.Rows()}, nil
-}
-
-type runSource struct {
-	Source
-	left int64 // rows that have not been read
-}
-
-func (s *runSource) Next() (arrow.Record, error) {
-	rec, err := s.Source.Next()
-	switch {
-	case err == nil:
-		s.left -= rec.NumRows()
-	case err == io.EOF && s.left != 0: //nolint:errorlint // a wrapped io.EOF is damage, not the end of the run
-		err = fmt.Errorf("read a spilled run: it ends %d rows early", s.left)
-	}
-	return rec, err
 }

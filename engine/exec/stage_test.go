@@ -21,6 +21,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 	"fletch/engine/plan"
 	"fletch/internal/keyset"
 )
@@ -78,7 +79,7 @@ func (b *jobRunner) run(stage int, open func(*exec.Task) exec.Source) (err error
 	for node, p := range b.ports {
 		ports[node] = p
 	}
-	spill := &exec.MemorySpill{}
+	spill := &optest.MemorySpill{}
 	defer spill.Close()
 	c := s.Spawn(coro.Spec{Name: b.t.Name()}, func(c *coro.Coroutine) error {
 		task := &exec.Task{
@@ -145,7 +146,7 @@ type port struct {
 }
 
 func (p *port) Write(rec arrow.Record, parts []uint32) error {
-	rec, err := exec.Copied(rec) // the end of the task releases the memory of the batch
+	rec, err := optest.Copied(rec) // the end of the task releases the memory of the batch
 	p.records, p.parts = append(p.records, rec), append(p.parts, slices.Clone(parts))
 	return err
 }

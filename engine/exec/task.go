@@ -2,6 +2,7 @@ package exec
 
 import (
 	"context"
+	"encoding/binary"
 	"log/slog"
 	"sync/atomic"
 
@@ -56,15 +57,14 @@ type Task struct {
 	SideInput func(exchange, lo, hi int) (Source, error)
 	// Writers identifies the attempts that wrote a side input.
 	Writers func(exchange int) string
-	// Tables holds the lookup tables that all attempts at the stage share.
-	Tables *SharedTables
+	// Shared holds what all attempts at the stage share within the process, such as lookup tables and the permits of calls.
+	Shared *State
 	// Rounds and Converged say how the loop has ended whose outcome the stage reads.
 	Rounds    int
 	Converged bool
 	// Job is the ID of the job.
 	Job string
-	// Calls is what the attempts at a stage of calls share, and Limits makes the calls wait for their rate limits.
-	Calls  *SharedCalls
+	// Limits makes calls wait for their rate limits.
 	Limits *ratelimit.Client
 	// OpenSaved opens saved results. It blocks.
 	OpenSaved func(context.Context, SavedSpec) (SavedStore, error)
@@ -100,7 +100,7 @@ type Task struct {
 	frequent               []plan.Frequent
 	steps                  int64                   // finished so far
 	published              int64                   // those of them that Progress.Steps has
-	views                  views                   // bytes of which records may be views
+	views                  Views                   // bytes of which records may be views
 	dropped                int64                   // views.made at the last dropViews
 	dictionaries           map[int]arrow.ArrayData // the last of each column that views has
 	unreadable             []FailedRecord          // quarantined by sources
@@ -111,25 +111,25 @@ type Task struct {
 
 // run is the state of one run of a stage. Program.Run begins and ends it.
 type run struct {
-	stage       *plan.Stage             // nil in Guard
-	labels      map[int]context.Context // of the nodes, for profiles
-	profiled    int                     // the node whose label is set
-	root        int                     // the node that records come from
-	op          int                     // the node whose code is running
-	singly      bool                    // functions get no record before the results of the last one were taken
-	anyOrder    bool                    // no result depends on the order in which records leave the root
-	source      Source                  // that the current record came from
-	row         int                     // of the current record, in the last batch of source; negative if there is no current record
-	record      func() any              // returns the current record; nil if the root does not pass on what it reads
-	key         func() any              // returns the current key of a function of many records; nil if there is none
-	emitting    int                     // functions that are passing on a vector while they run: see emitted
-	aborted     error                   // the error that unwinds the run
-	atEnd       []func()                // release what the run holds, however it ends
-	combiners   []*combiner             // of the run, for Task.emptyLargest
-	feeds       []*Feed                 // of the run
-	holders     []holder                // see onDropViews
-	checkpoints []checkpoint            // of consumers, for Search
-	tracked     trackedRecords          // for Check
+	stage      *plan.Stage             // nil in Guard
+	labels     map[int]context.Context // of the nodes, for profiles
+	profiled   int                     // the node whose label is set
+	root       int                     // the node that records come from
+	op         int                     // the node whose code is running
+	singly     bool                    // functions get no record before the results of the last one were taken
+	anyOrder   bool                    // no result depends on the order in which records leave the root
+	source     Source                  // that the current record came from
+	row        int                     // of the current record, in the last batch of source; negative if there is no current record
+	record     func() any              // returns the current record; nil if the root does not pass on what it reads
+	key        func() any              // returns the current key of a function of many records; nil if there is none
+	emitting   int                     // functions that are passing on a vector while they run: see emitted
+	aborted    error                   // the error that unwinds the run
+	atEnd      []func()                // release what the run holds, however it ends
+	combiners  []Combiner              // of the run, for Task.EmptyLargest
+	feeds      []*Feed                 // of the run
+	holders    []holder                // see onDropViews
+	savepoints []savepoint             // of consumers, for Search
+	state      State                   // see RunState
 }
 
 // end releases what a run holds.
@@ -140,25 +140,20 @@ func (r *run) end() {
 	*r = run{}
 }
 
-// Enter records that the code of a node begins to run. Failures are reported with that operator.
-func (t *Task) Enter(node int) { t.op = node }
+// AtEnd registers a function that releases what the run holds. It is called however the run ends.
+func (t *Task) AtEnd(release func()) { t.atEnd = append(t.atEnd, release) }
 
-// enterMany is Enter for code that works on many records, none of which can be blamed for a failure. The caller restores the
-// row that it returns.
-func (t *Task) enterMany(node int) (row int) {
-	row, t.op, t.row = t.row, node, -1
-	return row
-}
+// RunState returns what the operators of the current run share.
+func (t *Task) RunState() *State { return &t.state }
 
-// Progress is what an attempt has done so far.
-type Progress struct {
-	Rows, Bytes atomic.Int64
-	// Steps grows as records, groups and values are finished. While it does not change, the same call of user code is running.
-	Steps atomic.Int64
-	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.
-	Waits atomic.Bool
-	Calls CallProgress
-}
+// Program returns the job's operators.
+func (t *Task) Program() Program { return t.program }
+
+// Stage returns the stage that is running.
+func (t *Task) Stage() *plan.Stage { return t.stage }
+
+// AnyOrder reports whether no result depends on the order in which records leave the stage's root.
+func (t *Task) AnyOrder() bool { return t.anyOrder }
 
 // Failure returns the error of the last run. It is for callers that do not return from Run because user code has ended the
 // goroutine.
@@ -167,47 +162,23 @@ func (t *Task) Failure() error { return t.failure }
 // Metrics returns what has been counted so far.
 func (t *Task) Metrics() plan.Metrics { return t.metrics }
 
+// CountCalls copies the counts of calls from Progress to the metrics. It follows the task's last call.
+func (t *Task) CountCalls() { t.metrics.Calls = t.Progress.Calls.Load() }
+
+// AddFrequent reports a key that many of the records have that a run has sent to an exchange.
+func (t *Task) AddFrequent(key plan.Frequent) { t.frequent = append(t.frequent, key) }
+
 // Frequent returns the most common keys among the records that the runs sent to exchanges.
 func (t *Task) Frequent() []plan.Frequent { return t.frequent }
 
-// advance is maybeYield for loops over records that existed before user code ran. Each call finishes the previous record, which is a step.
-// Records that user code emits do not count as steps, because it may emit them endlessly.
-func (t *Task) advance() {
-	t.steps++
-	t.maybeYield()
-}
-
-// maybeYield yields if the quantum is used up. It unwinds the run if the attempt has been cancelled. Loops over records call it for
-// each record.
-func (t *Task) maybeYield() {
-	if t.Coroutine.ShouldYield() {
-		t.yield() // a separate function, so that maybeYield can be inlined
-	}
-}
-
-//go:noinline
-func (t *Task) yield() {
-	t.publishSteps()
-	t.check(t.Coroutine.Yield())
-}
-
-// publishSteps adds to Progress.Steps, because storing would undo the calls of Alive.
-func (t *Task) publishSteps() {
-	if t.emitting > 0 {
-		return
-	}
-	t.Progress.Steps.Add(t.steps - t.published)
-	t.published = t.steps
-}
-
-// emitted follows a vector that a running function has passed on. It returns to the steps before that vector: see advance.
-func (t *Task) emitted(steps int64) {
-	t.emitting--
-	t.steps = steps
-}
-
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
 func (t *Task) Do(f func() error) error {
-	t.publishSteps() // a new quantum begins afterwards, and may never be used up
+	t.PublishSteps() // a new quantum begins afterwards, and may never be used up
 	return coro.Do(t.Coroutine, f)
+}
+
+// Place returns the place of this run's records in an exchange that the task writes or samples. Places compare as bytes in the
+// order in which a reader gets the blocks: by the stage that writes them, and then by the split or partition that it reads.
+func (t *Task) Place(exchange int) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(t.WriterStage(exchange))), uint32(t.Ordinal))
 }

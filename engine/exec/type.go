@@ -15,7 +15,7 @@ import (
 type Type struct {
 	*layout.Layout
 	codec *batch.RowCodec
-	size  batch.Sizer
+	Sizer batch.Sizer
 	texts []uintptr // the offsets of the strings, if the type is plain
 	// plain is set if records are small and point to nothing but strings. Others may point to memory that the job's function uses again for
 	// its next result, so they are passed on one at a time.
@@ -39,7 +39,7 @@ func TypeWith(codec *batch.RowCodec) *Type {
 	t := codec.Type()
 	texts, only := batch.Texts(t)
 	typ := &Type{
-		Layout: layout.Of(t), codec: codec, size: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= largeBytes, copies: batch.RowListed(t) != nil,
+		Layout: layout.Of(t), codec: codec, Sizer: batch.NewSizer(t), texts: texts, plain: only && t.Size() <= LargeBytes, copies: batch.RowListed(t) != nil,
 	}
 	if !only {
 		typ.extents = appendExtents(nil, t, 0)
@@ -58,20 +58,20 @@ func (r *Type) Schema() *arrow.Schema {
 	return r.codec.Schema()
 }
 
-// small reports whether an operator that holds batches may as well keep their records decoded.
-func (r *Type) small() bool {
-	return r.plain && r.Size > 0 && r.Size <= smallValue && !r.codec.Converts()
+// Small reports whether an operator that holds batches may as well keep their records decoded.
+func (r *Type) Small() bool {
+	return r.plain && r.Size > 0 && r.Size <= SmallBytes && !r.codec.Converts()
 }
 
-// values returns adjacent records.
-func (r *Type) values(first unsafe.Pointer) layout.Values {
+// Values returns adjacent records.
+func (r *Type) Values(first unsafe.Pointer) layout.Values {
 	return layout.Values{First: first, Stride: r.Size}
 }
 
-// clearShort follows the decoding of a batch with n rows to a vector. The rows of a short batch are cleared, because later batches may be too
+// ClearShort follows the decoding of a batch with n rows to a vector. The rows of a short batch are cleared, because later batches may be too
 // short to overwrite them. Otherwise each row could keep another batch in memory.
-func (r *Type) clearShort(first unsafe.Pointer, n int) {
-	if n < vectorRows {
+func (r *Type) ClearShort(first unsafe.Pointer, n int) {
+	if n < VectorRows {
 		r.Clear(first, n)
 	}
 }
@@ -86,3 +86,6 @@ func textBytes(rec unsafe.Pointer, texts []uintptr) (bytes int) {
 
 // SortKey appends bytes to dst that compare as records are ordered. If the keys of two records differ, neither is a prefix of the other.
 type SortKey func(dst []byte, rec unsafe.Pointer) []byte
+
+// SmallBytes is the size up to which values are copied.
+const SmallBytes = 64

@@ -10,32 +10,33 @@ import (
 )
 
 const (
-	// MaxVector is the most records of a Vector or a Folding.
-	MaxVector = vectorRows
-	// vectorRows is how many rows are moved between columns and Go values at a time, few enough to stay in the L1 cache.
-	vectorRows = 256
-	// vectorBytes limits the size of rows that are collected for that. Large rows end a vector early.
-	vectorBytes = 64 << 10
-	// largeBytes is the size from which a record counts towards vectorBytes, in loops where adding up all sizes would take too
-	// long. A vector of smaller records is never larger than vectorBytes.
-	largeBytes = vectorBytes / vectorRows
-	// batchBytes is the size at which collected rows become a batch.
-	batchBytes = 256 << 10
+	// VectorRows is the most records of a Vector. So many rows are moved between columns and Go values at a time, few enough to stay in the L1 cache.
+	VectorRows = 256
+	// VectorBytes limits the size of rows that are collected for that. Large rows end a vector early.
+	VectorBytes = 64 << 10
+	// LargeBytes is the size from which a record counts towards VectorBytes, in loops where adding up all sizes would take too
+	// long. A vector of smaller records is never larger than VectorBytes.
+	LargeBytes = VectorBytes / VectorRows
+	// BatchBytes is the size at which collected rows become a batch.
+	BatchBytes = 256 << 10
 )
 
-// Vector is from one to vectorRows adjacent records. It is valid during the call that gets it, and must not be changed.
+// Vector is from one to VectorRows adjacent records. It is valid during the call that gets it, and must not be changed.
 //
 // A record that passes through nested calls is copied for each of them, which takes longer than most functions of a job. With
 // vectors, each operator has a loop of its own.
 type Vector struct {
 	First unsafe.Pointer
-	// Rows has the row of the source's batch that each record came from, for Task.row. Its length is the number of records.
+	// Rows has the row of the source's batch that each record came from, for Task.SetRow. Its length is the number of records.
 	Rows []int32
 }
 
+// NewVector returns n adjacent records that come from no row of a batch.
+func NewVector(first unsafe.Pointer, n int) Vector { return Vector{first, noRows[:n]} }
+
 // cut returns the records from one up to another.
 func (v Vector) cut(typ *Type, from, to int) Vector {
-	return Vector{typ.values(v.First).At(from), v.Rows[from:to]}
+	return Vector{typ.Values(v.First).At(from), v.Rows[from:to]}
 }
 
 // vectorBuffer is the memory of an operator's vectors, which it fills again and again.
@@ -52,10 +53,10 @@ func (r *Type) newBuffer(n int) vectorBuffer { return vectorBuffer{Values: r.Mak
 func (b *vectorBuffer) used(n int) {
 	switch {
 	case b.typ.plain && len(b.typ.texts) == 0:
-	case n == vectorRows:
+	case n == VectorRows:
 		b.stale = true
 	case b.stale:
-		b.typ.Clear(b.First, vectorRows)
+		b.typ.Clear(b.First, VectorRows)
 		b.stale = false
 	default:
 		b.typ.Clear(b.First, n)
@@ -63,7 +64,7 @@ func (b *vectorBuffer) used(n int) {
 }
 
 // noRows are the rows of a vector whose records come from no row of a batch.
-var noRows = func() (rows [vectorRows]int32) {
+var noRows = func() (rows [VectorRows]int32) {
 	for i := range rows {
 		rows[i] = -1
 	}
@@ -84,15 +85,15 @@ type Stream struct {
 
 // Wanted is the condition that the signed integer at an offset of a record is one of some keys.
 type Wanted struct {
-	offset uintptr
-	keys   *keyset.Set
+	Offset uintptr
+	Keys   *keyset.Set
 }
 
-// each returns the consumer that calls f with one record at a time.
-func (t *Task) each(typ *Type, f func(one Vector) bool) func(Vector) bool {
+// Each returns the consumer that calls f with one record at a time.
+func (t *Task) Each(typ *Type, f func(one Vector) bool) func(Vector) bool {
 	return func(v Vector) bool {
 		for i, row := range v.Rows {
-			t.advance()
+			t.Advance()
 			t.row = int(row)
 			if !f(v.cut(typ, i, i+1)) {
 				return false
@@ -116,5 +117,5 @@ func (t *Task) blamedRows() int {
 	if t.Search != nil || t.Check || t.singly {
 		return 1
 	}
-	return vectorRows
+	return VectorRows
 }

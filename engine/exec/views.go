@@ -12,27 +12,33 @@ import (
 	"fletch/engine/batch"
 )
 
-// views counts the bytes of which a task's records may be views: see "Ownership" in the package's comment. Both counts only grow.
-type views struct {
-	read int64 // of decoded batches
+// Views counts the bytes of which a task's records may be views: see "Ownership" in the package's comment. Both counts only grow.
+type Views struct {
+	Read int64 // of decoded batches
 	// made is that of the results of operators, and of spilled runs. Most results are views of what the operator before has passed on, so
 	// of several operators only the one with the most bytes counts.
 	made int64
 }
 
-// since returns how much the records that came after an earlier count may keep in memory.
-func (v views) since(earlier views) int64 { return max(v.read-earlier.read, v.made-earlier.made) }
+// Since returns how much the records that came after an earlier count may keep in memory.
+func (v Views) Since(earlier Views) int64 { return max(v.Read-earlier.Read, v.made-earlier.made) }
+
+// Views returns the task's current counts.
+func (t *Task) Views() Views { return t.views }
+
+// Dictionaries returns the last dictionary of each column that has one. The caller must not change the map.
+func (t *Task) Dictionaries() map[int]arrow.ArrayData { return t.dictionaries }
 
 // countDecoded counts the bytes of a batch. A dictionary counts with the first batch that has it.
 func (t *Task) countDecoded(rec arrow.Record) {
-	t.views.read += batch.SizeOf(rec)
+	t.views.Read += batch.SizeOf(rec)
 	for i, column := range rec.Columns() {
 		if coded, ok := column.(*array.Dictionary); ok && t.dictionaries[i] != coded.Data().Dictionary() {
 			if t.dictionaries == nil {
 				t.dictionaries = map[int]arrow.ArrayData{}
 			}
 			t.dictionaries[i] = coded.Data().Dictionary()
-			t.views.read += batch.SizeOfArray(t.dictionaries[i])
+			t.views.Read += batch.SizeOfArray(t.dictionaries[i])
 		}
 	}
 }
@@ -42,21 +48,22 @@ func (t *Task) countDecoded(rec arrow.Record) {
 func (t *Task) countMade(level *int64, bytes int) (due bool) {
 	*level = max(*level, t.dropped) + int64(bytes)
 	t.views.made = max(t.views.made, *level)
-	if !t.dropIsDue() {
+	if !t.DropIsDue() {
 		return false
 	}
 	t.dropped = t.views.made
 	return true
 }
 
-func (t *Task) dropIsDue() bool { return t.views.made-t.dropped >= batchBytes }
+// DropIsDue reports whether so many bytes were made that an operator should pass on the records that it has collected.
+func (t *Task) DropIsDue() bool { return t.views.made-t.dropped >= BatchBytes }
 
-// countRun counts a batch of a spilled run, or copies of the values of held batches. A function of the job may be ranging over them, so
+// CountRun counts a batch of a spilled run, or copies of the values of held batches. A function of the job may be ranging over them, so
 // nothing can be passed on from here. Instead its next result ends the vector.
-func (t *Task) countRun(bytes int64) {
-	if t.views.made += bytes; t.dropIsDue() {
+func (t *Task) CountRun(bytes int64) {
+	if t.views.made += bytes; t.DropIsDue() {
 		for _, f := range t.feeds {
-			f.bytes = max(f.bytes, vectorBytes)
+			f.bytes = max(f.bytes, VectorBytes)
 		}
 	}
 }
@@ -75,19 +82,19 @@ type holder struct {
 func (t *Task) dropViews() {
 	profiled := t.profiled
 	for _, h := range t.holders {
-		t.enterMany(h.node)
+		t.EnterMany(h.node)
 		t.label(h.node)
 		h.drop()
 		t.label(profiled)
 	}
 }
 
-// detach replaces n adjacent records, which have been decoded from batches, by copies that are not views of these.
-func (r *Type) detach(first unsafe.Pointer, n int) error {
+// Detach replaces n adjacent records, which have been decoded from batches, by copies that are not views of these.
+func (r *Type) Detach(first unsafe.Pointer, n int) error {
 	if r.plain {
 		for i := range n {
 			for _, offset := range r.texts {
-				text := (*string)(unsafe.Add(r.values(first).At(i), offset))
+				text := (*string)(unsafe.Add(r.Values(first).At(i), offset))
 				*text = strings.Clone(*text)
 			}
 		}
@@ -134,14 +141,17 @@ func extentBytes(rec unsafe.Pointer, extents []extent) (bytes int) {
 	return bytes
 }
 
-// copiedBytes returns about how much memory decoding one record of a batch takes. Strings take none, but slices, maps and the targets of
+// CopiedBytes returns about how much memory decoding one record of a batch takes. Strings take none, but slices, maps and the targets of
 // pointers are copies.
-func (r *Type) copiedBytes(rec arrow.Record) int64 {
+func (r *Type) CopiedBytes(rec arrow.Record) int64 {
 	if !r.copies {
 		return 0
 	}
 	return batch.SizeOf(rec) / max(rec.NumRows(), 1)
 }
 
-// copiedRows returns how many records with so many copied bytes are decoded at a time from the batches that an operator holds.
-func copiedRows(rowBytes int64) int { return int(min(max(batchBytes/max(rowBytes, 1), 1), vectorRows)) }
+// CopiedRows returns how many records with so many copied bytes are decoded at a time from the batches that an operator holds.
+func CopiedRows(rowBytes int64) int { return int(min(max(BatchBytes/max(rowBytes, 1), 1), VectorRows)) }
+
+// BatchOverhead is the memory of a batch in addition to its buffers.
+const BatchOverhead = 512

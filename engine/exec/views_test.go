@@ -21,7 +21,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/agg"
-	"fletch/engine/exec"
+	"fletch/engine/internal/operator/optest"
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
@@ -41,7 +41,7 @@ const (
 var oneTask = local.Config{Parallelism: 1, Partitions: 1, MemoryBytes: 4 << 30}
 
 // rare keeps the beginning of one in so many records, and watches it.
-func rare(w *exec.Watcher, in texts, every int) texts {
+func rare(w *optest.Watcher, in texts, every int) texts {
 	seen := 0
 	some := engine.Filter(in, func(string) bool { seen++; return seen%every == 0 })
 	return engine.Map(some, func(s string) string {
@@ -119,7 +119,7 @@ func TestOperatorsKeepNoBatchesOfRareRecords(t *testing.T) {
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := new(exec.Watcher)
+			w := new(optest.Watcher)
 			if run(t, operator(rare(w, kibibytes(keptRecords), 256)), oneTask); w.Most > mostKept {
 				t.Errorf("%d batches were in memory", w.Most)
 			}
@@ -147,7 +147,7 @@ func TestAccumulatorsKeepFewBatches(t *testing.T) {
 			}), oneTask)[0].Value)
 		},
 	} {
-		w, n := new(exec.Watcher), int64(0)
+		w, n := new(optest.Watcher), int64(0)
 		in := engine.KeyBy(rare(w, kibibytes(4*kept), every), func(string) int64 { n++; return n })
 		if got := fold(in); got != kept || w.Most > most {
 			t.Errorf("%s: %d values, and %d batches were in memory", name, got, w.Most)
@@ -170,7 +170,7 @@ func TestPartsOfLargeResultsAreCopied(t *testing.T) {
 			return engine.Map(files, func(f file) string { return unsafe.String(&f.Content[0], 100) })
 		},
 	} {
-		w := new(exec.Watcher)
+		w := new(optest.Watcher)
 		if got := run(t, rare(w, made(engine.Range(engine.NewJob("test"), 0, keptRecords)), 1), oneTask); len(got) != keptRecords || w.Most > mostKept {
 			t.Errorf("%s: %d records, of which %d were in memory", name, len(got), w.Most)
 		}
@@ -180,7 +180,7 @@ func TestPartsOfLargeResultsAreCopied(t *testing.T) {
 // TestGroupKeepsNoSpilledBatches yields a few values of a group that is read from disk.
 func TestGroupKeepsNoSpilledBatches(t *testing.T) {
 	const rows = 48 << 10
-	w := new(exec.Watcher)
+	w := new(optest.Watcher)
 	in := engine.KeyBy(kibibytes(rows/256), func(string) bool { return true })
 	got := run(t, engine.GroupByKey(in, func(_ bool, values iter.Seq[string]) iter.Seq[string] {
 		return func(yield func(string) bool) {
@@ -202,7 +202,7 @@ func TestGroupKeepsNoSpilledBatches(t *testing.T) {
 // TestCallsKeepNoViews has results that are small parts of large responses. Its requests would be views of one batch if they were not copied.
 func TestCallsKeepNoViews(t *testing.T) {
 	var mu sync.Mutex
-	var responses, requests exec.Watcher
+	var responses, requests optest.Watcher
 	in := engine.Map(engine.Range(engine.NewJob("test"), 0, keptRecords), func(n int64) []string { return []string{fmt.Sprintf("%100d", n)} })
 	out, _ := engine.Call(in, func(_ context.Context, request []string) (string, error) {
 		mu.Lock()
@@ -251,7 +251,7 @@ func TestSourcesKeepNoBatchesOfRareRecords(t *testing.T) {
 		},
 		"Parquet": func(job *engine.Job) texts { return text(parquetio.Read[row](job, filepath.Join(dir, "parquet"))) },
 	} {
-		w := new(exec.Watcher)
+		w := new(optest.Watcher)
 		// A batch of JSON may have 4 of these records.
 		if got := run(t, rare(w, read(engine.NewJob("test")), every), oneTask); len(got) != rows/every || w.Most > 8 {
 			t.Errorf("%s: %d records, of which %d were in memory", name, len(got), w.Most)

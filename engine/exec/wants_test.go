@@ -9,7 +9,6 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/batch"
-	"fletch/engine/budget"
 	"fletch/engine/exec"
 	"fletch/engine/plan"
 )
@@ -54,13 +53,13 @@ func TestWantsReachTheSource(t *testing.T) {
 		write(test.job(engine.FromSlice(job, []sale{{3, 5}, {4, 4}})))
 		b := newJobRunner(t, job)
 		b.stages = []plan.Stage{withLookups(b.program)}
-		tables := exec.NewSharedTables(budget.NewPool(1<<30, 1, 1))
+		shared := new(exec.State)
 		err := b.run(0, func(task *exec.Task) exec.Source {
-			task.MaxFailed, task.Tables, task.Writers = test.maxFailed, tables, func(int) string { return "" }
+			task.MaxFailed, task.Shared, task.Writers = test.maxFailed, shared, func(int) string { return "" }
 			task.SideInput = func(_, _, _ int) (exec.Source, error) { return numbers(3, 5) }
 			return b.open(task, 0, 2)
 		})
-		tables.Close()
+		shared.Close()
 		var got []int
 		for _, r := range b.restrictions {
 			if got = append(got, r.column); r.keys.Has(3) == 0 || r.keys.Has(4) == 1 || r.keys.Has(5) == 0 {

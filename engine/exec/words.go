@@ -10,7 +10,7 @@ import (
 // Words returns the stream that feeds the words of strings to another stream. It makes no call for each word, as a FlatMap has to.
 func Words(t *Task, node int, to Stream) Stream {
 	s := &wordSplitter{out: func(words []string, rows []int32) bool {
-		t.maybeYield()
+		t.MaybeYield()
 		return to.Consume(Vector{unsafe.Pointer(&words[0]), rows})
 	}}
 	return Stream{Consume: func(v Vector) bool {
@@ -29,8 +29,8 @@ type wordSplitter struct {
 	n    int
 	full bool // a full vector has been passed on
 	// A block may add its words to a vector that is nearly full.
-	words [vectorRows + searchBytes]string
-	rows  [vectorRows + searchBytes]int32
+	words [VectorRows + searchBytes]string
+	rows  [VectorRows + searchBytes]int32
 }
 
 func (s *wordSplitter) vector(lines []string, rows []int32) bool {
@@ -89,16 +89,16 @@ func (s *wordSplitter) add(word string, row int32) {
 
 // added notes that there are n words, and passes on a full vector.
 func (s *wordSplitter) added(n int) {
-	if s.n = n; n >= vectorRows {
+	if s.n = n; n >= VectorRows {
 		s.pass()
 	}
 }
 
 func (s *wordSplitter) pass() {
-	s.more = s.more && s.out(s.words[:vectorRows], s.rows[:vectorRows])
+	s.more = s.more && s.out(s.words[:VectorRows], s.rows[:VectorRows])
 	s.full = true
-	copy(s.rows[:], s.rows[vectorRows:s.n])
-	s.n = copy(s.words[:], s.words[vectorRows:s.n])
+	copy(s.rows[:], s.rows[VectorRows:s.n])
+	s.n = copy(s.words[:], s.words[VectorRows:s.n])
 }
 
 // separatorMask returns a bit for each byte of the block that begins at the given place. It is set if the byte may end a word.

@@ -25,7 +25,7 @@ func FuzzWords(f *testing.F) {
 			}
 		}
 		s := &wordSplitter{out: func(words []string, rows []int32) bool {
-			if len(words) == 0 || len(words) > vectorRows {
+			if len(words) == 0 || len(words) > VectorRows {
 				t.Fatalf("a vector of %d words", len(words))
 			}
 			got, gotRows = append(got, words...), append(gotRows, rows...)

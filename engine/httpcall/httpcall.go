@@ -15,7 +15,7 @@ import (
 	"time"
 
 	"fletch/engine"
-	"fletch/engine/exec"
+	"fletch/engine/internal/operator/call"
 )
 
 const (
@@ -113,13 +113,13 @@ func Check(resp *http.Response) error {
 	case code == http.StatusTooManyRequests:
 		return engine.RetryAfter(err, defaultPause)
 	case code == http.StatusConflict && bytes.Contains(bytes.ToLower(body), []byte("idempoten")):
-		return &exec.InProgressError{Err: err}
+		return &call.InProgressError{Err: err}
 	case code == http.StatusConflict && (asked || hasIdempotencyKey(resp.Request)):
 		return err
 	case code == http.StatusUnauthorized:
-		return &exec.CallError{Err: err, Final: true, Unauthorized: true}
+		return &call.Error{Err: err, Final: true, Unauthorized: true}
 	case code == http.StatusNotFound || code == http.StatusGone || code == http.StatusUnprocessableEntity: // some services answer a bad key with 400
-		return &exec.CallError{Err: err, Final: true, OfRequest: true}
+		return &call.Error{Err: err, Final: true, OfRequest: true}
 	case code == http.StatusRequestTimeout || code == http.StatusTooEarly:
 		return err
 	case code/100 == 5 && code != http.StatusNotImplemented && code != http.StatusHTTPVersionNotSupported:

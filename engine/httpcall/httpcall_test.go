@@ -10,17 +10,17 @@ import (
 	"testing"
 	"time"
 
-	"fletch/engine/exec"
+	"fletch/engine/internal/operator/call"
 	"fletch/test/loopback"
 )
 
 // handling says what the engine does about an error.
 func handling(err error) string {
-	marked, ok := errors.AsType[*exec.CallError](err)
+	marked, ok := errors.AsType[*call.Error](err)
 	switch {
 	case err == nil:
 		return "none"
-	case errors.As(err, new(*exec.InProgressError)):
+	case errors.As(err, new(*call.InProgressError)):
 		return "in progress"
 	case !ok:
 		return "retry"

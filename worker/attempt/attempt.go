@@ -152,8 +152,8 @@ func (a *attempt) newRun(search *exec.Search) *run {
 			r.task.CountedForLater = append(r.task.CountedForLater, o.Nodes...)
 		}
 	}
-	r.task.Writers, r.task.Tables, r.task.FiltersJoin = spec.writers, a.shared.tables, spec.Task.FiltersJoin
-	r.task.Job, r.task.Calls, r.task.Limits, r.task.OpenSaved = spec.job, &a.shared.calls, j.Limits, openSaved
+	r.task.Writers, r.task.Shared, r.task.FiltersJoin = spec.writers, &a.shared.state, spec.Task.FiltersJoin
+	r.task.Job, r.task.Limits, r.task.OpenSaved = spec.job, j.Limits, openSaved
 	return r
 }
 

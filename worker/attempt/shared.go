@@ -30,9 +30,8 @@ func (s *sharedStates) expires(loop, from int) bool {
 }
 
 type sharedState struct {
-	tables *exec.SharedTables
-	calls  exec.SharedCalls
-	users  int
+	state exec.State
+	users int
 }
 
 // join returns the state of a stage for one more attempt, which calls leave when it has ended.
@@ -45,7 +44,7 @@ func (j *Job) join(stage int) *sharedState {
 		if s.stages == nil {
 			s.stages = map[int]*sharedState{}
 		}
-		u = &sharedState{tables: exec.NewSharedTables(j.Pool)}
+		u = new(sharedState)
 		s.stages[stage] = u
 	}
 	u.users++
@@ -60,7 +59,7 @@ func (j *Job) leave(stage int) {
 	u := s.stages[stage]
 	if u.users--; u.users == 0 {
 		delete(s.stages, stage)
-		u.tables.Close()
+		u.state.Close()
 	}
 }
 

@@ -16,9 +16,9 @@ package sketch
 import (
 	"reflect"
 
-	"fletch/engine/exec"
 	"fletch/engine/internal/fold"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // folding returns the fold of a sketch. The function words calls add with the number of each value, and with what the sketch keeps of it.
@@ -28,11 +28,11 @@ import (
 func folding[S any](name string, add func(*S, uint64), merge func(*S, S), words func(values layout.Values, n int, add func(i int, word uint64))) []fold.State {
 	return []fold.State{{
 		Name: name, Type: reflect.TypeFor[S](), Exact: true, Grows: 32,
-		Add: func(f exec.Folding, of []uintptr) {
+		Add: func(f aggregate.Folding, of []uintptr) {
 			_, _, values := f.Parts()
 			words(values.Field(of[0]), len(f.Fresh), func(i int, word uint64) { add((*S)(f.Acc(i)), word) })
 		},
-		Merge: exec.Each(func(s *S, other S, _ bool) { merge(s, other) }),
+		Merge: aggregate.Each(func(s *S, other S, _ bool) { merge(s, other) }),
 	}}
 }
 

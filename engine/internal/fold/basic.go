@@ -11,16 +11,16 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/batch/decimal"
-	"fletch/engine/exec"
 	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Basic are the functions that fold values of one type. They are nil where the type has no such fold.
 type Basic struct {
-	Sum, Min, Max exec.Folder
-	Mean          exec.Folder // into a MeanSum
-	Units         float64     // how many of what Mean adds make 1
-	Rounds        bool        // a sum depends on the order of the values
+	Sum, Min, Max aggregate.Folder
+	Mean          aggregate.Folder // into a MeanSum
+	Units         float64          // how many of what Mean adds make 1
+	Rounds        bool             // a sum depends on the order of the values
 	// Floats converts as many values as dst has room for.
 	Floats func(dst []float64, values layout.Values)
 	// Before orders two values, with NaN last.
@@ -76,7 +76,7 @@ type MeanSum struct {
 }
 
 // MergeMeans merges values that are MeanSums.
-func MergeMeans(f exec.Folding) {
+func MergeMeans(f aggregate.Folding) {
 	for i := range f.Fresh {
 		acc, other := (*MeanSum)(f.Acc(i)), (*MeanSum)(f.Value(i))
 		acc.Sum += other.Sum
@@ -84,24 +84,24 @@ func MergeMeans(f exec.Folding) {
 	}
 }
 
-func numbers[E number](sum exec.Folder, rounds bool) Basic {
+func numbers[E number](sum aggregate.Folder, rounds bool) Basic {
 	all := ordered(before[E])
 	all.Sum, all.Rounds, all.Units = sum, rounds, 1
-	all.Min = func(f exec.Folding) {
+	all.Min = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {
 				*least = v
 			}
 		}
 	}
-	all.Max = func(f exec.Folding) {
+	all.Max = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if greatest, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || *greatest < v || tied(*greatest, v) && lowerBits(*greatest, v) {
 				*greatest = v
 			}
 		}
 	}
-	all.Mean = func(f exec.Folding) {
+	all.Mean = func(f aggregate.Folding) {
 		at, accs, values := f.Parts()
 		for i, place := range at {
 			acc := (*MeanSum)(accs.At(int(place)))
@@ -119,7 +119,7 @@ func numbers[E number](sum exec.Folder, rounds bool) Basic {
 
 func decimals(places int) Basic {
 	f := ordered(func(a, b decimal128.Num) bool { return decimal.Compare(a, b) < 0 })
-	f.Sum = func(f exec.Folding) {
+	f.Sum = func(f aggregate.Folding) {
 		for i := addSmallDecimals(f, 0); i < len(f.Fresh); i = addSmallDecimals(f, i+1) {
 			sum, v := (*decimal128.Num)(f.Acc(i)), (*decimal128.Num)(f.Value(i))
 			s, ok := decimal.Add(*sum, *v)
@@ -130,7 +130,7 @@ func decimals(places int) Basic {
 			*sum = s
 		}
 	}
-	f.Mean = exec.Each(func(acc *MeanSum, v decimal128.Num, _ bool) {
+	f.Mean = aggregate.Each(func(acc *MeanSum, v decimal128.Num, _ bool) {
 		acc.Sum += decimal.Float64(v, 0) // whole numbers, whose sum is exact up to 2^53
 		acc.Count++
 	})
@@ -145,7 +145,7 @@ func decimals(places int) Basic {
 
 // addSmallDecimals adds the values from one on, until a sum is not surely within the digits of a decimal. It returns the number of that
 // value. Without calls, the loop keeps everything in registers.
-func addSmallDecimals(f exec.Folding, from int) int {
+func addSmallDecimals(f aggregate.Folding, from int) int {
 	at, accs, values := f.Parts()
 	for i := from; i < len(at); i++ {
 		sum := (*decimal128.Num)(accs.At(int(at[i])))
@@ -162,12 +162,12 @@ func addSmallDecimals(f exec.Folding, from int) int {
 func ordered[E any](before func(a, b E) bool) Basic {
 	return Basic{
 		Before: func(a, b unsafe.Pointer) bool { return before(*(*E)(a), *(*E)(b)) },
-		Min: exec.Each(func(least *E, v E, fresh bool) {
+		Min: aggregate.Each(func(least *E, v E, fresh bool) {
 			if fresh || before(v, *least) {
 				*least = v
 			}
 		}),
-		Max: exec.Each(func(greatest *E, v E, fresh bool) {
+		Max: aggregate.Each(func(greatest *E, v E, fresh bool) {
 			if fresh || before(*greatest, v) {
 				*greatest = v
 			}
@@ -192,7 +192,7 @@ func lowerBits[E number](a, b E) bool {
 
 // The sum of a new key is zero. So only floats have to look at fresh: the sum of -0 alone is -0, and not 0.
 
-func addSigned[E int8 | int16 | int32 | int64](f exec.Folding) {
+func addSigned[E int8 | int16 | int32 | int64](f aggregate.Folding) {
 	at, accs, values := f.Parts()
 	for i, place := range at {
 		sum, v := (*E)(accs.At(int(place))), *(*E)(values.At(i))
@@ -204,7 +204,7 @@ func addSigned[E int8 | int16 | int32 | int64](f exec.Folding) {
 	}
 }
 
-func addUnsigned[E uint8 | uint16 | uint32 | uint64](f exec.Folding) {
+func addUnsigned[E uint8 | uint16 | uint32 | uint64](f aggregate.Folding) {
 	for i := range f.Fresh {
 		sum, v := (*E)(f.Acc(i)), *(*E)(f.Value(i))
 		s := *sum + v
@@ -215,7 +215,7 @@ func addUnsigned[E uint8 | uint16 | uint32 | uint64](f exec.Folding) {
 	}
 }
 
-func addFloat[E float32 | float64](f exec.Folding) {
+func addFloat[E float32 | float64](f aggregate.Folding) {
 	at, accs, values := f.Parts()
 	for i, fresh := range f.Fresh {
 		if sum, v := (*E)(accs.At(int(at[i]))), *(*E)(values.At(i)); fresh {

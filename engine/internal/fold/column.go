@@ -9,8 +9,9 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/engine/exec"
 	"fletch/engine/internal/field"
+	"fletch/engine/internal/operator/aggregate"
+	"fletch/engine/internal/operator/keyed"
 )
 
 // Column says how one field of a result is computed.
@@ -38,12 +39,12 @@ type State struct {
 	Type reflect.Type
 	// Add folds records. It gets the offsets of the column's fields in them. It is nil if the state needs all values at once: then Distinct
 	// or Quantile says what it holds.
-	Add   func(f exec.Folding, of []uintptr)
-	Merge exec.Folder
+	Add   func(f aggregate.Folding, of []uintptr)
+	Merge aggregate.Folder
 	Exact bool // its value is the same for any order and grouping of the records
 	// Custom is set if the job supplies the fold. Only such folds can be wrong, so only they are checked.
 	Custom bool
-	Grows  int64 // see exec.Fold
+	Grows  int64 // see aggregate.Fold
 	// Distinct makes the state an int64, the number of different values.
 	Distinct bool
 	// Quantile is the probability of a state that is a QuantileState.
@@ -60,7 +61,7 @@ func CheckFraction(p float64) error {
 
 // Count is the number of records.
 var Count = State{
-	Name: "count", Type: reflect.TypeFor[int64](), Add: func(f exec.Folding, _ []uintptr) { exec.CountFold.Add(f) }, Merge: exec.CountFold.Merge, Exact: true,
+	Name: "count", Type: reflect.TypeFor[int64](), Add: func(f aggregate.Folding, _ []uintptr) { aggregate.CountFold.Add(f) }, Merge: aggregate.CountFold.Merge, Exact: true,
 }
 
 // QuantileState is a quantile, once it has been computed.
@@ -70,7 +71,7 @@ type QuantileState struct {
 }
 
 // MergeQuantiles merges QuantileStates, of which at most one is known.
-func MergeQuantiles(f exec.Folding) {
+func MergeQuantiles(f aggregate.Folding) {
 	for i := range f.Fresh {
 		if other := (*QuantileState)(f.Value(i)); other.Known {
 			*(*QuantileState)(f.Acc(i)) = *other
@@ -79,10 +80,10 @@ func MergeQuantiles(f exec.Folding) {
 }
 
 // Present calls fold with each run of values whose flags at the offsets valid are all set.
-func Present(f exec.Folding, valid []uintptr, fold func(exec.Folding)) {
+func Present(f aggregate.Folding, valid []uintptr, fold func(aggregate.Folding)) {
 	from := 0
 	for i := range f.Fresh {
-		if !exec.Present(f.Value(i), valid) {
+		if !keyed.Present(f.Value(i), valid) {
 			if from < i {
 				fold(f.Cut(from, i))
 			}

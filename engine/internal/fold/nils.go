@@ -7,7 +7,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/engine/exec"
+	"fletch/engine/internal/operator/aggregate"
 	"fletch/internal/convert"
 )
 
@@ -34,14 +34,14 @@ func NilsOf(t reflect.Type) *Nils {
 }
 
 // Fold takes whole records. It keeps the least accumulator, so its result does not depend on their order.
-func (n *Nils) Fold() exec.Fold {
-	keep := func(f *exec.Folding, i int, bits string) {
+func (n *Nils) Fold() aggregate.Fold {
+	keep := func(f *aggregate.Folding, i int, bits string) {
 		if acc := (*string)(f.Acc(i)); f.Fresh[i] || bits < *acc {
 			*acc = strings.Clone(bits)
 		}
 	}
-	return exec.Fold{
-		Add: func(f exec.Folding) {
+	return aggregate.Fold{
+		Add: func(f aggregate.Folding) {
 			var bits []byte
 			var at int
 			visit := func(isNil bool) bool {
@@ -58,7 +58,7 @@ func (n *Nils) Fold() exec.Fold {
 				keep(&f, i, unsafe.String(unsafe.SliceData(bits), len(bits)))
 			}
 		},
-		Merge: func(f exec.Folding) {
+		Merge: func(f aggregate.Folding) {
 			for i := range f.Fresh {
 				keep(&f, i, *(*string)(f.Value(i)))
 			}

@@ -9,8 +9,8 @@ import (
 	"unsafe"
 
 	"fletch/engine/batch"
-	"fletch/engine/exec"
 	"fletch/engine/internal/field"
+	"fletch/engine/internal/operator/aggregate"
 )
 
 // Summary is all columns of a result, with one accumulator for all their states.
@@ -152,8 +152,8 @@ func (s *Summary) Exact() bool {
 }
 
 // Fold returns the fold of records. It runs one loop for each state over a vector, and leaves out those that need all values at once.
-func (s *Summary) Fold() exec.Fold {
-	var all []exec.Folder
+func (s *Summary) Fold() aggregate.Fold {
+	var all []aggregate.Folder
 	var grows int64
 	for _, p := range s.States {
 		if p.Add == nil {
@@ -164,15 +164,15 @@ func (s *Summary) Fold() exec.Fold {
 		for _, f := range p.Of {
 			of = append(of, f.Offset)
 		}
-		add := func(f exec.Folding) { p.Add(f.Fields(p.At, 0), of) }
+		add := func(f aggregate.Folding) { p.Add(f.Fields(p.At, 0), of) }
 		if p.Valid == nil {
 			all = append(all, add)
 		} else {
-			all = append(all, func(f exec.Folding) { Present(f, p.Valid, add) })
+			all = append(all, func(f aggregate.Folding) { Present(f, p.Valid, add) })
 		}
 	}
 	counts := len(s.States) == 1 && s.States[0].Name == Count.Name && s.States[0].Valid == nil
-	return exec.Fold{Merge: s.Merge, Counts: counts, Grows: grows, Add: func(f exec.Folding) {
+	return aggregate.Fold{Merge: s.Merge, Counts: counts, Grows: grows, Add: func(f aggregate.Folding) {
 		for _, add := range all {
 			add(f)
 		}
@@ -181,7 +181,7 @@ func (s *Summary) Fold() exec.Fold {
 
 // Custom returns the fold of the states that the job supplies, or nil if there are none. The rounding errors of the others could be taken
 // for a mistake, or hide one.
-func (s *Summary) Custom() *exec.Fold {
+func (s *Summary) Custom() *aggregate.Fold {
 	custom := Summary{States: slices.DeleteFunc(slices.Clone(s.States), func(p Placed) bool { return !p.Custom })}
 	if len(custom.States) == 0 {
 		return nil
@@ -190,7 +190,7 @@ func (s *Summary) Custom() *exec.Fold {
 }
 
 // Merge merges accumulators.
-func (s *Summary) Merge(f exec.Folding) {
+func (s *Summary) Merge(f aggregate.Folding) {
 	for i := range s.States {
 		p := &s.States[i]
 		p.Merge(f.Fields(p.At, p.At))

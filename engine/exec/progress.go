@@ -1,0 +1,70 @@
+package exec
+
+import (
+	"sync/atomic"
+
+	"fletch/engine/plan"
+)
+
+// Progress is what an attempt has done so far.
+type Progress struct {
+	Rows, Bytes atomic.Int64
+	// Steps grows as records, groups and values are finished. While it does not change, the same call of user code is running.
+	Steps atomic.Int64
+	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.
+	Waits atomic.Bool
+	Calls CallProgress
+}
+
+// CallProgress is a plan.CallCounts that many goroutines change.
+type CallProgress struct {
+	Done, Reused, Failed, Started, Retried, InFlight, LimitWaitNanos atomic.Int64
+}
+
+// Load returns the current counts.
+func (p *CallProgress) Load() plan.CallCounts {
+	return plan.CallCounts{
+		Done: p.Done.Load(), Reused: p.Reused.Load(), Failed: p.Failed.Load(), Retried: p.Retried.Load(), InFlight: p.InFlight.Load(),
+		Started: p.Started.Load(), LimitWaitNanos: p.LimitWaitNanos.Load(),
+	}
+}
+
+// Alive reports progress during long work that yields no records. A task without progress counts as stuck. It may be called from
+// any goroutine.
+func (t *Task) Alive() { t.Progress.Steps.Add(1) }
+
+// Advance is MaybeYield for loops over records that existed before user code ran. Each call finishes the previous record, which is a step.
+// Records that user code emits do not count as steps, because it may emit them endlessly.
+func (t *Task) Advance() {
+	t.steps++
+	t.MaybeYield()
+}
+
+// MaybeYield yields if the quantum is used up. It unwinds the run if the attempt has been cancelled. Loops over records call it for
+// each record.
+func (t *Task) MaybeYield() {
+	if t.Coroutine.ShouldYield() {
+		t.yield() // a separate function, so that MaybeYield can be inlined
+	}
+}
+
+//go:noinline
+func (t *Task) yield() {
+	t.PublishSteps()
+	t.AbortOn(t.Coroutine.Yield())
+}
+
+// PublishSteps adds to Progress.Steps, because storing would undo the calls of Alive.
+func (t *Task) PublishSteps() {
+	if t.emitting > 0 {
+		return
+	}
+	t.Progress.Steps.Add(t.steps - t.published)
+	t.published = t.steps
+}
+
+// emitted follows a vector that a running function has passed on. It returns to the steps before that vector: see Advance.
+func (t *Task) emitted(steps int64) {
+	t.emitting--
+	t.steps = steps
+}

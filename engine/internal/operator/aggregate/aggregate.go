@@ -1,0 +1,192 @@
+package aggregate
+
+import (
+	"reflect"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/exec/hashtable"
+	"fletch/engine/exec/mergesort"
+	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/keyed"
+	"fletch/engine/internal/operator/spill"
+)
+
+// Pull merges the accumulators of one partition and feeds their results to a stream, until that wants no more.
+// If ordered is true, keys come in increasing order. Otherwise they come in the order of their ranks in the table, which is
+// cheaper and the same in every run, or in no order if nothing downstream depends on it. What the task's share does not grant is
+// spilled.
+func Pull(t *exec.Task, src exec.Source, x *Keyed, ordered bool, to exec.Stream) error {
+	g := newAggregator(t, x, ordered && !t.AnyOrder())
+	defer g.table.Release()
+	if err := g.collect(src); err != nil {
+		return err
+	}
+	out := newResults(t, x, to)
+	if x.Total && g.table.Len() == 0 && len(g.runs.All) == 0 {
+		out.add([]string{""}, g.acc.Make(1))
+	}
+	if err := g.feed(out); err != nil {
+		return err
+	}
+	out.Flush()
+	if len(g.runs.All) == 0 { // keys that are merged with runs are views of the table
+		g.table.Recycle(&x.aggregating)
+	}
+	g.runs.Drop()
+	return nil
+}
+
+// aggregator holds one accumulator per key, in a table and in spilled runs. If a key is in several of them, their accumulators
+// are merged in the order of the runs, with the table's last. That is the order in which the values came.
+type aggregator struct {
+	task    *exec.Task
+	keyed   *Keyed
+	acc     *layout.Layout
+	keyer   batch.RowKeyer // changes nothing, as keys are normalised
+	table   *hashtable.Table
+	ordered bool
+	runs    spill.Runs
+	// pointed returns the bytes that an accumulator points to. Some of them may be in the batches that were read. It is nil if
+	// accumulators point to nothing.
+	pointed func(acc unsafe.Pointer) int64
+	keys    [exec.VectorRows]string // that are being fed
+}
+
+func newAggregator(t *exec.Task, x *Keyed, ordered bool) *aggregator {
+	keyer, err := batch.RowKeyerOf(reflect.TypeFor[string]())
+	t.AbortOn(err) // cannot fail: strings have an order
+	g := &aggregator{
+		task: t, keyed: x, acc: layout.Of(x.Acc), keyer: keyer, table: hashtable.Reuse(x.Acc, &x.aggregating, t.Share, hashtable.Of(x.Node)),
+		ordered: ordered, pointed: batch.RowPointed(x.Acc),
+	}
+	g.runs = spill.NewRuns(t, x.Node, x.Moved, keyed.Order(x.Node, &g.keyer, ordered), g.fold)
+	return g
+}
+
+// fold merges an accumulator into an earlier one of the same key.
+func (g *aggregator) fold(into, rec unsafe.Pointer) {
+	g.task.Enter(g.keyed.Node)
+	g.keyed.Fold.Merge.One(unsafe.Add(into, accOffset), unsafe.Add(rec, accOffset), false)
+}
+
+// collect merges all accumulators of src.
+func (g *aggregator) collect(src exec.Source) error {
+	var vector batch.Vector
+	at, fresh := make([]uint32, exec.VectorRows), make([]bool, exec.VectorRows)
+	counted, typ := g.task.Views().Read, g.keyed.Moved
+	return exec.Vectors(g.task, src, typ, func(first unsafe.Pointer, _, n int) bool {
+		values := typ.Values(first).Field(accOffset)
+		if g.pointed != nil {
+			bytes := g.task.Views().Read - counted
+			for i := range n {
+				bytes += g.pointed(values.At(i))
+			}
+			g.table.Hold(bytes)
+			counted = g.task.Views().Read
+		}
+		g.keyer.Normalise(&vector, first, typ.Size, n)
+		for !g.table.Reserve(&vector) {
+			g.task.AbortOn(g.makeRoom(&vector))
+		}
+		g.table.Locate(&vector, at, fresh)
+		g.keyed.Fold.Merge(Folding{Fresh: fresh[:n], at: at, accs: g.table.Accs(), values: values})
+		return true
+	})
+}
+
+// makeRoom spills the table, or waits for memory if the table is too small to spill.
+func (g *aggregator) makeRoom(keys *batch.Vector) error {
+	if g.table.Len() == 0 || g.task.SmallRun(g.table.Bytes()+g.table.Missing(keys)) {
+		return keyed.AwaitReserve(g.task, g.table, keys)
+	}
+	err := g.spill()
+	g.table.Clear()
+	return err
+}
+
+// spill writes the table as a run. The table must then be cleared or released.
+func (g *aggregator) spill() error {
+	if g.table.Len() == 0 {
+		return nil
+	}
+	return g.runs.Spill(func(add func(rec unsafe.Pointer)) {
+		for c := g.cursor(); c.step(); {
+			add(c.Record())
+		}
+	})
+}
+
+func (g *aggregator) sorted() hashtable.Entries {
+	return g.table.Sort(!g.ordered, g.task.MaybeYield)
+}
+
+// feed passes each key and its accumulator to out, until that wants no more.
+func (g *aggregator) feed(out *results) error {
+	switch {
+	case len(g.runs.All) > 0:
+		return g.feedMerged(out)
+	case g.task.AnyOrder():
+		g.feedEntries(g.table.Compact(), out)
+	default:
+		g.feedEntries(g.sorted(), out)
+	}
+	return nil
+}
+
+// feedMerged feeds the keys of the runs and of the table.
+func (g *aggregator) feedMerged(out *results) error {
+	open, err := g.runs.OpenWith(
+		func() mergesort.Cursor { return g.cursor() },
+		func() error { defer g.table.Release(); return g.spill() })
+	if err != nil {
+		return err
+	}
+	return g.runs.MergeFolded(open, func(p unsafe.Pointer, _ []byte) bool {
+		more := out.add(unsafe.Slice((*string)(p), 1), layout.Values{First: unsafe.Add(p, accOffset)})
+		return more && (!g.task.DropIsDue() || out.Flush()) // a result may be a small part of a large accumulator
+	})
+}
+
+// feedEntries feeds keys that are in memory only.
+func (g *aggregator) feedEntries(entries hashtable.Entries, out *results) {
+	for entries.Len() > 0 {
+		accs := entries.Accs()
+		if !out.add(entries.Take(g.keys[:]), accs) {
+			return
+		}
+	}
+}
+
+// entryCursor is the cursor over sorted entries of the table.
+type entryCursor struct {
+	entries hashtable.Entries
+	at      int
+	buf     []byte // a hash and a key
+	acc     *layout.Layout
+	rec     unsafe.Pointer // of Keyed.Moved
+}
+
+func (g *aggregator) cursor() *entryCursor {
+	return &entryCursor{entries: g.sorted(), at: -1, acc: g.acc, rec: g.keyed.Moved.Make(1).First}
+}
+
+func (c *entryCursor) Next() (bool, error) { return c.step(), nil }
+
+// step is Next, which cannot fail here.
+func (c *entryCursor) step() bool {
+	c.at++
+	return c.at < c.entries.Len()
+}
+
+func (c *entryCursor) Key() []byte { return c.entries.SortKey(c.at, &c.buf) }
+
+func (c *entryCursor) Record() unsafe.Pointer {
+	*(*string)(c.rec) = c.entries.Key(c.at)
+	c.acc.Copy(unsafe.Add(c.rec, accOffset), c.entries.Accs().At(c.at))
+	return c.rec
+}
+
+// Close does nothing: the table owns the entries.
+func (c *entryCursor) Close() {}

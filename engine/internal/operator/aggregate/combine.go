@@ -1,0 +1,255 @@
+package aggregate
+
+import (
+	"math"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/exec/hashtable"
+	"fletch/engine/internal/layout"
+	"fletch/engine/internal/operator/keyed"
+)
+
+// Combine returns the stream that folds records by key before the shuffle. It folds them in a table and writes the accumulators,
+// partitioned by the key's hash, at the end and whenever the task's share refuses a larger table. If most keys are new, the
+// table does not help, and records bypass it.
+func Combine(t *exec.Task, port exec.Port, partitions int, x *Keyed) exec.Stream {
+	return newCombiner(t, port, partitions, x).stream()
+}
+
+// combiner takes a vector of records at a time, so that their cache misses in the table overlap.
+type combiner struct {
+	task       *exec.Task
+	keyed      *Keyed
+	acc        *layout.Layout
+	keyer      *batch.RowKeyer
+	table      *hashtable.Table
+	out        *exec.Encoder
+	partitions int
+	benefit    benefit
+	pointed    pointedBytes
+	frequent   keyed.Frequent
+	codes      *keyCodes               // nil if they are of no use, or not yet
+	places     [exec.VectorRows]uint32 // that are being written
+
+	// Of the current vector:
+	keys  batch.Vector
+	at    [exec.VectorRows]uint32
+	fresh [exec.VectorRows]bool
+}
+
+func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
+	c := &combiner{
+		task: t, keyed: x, keyer: x.Keyer.Clone(), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions,
+		benefit: benefit{judgeAt: trialKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
+		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
+	}
+	if t.Search != nil && t.MaxFailed > 0 {
+		c.benefit.bypassing = math.MaxInt64 // a record must fail by itself, not because of the accumulator that others have left
+	}
+	t.AddCombiner(c)
+	t.AtEnd(c.table.Release)
+	return c
+}
+
+func (c *combiner) stream() exec.Stream {
+	x := c.keyed
+	return exec.Collect(c.task, x.Node, x.In, c.consume, func() error {
+		keyed.ReportFrequent(c.task, x.Node, &c.frequent, x.Key)
+		return c.finish()
+	})
+}
+
+// consume takes n records. It decides about the table after the same records however they arrive, because that affects sums of floats.
+func (c *combiner) consume(first unsafe.Pointer, n int) {
+	row := c.task.EnterMany(c.keyed.Node)
+	recs := c.keyed.In.Values(first)
+	if before := c.benefit.all; before < codedAfter && before+int64(n) >= codedAfter {
+		c.codes = newKeyCodes(c.task, c.keyed.Key)
+	}
+	head := c.benefit.before(n, c.table.Len())
+	c.take(recs, head)
+	if head < n {
+		c.take(c.keyed.In.Values(recs.At(head)), n-head)
+	}
+	c.task.SetRow(row)
+}
+
+// take folds n records into the table, or lets them bypass it.
+func (c *combiner) take(recs layout.Values, n int) {
+	values, fold := recs.Field(c.keyed.Value.Offset), &c.keyed.Fold
+	if len(c.keyed.Key) == 0 && c.table.Len() == 1 && c.pointed.acc == nil && !fold.Counts && !fold.Sends { // c.at has the place of the only key
+		fold.Add(Folding{Fresh: noneFresh[:n], at: c.at[:n], accs: c.table.Accs(), values: values})
+		return
+	}
+	coding := uncoded
+	if c.codes != nil && c.benefit.bypassing <= 0 {
+		coding = c.codes.code(recs, n)
+	}
+	if coding == hopeless {
+		c.codes.release()
+		c.codes = nil
+	}
+	if coding == coded && c.table.Slots() > 0 && c.table.Reserve(&batch.Vector{}) && c.codes.find(c.table, c.at[:n]) {
+		c.keyer.Normalise(&c.keys, recs.At(c.frequent.Next(n)), recs.Stride, 1)
+		c.frequent.Count(&c.keys, 0)
+		c.fold(values, noneFresh[:n])
+		c.added(n)
+		return
+	}
+	c.keyer.Normalise(&c.keys, recs.First, recs.Stride, n)
+	c.frequent.Add(&c.keys)
+	for !c.benefit.bypass(n) {
+		if c.table.Slots() == 0 { // it was released while records bypassed it
+			c.table.Clear()
+			c.pointed.reset()
+		}
+		if c.table.Reserve(&c.keys) {
+			c.add(values, n, coding == coded)
+			return
+		}
+		if !c.task.EmptyLargest(c) {
+			c.task.AbortOn(keyed.AwaitReserve(c.task, c.table, &c.keys))
+		}
+	}
+	c.bypass(values, n)
+}
+
+// add folds n records into the table. If they have codes, it remembers their places.
+func (c *combiner) add(values layout.Values, n int, hasCodes bool) {
+	if c.keyed.Fold.Counts && !hasCodes {
+		c.table.Count(&c.keys)
+	} else {
+		c.table.Locate(&c.keys, c.at[:], c.fresh[:])
+		if hasCodes {
+			c.codes.remember(c.table, c.at[:n])
+		}
+		c.fold(values, c.fresh[:n])
+	}
+	c.added(n)
+}
+
+// fold adds values to the accumulators at c.at.
+func (c *combiner) fold(values layout.Values, fresh []bool) {
+	f := Folding{Fresh: fresh, at: c.at[:len(fresh)], accs: c.table.Accs(), values: values}
+	if c.keyed.Fold.Sends {
+		f.send = c.send
+	}
+	c.keyed.Fold.Add(f)
+	c.pointed.count(c.table, &f)
+}
+
+// added follows the folding of n records.
+func (c *combiner) added(n int) {
+	if c.out.Len() > 0 {
+		c.task.AbortOn(c.out.Flush())
+	}
+	if len(c.keyed.Key) == 0 {
+		for i := range c.at {
+			c.at[i] = c.at[0]
+		}
+	}
+	if c.benefit.tooSmall(n, c.table.Len()) || c.pointed.wasteful {
+		c.task.AbortOn(c.Empty(false))
+	}
+}
+
+// send implements Folding.Send. The encoder has room for a vector.
+func (c *combiner) send(place uint32) {
+	c.stage(place)
+	c.out.Filled(1)
+	c.acc.Clear(c.table.Accs().At(int(place)), 1)
+}
+
+// stage makes the key and the accumulator at a place the encoder's next record, and returns the key's length.
+func (c *combiner) stage(place uint32) int {
+	rec, key := c.out.Next(), c.table.Key(place)
+	*(*string)(rec) = key
+	c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
+	c.out.Assign(batch.Partition(c.table.Hash(place), c.partitions))
+	return len(key)
+}
+
+// bypass writes n records without the table, each as an accumulator of one value.
+func (c *combiner) bypass(values layout.Values, n int) {
+	if c.pointed.acc == nil {
+		c.bypassAll(values, n)
+	} else {
+		c.bypassEach(values, n)
+	}
+	c.task.AbortOn(c.out.Flush()) // the next vector overwrites the keys
+}
+
+// bypassAll makes the accumulators in the encoder. That has no records, as each use of it ends with flush.
+func (c *combiner) bypassAll(values layout.Values, n int) {
+	recs := c.keyed.Moved.Values(c.out.Next())
+	c.keyed.Moved.Clear(recs.First, n)
+	c.keyed.Fold.Add(Folding{Fresh: allFresh[:n], at: inOrder[:n], accs: recs.Field(accOffset), values: values})
+	for i := range n {
+		*(*string)(recs.At(i)) = c.keys.Key(i)
+	}
+	c.out.Filled(n)
+	c.out.Partition(&c.keys, c.partitions)
+}
+
+// bypassEach is for accumulators that point to memory. They may be much larger than their values, so the encoder has to see their sizes.
+func (c *combiner) bypassEach(values layout.Values, n int) {
+	for i := range n {
+		rec := c.out.Next()
+		c.keyed.Moved.Clear(rec, 1)
+		*(*string)(rec) = c.keys.Key(i)
+		c.keyed.Fold.Add.One(unsafe.Add(rec, accOffset), values.At(i), true)
+		c.out.Assign(batch.Partition(c.keys.Words[i].Hash, c.partitions))
+		c.out.Added()
+	}
+}
+
+// Held returns the memory that emptying the table may release.
+func (c *combiner) Held() int64 {
+	if c.table.Len() == 0 && c.table.Slots() <= hashtable.MinSlots {
+		return 0
+	}
+	return c.table.Bytes()
+}
+
+// Empty writes the table's accumulators. The table keeps its size if it was worth its cost, unless others is true: then another operator
+// needs the memory.
+func (c *combiner) Empty(others bool) error {
+	keys := c.table.Len()
+	if err := c.write(); err != nil {
+		return err
+	}
+	c.pointed.emptied()
+	if c.benefit.emptied(keys) && !others && keys > 0 {
+		c.table.Clear()
+	} else {
+		c.table.Release()
+	}
+	return nil
+}
+
+// write sends the table's accumulators to their partitions.
+func (c *combiner) write() error {
+	for from := 0; from < c.table.Slots(); {
+		var places []uint32
+		places, from = c.table.Used(c.places[:], from)
+		longBytes := 0
+		for _, place := range places {
+			if longBytes += c.stage(place); c.pointed.acc != nil || longBytes >= exec.VectorBytes || c.out.Len() == exec.VectorRows-1 {
+				c.out.Added()
+			} else {
+				c.out.Filled(1)
+			}
+		}
+	}
+	return c.out.Finish()
+}
+
+func (c *combiner) finish() error {
+	if err := c.write(); err != nil {
+		return err
+	}
+	c.table.Recycle(&c.keyed.combining)
+	return nil
+}

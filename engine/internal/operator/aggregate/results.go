@@ -1,0 +1,41 @@
+package aggregate
+
+import (
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/internal/layout"
+)
+
+// results makes the records of an aggregation from its keys and accumulators.
+type results struct {
+	*exec.Output
+	task  *exec.Task
+	keyed *Keyed
+	keyer *batch.RowKeyer
+}
+
+func newResults(t *exec.Task, x *Keyed, to exec.Stream) *results {
+	return &results{exec.NewOutput(t, x.Node, x.Out, to), t, x, x.OutKeyer.Clone()}
+}
+
+// add adds the results of normalised keys, which may be kept. It returns false if no more are wanted.
+func (r *results) add(keys []string, accs layout.Values) bool {
+	r.task.EnterMany(r.keyed.Node)
+	for done := 0; done < len(keys); {
+		some := keys[done:min(len(keys), done+r.Room())]
+		r.keyed.Out.Clear(r.Next(), len(some)) // keys are decoded to zero values
+		r.keyer.DecodeAll(some, r.Next(), r.keyed.Out.Size)
+		for range some {
+			r.task.Advance()
+			r.keyed.Finish(r.Next(), accs.At(done))
+			done++
+			if !r.Added(-1) {
+				return false
+			}
+			if r.Len() == 0 { // large results have ended the vector early
+				break
+			}
+		}
+	}
+	return true
+}

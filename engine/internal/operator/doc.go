@@ -1,0 +1,14 @@
+// Package operator has no code. The packages below it run the operators that hold data or wait, with the tasks, vectors and outputs of package
+// exec. Package engine declares these operators, and connects each node to one of the packages:
+//
+//	aggregate  folds by key, before and after the shuffle
+//	quantile   exact quantiles
+//	group      a function of each key and its values
+//	join       joins, lookups and key filters
+//	sorting    sorts, ranges, and the first n records
+//	call       calls of a service, with retries, rate limits and saved results
+//	pipe       records through another program
+//	check      the checks of a job's functions
+//
+// They share the packages keyed (keys and their partitions), spill (sorted runs) and optest (for tests).
+package operator

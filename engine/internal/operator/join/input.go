@@ -1,0 +1,102 @@
+package join
+
+import (
+	"io"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+)
+
+// joinInput is one input of a join. Its first batches are in memory, as they came.
+type joinInput struct {
+	task    *exec.Task
+	memory  inputMemory
+	src     exec.Source
+	batches []arrow.Record
+	rows    int64
+	bytes   int64 // of batches
+	taken   int64 // from memory
+	unused  int64 // the part of taken that its table no longer needs
+	shared  bool  // it is a whole side input
+	ended   bool  // src has no more batches
+}
+
+// inputMemory is where a joinInput takes its memory: the task's share, or what several attempts take in common.
+type inputMemory interface {
+	Take(bytes int64) (granted bool)
+	Give(bytes int64)
+}
+
+// fill reads one more batch into memory. It returns false if the memory is refused, but keeps the batch.
+func (in *joinInput) fill() (granted bool, err error) {
+	rec, err := in.task.NextBatch(in.src)
+	if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
+		in.ended = true
+		return true, nil
+	}
+	if err != nil {
+		return false, err
+	}
+	in.keep(rec)
+	return in.take(batch.SizeOf(rec)), nil
+}
+
+// keep adds a batch to those in memory.
+func (in *joinInput) keep(rec arrow.Record) {
+	in.batches = append(in.batches, rec)
+	in.bytes += batch.SizeOf(rec)
+	in.rows += rec.NumRows()
+}
+
+// fillBoth reads two inputs into memory, always from the one that has read less, until one ends or the memory is refused.
+func fillBoth(l, r *joinInput) (granted bool, err error) {
+	for granted = true; granted && err == nil && !l.ended && !r.ended; {
+		if l.bytes < r.bytes {
+			granted, err = l.fill()
+		} else {
+			granted, err = r.fill()
+		}
+	}
+	return granted, err
+}
+
+// take takes n more bytes until release, if they are granted.
+func (in *joinInput) take(n int64) (granted bool) {
+	if granted = in.memory.Take(n); granted {
+		in.taken += n
+	}
+	return granted
+}
+
+// give gives back n bytes that were taken.
+func (in *joinInput) give(n int64) {
+	in.memory.Give(n)
+	in.taken -= n
+}
+
+// Next returns the batches in memory, and then those of src. It keeps none of them.
+func (in *joinInput) Next() (arrow.Record, error) {
+	if len(in.batches) > 0 {
+		rec := in.batches[0]
+		in.batches = in.batches[1:]
+		return rec, nil
+	}
+	if in.ended {
+		return nil, io.EOF
+	}
+	return in.src.Next()
+}
+
+// Position is right only for the batch that src has returned last.
+func (in *joinInput) Position(row int) string { return in.src.Position(row) }
+
+// Close does nothing: the caller of Join.Run closes src.
+func (in *joinInput) Close() error { return nil }
+
+func (in *joinInput) release() {
+	exec.ReleaseAll(in.batches)
+	in.batches = nil
+	in.give(in.taken)
+}

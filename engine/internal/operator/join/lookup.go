@@ -1,0 +1,174 @@
+package join
+
+import (
+	"errors"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/budget"
+	"fletch/engine/exec"
+	"fletch/engine/internal/operator/spill"
+)
+
+// Probe returns the stream that looks up the records of one input in the other input, which the stage reads as a side input. That must be
+// one of Lookups.
+func (j *Operator) Probe(t *exec.Task, input int, to exec.Stream) exec.Stream {
+	l := &lookupJoin{task: t, join: j, side: 1 - input, exchange: t.Program()[j.Node].Inputs[1-input], to: to, out: exec.NewOutput(t, j.Node, j.Out, to)}
+	return exec.Stream{Consume: l.consume, Finish: l.finish, Wants: l.wants}
+}
+
+// lookupJoin joins records that stream with a table of a whole side input, which all attempts at the stage share. If there is no
+// memory for the table, the records are spilled in buckets that match the partitions of the side input. At the end of the run,
+// each bucket is joined with its partitions, as two inputs of a partition are.
+type lookupJoin struct {
+	task     *exec.Task
+	join     *Operator
+	side     int // of the table
+	exchange int // the side input
+	to       exec.Stream
+	out      *exec.Output
+
+	// After begin, there is a prober or a spiller.
+	prober   *prober
+	spiller  *exec.Encoder // passes the records to splitter
+	splitter *joinSplitter
+}
+
+// consume joins a vector of records, or spills them. It returns false if no more are wanted.
+func (l *lookupJoin) consume(v exec.Vector) bool {
+	if l.begin(); l.prober != nil {
+		return l.prober.probe(v)
+	}
+	for i := range v.Rows {
+		l.spiller.Add(l.join.In[1-l.side].Type.Values(v.First).At(i))
+	}
+	return true
+}
+
+// wants returns the keys of the table, unless records without a match make results.
+func (l *lookupJoin) wants() (all []exec.Wanted) {
+	if l.join.Result == nil && l.to.Wants != nil { // the records pass through unchanged
+		all = l.to.Wants()
+	}
+	if in := l.join.In[1-l.side]; len(in.Parts) > 0 && !l.join.Alone[1-l.side] {
+		l.begin()
+		for i := 0; l.prober != nil && i < len(l.prober.sets); i++ {
+			all = append(all, exec.Wanted{Offset: in.Parts[i].Offset, Keys: l.prober.sets[i]})
+		}
+	}
+	return all
+}
+
+// begin gets the table before its first use, unless an earlier run has done so.
+func (l *lookupJoin) begin() {
+	if l.prober != nil || l.spiller != nil {
+		return
+	}
+	t, node := l.task, l.join.Node
+	defer t.Aside(node)()
+	table := exec.CachedSide(t, node, func() *joinTable {
+		made, err := l.getTable()
+		t.AbortOn(t.WithOperator(err))
+		table, _ := made.(*joinTable) // nil without memory
+		return table
+	})
+	if table != nil {
+		p, err := l.join.newProber(t, table, l.out)
+		t.AbortOn(t.WithOperator(err))
+		l.prober, p.keyNode = p, t.Program()[node].Inputs[1-l.side] // as if the records were shuffled
+		return
+	}
+	in := l.join.In[1-l.side]
+	s, err := newJoinSplitter(t, in, bucketing{partitions: t.Partitions(l.exchange)}, new(joinBucketSet))
+	t.AbortOn(t.WithOperator(err))
+	t.AtEnd(s.held.Clear)
+	// The task's allocator takes the memory of the batches. They get little, as a stage may have several such joins.
+	room := t.Share.Sure() / 8
+	l.splitter, l.spiller = s, exec.NewInnerEncoder(t, node, in.Type, spill.BatchBytes, func(rec arrow.Record) error { return s.add(rec, room) })
+}
+
+// getTable returns a *joinTable, or nil if there is no memory for it.
+func (l *lookupJoin) getTable() (any, error) {
+	t := l.task
+	made, err := exec.StateOf[sharedTables](t.Shared).get(t, tableID{l.join.Node, t.Writers(l.exchange)}, func(memory *budget.Common) (any, error) { return l.makeTable(memory) })
+	if made == nil && err == nil && t.Search != nil {
+		// A search needs records to fail one at a time, which spilled records don't. Few operators compete for memory in a search.
+		return l.makeTable(t.Share)
+	}
+	return made, err
+}
+
+// makeTable makes the table of the side input. It returns nil if there is no memory for it.
+func (l *lookupJoin) makeTable(memory inputMemory) (table any, err error) {
+	src, err := l.task.SideInput(l.exchange, 0, l.task.Partitions(l.exchange))
+	if err != nil {
+		return nil, err
+	}
+	defer func() {
+		if err = errors.Join(err, src.Close()); err != nil {
+			table = nil
+		}
+	}()
+	in := &joinInput{task: l.task, memory: memory, src: src, shared: true}
+	defer func() {
+		if table != nil {
+			in.taken = in.unused // the table keeps the rest
+		}
+		in.release()
+	}()
+	for !in.ended {
+		if granted, err := in.fill(); err != nil || !granted {
+			return nil, err
+		}
+	}
+	if !in.take(l.join.tableBytes(l.side, in.rows, in.bytes) - in.bytes) {
+		return nil, nil
+	}
+	made, err := l.join.newTable(l.task, l.side, in)
+	if err != nil {
+		made.release()
+		return nil, err
+	}
+	return made, nil
+}
+
+// finish joins the records that were spilled.
+func (l *lookupJoin) finish() error {
+	if l.spiller == nil {
+		return nil
+	}
+	l.task.EnterMany(l.join.Node)
+	if err := l.spiller.Finish(); err != nil {
+		return err
+	}
+	if err := l.splitter.spill(); err != nil {
+		return err
+	}
+	for bucket := 0; bucket < lookupBuckets && l.out.More(); bucket++ {
+		if err := l.joinSpilled(bucket); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// joinSpilled joins the records of one bucket, and deletes them.
+func (l *lookupJoin) joinSpilled(bucket int) error {
+	spilled, by := &l.splitter.to[bucket], &l.splitter.by
+	if spilled.rows == 0 {
+		return nil
+	}
+	defer spilled.drop()
+	l.task.Share.Must(spilled.readBytes)
+	defer l.task.Share.Give(spilled.readBytes)
+	var srcs [2]exec.Source
+	srcs[1-l.side] = spilled.open()
+	defer srcs[1-l.side].Close()
+	var err error
+	if srcs[l.side], err = l.task.SideInput(l.exchange, by.first(bucket), by.first(bucket+1)); err != nil {
+		return err
+	}
+	defer srcs[l.side].Close()
+	defer l.task.UncountRows()()
+	return l.join.run(l.task, srcs[leftSide], srcs[rightSide], l.out)
+}

@@ -1,0 +1,58 @@
+package join
+
+import (
+	"math"
+	"math/bits"
+)
+
+// rankIndex finds the groups of integer keys without hashing. Such keys are often a good part of all numbers between the lowest and the
+// highest one. So a bitmap of these numbers is smaller than a hash table, and keys that come in order are read in order. The group of a key
+// is its rank: the number of smaller keys (Jacobson: Space-efficient Static Trees and Graphs, 1989).
+type rankIndex struct {
+	lowest uint64
+	// words has a word for 32 numbers. Its low half has a bit for each of them, and its high half is the rank of the first one. The last word
+	// is empty, and stands for all numbers outside the range.
+	words []uint64
+}
+
+// spareRankBytes is the size up to which an index may be larger than the hash table that it replaces. It stays in the processor's caches.
+const spareRankBytes = 4 << 20
+
+// rankBytesOf returns the memory of the index of a range.
+func rankBytesOf(lowest, highest int64) int64 {
+	return int64(min((uint64(highest)-uint64(lowest))/32, math.MaxInt64/16)+2) * 8
+}
+
+// newRankIndex returns the index of keys in a range, and the number of different ones.
+func newRankIndex(lowest, highest int64, keys []int64) (x *rankIndex, groups int) {
+	x = &rankIndex{lowest: uint64(lowest), words: make([]uint64, rankBytesOf(lowest, highest)/8)}
+	for _, k := range keys {
+		at := uint64(k) - x.lowest
+		x.words[at/32] |= 1 << (at % 32)
+	}
+	for i, w := range x.words {
+		x.words[i] = uint64(groups)<<32 | w
+		groups += bits.OnesCount64(w)
+	}
+	return x, groups
+}
+
+// ranks stores the ranks of keys that are in the index.
+func (x *rankIndex) ranks(keys []int64, ranks []uint32) {
+	for i, k := range keys {
+		at := uint64(k) - x.lowest
+		w := x.words[at/32]
+		ranks[i] = uint32(w>>32) + uint32(bits.OnesCount32(uint32(w)&(1<<(at%32)-1)))
+	}
+}
+
+// find stores the numbers of the keys that are in the index, and moves these keys to the beginning. It returns how many there are.
+func (x *rankIndex) find(keys []int64, numbers []int32) (n int) {
+	words, lowest := x.words, x.lowest
+	for i, k := range keys {
+		at := uint64(k) - lowest
+		keys[n], numbers[n] = k, int32(i)
+		n += int(words[min(at/32, uint64(len(words)-1))] >> (at % 32) & 1) // a branch would be unpredictable
+	}
+	return n
+}

@@ -1,0 +1,39 @@
+package keyed
+
+import (
+	"encoding/binary"
+	"unsafe"
+
+	"fletch/engine/batch"
+	"fletch/engine/exec"
+	"fletch/engine/exec/hashtable"
+)
+
+// AwaitReserve waits until a table has room for keys. The next call of Reserve returns true.
+func AwaitReserve(t *exec.Task, table *hashtable.Table, keys *batch.Vector) error {
+	if err := t.Await(table.Missing(keys)); err != nil {
+		return err
+	}
+	table.Grow(keys)
+	return nil
+}
+
+// Order orders records that begin with their key as the table of a node does: by key, or by the key's rank and then by key.
+func Order(node int, keyer *batch.RowKeyer, ordered bool) exec.SortKey {
+	if ordered {
+		return keyer.Append
+	}
+	return rankOrder(hashtable.Of(node), keyer)
+}
+
+// rankBytes is the size of the rank at the beginning of the keys of rankOrder.
+const rankBytes = 8
+
+func rankOrder(use hashtable.Use, keyer *batch.RowKeyer) exec.SortKey {
+	return func(dst []byte, rec unsafe.Pointer) []byte {
+		start := len(dst)
+		dst = keyer.Append(append(dst, make([]byte, rankBytes)...), rec)
+		binary.BigEndian.PutUint64(dst[start:], use.Rank(batch.HashBytes(dst[start+rankBytes:])))
+		return dst
+	}
+}

@@ -1,0 +1,57 @@
+package pipe
+
+import (
+	"bytes"
+	"log/slog"
+	"strings"
+)
+
+// These limits apply to the standard error of one process.
+const (
+	maxLoggedLines = 1000
+	maxLoggedBytes = 2000 // of a line
+	tailLines      = 15   // in an error
+	tailBytes      = 3000
+)
+
+// pipeLog takes the standard error of a program.
+type pipeLog struct {
+	to    *slog.Logger
+	line  []byte
+	lines int
+	last  []string
+}
+
+func (l *pipeLog) write(data []byte) {
+	for piece := range bytes.Lines(data) {
+		l.line = append(l.line, piece[:min(len(piece), maxLoggedBytes-len(l.line))]...)
+		if piece[len(piece)-1] == '\n' {
+			l.flush()
+		}
+	}
+}
+
+// flush ends the current line.
+func (l *pipeLog) flush() {
+	text := strings.ToValidUTF8(strings.TrimRight(string(l.line), "\r\n"), "\uFFFD")
+	if l.line = l.line[:0]; text == "" {
+		return
+	}
+	l.last = append(l.last[max(0, len(l.last)+1-tailLines):], text)
+	if l.lines++; l.lines <= maxLoggedLines {
+		l.to.Info(text)
+	} else if l.lines == maxLoggedLines+1 {
+		l.to.Warn("the rest of the program's standard error is not logged", "lines", maxLoggedLines)
+	}
+}
+
+// tail returns the last lines, as the end of an error message.
+func (l *pipeLog) tail() (text string) {
+	for i := len(l.last) - 1; i >= 0 && len(text) < tailBytes; i-- {
+		text = "\n  " + l.last[i] + text
+	}
+	if text == "" {
+		return ""
+	}
+	return "; its standard error ends with:" + text
+}

@@ -1,0 +1,207 @@
+package pipe
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	osexec "os/exec"
+	"runtime"
+	"sync"
+	"syscall"
+
+	"golang.org/x/sys/unix"
+)
+
+// guardScript kills its process group when its input ends. Only this process has the other end of that pipe, so the kernel closes it however
+// this process ends. Pdeathsig alone would not reach the processes that a program starts.
+const guardScript = `trap '' HUP INT QUIT TERM; read -r line; kill -s KILL 0`
+
+// process is a running program in a process group of its own. Only the task's coroutine calls its methods.
+type process struct {
+	stdin, stdout, stderr descriptor
+	// backlog is the program's end of stdin. It tells how much the program has left unread, and while it is open, no write raises SIGPIPE.
+	backlog *os.File
+	exit    descriptor    // reaches its end after done is closed
+	done    chan struct{} // closed when the program has been reaped
+	err     error         // of its exit; set before done is closed
+
+	program *os.Process
+	guard   *osexec.Cmd // leads the group; nil on a machine without a shell
+	group   int         // zero once it is killed
+	helpers sync.WaitGroup
+}
+
+// startProcess starts a program. Unless it fails, the caller must call close.
+func startProcess(command string, args []string) (_ *process, err error) {
+	c := &process{done: make(chan struct{}), stdin: -1, stdout: -1, stderr: -1, exit: -1}
+	var theirs [4]*os.File
+	defer func() {
+		_, _ = theirs[1].Close(), theirs[2].Close() //nolint:errcheck // this process has written nothing to them
+		if err != nil {
+			_ = theirs[3].Close() //nolint:errcheck // likewise
+			c.close()
+		}
+	}()
+	for i, ours := range []*descriptor{&c.stdin, &c.stdout, &c.stderr, &c.exit} {
+		if theirs[i], err = ours.open(i == 0); err != nil {
+			return nil, fmt.Errorf("make a pipe for %s: %w", command, err)
+		}
+		c.backlog = theirs[0]
+	}
+	if err := c.startGuard(); err != nil {
+		return nil, fmt.Errorf("start a shell to guard %s: %w", command, err)
+	}
+	cmd := osexec.Command(command, args...) //nolint:noctx // close kills it
+	cmd.Stdin, cmd.Stdout, cmd.Stderr = theirs[0], theirs[1], theirs[2]
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pgid: c.group, Pdeathsig: syscall.SIGKILL}
+	started := make(chan error, 1)
+	c.helpers.Go(func() {
+		runtime.LockOSThread() // Pdeathsig is sent when the thread ends that has started the program
+		defer runtime.UnlockOSThread()
+		err := cmd.Start()
+		if started <- err; err == nil {
+			c.err = cmd.Wait()
+			close(c.done)
+			_ = theirs[3].Close() //nolint:errcheck // nothing was written
+		}
+	})
+	if err := <-started; err != nil {
+		return nil, explainStart(command, err)
+	}
+	if c.program = cmd.Process; c.guard == nil {
+		c.group = cmd.Process.Pid
+	}
+	return c, nil
+}
+
+func (c *process) startGuard() error {
+	guard := osexec.Command("/bin/sh", "-c", guardScript) //nolint:noctx // close kills it
+	guard.Env, guard.SysProcAttr = []string{}, &syscall.SysProcAttr{Setpgid: true}
+	if _, err := guard.StdinPipe(); err != nil { // open until Wait
+		return err
+	}
+	err := guard.Start()
+	if err == nil {
+		c.guard, c.group = guard, guard.Process.Pid
+	} else if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	return err
+}
+
+// explainStart says what to do about a program that does not start.
+func explainStart(command string, err error) error {
+	switch {
+	case errors.Is(err, osexec.ErrNotFound), errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%w: install the program, or the interpreter in its first line, on every machine that runs the job; "+
+			"name a script by its path, such as ./mapper.py, and ship it to a cluster with fletch submit --file", err)
+	case errors.Is(err, fs.ErrPermission), errors.Is(err, unix.ENOEXEC):
+		return fmt.Errorf("%w: a script needs a first line with #! and chmod +x; or pass %s as an argument to its interpreter", err, command)
+	}
+	return err
+}
+
+func (c *process) exited() bool {
+	select {
+	case <-c.done:
+		return true
+	default:
+		return false
+	}
+}
+
+// unread returns how many bytes are in the pipe to the program.
+func (c *process) unread() int {
+	n, _ := unix.IoctlGetUint32(int(c.backlog.Fd()), unix.TIOCINQ) //nolint:errcheck // FIONREAD can't fail on an open pipe
+	return int(n)
+}
+
+// notify calls ready from another goroutine once a pipe is ready, or after a second. If running is false, it ignores the program's exit.
+func (c *process) notify(running bool, ready func(error)) {
+	fds := []unix.PollFd{{Fd: int32(c.stdin), Events: unix.POLLOUT}, {Fd: int32(c.stdout), Events: unix.POLLIN}, {Fd: int32(c.stderr), Events: unix.POLLIN}}
+	if running {
+		fds = append(fds, unix.PollFd{Fd: int32(c.exit), Events: unix.POLLIN})
+	}
+	c.helpers.Go(func() {
+		_, err := unix.Poll(fds, 1000)
+		ready(unlessTransient(err))
+	})
+}
+
+// kill kills the group, and the program even if it has left the group.
+func (c *process) kill() {
+	if c.group != 0 {
+		_ = unix.Kill(-c.group, unix.SIGKILL) //nolint:errcheck // it can only have ended
+		c.group = 0
+	}
+	if c.program != nil {
+		_ = c.program.Kill() //nolint:errcheck // likewise
+	}
+}
+
+// close kills the processes, waits for them, and closes the pipes. It may be called again.
+func (c *process) close() {
+	c.kill()
+	c.helpers.Wait()
+	if c.guard != nil {
+		_ = c.guard.Wait() //nolint:errcheck // it was killed
+	}
+	for _, d := range []*descriptor{&c.stdin, &c.stdout, &c.stderr, &c.exit} {
+		d.close()
+	}
+	_ = c.backlog.Close() //nolint:errcheck // it is only read
+}
+
+// descriptor is this process's end of a pipe, which never blocks. It is negative once it is closed, so that poll ignores it.
+type descriptor int
+
+// open makes a pipe, and returns its other end.
+func (d *descriptor) open(writes bool) (*os.File, error) {
+	var ends [2]int
+	if err := unix.Pipe2(ends[:], unix.O_CLOEXEC); err != nil {
+		return nil, err
+	}
+	if writes {
+		ends[0], ends[1] = ends[1], ends[0]
+	}
+	*d = descriptor(ends[0])
+	return os.NewFile(uintptr(ends[1]), "pipe"), unix.SetNonblock(ends[0], true)
+}
+
+func (d *descriptor) isOpen() bool { return *d >= 0 }
+
+// read returns zero if there is nothing to read now. It closes the descriptor at the end of the data.
+func (d *descriptor) read(buf []byte) (int, error) {
+	if !d.isOpen() {
+		return 0, nil
+	}
+	n, err := unix.Read(int(*d), buf)
+	if n == 0 {
+		d.close()
+	}
+	return max(n, 0), unlessTransient(err)
+}
+
+// write writes as much as the pipe has room for.
+func (d *descriptor) write(data []byte) (int, error) {
+	if len(data) == 0 {
+		return 0, nil
+	}
+	n, err := unix.Write(int(*d), data)
+	return max(n, 0), unlessTransient(err)
+}
+
+func (d *descriptor) close() {
+	if d.isOpen() {
+		_ = unix.Close(int(*d)) //nolint:errcheck // a pipe has no delayed errors
+		*d = -1
+	}
+}
+
+func unlessTransient(err error) error {
+	if errors.Is(err, unix.EAGAIN) || errors.Is(err, unix.EINTR) {
+		return nil
+	}
+	return err
+}

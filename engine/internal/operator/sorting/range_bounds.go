@@ -1,0 +1,119 @@
+package sorting
+
+import (
+	"bytes"
+	"math"
+	"math/bits"
+	"sort"
+	"unsafe"
+
+	"fletch/engine/exec"
+	"fletch/engine/exec/mergesort"
+)
+
+// Bound is where a partition begins: at the first record that is not less than it.
+type Bound struct {
+	Key []byte // see Sampled
+}
+
+// rangeBytes is the smallest size for which a sort makes another partition, and so another file.
+const rangeBytes = 4 << 20
+
+// Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
+// the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
+func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partitions int, to exec.Stream) error {
+	// A Sampled is not small, so its key is computed once while records are collected, and again when runs are merged.
+	total, size, collecting := 0.0, 0.0, true
+	s := newSorter(t, node, samples, func(dst []byte, p unsafe.Pointer) []byte {
+		rec := (*Sampled)(p)
+		if collecting {
+			total, size = total+rec.Weight, size+rec.Bytes
+		}
+		return append(dst, rec.Key...)
+	})
+	defer s.release()
+	if err := s.collect(src); err != nil {
+		return err
+	}
+	collecting = false
+	if t.FewParts {
+		partitions = int(min(float64(partitions), math.Ceil(size/rangeBytes)))
+	}
+	var sum float64
+	var last []byte
+	next := 1 // the partition whose bound comes next
+	return s.feed(func(p unsafe.Pointer) bool {
+		rec := (*Sampled)(p)
+		sum += rec.Weight
+		if next >= partitions || sum <= total*float64(next)/float64(partitions) {
+			return next < partitions
+		}
+		for next < partitions && sum > total*float64(next)/float64(partitions) {
+			next++
+		}
+		if bytes.Equal(last, rec.Key) {
+			return true
+		}
+		last = append(last[:0], rec.Key...)
+		return to.Consume(exec.NewVector(unsafe.Pointer(&Bound{Key: bytes.Clone(last)}), 1))
+	})
+}
+
+// WriteRanges returns the stream that writes records to the partitions between bounds, which are in order.
+func WriteRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records) exec.Stream {
+	return writeRanges(t, node, port, typ, key, bounds, 0)
+}
+
+// Keep returns the stream that writes records to the optional exchange of a sort, in their order. It has no use for their keys, but computes
+// them: only here can a failure of the key's function be traced to a record of the input.
+func Keep(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey) exec.Stream {
+	return writeRanges(t, node, port, typ, key, exec.Records{}, uint32(t.KeptPartition(node)))
+}
+
+// writeRanges is WriteRanges for partitions that begin with the number lowest.
+func writeRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records, lowest uint32) exec.Stream {
+	out := exec.NewBatcher(t, node, port, typ.Codec())
+	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
+	place := t.Place(node)
+	var scratch []byte
+	s := exec.Collect(t, node, typ, func(first unsafe.Pointer, n int) { t.AbortOn(out.AddRows(first, n)) }, out.Write)
+	return exec.Stream{Finish: s.Finish, Consume: func(v exec.Vector) bool {
+		for i, row := range v.Rows {
+			t.Advance()
+			t.SetRow(int(row))
+			scratch = append(key(scratch[:0], typ.Values(v.First).At(i)), place...)
+			out.Assign(lowest + r.partition(scratch))
+		}
+		return s.Consume(v)
+	}}
+}
+
+// ranges finds the partition of a key.
+type ranges struct {
+	prefixes []uint64
+	bounds   []Bound
+}
+
+func newRanges(bounds []Bound) *ranges {
+	r := &ranges{bounds: bounds, prefixes: make([]uint64, len(bounds))}
+	for i := range bounds {
+		r.prefixes[i] = mergesort.Prefix(bounds[i].Key)
+	}
+	return r
+}
+
+// partition returns the number of bounds that are not greater than the key.
+func (r *ranges) partition(key []byte) uint32 {
+	prefix := mergesort.Prefix(key)
+	lo := 0
+	for n := len(r.prefixes); n > 0; { // without a branch, which would be unpredictable
+		half := n / 2
+		_, less := bits.Sub64(r.prefixes[lo+half], prefix, 0)
+		lo, n = lo+(n-half)&-int(less), half
+	}
+	if lo < len(r.prefixes) && r.prefixes[lo] == prefix {
+		rest := r.bounds[lo:]
+		lo += sort.Search(len(rest), func(i int) bool { return bytes.Compare(rest[i].Key, key) > 0 })
+	}
+	return uint32(lo)
+}

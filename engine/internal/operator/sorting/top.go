@@ -1,0 +1,143 @@
+package sorting
+
+import (
+	"bytes"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/engine/exec"
+)
+
+// WriteTop returns the stream that writes the first n of its records, in their order, to the only partition.
+func WriteTop(t *exec.Task, node int, port exec.Port, typ *exec.Type, n int, key exec.SortKey) exec.Stream {
+	top := newTop(t, node, typ, n, key)
+	e := exec.NewEncoder(t, node, port, typ)
+	return exec.Stream{Consume: top.consume, Finish: func() error {
+		err := top.feed(func(rec unsafe.Pointer) bool {
+			e.Assign(0)
+			e.Add(rec)
+			return true
+		})
+		if err != nil {
+			return err
+		}
+		return e.Finish()
+	}}
+}
+
+// PullTop feeds the first n records of src to a stream in their order.
+func PullTop(t *exec.Task, node int, src exec.Source, typ *exec.Type, n int, key exec.SortKey, to exec.Stream) error {
+	top := newTop(t, node, typ, n, key)
+	if err := exec.Pull(t, src, typ, exec.Stream{Consume: top.consume}); err != nil {
+		return err
+	}
+	return feedAll(t, node, typ, to, top.feed)
+}
+
+// top finds the first n records. Of equal records, the earlier one comes first.
+//
+// It copies candidates into a sorter. Whenever there are twice as many as are wanted, it keeps the first n of them. The last of these
+// is the cutoff: only records that come before it are candidates from then on. So most records cost one comparison, and the others
+// are sorted twice on average, whatever their order.
+type top struct {
+	task *exec.Task
+	node int
+	typ  *exec.Type
+	n    int
+	key  exec.SortKey
+
+	candidates *sorter
+	out        *exec.Encoder // to candidates
+	count      int           // of candidates, including those that out still has
+	cutoff     []byte        // a key; valid if trimmed
+	trimmed    bool
+	scratch    []byte // a key
+}
+
+// A trim is not worth its fixed costs before the candidates have this number or size.
+const (
+	trimRows  = 1024
+	trimBytes = 256 << 10
+)
+
+func newTop(t *exec.Task, node int, typ *exec.Type, n int, key exec.SortKey) *top {
+	p := &top{task: t, node: node, typ: typ, n: n, key: key}
+	p.candidates = p.newSorter()
+	p.out = exec.NewInnerEncoder(t, node, typ, exec.BatchBytes, func(rec arrow.Record) error {
+		rec.Retain()
+		return p.candidates.add(rec)
+	})
+	t.AtEnd(func() { p.candidates.release() })
+	return p
+}
+
+func (p *top) newSorter() *sorter {
+	s := newSorter(p.task, p.node, p.typ, p.key)
+	s.counted = true
+	return s
+}
+
+func (p *top) consume(v exec.Vector) bool {
+	for i, row := range v.Rows {
+		p.task.Advance()
+		p.task.SetRow(int(row))
+		p.add(p.typ.Values(v.First).At(i))
+	}
+	return p.n > 0
+}
+
+// add adds a record. It unwinds the run if that fails.
+func (p *top) add(rec unsafe.Pointer) {
+	p.scratch = p.key(p.scratch[:0], rec) // also without a cutoff: a key that fails must do so at its record
+	if p.n == 0 || p.trimmed && bytes.Compare(p.scratch, p.cutoff) >= 0 {
+		return
+	}
+	p.out.Add(rec)
+	if p.count++; p.count/2 >= p.n && (p.count >= trimRows || p.candidates.bytes >= trimBytes) {
+		row := p.task.EnterMany(p.node)
+		p.task.AbortOn(p.task.WithOperator(p.trim()))
+		p.task.SetRow(row)
+	}
+}
+
+// trim drops all candidates but the first n.
+func (p *top) trim() error {
+	if err := p.out.Finish(); err != nil {
+		return err
+	}
+	all := p.candidates
+	defer all.release()
+	defer all.runs.Drop()
+	p.candidates, p.count = p.newSorter(), 0
+	keep := func(add func(rec unsafe.Pointer)) {
+		p.task.AbortOn(p.first(all, func(rec unsafe.Pointer) bool {
+			if p.count++; p.count == p.n {
+				p.cutoff, p.trimmed = p.key(p.cutoff[:0], rec), true
+			}
+			add(rec)
+			return true
+		}))
+	}
+	if len(all.runs.All) > 0 { // memory is short, and they are sorted already
+		return p.candidates.runs.Spill(keep)
+	}
+	keep(p.out.Add)
+	return p.out.Flush() // its records are views of the old batches
+}
+
+// feed calls f with each of the first n records in their order, until f returns false.
+func (p *top) feed(f func(rec unsafe.Pointer) bool) error {
+	if err := p.out.Finish(); err != nil || p.n == 0 {
+		return err
+	}
+	return p.first(p.candidates, f)
+}
+
+func (p *top) first(s *sorter, f func(rec unsafe.Pointer) bool) error {
+	left := p.n
+	return s.feed(func(rec unsafe.Pointer) bool {
+		left--
+		return f(rec) && left > 0
+	})
+}
