@@ -113,7 +113,7 @@ func callOf[T, U any](f call.Func, batch int, opts *CallOptions[T]) *call.Operat
 func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}], isGiven bool) (results, failures dataset) {
 	opts.setDefaults()
 	_, wrongResult := exec.TypeOf(c.Result)
-	// Rounds: the service may answer a task that runs again differently, so everything that has read the earlier answers starts over.
+	// The service may answer a task that runs again differently. With plan.Rounds, everything that has read the earlier answers starts over.
 	requests := in.exchange(name, call.RequestType(c.Request), plan.Rounds, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
 	count := in.gather(name+".count", reflect.TypeFor[call.Count](), plan.KeepsOrder)
 	requests.require(isGiven, "the function is nil")

@@ -172,9 +172,9 @@ func TestCallConcurrency(t *testing.T) {
 				t.Fatalf("%d results that are not those of the input in its order, %v", len(got), err)
 			}
 			s.calledOnce(t, c.requests)
-			rounds := (c.requests + c.concurrency - 1) / c.concurrency
-			if took := time.Since(began); s.peak != c.concurrency || took != time.Duration(rounds)*time.Second {
-				t.Errorf("%d calls at once, and %v in all; want %d and %d s", s.peak, took, c.concurrency, rounds)
+			waves := (c.requests + c.concurrency - 1) / c.concurrency
+			if took := time.Since(began); s.peak != c.concurrency || took != time.Duration(waves)*time.Second {
+				t.Errorf("%d calls at once, and %v in all; want %d and %d s", s.peak, took, c.concurrency, waves)
 			}
 		})
 	}
@@ -698,11 +698,11 @@ func TestSavedResults(t *testing.T) {
 			t.Errorf("%d results are lost, and 1000 come in a second", lost)
 		}
 	})
-	bubble(t, "a piece is damaged", func(t *testing.T) {
+	bubble(t, "a segment is damaged", func(t *testing.T) {
 		opts := options{Name: "text", Saved: t.TempDir()}
 		callRange(t.Context(), t, 1000, new(service), opts)
-		pieces, _ := filepath.Glob(opts.Saved + "/text/1/*.arrow")
-		if err := os.Truncate(pieces[0], 100); err != nil {
+		segments, _ := filepath.Glob(opts.Saved + "/text/1/*.arrow")
+		if err := os.Truncate(segments[0], 100); err != nil {
 			t.Fatal(err)
 		}
 		s := new(service)
@@ -715,7 +715,7 @@ func TestSavedResults(t *testing.T) {
 		opts := options{Name: "text", Saved: t.TempDir()}
 		s := new(service)
 		callRange(t.Context(), t, 100, s, opts)
-		os.WriteFile(opts.Saved+"/text/1/.damaged-piece.arrow", []byte("text"), 0o600)
+		os.WriteFile(opts.Saved+"/text/1/.damaged-segment.arrow", []byte("text"), 0o600)
 		type row struct {
 			Key, Result string
 			Time        time.Time

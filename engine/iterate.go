@@ -19,8 +19,9 @@ type Convergence struct {
 // gets initial. The loop ends after a round in which done has no false record, or after maxRounds. Iterate returns the last next, and a
 // dataset with one Convergence. See docs/guide/resume.md#iterate-until-done.
 //
-// step is called once, to declare the operators of a round. It may use other datasets of the job, which are computed and shuffled only once.
-// What it computes from state can leave it only through next and done. A record that fails in a round is never quarantined.
+// step is the body of the loop. It is called once, to declare the operators of a round. It may use other datasets of the job, which are
+// computed and shuffled only once. What it computes from state can leave it only through next and done. A record that fails in a round is
+// never quarantined.
 func Iterate[T any](initial Dataset[T], maxRounds int, step func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {
 	result, outcome := initial.d.iterate(reflect.TypeFor[T](), maxRounds, step != nil, func(state dataset) (dataset, dataset) {
 		next, done := step(Dataset[T]{d: state})
@@ -29,7 +30,7 @@ func Iterate[T any](initial Dataset[T], maxRounds int, step func(state Dataset[T
 	return Dataset[T]{d: result}, Dataset[Convergence]{d: outcome}
 }
 
-func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, step func(dataset) (next, done dataset)) (result, outcome dataset) {
+func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, body func(dataset) (next, done dataset)) (result, outcome dataset) {
 	head := in.forward("Iterate", typ)
 	j := head.job
 	if head.require(isGiven, "the function is nil"); rounds == 0 || !isGiven {
@@ -38,9 +39,9 @@ func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, step func(
 	outer := j.loop
 	j.loop = &loop{head: head.node, kept: map[int]dataset{}, varies: map[int]bool{head.node: true}}
 	defer func() { j.loop = outer }()
-	next, done := step(head)
+	next, done := body(head)
 	if next.job != j || done.job != j {
-		head.require(false, "the step must return two datasets of its job")
+		head.require(false, "the function must return two datasets of its job")
 		return in, FromSlice(j, []Convergence{{}}).d
 	}
 	next, done = next.inEachRound(typ), done.inEachRound(reflect.TypeFor[bool]())
@@ -58,7 +59,7 @@ func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, step func(
 	return result, outcome
 }
 
-// loop is an Iterate whose step is being declared.
+// loop is an Iterate whose body is being declared.
 type loop struct {
 	head   int
 	kept   map[int]dataset // by node: the exchange that keeps its records for all rounds

@@ -33,7 +33,7 @@ type Job struct {
 	declare  func(args []string) (*Job, error) // has made the job; nil unless Declare has called it
 	args     []string
 	readTime atomic.Bool // Submitted was called
-	loop     *loop       // nil unless the step of an Iterate is running
+	loop     *loop       // nil unless the body of an Iterate is running
 
 	callSites map[[2]string]string // of the operators that make calls, by name and version
 	untyped   map[int]bool         // the nodes whose type is wrong

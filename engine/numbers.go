@@ -47,7 +47,7 @@ func (in dataset) foldValues(op string, kv reflect.Type, opts []Option) dataset 
 	value := kv.Field(1).Type
 	all := fold.Of(value)
 	f := map[string]aggregate.Folder{"Sum": all.Sum, "Min": all.Min, "Max": all.Max}[op]
-	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Rounds, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
+	return in.aggregatePairs(kv, aggregation{op: op, exact: op != "Sum" || !all.Inexact, fold: aggregate.Fold{Add: f, Merge: f}, acc: value, out: kv}, opts)
 }
 
 // Mean returns the arithmetic mean of each key's values. The mean is a float64, even for Decimals.

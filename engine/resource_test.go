@@ -125,7 +125,7 @@ func TestResourceFailsForAllWaitersAndIsOpenedAgain(t *testing.T) {
 			}
 			wg.Wait()
 			if opens.Load() != int64(i+1) || i > 0 && time.Since(began) == time.Minute {
-				t.Fatalf("%d opens in round %d, which took %v", opens.Load(), i, time.Since(began))
+				t.Fatalf("%d opens in try %d, which took %v", opens.Load(), i, time.Since(began))
 			}
 		}
 	})

@@ -61,11 +61,11 @@ func TestHelper(t *testing.T) {
 			return site
 		},
 	} {
-		for round := range 2 { // the marks of the first call must not change the second
+		for pass := range 2 { // the marks of the first call must not change the second
 			job := engine.NewJob("sites")
 			want := add(job)
 			if got := job.Program()[0].Site; got != want {
-				t.Errorf("%s, round %d: the site is %s, want %s", name, round, got, want)
+				t.Errorf("%s, pass %d: the site is %s, want %s", name, pass, got, want)
 			}
 		}
 	}

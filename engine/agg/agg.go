@@ -84,7 +84,7 @@ func Sum[V Number](into, of *V) Column {
 
 func sum(t reflect.Type) fold.State {
 	f := fold.Of(t)
-	return fold.State{Name: "sum", Type: t, Add: ofField(f.Sum), Merge: f.Sum, Exact: !f.Rounds}
+	return fold.State{Name: "sum", Type: t, Add: ofField(f.Sum), Merge: f.Sum, Exact: !f.Inexact}
 }
 
 // Min is the smallest value.

@@ -104,7 +104,7 @@ func drawDecimal[P decimal.Places](t *rapid.T) decimal.Decimal[P] {
 
 func TestCodecRoundTrip(t *testing.T) { rapid.Check(t, codecRoundTrip) }
 
-// codecRoundTrip encodes rows in two steps and decodes a slice of the record in two others.
+// codecRoundTrip encodes rows in two calls and decodes a slice of the record in two others.
 func codecRoundTrip(t *rapid.T) {
 	codec, err := batch.CodecOf[record]()
 	if err != nil {

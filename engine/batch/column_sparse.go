@@ -143,13 +143,13 @@ func (r *sparseReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 		pointees = reflect.MakeSlice(reflect.SliceOf(c.pointee), present, present).UnsafePointer()
 	}
 	for i, used := 0, uintptr(0); i < n; i++ {
-		start, first, step := i, unsafe.Pointer(nil), stride
+		start, first, valueStride := i, unsafe.Pointer(nil), stride
 		for ; i < n && r.valid.at(from+i); i++ {
 			p := unsafe.Add(base, uintptr(i)*stride)
 			var value unsafe.Pointer
 			if c.put == nil {
-				step = c.pointee.Size()
-				value = unsafe.Add(pointees, used*step)
+				valueStride = c.pointee.Size()
+				value = unsafe.Add(pointees, used*valueStride)
 				*(*unsafe.Pointer)(p) = value
 				used++
 			} else if value = c.put(p); !c.inline {
@@ -161,7 +161,7 @@ func (r *sparseReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
 			}
 		}
 		if first != nil {
-			r.value.read(first, step, from+start, i-start)
+			r.value.read(first, valueStride, from+start, i-start)
 		}
 	}
 }

@@ -10,16 +10,16 @@ import (
 // their words.
 func (e *RowKeyer) integers(v *Vector, base unsafe.Pointer, stride uintptr) {
 	words, size := v.Words, e.layout.integerBytes
-	to, step := unsafe.Pointer(unsafe.SliceData(words)), unsafe.Sizeof(Words{})
+	to, outStride := unsafe.Pointer(unsafe.SliceData(words)), unsafe.Sizeof(Words{})
 	if size > 15 {
-		step = uintptr(size + 8)
-		e.buf = slices.Grow(e.buf[:0], len(words)*int(step))
+		outStride = uintptr(size + 8)
+		e.buf = slices.Grow(e.buf[:0], len(words)*int(outStride))
 		to = unsafe.Pointer(unsafe.SliceData(e.buf))
 	}
 	at := 0
 	for _, f := range e.layout.fields {
 		bytes := f.code.size()
-		integerLoops[bytes].set(keyColumn{unsafe.Add(to, at), unsafe.Add(base, f.offset), stride}, len(words), step, f.flip)
+		integerLoops[bytes].set(keyColumn{unsafe.Add(to, at), unsafe.Add(base, f.offset), stride}, len(words), outStride, f.flip)
 		at += bytes
 	}
 	switch {
@@ -33,14 +33,14 @@ func (e *RowKeyer) integers(v *Vector, base unsafe.Pointer, stride uintptr) {
 	case size == 16: // two int64, the most common long key
 		long := v.Long[:len(words)]
 		for i := range words {
-			p, w := unsafe.Add(to, uintptr(i)*step), &words[i]
+			p, w := unsafe.Add(to, uintptr(i)*outStride), &words[i]
 			h := hashLast(16^secret2, load64(p), load64(unsafe.Add(p, 8))^16<<56)
 			w.Lo, w.Hi, w.Hash, long[i] = h, LongTag, h, unsafe.String((*byte)(p), 16)
 		}
 		v.LongBytes = 16 * int64(len(words))
 	default:
 		for i := range words {
-			v.setLong(i, unsafe.String((*byte)(unsafe.Add(to, uintptr(i)*step)), size))
+			v.setLong(i, unsafe.String((*byte)(unsafe.Add(to, uintptr(i)*outStride)), size))
 		}
 	}
 }
@@ -48,7 +48,7 @@ func (e *RowKeyer) integers(v *Vector, base unsafe.Pointer, stride uintptr) {
 // integerLoops has the loops for integers by their number of bytes.
 var integerLoops = [...]struct {
 	put func(c keyColumn, spans []span, flip uint64)
-	set func(c keyColumn, n int, step uintptr, flip uint64)
+	set func(c keyColumn, n int, outStride uintptr, flip uint64)
 	get func(c keyColumn, encoded []string, from int, flip uint64)
 }{
 	1: {putIntegers[uint8], setIntegers[uint8], getIntegers[uint8]},
@@ -64,10 +64,10 @@ func putIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, spans []span, 
 	}
 }
 
-// setIntegers writes n integers step bytes apart, each as a whole word.
-func setIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, n int, step uintptr, flip uint64) {
+// setIntegers writes n integers that are outStride bytes apart, each as a whole word.
+func setIntegers[T uint8 | uint16 | uint32 | uint64](c keyColumn, n int, outStride uintptr, flip uint64) {
 	for i := range n {
-		binary.BigEndian.PutUint64((*[8]byte)(unsafe.Add(c.buf, uintptr(i)*step))[:], (uint64(*(*T)(c.at(i)))^flip)<<(64-8*unsafe.Sizeof(T(0))))
+		binary.BigEndian.PutUint64((*[8]byte)(unsafe.Add(c.buf, uintptr(i)*outStride))[:], (uint64(*(*T)(c.at(i)))^flip)<<(64-8*unsafe.Sizeof(T(0))))
 	}
 }
 

@@ -66,9 +66,9 @@ func randomKey(r *rand.Rand, v reflect.Value, zeroes bool) {
 // The loops over vectors give the bytes and the hashes that single fields give, for any fields of a record.
 func TestVectorsOfKeys(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for round := range 1000 {
+	for pass := range 1000 {
 		types := keyFieldTypes
-		if round%2 == 0 {
+		if pass%2 == 0 {
 			types = types[:9] // the integers
 		}
 		all := []reflect.StructField{{Name: "Other", Type: reflect.TypeFor[int8]()}}

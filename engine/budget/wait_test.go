@@ -185,8 +185,8 @@ func TestCancelledWhenGranted(t *testing.T) {
 	}
 }
 
-// step is what an attempt of TestNoShareWaitsForever does.
-type step struct {
+// action is what an attempt of TestNoShareWaitsForever does.
+type action struct {
 	do string
 	n  int64
 }
@@ -197,13 +197,13 @@ func TestNoShareWaitsForever(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		limit := rapid.Int64Range(1, 100).Draw(rt, "limit") * mebi
 		slots := rapid.IntRange(1, 5).Draw(rt, "slots")
-		steps := []string{"take", "take", "yield"}
+		actions := []string{"take", "take", "yield"}
 		exact := rapid.Bool().Draw(rt, "exact")
 		if !exact {
-			steps = append(steps, "must", "limit", "common")
+			actions = append(actions, "must", "limit", "common")
 		}
-		scripts := rapid.SliceOfN(rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) step {
-			return step{rapid.SampledFrom(steps).Draw(rt, "do"), rapid.Int64Range(0, 30).Draw(rt, "n") * mebi}
+		scripts := rapid.SliceOfN(rapid.SliceOfN(rapid.Custom(func(rt *rapid.T) action {
+			return action{rapid.SampledFrom(actions).Draw(rt, "do"), rapid.Int64Range(0, 30).Draw(rt, "n") * mebi}
 		}), 0, 8), 1, 8).Draw(rt, "attempts")
 		seed := rapid.Uint64Min(1).Draw(rt, "seed")
 		synctest.Test(t, func(t *testing.T) {
@@ -238,7 +238,7 @@ func TestNoShareWaitsForever(t *testing.T) {
 }
 
 // follow is an attempt. It calls granted whenever it was.
-func follow(c *coro.Coroutine, p *Pool, script []step, granted func()) error {
+func follow(c *coro.Coroutine, p *Pool, script []action, granted func()) error {
 	s, err := p.Join(c)
 	if err != nil {
 		return err

@@ -45,9 +45,9 @@ func BenchmarkYieldAmong(b *testing.B) {
 				return nil
 			})
 		}
-		rounds := 0
+		iterations := 0
 		for b.Loop() {
-			if rounds++; rounds%(others+1) == 0 {
+			if iterations++; iterations%(others+1) == 0 {
 				c.Yield()
 			}
 		}

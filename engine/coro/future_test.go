@@ -46,9 +46,9 @@ func TestCallsEnd(t *testing.T) {
 // Futures that complete at the very moment at which their coroutines park wake them all the same.
 func TestNoWakeUpIsLost(t *testing.T) {
 	s := serve(t, untimed(coro.Config{Runners: 2}))
-	const rounds = 20_000
-	futures := make([]coro.Future[int], rounds)
-	var next atomic.Int64 // the round that the coroutine is about to await
+	const iterations = 20_000
+	futures := make([]coro.Future[int], iterations)
+	var next atomic.Int64 // the iteration that the coroutine is about to await
 	go func() {
 		for i := range futures {
 			for next.Load() < int64(i) {

@@ -98,9 +98,9 @@ func TestLaterStagesGoFirst(t *testing.T) {
 // waited goes on before them, too.
 func TestTimeSlices(t *testing.T) {
 	tests := []struct {
-		name string
-		most int // times that one follows the other
-		step func(c *coro.Coroutine) error
+		name   string
+		most   int // times that one follows the other
+		action func(c *coro.Coroutine) error
 	}{
 		{"quantum", 8, func(c *coro.Coroutine) error {
 			for !c.ShouldYield() {
@@ -127,7 +127,7 @@ func TestTimeSlices(t *testing.T) {
 								switches++
 							}
 							begun := time.Now()
-							err := test.step(c)
+							err := test.action(c)
 							used[job] += min(time.Since(begun), 10*time.Millisecond)
 							if err != nil {
 								return err

@@ -12,20 +12,20 @@ import (
 	"fletch/engine/coro"
 )
 
-// step is what a coroutine of a program does next.
-type step int
+// action is what a coroutine of a program does next.
+type action int
 
 const (
-	yield step = iota
-	call       // and wait for it
-	start      // a call, and go on
+	yield action = iota
+	call         // and wait for it
+	start        // a call, and go on
 	await
 	child
 	kinds
 )
 
-// program is a number of coroutines, each with its steps.
-type program [][]step
+// program is a number of coroutines, each with its actions.
+type program [][]action
 
 // trace runs a program under a seed and returns what was done, in its order.
 func (p program) trace(t testing.TB, seed uint64) []string {
@@ -34,14 +34,14 @@ func (p program) trace(t testing.TB, seed uint64) []string {
 	note := func(words ...any) { trace = append(trace, fmt.Sprint(words...)) }
 	begun := make([]coro.Future[int], len(p))
 	var left sync.WaitGroup
-	for i, steps := range p {
+	for i, actions := range p {
 		left.Add(1)
 		s.Spawn(coro.Spec{Job: fmt.Sprint(i % 2), Stage: i / 4}, func(c *coro.Coroutine) error {
 			defer left.Done()
 			begun[i].Complete(i, nil)
-			for k, step := range steps {
+			for k, action := range actions {
 				note(i, ".", k, " flag ", c.ShouldYield())
-				switch step {
+				switch action {
 				case yield:
 					c.Yield()
 				case call:
@@ -73,8 +73,8 @@ func (p program) trace(t testing.TB, seed uint64) []string {
 
 func TestSameSeedSameOrder(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
-		steps := rapid.SliceOfN(rapid.Map(rapid.IntRange(0, int(kinds)-1), func(i int) step { return step(i) }), 1, 10)
-		p := program(rapid.SliceOfN(steps, 1, 8).Draw(rt, "program"))
+		actions := rapid.SliceOfN(rapid.Map(rapid.IntRange(0, int(kinds)-1), func(i int) action { return action(i) }), 1, 10)
+		p := program(rapid.SliceOfN(actions, 1, 8).Draw(rt, "program"))
 		seed := rapid.Uint64Min(1).Draw(rt, "seed")
 		first := p.trace(t, seed)
 		for range 3 {

@@ -2,12 +2,12 @@ package exec
 
 import "testing"
 
-func TestAliveOutlastsSteps(t *testing.T) {
+func TestAliveOutlastsTicks(t *testing.T) {
 	task := &Task{Progress: &Progress{}}
 	for want := int64(1); want <= 3; want++ {
 		task.Alive()
-		if task.PublishSteps(); task.Progress.Steps.Load() != want {
-			t.Fatalf("%d steps after %d calls of Alive", task.Progress.Steps.Load(), want)
+		if task.PublishTicks(); task.Progress.Ticks.Load() != want {
+			t.Fatalf("%d ticks after %d calls of Alive", task.Progress.Ticks.Load(), want)
 		}
 	}
 }

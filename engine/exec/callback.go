@@ -65,9 +65,9 @@ func (f *Feed) place() {
 // pass passes on a full vector while the function runs.
 func (f *Feed) pass() bool {
 	f.place()
-	f.task.PublishSteps()
+	f.task.PublishTicks()
 	f.task.emitting++
-	defer f.task.emitted(f.task.steps)
+	defer f.task.emitted(f.task.ticks)
 	more := f.Flush()
 	if f.at != inConsumer {
 		return f.refuse() // another goroutine has been here in the meantime

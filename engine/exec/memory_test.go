@@ -12,10 +12,10 @@ import (
 	"fletch/engine/internal/operator/optest"
 )
 
-// TestHold takes memory for buffers in small steps. They get the share's guaranteed minimum, even if operators of the task hold
+// TestHold takes memory for buffers in small increments. They get the share's guaranteed minimum, even if operators of the task hold
 // most of it, and not more.
 func TestHold(t *testing.T) {
-	const limit, step = 100, 10
+	const limit, increment = 100, 10
 	s, err := coro.New(coro.Config{Runners: 1, BlockedAfter: time.Hour, Grace: time.Hour})
 	if err != nil {
 		t.Fatal(err)
@@ -29,21 +29,21 @@ func TestHold(t *testing.T) {
 			return err
 		}
 		task := &exec.Task{Context: ctx, Coroutine: c, Share: share, Progress: &exec.Progress{}}
-		share.Must(limit - 2*step)
+		share.Must(limit - 2*increment)
 		held := int64(0)
 		for err == nil && held < 10*limit {
-			if err = task.Buffers(false).Hold(step); err == nil {
-				held += step
+			if err = task.Buffers(false).Hold(increment); err == nil {
+				held += increment
 			}
 		}
-		if tooLarge, ok := errors.AsType[*budget.TooLargeError](err); !ok || held != limit || tooLarge.Bytes != limit+step {
+		if tooLarge, ok := errors.AsType[*budget.TooLargeError](err); !ok || held != limit || tooLarge.Bytes != limit+increment {
 			t.Errorf("%d bytes are held, then %v", held, err)
 		}
 		if task.Buffers(false).TryHold(1) {
 			t.Error("another byte is granted")
 		}
 		task.Buffers(false).Drop(held)
-		if share.Used() != limit-2*step || !task.Buffers(false).TryHold(step) {
+		if share.Used() != limit-2*increment || !task.Buffers(false).TryHold(increment) {
 			t.Errorf("%d bytes are used once they have been given back", share.Used())
 		}
 		return nil

@@ -9,8 +9,8 @@ import (
 // Progress is what an attempt has done so far.
 type Progress struct {
 	Rows, Bytes atomic.Int64
-	// Steps grows as records, groups and values are finished. While it does not change, the same call of user code is running.
-	Steps atomic.Int64
+	// Ticks grows as records, groups and values are finished. While it does not change, the same call of user code is running.
+	Ticks atomic.Int64
 	// Waits is set while the attempt waits for memory that others hold, or for calls, each of which has a deadline.
 	Waits atomic.Bool
 	Calls CallProgress
@@ -31,12 +31,12 @@ func (p *CallProgress) Load() plan.CallCounts {
 
 // Alive reports progress during long work that yields no records. A task without progress counts as stuck. It may be called from
 // any goroutine.
-func (t *Task) Alive() { t.Progress.Steps.Add(1) }
+func (t *Task) Alive() { t.Progress.Ticks.Add(1) }
 
-// Advance is MaybeYield for loops over records that existed before user code ran. Each call finishes the previous record, which is a step.
-// Records that user code emits do not count as steps, because it may emit them endlessly.
+// Advance is MaybeYield for loops over records that existed before user code ran. Each call finishes the previous record, which is a tick.
+// Records that user code emits do not count as ticks, because it may emit them endlessly.
 func (t *Task) Advance() {
-	t.steps++
+	t.ticks++
 	t.MaybeYield()
 }
 
@@ -50,21 +50,21 @@ func (t *Task) MaybeYield() {
 
 //go:noinline
 func (t *Task) yield() {
-	t.PublishSteps()
+	t.PublishTicks()
 	t.AbortOn(t.Coroutine.Yield())
 }
 
-// PublishSteps adds to Progress.Steps, because storing would undo the calls of Alive.
-func (t *Task) PublishSteps() {
+// PublishTicks adds to Progress.Ticks, because storing would undo the calls of Alive.
+func (t *Task) PublishTicks() {
 	if t.emitting > 0 {
 		return
 	}
-	t.Progress.Steps.Add(t.steps - t.published)
-	t.published = t.steps
+	t.Progress.Ticks.Add(t.ticks - t.published)
+	t.published = t.ticks
 }
 
-// emitted follows a vector that a running function has passed on. It returns to the steps before that vector: see Advance.
-func (t *Task) emitted(steps int64) {
+// emitted follows a vector that a running function has passed on. It returns to the ticks before that vector: see Advance.
+func (t *Task) emitted(ticks int64) {
 	t.emitting--
-	t.steps = steps
+	t.ticks = ticks
 }

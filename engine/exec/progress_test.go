@@ -9,16 +9,16 @@ import (
 	"fletch/engine/exec"
 )
 
-// TestSteps reads the steps of an attempt in a function that blocks. They must grow with records, groups and values, but not with
+// TestTicks reads the ticks of an attempt in a function that blocks. They must grow with records, groups and values, but not with
 // what a function emits, as it may emit records endlessly.
-func TestSteps(t *testing.T) {
+func TestTicks(t *testing.T) {
 	var progress *exec.Progress
 	var seen []int64
 	wait := func(task *engine.Task, n int64, emit func(int64)) error {
 		if err := task.Do(func() error { return nil }); err != nil {
 			return err
 		}
-		seen = append(seen, progress.Steps.Load())
+		seen = append(seen, progress.Ticks.Load())
 		emit(n)
 		return nil
 	}
@@ -35,7 +35,7 @@ func TestSteps(t *testing.T) {
 	b := newJobRunner(t, job)
 	b.partitions = 1
 	// The last stage waits for the three records, and then for what is emitted for each.
-	for stage, want := range []struct{ calls, steps int }{{3, 3}, {0, 0}, {3, 3}, {3 + 3*len(many), 3 + 3}} {
+	for stage, want := range []struct{ calls, ticks int }{{3, 3}, {0, 0}, {3, 3}, {3 + 3*len(many), 3 + 3}} {
 		seen = nil
 		err := b.run(stage, func(task *exec.Task) exec.Source {
 			progress = task.Progress
@@ -44,8 +44,8 @@ func TestSteps(t *testing.T) {
 			}
 			return &replay{records: b.ports[b.stages[stage].Root].partition(0)}
 		})
-		if steps := slices.Compact(slices.Clone(seen)); err != nil || len(seen) != want.calls || len(steps) != want.steps || !slices.IsSorted(steps) {
-			t.Errorf("stage %d: %d calls have seen %d numbers of steps, want %+v; %v", stage, len(seen), len(steps), want, err)
+		if ticks := slices.Compact(slices.Clone(seen)); err != nil || len(seen) != want.calls || len(ticks) != want.ticks || !slices.IsSorted(ticks) {
+			t.Errorf("stage %d: %d calls have seen %d numbers of ticks, want %+v; %v", stage, len(seen), len(ticks), want, err)
 		}
 	}
 }

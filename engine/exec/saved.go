@@ -11,7 +11,7 @@ type SavedSpec struct {
 	Root, Name, Version string
 	Schema              *arrow.Schema
 	First, Last         uint64 // of the first eight bytes of the task's keys
-	PieceBytes          int    // the memory that the store may hold
+	SegmentBytes        int    // the memory that the store may hold
 	Warn                func(text string)
 }
 

@@ -98,8 +98,8 @@ type Task struct {
 	counters               map[string]*int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
-	steps                  int64                   // finished so far
-	published              int64                   // those of them that Progress.Steps has
+	ticks                  int64                   // finished so far
+	published              int64                   // those of them that Progress.Ticks has
 	views                  Views                   // bytes of which records may be views
 	dropped                int64                   // views.made at the last dropViews
 	dictionaries           map[int]arrow.ArrayData // the last of each column that views has
@@ -173,7 +173,7 @@ func (t *Task) Frequent() []plan.Frequent { return t.frequent }
 
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
 func (t *Task) Do(f func() error) error {
-	t.PublishSteps() // a new quantum begins afterwards, and may never be used up
+	t.PublishTicks() // a new quantum begins afterwards, and may never be used up
 	return coro.Do(t.Coroutine, f)
 }
 

@@ -15,16 +15,16 @@ func TestRedirects(t *testing.T) {
 	// The path /302/other/307/home/end redirects twice. The last response shows what has arrived.
 	origins := map[string]string{}
 	handler := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		steps := strings.SplitN(r.URL.Path, "/", 4)
-		if code, err := strconv.Atoi(steps[1]); err == nil {
-			http.Redirect(w, r, origins[steps[2]]+"/"+steps[3]+"?key=hunter2", code)
+		segments := strings.SplitN(r.URL.Path, "/", 4)
+		if code, err := strconv.Atoi(segments[1]); err == nil {
+			http.Redirect(w, r, origins[segments[2]]+"/"+segments[3]+"?key=hunter2", code)
 			return
 		}
 		if path, ok := strings.CutSuffix(r.URL.Path, "/"); ok {
 			http.Redirect(w, r, path, http.StatusPermanentRedirect)
 			return
 		}
-		if steps[1] == "page" {
+		if segments[1] == "page" {
 			w.Header().Set("Content-Type", "text/html; charset=utf-8")
 		}
 		body, _ := io.ReadAll(r.Body)

@@ -14,7 +14,7 @@ import (
 	"fletch/internal/ratelimit"
 )
 
-// TestWaitingIsProgress has the only call of a task wait for a pause and then for its answer. The agent stops attempts that take no steps.
+// TestWaitingIsProgress has the only call of a task wait for a pause and then for its answer. The agent stops attempts without ticks.
 func TestWaitingIsProgress(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		job, refused := engine.NewJob("waits"), false
@@ -36,9 +36,9 @@ func TestWaitingIsProgress(t *testing.T) {
 		defer stop()
 		a := b.start(s, "calls", plan.Task{Stage: 1, Hi: 1}, "requests")
 		for second := range 19 {
-			before := a.progress.Steps.Load()
-			if <-time.After(time.Second); a.progress.Steps.Load() == before {
-				t.Fatalf("no step in second %d", second)
+			before := a.progress.Ticks.Load()
+			if <-time.After(time.Second); a.progress.Ticks.Load() == before {
+				t.Fatalf("no tick in second %d", second)
 			}
 		}
 		if r, err := b.outcome(a); err != nil || r.Metrics.Calls.Done != 1 {

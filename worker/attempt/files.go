@@ -68,14 +68,14 @@ func (f *files) Write(rec arrow.Record, _ []uint32) error {
 		rec = array.NewRecord(columns, rec.Columns()[1:], rec.NumRows())
 		defer rec.Release()
 	}
-	piece := f.pieceRows(rec)
-	for from, rows := int64(0), rec.NumRows(); from < rows; from += piece {
+	sliceRows := f.rowsPerSlice(rec)
+	for from, rows := int64(0), rec.NumRows(); from < rows; from += sliceRows {
 		if f.file == nil || directory != f.directory || f.isFull() {
 			if err := f.next(strings.Clone(directory)); err != nil {
 				return err
 			}
 		}
-		some := rec.NewSlice(from, min(from+piece, rows))
+		some := rec.NewSlice(from, min(from+sliceRows, rows))
 		err := f.writer.Write(some)
 		f.file.AddRows(some.NumRows())
 		some.Release()
@@ -86,8 +86,8 @@ func (f *files) Write(rec arrow.Record, _ []uint32) error {
 	return nil
 }
 
-// pieceRows returns how many rows to write before the size of the file is looked at again: about an eighth of it.
-func (f *files) pieceRows(rec arrow.Record) int64 {
+// rowsPerSlice returns how many rows to write before the size of the file is looked at again: about an eighth of it.
+func (f *files) rowsPerSlice(rec arrow.Record) int64 {
 	if f.location.FileBytes == 0 {
 		return rec.NumRows()
 	}

@@ -11,10 +11,7 @@ import (
 type savedStore struct{ *saved.Store }
 
 func openSaved(ctx context.Context, spec exec.SavedSpec) (exec.SavedStore, error) {
-	store, err := saved.Open(ctx, saved.Config{
-		Root: spec.Root, Name: spec.Name, Version: spec.Version, Schema: spec.Schema, First: spec.First, Last: spec.Last,
-		SegmentBytes: spec.PieceBytes, Warn: spec.Warn,
-	})
+	store, err := saved.Open(ctx, saved.Config(spec))
 	if err != nil {
 		return nil, err
 	}

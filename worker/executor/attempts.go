@@ -28,7 +28,7 @@ type running struct {
 	calls    plan.CallCounts     // likewise
 	turns    int64               // coroutine.Turns at the time since; see isStarved
 	since    time.Time
-	steps    int64 // the progress's steps that the agent knows: a report includes all attempts that have made progress
+	ticks    int64 // the progress's ticks that the agent knows: a report includes all attempts that have made progress
 }
 
 // ended is the outcome of an attempt.
@@ -207,8 +207,8 @@ func (x *executor) report(now time.Time) {
 	}
 	report := &api.ProgressReport{}
 	for _, r := range x.job.running {
-		rows, bytes, steps, calls := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Steps.Load(), r.Progress.Calls.Load()
-		if rows != r.reported.Rows || bytes != r.reported.Bytes || steps != r.steps || calls != r.calls ||
+		rows, bytes, ticks, calls := r.Progress.Rows.Load(), r.Progress.Bytes.Load(), r.Progress.Ticks.Load(), r.Progress.Calls.Load()
+		if rows != r.reported.Rows || bytes != r.reported.Bytes || ticks != r.ticks || calls != r.calls ||
 			r.Progress.Waits.Load() || r.isStarved(now) || x.job.program.Opening() {
 			report.Attempts = append(report.Attempts, &api.AttemptProgress{Attempt: r.name, Rows: rows, Bytes: bytes, Calls: api.CallCountsOf(calls)})
 		}
@@ -218,6 +218,6 @@ func (x *executor) report(now time.Time) {
 	}
 	for _, p := range report.Attempts {
 		r := x.job.running[p.Attempt]
-		r.reported.Rows, r.reported.Bytes, r.steps, r.calls = p.Rows, p.Bytes, r.Progress.Steps.Load(), p.GetCalls().Plan()
+		r.reported.Rows, r.reported.Bytes, r.ticks, r.calls = p.Rows, p.Bytes, r.Progress.Ticks.Load(), p.GetCalls().Plan()
 	}
 }

@@ -133,7 +133,7 @@ func TestProgress(t *testing.T) {
 		t.Errorf("the report is %v", second)
 	}
 	x.out.sent(second[0])
-	x.job.running["a"].Progress.Steps.Store(1)
+	x.job.running["a"].Progress.Ticks.Store(1)
 	x.report(time.Now())
 	third := x.out.queue.Take()
 	if len(third) != 1 || len(third[0].GetProgress().Attempts) != 1 || third[0].GetProgress().Attempts[0].Attempt != "a" {

@@ -35,7 +35,7 @@ func check(t *testing.T, b []byte) {
 	if err != nil && !errors.Is(err, frame.ErrCorrupt) {
 		t.Fatalf("error is %v, want ErrCorrupt", err)
 	}
-	// A record's arrays cost some kilobytes whatever they hold; the first step of a long frame may be a megabyte.
+	// A record's arrays cost some kilobytes whatever they hold; the first read of a long frame may be a megabyte.
 	if limit := uint64(4<<20 + 200*len(b)); allocated > limit {
 		t.Fatalf("%d bytes were allocated for an input of %d", allocated, len(b))
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 )
 
-// firstReadBytes is how much of a frame is allocated before any of it has been read. A longer frame is read in steps, each twice as long as
+// firstReadBytes is how much of a frame is allocated before any of it has been read. A longer frame is read in chunks, each twice as long as
 // the one before. So a false length costs at most twice the memory of the data that exists.
 const firstReadBytes = 1 << 20
 

@@ -59,7 +59,7 @@ func supported(name string, dt arrow.DataType) error {
 }
 
 // grow makes room for n more elements. It doubles the capacity, while append does that only for short slices. A builder grows to some ten
-// thousand values, and in steps of a quarter each value would be moved four times on the way.
+// thousand values, and if it grew by a quarter at a time, each value would be moved four times on the way.
 func grow[E any](s []E, n int) []E {
 	if cap(s)-len(s) >= n {
 		return s

@@ -258,11 +258,11 @@ func compare(t *rapid.T, mem memory.Allocator, b *gather.Builder, want []arrow.R
 		return
 	}
 	for i, column := range got.Columns() {
-		var pieces []arrow.Array
+		var chunks []arrow.Array
 		for _, rec := range want {
-			pieces = append(pieces, rec.Column(i))
+			chunks = append(chunks, rec.Column(i))
 		}
-		whole, err := array.Concatenate(pieces, mem)
+		whole, err := array.Concatenate(chunks, mem)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -23,7 +23,7 @@ func (t *Table) Sort(byHash bool, pause func()) Entries {
 		t.settle(e.slots, pause)
 	default:
 		sort.Sort(&comparedSlots{e.slots, func(a, b *slot) bool {
-			s.step(1)
+			s.progress(1)
 			return t.rankedBefore(a, b)
 		}})
 	}
@@ -178,7 +178,7 @@ func (s *slotSort) partition(slots slots, depth int, shift uint, ends *[256]int)
 		ends[b] = sum
 	}
 	for b := range next {
-		s.step(ends[b] - next[b])
+		s.progress(ends[b] - next[b])
 		for next[b] < ends[b] {
 			to := byte(s.word(slots.at(next[b]), depth) >> (shift & 63))
 			if int(to) != b {
@@ -244,7 +244,7 @@ func (s *slotSort) insertion(slots slots, depth int) {
 // compared sorts slots by comparing whole keys.
 func (s *slotSort) compared(slots slots) {
 	sort.Sort(&comparedSlots{slots, func(a, b *slot) bool {
-		s.step(1)
+		s.progress(1)
 		return compare(a, b, s.long) < 0
 	}})
 }
@@ -257,7 +257,7 @@ func compare(a, b *slot, long *longKeys) int {
 	return strings.Compare(a.key(long), b.key(long))
 }
 
-func (s *slotSort) step(slots int) {
+func (s *slotSort) progress(slots int) {
 	if s.moved += slots; s.moved >= pauseSlots {
 		s.moved = 0
 		s.pause()

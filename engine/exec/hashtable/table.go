@@ -179,7 +179,7 @@ func (t *Table) Reserve(keys *batch.Vector) bool {
 		if !t.take(keys.LongBytes) {
 			return false
 		}
-		t.give(keys.LongBytes) // longKeys takes it in larger pieces
+		t.give(keys.LongBytes) // longKeys takes it in larger chunks
 	}
 	for !t.fits(len(keys.Words)) {
 		n := 2 * t.slots.n

@@ -208,14 +208,14 @@ func BenchmarkTable(b *testing.B) {
 }
 
 // longestSearch returns the most slots that the search for any key of the table looks at.
-func longestSearch(t *Table) (steps int) {
+func longestSearch(t *Table) (probes int) {
 	mask := uint64(t.slots.n - 1)
 	for i := range t.slots.n {
 		if s := t.slots.at(i); s.hi != 0 {
-			steps = max(steps, int((uint64(i)-t.begin(s.hash()))&mask)+1)
+			probes = max(probes, int((uint64(i)-t.begin(s.hash()))&mask)+1)
 		}
 	}
-	return steps
+	return probes
 }
 
 // TestKeysInTheOrderOfATable adds keys to small tables in the order in which a table of another use has them. Searches must stay
@@ -240,7 +240,7 @@ func TestKeysInTheOrderOfATable(t *testing.T) {
 				longest = max(longest, longestSearch(next.table))
 			}
 			if longest > 200 {
-				t.Errorf("from use %d to use %d: a search takes %d steps", i, k, longest)
+				t.Errorf("from use %d to use %d: a search takes %d probes", i, k, longest)
 			}
 		}
 	}

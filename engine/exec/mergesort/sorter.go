@@ -155,7 +155,7 @@ func (s *Sorter) shared(rows []Row, depth int) int {
 // compared sorts rows whose tails have the same bytes before depth by comparison. They are few, or end before depth.
 func (s *Sorter) compared(rows []Row, depth int) {
 	slices.SortFunc(rows, func(a, b Row) int {
-		s.step(1)
+		s.progress(1)
 		switch {
 		case a.Prefix != b.Prefix:
 			return cmp.Compare(a.Prefix, b.Prefix)
@@ -192,7 +192,7 @@ func (s *Sorter) radix(rows []Row, shift uint) {
 
 // pass distributes rows by one byte. It returns false, and moves nothing, if they all have the same byte there.
 func (s *Sorter) pass(count *[256]uint32, from, to []Row, shift uint) bool {
-	s.step(len(from))
+	s.progress(len(from))
 	if int(count[byte(from[0].Prefix>>(shift&63))]) == len(from) {
 		return false
 	}
@@ -209,7 +209,7 @@ func (s *Sorter) pass(count *[256]uint32, from, to []Row, shift uint) bool {
 	return true
 }
 
-func (s *Sorter) step(rows int) {
+func (s *Sorter) progress(rows int) {
 	if s.moved += rows; s.moved >= pauseRows {
 		s.moved = 0
 		s.Pause()

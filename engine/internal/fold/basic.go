@@ -20,7 +20,7 @@ type Basic struct {
 	Sum, Min, Max aggregate.Folder
 	Mean          aggregate.Folder // into a MeanSum
 	Units         float64          // how many of what Mean adds make 1
-	Rounds        bool             // a sum depends on the order of the values
+	Inexact       bool             // a sum depends on the order of the values
 	// Floats converts as many values as dst has room for.
 	Floats func(dst []float64, values layout.Values)
 	// Before orders two values, with NaN last.
@@ -84,9 +84,9 @@ func MergeMeans(f aggregate.Folding) {
 	}
 }
 
-func numbers[E number](sum aggregate.Folder, rounds bool) Basic {
+func numbers[E number](sum aggregate.Folder, inexact bool) Basic {
 	all := ordered(before[E])
-	all.Sum, all.Rounds, all.Units = sum, rounds, 1
+	all.Sum, all.Inexact, all.Units = sum, inexact, 1
 	all.Min = func(f aggregate.Folding) {
 		for i, fresh := range f.Fresh {
 			if least, v := (*E)(f.Acc(i)), *(*E)(f.Value(i)); fresh || v < *least || tied(v, *least) && lowerBits(v, *least) {

@@ -131,7 +131,7 @@ func methods[T any](t *testing.T, value func(i int) T) {
 	}
 }
 
-// node is a link of a chain, which the collector can follow only one step at a time.
+// node is a link of a chain, which the collector can follow only one link at a time.
 type node struct {
 	next   *node
 	values Values

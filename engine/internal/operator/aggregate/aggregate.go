@@ -112,7 +112,7 @@ func (g *aggregator) spill() error {
 		return nil
 	}
 	return g.runs.Spill(func(add func(rec unsafe.Pointer)) {
-		for c := g.cursor(); c.step(); {
+		for c := g.cursor(); c.advance(); {
 			add(c.Record())
 		}
 	})
@@ -172,10 +172,10 @@ func (g *aggregator) cursor() *entryCursor {
 	return &entryCursor{entries: g.sorted(), at: -1, acc: g.acc, rec: g.keyed.Moved.Make(1).First}
 }
 
-func (c *entryCursor) Next() (bool, error) { return c.step(), nil }
+func (c *entryCursor) Next() (bool, error) { return c.advance(), nil }
 
-// step is Next, which cannot fail here.
-func (c *entryCursor) step() bool {
+// advance is Next, which cannot fail here.
+func (c *entryCursor) advance() bool {
 	c.at++
 	return c.at < c.entries.Len()
 }

@@ -34,7 +34,7 @@ func TestCallKeyFilter(t *testing.T) {
 		keys, _ := callRange(rapid.IntRange(0, tasks-1).Draw(t, "task"), tasks, 20)
 		f := newKeyFilter(keys)
 		near := rapid.Custom(func(t *rapid.T) uint64 { // either end of the range, within a few words of the filter
-			offset := rapid.Uint64Range(0, 200).Draw(t, "bits") * f.step
+			offset := rapid.Uint64Range(0, 200).Draw(t, "bits") * f.width
 			return rapid.SampledFrom([]uint64{keys.first + offset, keys.last - offset}).Draw(t, "key")
 		})
 		added := rapid.SliceOfN(near, 0, 3).Draw(t, "added")
@@ -46,7 +46,7 @@ func TestCallKeyFilter(t *testing.T) {
 		within := func(slack uint64) bool {
 			return slices.ContainsFunc(added, func(k uint64) bool { return k >= first-min(first, slack) && k <= last+min(math.MaxUint64-last, slack) })
 		}
-		if got := f.overlaps(first, last); within(0) && !got || got && !within(f.step) {
+		if got := f.overlaps(first, last); within(0) && !got || got && !within(f.width) {
 			t.Fatalf("overlaps is %v", got)
 		}
 	})

@@ -32,8 +32,8 @@ func savedType(request, result reflect.Type) reflect.Type {
 		reflect.StructField{Name: "Request", Type: request, Tag: `fletch:"request"`}, reflect.StructField{Name: "Result", Type: result, Tag: `fletch:"result"`}))
 }
 
-// pieceBytes returns how many bytes of results a task collects for one file. Writing it takes about three times as much.
-func (x *callTask) pieceBytes() int { return int(min(max(x.task.Share.Sure()/8, 256<<10), 8<<20)) }
+// segmentBytes returns how many bytes of results a task collects for one file. Writing it takes about three times as much.
+func (x *callTask) segmentBytes() int { return int(min(max(x.task.Share.Sure()/8, 256<<10), 8<<20)) }
 
 // openSaved returns the task's saved results, or nil if none are saved.
 func (x *callTask) openSaved() (exec.SavedStore, error) {
@@ -42,7 +42,7 @@ func (x *callTask) openSaved() (exec.SavedStore, error) {
 	}
 	t := x.task
 	spec := exec.SavedSpec{
-		Root: x.spec.Saved, Name: x.Name, Version: x.Version, Schema: x.saved.Schema(), First: x.keys.first, Last: x.keys.last, PieceBytes: x.pieceBytes(),
+		Root: x.spec.Saved, Name: x.Name, Version: x.Version, Schema: x.saved.Schema(), First: x.keys.first, Last: x.keys.last, SegmentBytes: x.segmentBytes(),
 		Warn: func(text string) { t.Warnings.Add(x.Node, text) },
 	}
 	return coro.Await(t.Coroutine, coro.Go(t.Coroutine, func() (exec.SavedStore, error) { return t.OpenSaved(t.Context, spec) }))
@@ -119,9 +119,9 @@ const keyFilterBits = 1 << 22
 
 // keyFilter tells which parts of a range have keys. Its bits are in the order of the keys, which are hashes.
 type keyFilter struct {
-	keys keyRange
-	step uint64 // keys for each bit
-	bits []uint64
+	keys  keyRange
+	width uint64 // keys for each bit
+	bits  []uint64
 }
 
 func newKeyFilter(keys keyRange) *keyFilter {
@@ -130,7 +130,7 @@ func newKeyFilter(keys keyRange) *keyFilter {
 
 func (f *keyFilter) add(key uint64) {
 	if key >= f.keys.first && key <= f.keys.last {
-		bit := (key - f.keys.first) / f.step
+		bit := (key - f.keys.first) / f.width
 		f.bits[bit/64] |= 1 << (bit % 64)
 	}
 }
@@ -140,8 +140,8 @@ func (f *keyFilter) overlaps(first, last uint64) bool {
 	if first, last = max(first, f.keys.first), min(last, f.keys.last); first > last {
 		return false
 	}
-	to := (last - f.keys.first) / f.step
-	for bit := (first - f.keys.first) / f.step; bit <= to; bit = bit/64*64 + 64 {
+	to := (last - f.keys.first) / f.width
+	for bit := (first - f.keys.first) / f.width; bit <= to; bit = bit/64*64 + 64 {
 		word := f.bits[bit/64] >> (bit % 64)
 		if to/64 == bit/64 {
 			word &= 2<<(to-bit) - 1

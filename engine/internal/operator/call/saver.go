@@ -52,7 +52,7 @@ type saver struct {
 
 func newSaver(x *callTask, store exec.SavedStore, failed func()) *saver {
 	s := &saver{
-		callTask: x, store: store, result: layout.Of(x.Result), most: x.pieceBytes(), failed: failed,
+		callTask: x, store: store, result: layout.Of(x.Result), most: x.segmentBytes(), failed: failed,
 		due: make(chan struct{}, 1), stop: make(chan struct{}), done: make(chan struct{}),
 	}
 	s.mu.written.L, s.mu.record, s.mu.builder = &s.mu, x.saved.Make(1).First, x.saved.Codec().NewBuilder(x.task.Memory)

@@ -12,14 +12,14 @@ import (
 
 // A checked run finds functions that change slices, maps or pointers' targets which others read too: those that the function was given, or
 // has passed on. Records are hashed when an operator hands them to the next one. The hashes of the latest records are compared
-// before and after each such step. So it is clear which function has run in between.
+// before and after each such call. So it is clear which function has run in between.
 
 const (
 	// comparedRecords is how many of the latest records are compared, and comparedBytes how large they may be in total. At least
 	// one record is compared.
 	comparedRecords = 32
 	comparedBytes   = 16 << 10
-	// Comparing takes time at each step. After the first comparedFirst records of a run, only comparedLater records are compared:
+	// Comparing takes time at each call. After the first comparedFirst records of a run, only comparedLater records are compared:
 	// functions that change older ones have been found by then.
 	comparedFirst = 4096
 	comparedLater = 2

@@ -122,7 +122,7 @@ func (g *groupCollector) spill(adding bool, from int) error {
 	if len(g.groups.group) > 0 {
 		c := g.sorted()
 		err := g.runs.Spill(func(add func(rec unsafe.Pointer)) {
-			for c.step() {
+			for c.advance() {
 				add(c.Record())
 			}
 		})

@@ -31,10 +31,10 @@ func newGroupTableCursor(g *groupTable, keys hashtable.Entries) *groupTableCurso
 	return &groupTableCursor{groups: g, keys: keys, keyOf: make([]int, 0, n), recs: g.typ.Make(n)}
 }
 
-func (c *groupTableCursor) Next() (bool, error) { return c.step(), nil }
+func (c *groupTableCursor) Next() (bool, error) { return c.advance(), nil }
 
-// step is Next, which cannot fail here.
-func (c *groupTableCursor) step() bool {
+// advance is Next, which cannot fail here.
+func (c *groupTableCursor) advance() bool {
 	if c.at++; c.at >= len(c.keyOf) {
 		c.fill()
 	}

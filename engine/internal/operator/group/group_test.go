@@ -192,15 +192,15 @@ func TestValuesEnd(t *testing.T) {
 	}
 }
 
-// TestSkippedValuesAreSteps has a group whose values are not ranged over. Skipping them must count as progress.
-func TestSkippedValuesAreSteps(t *testing.T) {
+// TestSkippedValuesAreProgress has a group whose values are not ranged over. Skipping them must count as progress.
+func TestSkippedValuesAreProgress(t *testing.T) {
 	codec := optest.CodecOf[batch.KV[string, string]]()
 	records := optest.PairsOf(rand.New(rand.NewPCG(1, 2)), optest.Texts, 5000, 1)
 	optest.OnCoroutine(t, func(task *exec.Task) error {
 		src := optest.NewSource(optest.Arriving(task), codec, records, 500)
 		err := GroupOf(task, src, codec, true, func(string, iter.Seq[string]) {})
-		if optest.Steps(task) < int64(len(records)) {
-			t.Errorf("%d steps for %d skipped values", optest.Steps(task), len(records))
+		if optest.Ticks(task) < int64(len(records)) {
+			t.Errorf("%d ticks for %d skipped values", optest.Ticks(task), len(records))
 		}
 		return err
 	})

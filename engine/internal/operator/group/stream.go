@@ -33,17 +33,17 @@ func newGroupStream(t *exec.Task, typ *exec.Type, records mergesort.Cursor, pref
 	if s.table, _ = records.(*groupTableCursor); s.table != nil {
 		s.table.alone = true
 	}
-	if err := s.step(); err != nil {
+	if err := s.advance(); err != nil {
 		return nil, err
 	}
 	s.begin()
 	return s, nil
 }
 
-// step moves to the next record.
-func (s *groupStream) step() error {
+// advance moves to the next record.
+func (s *groupStream) advance() error {
 	if c := s.table; c != nil {
-		s.ended = !c.step()
+		s.ended = !c.advance()
 		s.at = !s.ended && c.keyOf[c.at] == s.number-1
 		return nil
 	}
@@ -73,7 +73,7 @@ func (s *groupStream) begin() {
 func (s *groupStream) next() error {
 	for s.at {
 		s.task.Advance()
-		if err := s.step(); err != nil {
+		if err := s.advance(); err != nil {
 			return err
 		}
 	}
@@ -122,7 +122,7 @@ func (v Values) Each(f func(value unsafe.Pointer) bool) {
 		if !f(unsafe.Add(s.records.Record(), s.value.Offset)) {
 			return
 		}
-		s.task.AbortOn(s.step())
+		s.task.AbortOn(s.advance())
 	}
 }
 

@@ -224,7 +224,7 @@ func (p *prober) emitPairs(v exec.Vector, n int) bool {
 	return true
 }
 
-// load replaces groups by their only rows, and brings their records into the processor's cache. Both are scattered over memory. Each step
+// load replaces groups by their only rows, and brings their records into the processor's cache. Both are scattered over memory. Each of the two
 // has its own loop, in which the cache misses of the vector overlap.
 func (p *prober) load(hits []uint32) {
 	for i := 0; i < len(hits) && p.members != nil; i++ {

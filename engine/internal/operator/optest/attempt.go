@@ -103,10 +103,10 @@ type allocator struct {
 	uncounted memory.Allocator
 }
 
-// Steps returns the progress of a task.
-func Steps(t *exec.Task) int64 {
-	t.PublishSteps()
-	return t.Progress.Steps.Load()
+// Ticks returns the progress of a task.
+func Ticks(t *exec.Task) int64 {
+	t.PublishTicks()
+	return t.Progress.Ticks.Load()
 }
 
 // Arriving returns an allocator for the batches that a task reads. It does not take their bytes from the task's share.

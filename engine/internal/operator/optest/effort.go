@@ -36,8 +36,8 @@ func CheckFraction(t *testing.T, n int, covered func() bool, property func(*rapi
 	}
 	all := rapidChecks()
 	defer set(all)
-	for round := range 5 {
-		set((all + n - 1) / n << round)
+	for try := range 5 {
+		set((all + n - 1) / n << try)
 		if rapid.Check(t, property); t.Failed() || covered() {
 			return
 		}

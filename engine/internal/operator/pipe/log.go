@@ -23,9 +23,9 @@ type pipeLog struct {
 }
 
 func (l *pipeLog) write(data []byte) {
-	for piece := range bytes.Lines(data) {
-		l.line = append(l.line, piece[:min(len(piece), maxLoggedBytes-len(l.line))]...)
-		if piece[len(piece)-1] == '\n' {
+	for line := range bytes.Lines(data) {
+		l.line = append(l.line, line[:min(len(line), maxLoggedBytes-len(l.line))]...)
+		if line[len(line)-1] == '\n' {
 			l.flush()
 		}
 	}

@@ -78,7 +78,7 @@ func (p *pipe) consume(v exec.Vector) bool {
 
 func (p *pipe) start() {
 	t := p.task
-	t.PublishSteps()
+	t.PublishTicks()
 	process, err := startProcess(p.command, p.args)
 	if err != nil {
 		p.fail(err)
@@ -190,7 +190,7 @@ func (p *pipe) park(running bool) {
 		p.unread = unread
 		t.Alive()
 	}
-	t.PublishSteps()
+	t.PublishTicks()
 	var ready coro.Future[struct{}]
 	c.notify(running, func(err error) { ready.Complete(struct{}{}, err) })
 	_, err := coro.Await(t.Coroutine, &ready)

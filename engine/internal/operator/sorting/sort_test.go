@@ -89,7 +89,7 @@ func TestSortLongKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	in := words(rand.New(rand.NewPCG(1, 2)), 2*pieceRows, 90)
+	in := words(rand.New(rand.NewPCG(1, 2)), 2*chunkRows, 90)
 	var got []word
 	mem := memory.NewGoAllocator()
 	err = optest.RunOnCoroutine(t, &exec.Task{Memory: mem}, 1<<30, func(task *exec.Task) error {

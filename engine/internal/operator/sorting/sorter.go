@@ -14,14 +14,14 @@ import (
 	"fletch/engine/internal/operator/spill"
 )
 
-// sorter sorts the rows of batches. It keeps the batches as they come and sorts only the numbers of their rows: in pieces, each
+// sorter sorts the rows of batches. It keeps the batches as they come and sorts only the numbers of their rows: in chunks, each
 // small enough for the processor's cache, which are merged when the records are read. That also limits the memory that sorting takes
 // in addition to the rows.
 type sorter struct {
 	task    *exec.Task
 	runs    spill.Runs
 	held    []heldBatch
-	pieces  [][]mergesort.Row // sorted rows of held, those of earlier batches first
+	chunks  [][]mergesort.Row // sorted rows of held, those of earlier batches first
 	pending []mergesort.Row   // the rows after them, which are not sorted yet
 	bytes   int64             // of held
 	taken   int64             // from the task's share for pending
@@ -40,8 +40,8 @@ func newSorter(t *exec.Task, node int, typ *exec.Type, key exec.SortKey) *sorter
 	return &sorter{task: t, runs: spill.NewRuns(t, node, typ, key, nil), vector: typ.Make(exec.VectorRows), some: make([]mergesort.Row, exec.VectorRows)}
 }
 
-// pieceRows is how many rows make a piece. A piece and the copy that sorting needs are 2 MiB.
-const pieceRows = 1 << 16
+// chunkRows is how many rows make a chunk. A chunk and the copy that sorting needs are 2 MiB.
+const chunkRows = 1 << 16
 
 // collect adds all records of src.
 func (s *sorter) collect(src exec.Source) error {
@@ -86,7 +86,7 @@ func (s *sorter) add(rec arrow.Record) error {
 		return err
 	}
 	s.held[len(s.held)-1].taken = n
-	if len(s.pending) >= pieceRows {
+	if len(s.pending) >= chunkRows {
 		s.cut()
 	}
 	return nil
@@ -148,15 +148,15 @@ func (s *sorter) dropPending() {
 	s.pending, s.taken = nil, 0
 }
 
-// cut makes a piece of the pending rows.
+// cut makes a chunk of the pending rows.
 func (s *sorter) cut() {
 	if len(s.pending) == 0 {
 		return
 	}
-	piece := slices.Clone(s.pending)
+	chunk := slices.Clone(s.pending)
 	by := mergesort.Sorter{Pause: s.task.MaybeYield, Scratch: s.pending, Tail: s.tails()}
-	by.Sort(piece)
-	s.pieces = append(s.pieces, piece)
+	by.Sort(chunk)
+	s.chunks = append(s.chunks, chunk)
 	s.pending = s.pending[:0]
 }
 
@@ -177,7 +177,7 @@ func (s *sorter) tails() func(at uint64) []byte {
 // sorted returns all rows in memory in order.
 func (s *sorter) sorted() *mergesort.Lists {
 	s.cut()
-	return mergesort.NewLists(s.pieces, s.tails())
+	return mergesort.NewLists(s.chunks, s.tails())
 }
 
 // decode decodes the next rows to vector and returns their number; zero after the last row.
@@ -224,7 +224,7 @@ func (s *sorter) spill(batches int) error {
 		return err
 	}
 	s.releaseBatches(s.held[:batches])
-	s.held, s.pieces = append(s.held[:0], rest...), nil
+	s.held, s.chunks = append(s.held[:0], rest...), nil
 	s.pending = s.pending[:0]
 	for _, row := range kept {
 		s.pending = append(s.pending, mergesort.Row{Prefix: row.Prefix, At: uint64(uint32(row.At))})
@@ -249,6 +249,6 @@ func (s *sorter) releaseBatches(batches []heldBatch) {
 
 func (s *sorter) release() {
 	s.releaseBatches(s.held)
-	s.held, s.pieces = nil, nil
+	s.held, s.chunks = nil, nil
 	s.dropPending()
 }

@@ -191,8 +191,8 @@ func TestMergedRunsAreCounted(t *testing.T) {
 	}
 }
 
-// TestRunsMakeSteps checks that writing and merging runs counts as progress. It takes time without any call of user code.
-func TestRunsMakeSteps(t *testing.T) {
+// TestRunsAreProgress checks that writing and merging runs counts as progress. It takes time without any call of user code.
+func TestRunsAreProgress(t *testing.T) {
 	runsOf := make([][]keyed, 9)
 	for i := range runsOf {
 		for k := range 400 {
@@ -202,16 +202,16 @@ func TestRunsMakeSteps(t *testing.T) {
 	spill := &optest.MemorySpill{}
 	err := optest.RunOnCoroutine(t, &exec.Task{Spill: spill}, 2<<20, func(task *exec.Task) error {
 		r, err := spillAll(task, optest.CodecOf[keyed](), nil, runsOf)
-		if optest.Steps(task) < spill.Rows {
-			t.Errorf("%d steps while %d records were spilled", optest.Steps(task), spill.Rows)
+		if optest.Ticks(task) < spill.Rows {
+			t.Errorf("%d ticks while %d records were spilled", optest.Ticks(task), spill.Rows)
 		}
 		if err != nil {
 			return err
 		}
-		steps, rows := optest.Steps(task), spill.Rows
+		ticks, rows := optest.Ticks(task), spill.Rows
 		open, err := r.OpenAll()
-		if merged := spill.Rows - rows; merged == 0 || optest.Steps(task)-steps < merged {
-			t.Errorf("%d steps while %d records were merged", optest.Steps(task)-steps, merged)
+		if merged := spill.Rows - rows; merged == 0 || optest.Ticks(task)-ticks < merged {
+			t.Errorf("%d ticks while %d records were merged", optest.Ticks(task)-ticks, merged)
 		}
 		closeAll(open)
 		return err
