@@ -46,7 +46,7 @@ func aggregates[K, A comparable](t *testing.T, keys optest.Keys[K], fold Fold, l
 	optest.CheckFraction(t, 8, func() bool { return *spilled > 0 && *unordered > 0 }, func(rt *rapid.T) {
 		d := optest.Draw(rt, least)
 		d.Distinct = max(d.Distinct, d.Records/1000) // so that an accumulator fits into a share
-		records := optest.PairsOf(d.Rng, keys, d.Records, d.Distinct)
+		records := optest.PairsOf(d.Rand, keys, d.Records, d.Distinct)
 		in := make([]batch.KV[K, A], len(records))
 		for i, kv := range records {
 			in[i].Key = kv.Key

@@ -35,7 +35,7 @@ func TestCombineUnderAnyShare(t *testing.T) {
 		d := optest.Draw(rt, 0)
 		d.Distinct *= rapid.SampledFrom([]int{1, 1000}).Draw(rt, "times distinct")
 		share := rapid.SampledFrom([]int64{40 << 10, 200 << 10, 1 << 20, 1 << 40}).Draw(rt, "share")
-		records := optest.PairsOf(d.Rng, optest.Texts, d.Records, d.Distinct)
+		records := optest.PairsOf(d.Rand, optest.Texts, d.Records, d.Distinct)
 		if share < 200<<10 { // a share with room for only a table cannot hold long keys
 			for i := range records {
 				records[i].Key = fmt.Sprint(len(records[i].Key), records[i].Key[max(len(records[i].Key)-7, 0):])

@@ -64,7 +64,7 @@ func equalGroups[K comparable](a, b batch.KV[K, []string]) bool {
 func groupsSpill[K comparable](t *testing.T, keys optest.Keys[K], spilled *int) {
 	optest.CheckFraction(t, 8, func() bool { return *spilled > 0 }, func(rt *rapid.T) {
 		d := optest.Draw(rt, 800<<10)
-		records := optest.PairsOf(d.Rng, keys, d.Records, d.Distinct)
+		records := optest.PairsOf(d.Rand, keys, d.Records, d.Distinct)
 		want := optest.Grouped(optest.KeyerOf[K](), records)
 		if !d.Ordered {
 			err := optest.AttemptOf(t, &optest.MemorySpill{}, 1<<40, new(int), func(task *exec.Task) error {
@@ -119,8 +119,8 @@ func TestCoGroupSpills(t *testing.T) {
 	spilled := 0
 	optest.CheckFraction(t, 6, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		d, keyer := optest.Draw(rt, 1500<<10), optest.KeyerOf[string]()
-		left := optest.PairsOf(d.Rng, optest.Texts, d.Records, d.Distinct)
-		right := optest.PairsOf(d.Rng, optest.Texts, rapid.SampledFrom([]int{12_000, 0, 300}).Draw(rt, "right"), d.Distinct+d.Distinct/2)
+		left := optest.PairsOf(d.Rand, optest.Texts, d.Records, d.Distinct)
+		right := optest.PairsOf(d.Rand, optest.Texts, rapid.SampledFrom([]int{12_000, 0, 300}).Draw(rt, "right"), d.Distinct+d.Distinct/2)
 		want := map[string]*both[string]{}
 		for _, g := range optest.Grouped(keyer, left) {
 			want[g.Key] = &both[string]{g.Key, g.Value, nil}

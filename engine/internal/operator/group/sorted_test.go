@@ -44,7 +44,7 @@ func groupsSorted[K comparable](t *testing.T, keys optest.Keys[K]) {
 	spilled := 0
 	optest.CheckFraction(t, 8, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		d, stop := optest.Draw(rt, 600<<10), rapid.SampledFrom([]int{1 << 40, 1 << 40, 17}).Draw(rt, "stop")
-		records := optest.PairsOf(d.Rng, keys, d.Records, d.Distinct)
+		records := optest.PairsOf(d.Rand, keys, d.Records, d.Distinct)
 		want := optest.Grouped(optest.KeyerOf[K](), records)
 		for i := range want {
 			slices.SortStableFunc(want[i].Value, func(a, b string) int { return cmp.Compare(len(a), len(b)) })

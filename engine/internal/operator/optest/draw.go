@@ -19,6 +19,7 @@ type Keys[K any] struct {
 	Make func(n int) K
 }
 
+// Place is a key with several fields.
 type Place struct {
 	Name string
 	Zone int8
@@ -63,7 +64,7 @@ func Grouped[K comparable](keyer *batch.Keyer[K], records []batch.KV[K, string])
 
 // Drawn is what the tests of operators that spill draw.
 type Drawn struct {
-	Rng       *rand.Rand
+	Rand      *rand.Rand
 	Records   int
 	Distinct  int
 	BatchRows int // rows of a batch
@@ -75,7 +76,7 @@ type Drawn struct {
 // or for all. An operator needs room for reading two runs, whose batches have about 100 kB.
 func Draw(t *rapid.T, least int64) Drawn {
 	d := Drawn{
-		Rng:       rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
+		Rand:      rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 		Records:   rapid.SampledFrom([]int{12_000, 12_000, 12_000, 12_000, 700, 1, 0}).Draw(t, "records"),
 		Distinct:  rapid.SampledFrom([]int{40_000, 40_000, 40_000, 2000, 1}).Draw(t, "distinct"),
 		BatchRows: rapid.SampledFrom([]int{1000, 256, 70, 2}).Draw(t, "batchRows"),

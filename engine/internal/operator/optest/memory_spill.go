@@ -51,6 +51,7 @@ func (s *MemorySpill) call() error {
 	return nil
 }
 
+// Create implements exec.Spill.
 func (s *MemorySpill) Create(schema *arrow.Schema) (exec.SpillWriter, error) {
 	s.Runs++
 	return &memoryRun{spill: s, schema: schema}, s.call()

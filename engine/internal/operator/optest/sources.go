@@ -24,6 +24,7 @@ func NewSource[T any](mem memory.Allocator, codec *batch.Codec[T], rows []T, bat
 	return &RecordsSource[T]{mem, codec, rows, batchRows}
 }
 
+// Next implements exec.Source.
 func (s *RecordsSource[T]) Next() (arrow.Record, error) {
 	if len(s.Rows) == 0 {
 		return nil, io.EOF
@@ -37,8 +38,10 @@ func (s *RecordsSource[T]) Next() (arrow.Record, error) {
 	return b.Record(), nil
 }
 
+// Position implements exec.Source.
 func (s *RecordsSource[T]) Position(row int) string { return fmt.Sprint("row ", row) }
 
+// Close implements exec.Source.
 func (s *RecordsSource[T]) Close() error { return nil }
 
 // Replay returns a source of batches that stay valid, so that they can be read again.

@@ -43,6 +43,7 @@ type WatchedSource struct {
 	lengths []int
 }
 
+// Next implements exec.Source.
 func (s *WatchedSource) Next() (arrow.Record, error) {
 	if len(s.lengths) == 0 {
 		return nil, io.EOF

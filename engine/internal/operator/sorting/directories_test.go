@@ -19,7 +19,7 @@ func TestGroupByDirectory(t *testing.T) {
 	spilled := 0
 	optest.CheckFraction(t, 3, func() bool { return spilled > 0 }, func(rt *rapid.T) {
 		d := optest.Draw(rt, 800<<10)
-		records := optest.PairsOf(d.Rng, optest.Texts, d.Records, min(d.Distinct, 2000))
+		records := optest.PairsOf(d.Rand, optest.Texts, d.Records, min(d.Distinct, 2000))
 		if rapid.Bool().Draw(rt, "sorted") {
 			slices.SortFunc(records, byKey)
 		}

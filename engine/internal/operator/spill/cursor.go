@@ -40,6 +40,7 @@ func CursorRows(rowBytes int64) int {
 	return min(exec.VectorRows, max(cursorBytes/max(int(rowBytes), 1), 1))
 }
 
+// Next implements mergesort.Cursor.
 func (c *Cursor) Next() (more bool, err error) {
 	if c.at++; c.at >= c.n {
 		most := CursorRows(c.typ.Codec().Size())
@@ -55,7 +56,10 @@ func (c *Cursor) Next() (more bool, err error) {
 	return true, nil
 }
 
-func (c *Cursor) Key() []byte            { return c.buf }
+// Key implements mergesort.Cursor.
+func (c *Cursor) Key() []byte { return c.buf }
+
+// Record implements mergesort.Cursor.
 func (c *Cursor) Record() unsafe.Pointer { return c.recs.At(c.at) }
 
 // decode decodes the next rows of the run, at most the given number. It returns how many there are; none after the last row.
