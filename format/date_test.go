@@ -13,6 +13,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -86,7 +87,7 @@ func TestDatesInDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, option := range []parquetio.Option{
-		parquetio.InDirectories("Day", ">", mayDay), parquetio.Where("Day", "=", mayDay+1), parquetio.Where("Day", ">=", mayDay.Time().Add(time.Hour)),
+		source.InDirectories("Day", ">", mayDay), parquetio.Where("Day", "=", mayDay+1), parquetio.Where("Day", ">=", mayDay.Time().Add(time.Hour)),
 	} {
 		expect(t, parquetio.Read[dated](engine.NewJob("read"), dir, option), records[1])
 		expect(t, parquetio.Read[dated](engine.NewJob("read"), filepath.Dir(compact), option), records[1])
@@ -113,7 +114,7 @@ func TestConditionsOnSpeltDates(t *testing.T) {
 		is           string
 		dates, times int
 	}{{"=", 7, 6}, {"!=", 1, 2}, {"<", 0, 1}, {">=", 8, 7}} {
-		for _, option := range []parquetio.Option{parquetio.InDirectories("day", c.is, mayDay), parquetio.Where("day", c.is, mayDay)} {
+		for _, option := range []parquetio.Option{source.InDirectories("day", c.is, mayDay), parquetio.Where("day", c.is, mayDay)} {
 			dates, err := local.Collect(t.Context(), parquetio.Read[row[engine.Optional[engine.Date]]](engine.NewJob("dates"), root, option))
 			if err != nil || len(dates) != c.dates {
 				t.Errorf("%s: %d dates, want %d: %v", c.is, len(dates), c.dates, err)
@@ -132,7 +133,7 @@ func TestConditionsOnSpeltDates(t *testing.T) {
 	if err := os.CopyFS(filepath.Join(root, "day="+zoned), os.DirFS(write(t, "json", []struct{ N int }{{1}}))); err != nil {
 		t.Fatal(err)
 	}
-	expect(t, jsonio.ReadWith[tagged](engine.NewJob("json"), root, jsonio.InDirectories("day", "=", mayDay)), tagged{1, &mayDay})
+	expect(t, jsonio.ReadWith[tagged](engine.NewJob("json"), root, source.InDirectories("day", "=", mayDay)), tagged{1, &mayDay})
 }
 
 func TestDatesAsKeys(t *testing.T) {

@@ -8,6 +8,7 @@ import (
 	"fletch/engine"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -58,7 +59,7 @@ func TestTagsWithOptions(t *testing.T) {
 		})
 	}
 	dir := write(t, "parquet", []plainNames{plain, {V: 5}}, sink.By("V", "Word"))
-	for _, option := range []parquetio.Option{parquetio.Where("v,omitempty", "<", 5), parquetio.InDirectories("Word", "!=", nil)} {
+	for _, option := range []parquetio.Option{parquetio.Where("v,omitempty", "<", 5), source.InDirectories("Word", "!=", nil)} {
 		expect(t, parquetio.Read[namesWithOptions](engine.NewJob("read"), dir, option), want)
 	}
 }

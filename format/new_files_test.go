@@ -14,6 +14,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -30,22 +31,22 @@ func TestOnlyNewFiles(t *testing.T) {
 		read   func(job *engine.Job, dir string) engine.Dataset[string]
 	}{
 		"csvio": {"csv", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return words(csvio.Read[row](job, dir, csvio.OnlyNewFiles()))
+			return words(csvio.Read[row](job, dir, source.OnlyNewFiles()))
 		}},
 		"jsonio": {"json", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return words(jsonio.ReadWith[row](job, dir, jsonio.OnlyNewFiles()))
+			return words(jsonio.ReadWith[row](job, dir, source.OnlyNewFiles()))
 		}},
 		"parquetio": {"parquet", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return words(parquetio.Read[row](job, dir, parquetio.OnlyNewFiles()))
+			return words(parquetio.Read[row](job, dir, source.OnlyNewFiles()))
 		}},
 		"arrowio": {"arrow", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return words(arrowio.ReadWith[row](job, dir, arrowio.OnlyNewFiles()))
+			return words(arrowio.ReadWith[row](job, dir, source.OnlyNewFiles()))
 		}},
 		"textio": {"json", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return engine.Map(textio.ReadWith(job, dir, textio.OnlyNewFiles()), word)
+			return engine.Map(textio.ReadWith(job, dir, source.OnlyNewFiles()), word)
 		}},
 		"fileio": {"json", func(job *engine.Job, dir string) engine.Dataset[string] {
-			return engine.Map(fileio.Read(job, dir, fileio.OnlyNewFiles()), func(f fileio.File) string { return word(string(f.Content)) })
+			return engine.Map(fileio.Read(job, dir, source.OnlyNewFiles()), func(f fileio.File) string { return word(string(f.Content)) })
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {

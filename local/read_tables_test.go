@@ -13,6 +13,7 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -31,12 +32,20 @@ func writeNumbered(t *testing.T, write func(engine.Dataset[numbered], string), d
 
 // TestTablesAsFiles follows the advice of the error in each format. The input is a streaming output whose only file was never committed.
 func TestTablesAsFiles(t *testing.T) {
-	tryTable(t, "parquetio.Read the option parquetio", parquetio.Write, parquetio.Read[numbered], parquetio.TablesAsFiles())
-	tryTable(t, "csvio.Read the option csvio", csvio.Write, csvio.Read[numbered], csvio.TablesAsFiles())
-	tryTable(t, "jsonio.ReadWith the option jsonio", jsonio.Write, jsonio.ReadWith[numbered], jsonio.TablesAsFiles())
-	tryTable(t, "arrowio.ReadWith the option arrowio", arrowio.Write, arrowio.ReadWith[numbered], arrowio.TablesAsFiles())
-	tryTable(t, "textio.ReadWith the option textio", jsonio.Write, textio.ReadWith, textio.TablesAsFiles())
-	tryTable(t, "textio.ReadLinesWith the option textio", jsonio.Write, textio.ReadLinesWith, textio.TablesAsFiles())
+	tryTable(t, "parquetio.Read", parquetio.Write, parquetio.Read[numbered], source.TablesAsFiles())
+	tryTable(t, "csvio.Read", csvio.Write, csvio.Read[numbered], source.TablesAsFiles())
+	tryTable(t, "jsonio.ReadWith", jsonio.Write, jsonio.ReadWith[numbered], source.TablesAsFiles())
+	tryTable(t, "arrowio.ReadWith", arrowio.Write, arrowio.ReadWith[numbered], source.TablesAsFiles())
+	tryTable(t, "textio.ReadWith", jsonio.Write, textio.ReadWith, source.TablesAsFiles())
+	tryTable(t, "textio.ReadLinesWith", jsonio.Write, textio.ReadLinesWith, source.TablesAsFiles())
+}
+
+// directoryConditions are the options that can compare a column in the names of directories.
+var directoryConditions = []func(string, string, ...any) parquetio.Option{
+	parquetio.Where,
+	func(column, is string, values ...any) parquetio.Option {
+		return source.InDirectories(column, is, values...)
+	},
 }
 
 func tryTable[T, O any](t *testing.T, advice string, write func(engine.Dataset[numbered], string), read func(*engine.Job, string, ...O) engine.Dataset[T], option O) {
@@ -50,7 +59,7 @@ func tryTable[T, O any](t *testing.T, advice string, write func(engine.Dataset[n
 		t.Fatal(err)
 	}
 	_, err := local.Collect(t.Context(), read(engine.NewJob("read"), dir))
-	faulttest.Want(t, err, fault.Permanent, "Spark streaming", advice+".TablesAsFiles()")
+	faulttest.Want(t, err, fault.Permanent, "Spark streaming", advice+" the option source.TablesAsFiles()")
 	if got, err := local.Collect(t.Context(), read(engine.NewJob("read"), dir, option)); err != nil || len(got) != 1 {
 		t.Errorf("%s: %v, %v", advice, got, err)
 	}
@@ -62,7 +71,7 @@ func TestNullDirectory(t *testing.T) {
 	writeNumbered(t, parquetio.Write, dir+"/p=7", 1)
 	writeNumbered(t, parquetio.Write, dir+"/p=NULL", 2)
 	const seven, null = 1, 2
-	for _, option := range []func(string, string, ...any) parquetio.Option{parquetio.Where, parquetio.InDirectories} {
+	for _, option := range directoryConditions {
 		wantIDs[int64](t, dir, option("p", "=", nil), null)
 		wantIDs[int64](t, dir, option("p", "!=", nil), seven)
 		wantIDs[int64](t, dir, option("p", "!=", 8), seven)
@@ -78,7 +87,7 @@ func TestDefaultDirectory(t *testing.T) {
 	dir := t.TempDir()
 	writeNumbered(t, parquetio.Write, dir+"/p=m", 1)
 	writeNumbered(t, parquetio.Write, dir+"/p=__HIVE_DEFAULT_PARTITION__", 2)
-	for _, option := range []func(string, string, ...any) parquetio.Option{parquetio.Where, parquetio.InDirectories} {
+	for _, option := range directoryConditions {
 		wantIDs[string](t, dir, option("p", "!=", "a"), 1)
 		wantIDs[string](t, dir, option("p", "<", "z"), 1)
 		wantIDs[string](t, dir, option("p", "=", nil), 2)

@@ -123,9 +123,9 @@ func (t *tables) check(ctx context.Context, c *table.Checker, pattern string, in
 func (t *tables) option() string {
 	switch pkg, _, _ := strings.Cut(t.op, "."); {
 	case slices.Contains([]string{"csvio.Read", "parquetio.Read"}, t.op):
-		return fmt.Sprintf("give %s the option %s.TablesAsFiles()", t.op, pkg)
+		return fmt.Sprintf("give %s the option source.TablesAsFiles()", t.op)
 	case slices.Contains([]string{"arrowio", "jsonio", "textio"}, pkg):
-		return fmt.Sprintf("give %sWith the option %s.TablesAsFiles()", t.op, pkg)
+		return fmt.Sprintf("give %sWith the option source.TablesAsFiles()", t.op)
 	}
-	return "set TablesAsFiles in the source's plan.Input"
+	return fmt.Sprintf("give %s the option source.TablesAsFiles(), or set TablesAsFiles in its plan.Input,", t.op)
 }

@@ -38,6 +38,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/internal/convert"
 	"fletch/local"
 	"fletch/report"
@@ -261,7 +262,7 @@ TYPE_BOOL,CARDINALITY_UNKNOWN,1,,u,0,false,"[{""name"":""o"",""value"":null}]",,
 		parquetio.WriteWith(engine.FromSlice(job, fields), out, sink.By("kind"))
 	})
 	must(t, err)
-	for i, only := range []parquetio.Option{parquetio.InDirectories("kind", "=", "TYPE_BOOL"), parquetio.Where("number", ">", 1)} {
+	for i, only := range []parquetio.Option{source.InDirectories("kind", "=", "TYPE_BOOL"), parquetio.Where("number", ">", 1)} {
 		got, err := local.Collect(t.Context(), parquetio.Read[*typepb.Field](engine.NewJob("read"), out, only))
 		if err != nil || len(got) != 1 || !proto.Equal(got[0], fields[i]) {
 			t.Errorf("got %v, %v, want %v", got, err, fields[i])

@@ -9,6 +9,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -36,7 +37,7 @@ func Job(args []string) (*engine.Job, error) {
 		return nil, err
 	}
 	job := engine.NewJob("ingest")
-	events := jsonio.ReadWith[event](job, *input, jsonio.OnlyNewFiles())
+	events := jsonio.ReadWith[event](job, *input, source.OnlyNewFiles())
 	rows := engine.Map(events, func(e event) row { return row{e.ID, e.Time, e.Message, engine.DateOf(e.Time.UTC())} })
 	parquetio.WriteWith(rows, *output, sink.Append(), sink.By("day"))
 	return job, nil

@@ -8,47 +8,36 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
+	"fletch/format/source"
 )
 
 // Read returns the records of the Arrow files and streams that the patterns name. Each pattern is a path, a directory (all
 // files below it) or a glob, in which ** matches any directories. Records come in the order of the files' names.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), &options{Selection: dirs.Selection{Patterns: patterns}})))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), patterns, nil)))
 }
 
-// ReadWith is Read with options.
+// ReadWith is Read with options: see package source.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
-	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
-	for _, option := range set {
-		option(o)
-	}
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), o)))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), []string{pattern}, set)))
 }
 
-func newSource(typ reflect.Type, o *options) form.Source {
-	from := input.Of(o.Patterns, plan.CutBlocks)
-	from.Where, from.TablesAsFiles, from.OnlyNew = o.Directories, o.TablesAsFiles, o.OnlyNew
-	source := form.Source{Op: "arrowio.Read", Input: from, Err: o.Err}
-	codec, err := form.Read(typ, &source, o.natural, "arrowio.Natural()")
-	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+func newSource(typ reflect.Type, patterns []string, set []Option) form.Source {
+	in := form.Source{Op: "arrowio.Read", Input: input.Of(patterns, plan.CutBlocks)}
+	codec, err := form.Read(typ, &in, source.IsNatural(set...))
+	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
-		if err != nil {
-			return nil, err
-		}
-		split.Files = files
 		return newReader(codec.Schema(), split, &settings{
 			ctx: t.Context(), memory: t, start: input.ReadAhead[result](t.Coroutine()), reject: t.Reject, warn: t.WarnIfAll,
 		}), nil
 	}
-	return source
+	return source.Apply(in, set...)
 }
 
 // Write makes dir a directory of Arrow files, part-00000.arrow and so on.

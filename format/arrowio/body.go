@@ -10,7 +10,7 @@ import (
 
 // body has the pieces of a message's body that are needed.
 type body struct {
-	*source
+	*storedFile
 	mem     *allocator
 	codec   int // noCodec: the buffers are not compressed
 	runs    []run

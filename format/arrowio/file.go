@@ -59,12 +59,12 @@ func (e notArrow) Error() string { return string(e) }
 
 // next returns the next batch of the range.
 func (f *file) next() (found result, err error) {
-	if f.source == nil {
+	if f.storedFile == nil {
 		opened, err := storage.OpenRange(f.ctx, f.in)
 		if err != nil {
 			return result{}, err
 		}
-		f.source = &source{File: opened, size: f.in.Size, alloc: &f.mem}
+		f.storedFile = &storedFile{File: opened, size: f.in.Size, alloc: &f.mem}
 	}
 	f.mem.begin()
 	before := f.read
@@ -272,7 +272,7 @@ func (f *file) explain(err error) error {
 func (f *file) close() error {
 	f.mem.hold.Release()
 	f.unpack.close()
-	if f.source == nil {
+	if f.storedFile == nil {
 		return nil
 	}
 	return f.Close()

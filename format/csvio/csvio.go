@@ -7,10 +7,10 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/sink"
+	"fletch/format/source"
 )
 
 // Read returns the records of the CSV files that a pattern names: a path, a directory (all files below it) or a glob,
@@ -18,33 +18,29 @@ import (
 // read. A field that does not fit its column's type fails the job, and so does a record longer than --max-line, unless
 // --max-failed-records quarantines the record.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), newOptions(pattern, options))))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), pattern, options)))
 }
 
-func newSource(typ reflect.Type, o *options) form.Source {
-	source := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: o.Patterns, Where: o.Directories}, Options: o.signature(), Err: o.Err}
-	source.Input.TablesAsFiles, source.Input.OnlyNew = o.TablesAsFiles, o.OnlyNew
+func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
+	o := newOptions(pattern, set)
+	in := form.Source{Op: "csvio.Read", Input: plan.Input{Patterns: []string{pattern}}, Options: o.signature(), Err: o.Err}
 	var l *layout
-	codec, err := form.Read(typ, &source, o.natural, "csvio.Natural()")
+	codec, err := form.Read(typ, &in, source.IsNatural(set...))
 	if err == nil { // else From says why T is not supported
 		l, err = layoutOf(codec.Schema())
-		source.Err = cmp.Or(source.Err, err)
+		in.Err = cmp.Or(in.Err, err)
 	}
-	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
-		if err != nil {
-			return nil, err
-		}
-		return newReader(files, codec.Schema(), l, settings{
+		return newReader(split.Files, codec.Schema(), l, settings{
 			options: o, ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), memory: t,
 			start: input.ReadAhead[chunk](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject,
 			onEscapes: func() { t.Warn(o.escapeWarning()) }, onComment: func() { t.Warn(o.commentWarning()) },
 		}), nil
 	}
-	return source
+	return source.Apply(in, set...)
 }
 
 // Write makes dir a directory of CSV files, part-00000.csv and so on, each with a header. If two columns have the same

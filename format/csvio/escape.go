@@ -117,5 +117,5 @@ func isEscaped(field []byte) bool {
 // escapeWarning is for files that seem to have escapes, but are read without the option.
 func (o *options) escapeWarning() string {
 	return fmt.Sprintf(`csvio.Read: quoted fields of %s seem to have backslash escapes, as Spark writes them, so \\ may stay doubled and \" may end a `+
-		`field: give Read the option csvio.Escape('\\'), or csvio.Escape('"') if backslashes are plain characters`, o.Patterns[0])
+		`field: give Read the option csvio.Escape('\\'), or csvio.Escape('"') if backslashes are plain characters`, o.patterns[0])
 }

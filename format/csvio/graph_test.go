@@ -6,6 +6,7 @@ import (
 
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/format/source"
 )
 
 // TestGraphErrors checks that columns that no file can have are reported before the job runs.
@@ -39,7 +40,7 @@ func TestGraphErrors(t *testing.T) {
 	}
 	job := engine.NewJob("test")
 	Write(engine.Count(engine.Range(job, 0, 1)), "out")
-	Write(Read[nested](job, "in.csv", NoHeader(), Delimiter(';'), Also("a.csv", "b.csv")), "out2")
+	Write(Read[nested](job, "in.csv", NoHeader(), Delimiter(';'), source.Also("a.csv", "b.csv")), "out2")
 	if err := job.Err(); err != nil {
 		t.Errorf("error %v of a job without a mistake", err)
 	}

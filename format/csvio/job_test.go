@@ -12,6 +12,7 @@ import (
 	"fletch/fault"
 	"fletch/fault/faulttest"
 	"fletch/format/csvio"
+	"fletch/format/source"
 	"fletch/local"
 	"fletch/storage/storagetest"
 )
@@ -74,7 +75,7 @@ func TestBigFile(t *testing.T) {
 	}
 	dir := write(t, map[string]string{"a.csv": b.String(), "b.csv": fmt.Sprintf("N,Text\n%d,last\n", rows)})
 	job := engine.NewJob("big")
-	got, err := local.Collect(context.Background(), csvio.Read[cell](job, dir+"/a.csv", csvio.Also(dir+"/b.csv", dir+"/a.csv")))
+	got, err := local.Collect(context.Background(), csvio.Read[cell](job, dir+"/a.csv", source.Also(dir+"/b.csv", dir+"/a.csv")))
 	if err != nil {
 		t.Fatal(err)
 	}

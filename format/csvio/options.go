@@ -10,16 +10,18 @@ import (
 
 	"golang.org/x/text/encoding"
 
-	"fletch/format/internal/dirs"
+	"fletch/engine/plan"
+	"fletch/format/internal/form"
 	"fletch/format/sink"
+	"fletch/format/source"
 )
 
-// Option configures how Read reads files.
-type Option func(*options)
+// Option configures how Read reads files. The options of package source can be assigned to it.
+type Option = source.OptionOf[options]
 
 type options struct {
-	dirs.Selection
-	natural    bool
+	Err        error    // from invalid options; exported for the users of package probe
+	patterns   []string // of the input, with those of source.Also
 	delimiter  byte
 	noHeader   bool
 	skipLines  int
@@ -51,10 +53,9 @@ func (o *options) signature() string {
 }
 
 func newOptions(pattern string, set []Option) *options {
-	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}, delimiter: ','}
-	for _, option := range set {
-		option(o)
-	}
+	in := source.Apply(form.Source{Input: plan.Input{Patterns: []string{pattern}}}, set...).Input
+	o := &options{patterns: in.Patterns, delimiter: ','}
+	source.Configure(o, set...)
 	refuse := func(is bool, format string, args ...any) {
 		if is {
 			o.Err = errors.Join(o.Err, fmt.Errorf(format, args...))
@@ -72,37 +73,37 @@ func newOptions(pattern string, set []Option) *options {
 
 // isOnlyInput reports whether a file is the only one to read.
 func (o *options) isOnlyInput(path string) bool {
-	only := filepath.Clean(o.Patterns[0])
-	return len(o.Patterns) == 1 && (path == o.Patterns[0] || path == only || strings.HasSuffix(path, "/"+only))
+	only := filepath.Clean(o.patterns[0])
+	return len(o.patterns) == 1 && (path == o.patterns[0] || path == only || strings.HasSuffix(path, "/"+only))
 }
 
 // Delimiter separates the fields of a record by c instead of a comma. c is an ASCII character such as '\t', ';' or '|'.
 func Delimiter(c rune) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if c <= 0 || c >= utf8.RuneSelf || c == '"' || c == '\n' || c == '\r' {
 			o.Err = errors.Join(o.Err, fmt.Errorf("the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c))
 		}
 		o.delimiter = byte(c)
-	}
+	})
 }
 
 // NoHeader reads files that have no header, so their first record is data. Columns map to the fields of T by position.
 // A file may have more columns than T has fields.
-func NoHeader() Option { return func(o *options) { o.noHeader = true } }
+func NoHeader() Option { return source.Own(func(o *options) { o.noHeader = true }) }
 
 // SkipLines skips the first n lines of each file, such as a title above the header.
 func SkipLines(n int) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if n < 0 {
 			o.Err = errors.Join(o.Err, fmt.Errorf("csvio.SkipLines(%d): the number of lines must be 0 or more", n))
 		}
 		o.skipLines = n
-	}
+	})
 }
 
 // NoQuotes treats quotes as ordinary characters. A field then ends at the next delimiter or at the end of its line,
 // whatever it holds. Databases and logs write such files.
-func NoQuotes() Option { return func(o *options) { o.noQuotes = true } }
+func NoQuotes() Option { return source.Own(func(o *options) { o.noQuotes = true }) }
 
 // Escape names the character that escapes a quote or itself in a quoted field. Spark writes files so by default: with Escape('\\'),
 // "3\" nail" is 3" nail and "C:\\" is C:\. Before any other character and outside of quotes, c is a plain character. Doubled quotes are
@@ -111,99 +112,79 @@ func NoQuotes() Option { return func(o *options) { o.noQuotes = true } }
 // Escape('"') means RFC 4180, in which a backslash is always a plain character. Without the option, Read warns if a file seems to have
 // backslash escapes.
 func Escape(c rune) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if c <= ' ' || c >= utf8.RuneSelf {
 			o.Err = errors.Join(o.Err, fmt.Errorf("the escape character is %q: it must be an ASCII character, but not a space or a line end", c))
 		}
 		o.escape = byte(c)
-	}
+	})
 }
 
 // EmptyLines reads an empty line of a single-column file as a record with an empty field. Without this option, empty
 // lines are ignored.
-func EmptyLines() Option { return func(o *options) { o.emptyLines = true } }
+func EmptyLines() Option { return source.Own(func(o *options) { o.emptyLines = true }) }
 
 // DecimalMark makes c, a point or a comma, the character before the fraction of a number. The other one may then
 // separate groups of three digits: with DecimalMark(','), 1.250,5 is 1250.5 and 1.250 is 1250. Without this option the
 // mark is a point, and a number such as 1,250 is an error, because it means 1.25 in some locales.
 func DecimalMark(c rune) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if c != '.' && c != ',' {
 			o.Err = errors.Join(o.Err, fmt.Errorf("the decimal mark is %q: it must be a point or a comma", c))
 		}
 		o.decimalMark = c
-	}
+	})
 }
 
 // ExactNumbers refuses a field that would lose something as an integer or a float, as postal codes, phone numbers and long IDs do: 01067,
 // +4930123, 30 123 456, 12E3 for an integer, or more digits than the float has. Use it if the types were chosen from a sample of the input.
-func ExactNumbers() Option { return func(o *options) { o.exact = true } }
+func ExactNumbers() Option { return source.Own(func(o *options) { o.exact = true }) }
 
 // Null lists words that mean no value, such as NULL or NA. A field with such a word is read as an empty one. Matching
 // is case-sensitive. For strings and bytes, a word in quotes is text. A string that is not Optional always keeps the
 // word, because it may be real data: NA is also Namibia.
 func Null(words ...string) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if o.nulls == nil {
 			o.nulls = map[string]bool{}
 		}
 		for _, word := range words {
 			o.nulls[word] = true
 		}
-	}
+	})
 }
 
 // TimeLayout adds a layout in which dates may be written, in the form of package time: "02/01/2006" for a day before
 // its month. The day and the month may lack their leading zeros, and a time of day may follow. A time that two layouts
 // read differently is an error. Unambiguous times are read without any layout.
 func TimeLayout(layout string) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if time.Unix(0, 0).UTC().Format(layout) == time.Unix(4e9, 0).UTC().Format(layout) {
 			o.Err = errors.Join(o.Err, fmt.Errorf("the layout %q contains no part of a time: write it as package time does, for example \"02/01/2006\"", layout))
 		}
 		o.timeLayouts = append(o.timeLayouts, layout)
-	}
+	})
 }
 
 // Comment ignores lines that begin with c, an ASCII character such as '#', also above the header. The job warns if such a line
 // among the records has as many fields as they have, and that is more than one.
 func Comment(c rune) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		if c <= ' ' || c >= utf8.RuneSelf || c == '"' {
 			o.Err = errors.Join(o.Err, fmt.Errorf("comments begin with %q: it must be an ASCII character, but not a quote or a space", c))
 		}
 		o.comment = byte(c)
-	}
+	})
 }
 
 // Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those
 // fields then have no value. A file must have either all columns of an Optional struct or none.
-func Partial() Option { return func(o *options) { o.partial = true } }
+func Partial() Option { return source.Own(func(o *options) { o.partial = true }) }
 
 // Encoding names the encoding of files whose non-ASCII characters are neither UTF-8 nor UTF-16, for example
 // charmap.Windows1252 of golang.org/x/text. Without it, their bytes stay as they are. If a file begins with a byte
 // order mark, the mark decides.
-func Encoding(e encoding.Encoding) Option { return func(o *options) { o.encoding = e } }
-
-// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. The
-// comparisons are = != < <= > >=. With several values, = matches any of them and != none of them. Other directories are not even listed. Empty
-// strings and missing values (nil) share one directory name, which is read if either matches.
-func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) { o.InDirectories(column, comparison, values) }
-}
-
-// Also adds further input patterns to Read. A file that several of them match is read once.
-func Also(patterns ...string) Option {
-	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
-}
-
-// TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,
-// outdated or uncommitted rows. Without it, such an input is an error unless its metadata proves that the files hold the current rows.
-func TablesAsFiles() Option { return func(o *options) { o.TablesAsFiles = true } }
-
-// OnlyNewFiles reads only the files that the job's output has not consumed in earlier jobs. The job needs exactly one output, with
-// sink.Append, which records them together with its parts. A consumed file that has changed is an error.
-func OnlyNewFiles() Option { return func(o *options) { o.OnlyNew = true } }
+func Encoding(e encoding.Encoding) Option { return source.Own(func(o *options) { o.encoding = e }) }
 
 const (
 	writeOp       = "csvio.Write"
@@ -215,12 +196,8 @@ const (
 // string.
 func InertFormulas() sink.Option { return sink.Own(writeOp, inertFormulas) }
 
-// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
-// text, a sql.Null from a column with nulls.
-func Natural() Option { return func(o *options) { o.natural = true } }
-
 // commentWarning is for files in which the option Comment may drop records.
 func (o *options) commentWarning() string {
 	return fmt.Sprintf("csvio.Read: lines of %s that begin with %q are skipped as comments, but some have as many fields as a record: "+
-		"if they are records, replace the option csvio.Comment by csvio.SkipLines", o.Patterns[0], o.comment)
+		"if they are records, replace the option csvio.Comment by csvio.SkipLines", o.patterns[0], o.comment)
 }

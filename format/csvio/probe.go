@@ -17,7 +17,7 @@ func (o *options) Open(r *probe.Request) (engine.Reader, error) {
 		return nil, err
 	}
 	own := *o
-	own.Patterns = []string{""} // so the file may be empty, like one among others
+	own.patterns = []string{""} // so the file may be empty, like one among others
 	return newReader(r.Files(), r.Schema, l, settings{
 		options: &own, ctx: r.Context, maxLine: probe.MaxLine, memory: r,
 		start: probe.Lazily[chunk], do: r.Do, alive: r.Alive, reject: r.Reject, onEscapes: func() { r.Escapes = true },

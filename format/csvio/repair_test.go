@@ -14,6 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/fault"
 	"fletch/fault/faulttest"
+	"fletch/format/source"
 	"fletch/storage/storagetest"
 )
 
@@ -240,7 +241,7 @@ func TestEmptyFileAmongOthers(t *testing.T) {
 	if _, err := readRows[int](t, empty); err == nil {
 		t.Error("an empty file alone is read")
 	}
-	if got, err := readRows[int](t, empty, Also("test://full")); err != nil || len(got) > 0 {
+	if got, err := readRows[int](t, empty, source.Also("test://full")); err != nil || len(got) > 0 {
 		t.Errorf("%v, %v", got, err)
 	}
 }

@@ -20,7 +20,7 @@ type archive interface {
 }
 
 // openArchive opens the current file of s as the archive that its content says it is.
-func openArchive(s *source) (archive, error) {
+func openArchive(s *entries) (archive, error) {
 	head := make([]byte, tarBlockBytes)
 	s.file.ReadAt(head, 0) //nolint:errcheck // the file keeps its error, and a short one is reported as no archive
 	beginsZip := slices.Contains([]string{localHeader, directoryEnd, splitMarker}, string(head[:len(localHeader)]))
@@ -31,7 +31,7 @@ func openArchive(s *source) (archive, error) {
 			return a, err
 		}
 	}
-	a := &tarArchive{source: s}
+	a := &tarArchive{entries: s}
 	return a, a.rewind()
 }
 

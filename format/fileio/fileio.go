@@ -9,7 +9,7 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
-	"fletch/format/internal/input"
+	"fletch/format/source"
 )
 
 // File is a file, or a member of an archive.
@@ -30,7 +30,7 @@ type File struct {
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A file that does not fit into a task's
 // share of the memory fails the job: use Process for such files.
 func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
-	return process(job, "fileio.Read", newOptions(pattern, set), func(_ *engine.Task, s *source, file File, r io.Reader, emit func(File)) (err error) {
+	return process(job, "fileio.Read", pattern, set, func(_ *engine.Task, s *entries, file File, r io.Reader, emit func(File)) (err error) {
 		if file.Content, err = s.load(s.visitHold, r, file.Size); err == nil {
 			emit(file)
 		}
@@ -44,34 +44,34 @@ func Read(job *engine.Job, pattern string, set ...Option) engine.Dataset[File] {
 // A file fails if f returns an error or panics. It also fails if it is damaged, even if f ignores the reader's error. If a failed file is
 // quarantined, none of its records is in the result. To quarantine only a part of a file, call t.Reject and continue.
 func Process[T any](job *engine.Job, pattern string, f func(t *engine.Task, file File, r io.Reader, emit func(T)) error, set ...Option) engine.Dataset[T] {
-	o := newOptions(pattern, set)
 	if f == nil {
-		o.err = errors.New("the function is nil")
+		set = []Option{source.Own(func(o *options) { o.err = errors.New("the function is nil") })}
 	}
-	return process(job, "fileio.Process", o, func(t *engine.Task, _ *source, file File, r io.Reader, emit func(T)) error {
+	return process(job, "fileio.Process", pattern, set, func(t *engine.Task, _ *entries, file File, r io.Reader, emit func(T)) error {
 		return f(t, file, r, emit)
 	})
 }
 
-func process[T any](job *engine.Job, op string, o *options, f func(*engine.Task, *source, File, io.Reader, func(T)) error) engine.Dataset[T] {
+func process[T any](job *engine.Job, op, pattern string, set []Option, f func(*engine.Task, *entries, File, io.Reader, func(T)) error) engine.Dataset[T] {
+	o := &options{}
+	source.Configure(o, set...)
 	// The two operators are always in one stage, so the second finds the open source by the coroutine of their task.
 	var sources sync.Map
-	from := input.Of(o.patterns, plan.CutNever)
-	from.TablesAsFiles, from.OnlyNew = true, o.onlyNew
+	from := plan.Input{Patterns: []string{pattern}, Cut: plan.CutNever, TablesAsFiles: true}
 	open := func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		codec, err := batch.CodecOf[entry]()
 		if err != nil {
 			return nil, err
 		}
-		s := newSource(t, o, split.Files, codec.NewBuilder(t.Allocator()), func() { sources.Delete(t.Coroutine()) })
+		s := newEntries(t, o, split.Files, codec.NewBuilder(t.Allocator()), func() { sources.Delete(t.Coroutine()) })
 		sources.Store(t.Coroutine(), s)
 		return s, nil
 	}
 	signature := fmt.Sprintf("%t %t %q", o.decompress, o.archives, o.globs)
-	entries := engine.From(job, engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open})
-	return engine.Process(entries, func(t *engine.Task, _ entry, emit func(T)) error {
+	listed := engine.From(job, source.Apply(engine.Source[entry]{Op: op, Input: from, Options: signature, Err: o.err, Open: open}, set...))
+	return engine.Process(listed, func(t *engine.Task, _ entry, emit func(T)) error {
 		opened, _ := sources.Load(t.Coroutine())
-		s := opened.(*source)
+		s := opened.(*entries)
 		return s.visit(func(file File, r io.Reader) error { return f(t, s, file, r, emit) })
 	})
 }

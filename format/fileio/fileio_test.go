@@ -21,6 +21,7 @@ import (
 
 	"fletch/engine"
 	"fletch/format/fileio"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 	"fletch/storage/storagetest"
@@ -113,7 +114,7 @@ func TestReadTakesBytesAsTheyAre(t *testing.T) {
 	})
 	want := []string{"a.png=\x89PNG\r\n\x1a\n", "b.gz=" + gz(t, "text"), "c.txt=\xef\xbb\xbfx\r\n", "empty=", "large=" + large, "no.lz4=\x01", "part-0.parquet=PAR1\x00"}
 	expect(t, dir, nil, want...)
-	expect(t, dir, with(fileio.Also(dir+"/**/.*")), append([]string{".hidden=h"}, want...)...)
+	expect(t, dir, with(source.Also(dir+"/**/.*")), append([]string{".hidden=h"}, want...)...)
 }
 
 func TestDecompress(t *testing.T) {

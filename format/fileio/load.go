@@ -21,7 +21,7 @@ const (
 // The size of a member may be a lie, and that of a compressed file says nothing of its content. So beyond the size of the file, memory is
 // taken only as bytes arrive. They are collected in pieces and joined once: a buffer that grows would leave copies of itself behind, which
 // together are twice as large as the content.
-func (s *source) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
+func (s *entries) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
 	var pieces [][]byte
 	var total int64
 	for more := min(size, s.file.in.Size, 1<<60) + 1; ; more = min(total/2+minPiece, maxPiece) {

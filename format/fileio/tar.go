@@ -10,7 +10,7 @@ import (
 
 // tarArchive reads a tar archive from front to back. Members have no checksums, so every error is one of the whole archive.
 type tarArchive struct {
-	*source
+	*entries
 	stream  *unended // decompressed
 	tar     *tar.Reader
 	headers int    // read so far

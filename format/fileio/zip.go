@@ -30,14 +30,14 @@ const directoryRatio = 5
 
 // zipArchive holds the directory of a zip archive, and reads members when they are opened.
 type zipArchive struct {
-	*source
+	*entries
 	unread []*zip.File // after the current one
 	member *zip.File
 	parsed bool // the directory has been read
 }
 
-func openZip(s *source) (archive, error) {
-	a := &zipArchive{source: s}
+func openZip(s *entries) (archive, error) {
+	a := &zipArchive{entries: s}
 	z, err := zip.NewReader(a, s.size)
 	if err != nil && !errors.Is(err, zip.ErrInsecurePath) { // names are only text here
 		return nil, fmt.Errorf("the zip archive is truncated or damaged, or a part of a split one: write it again, or join its parts: %w", err)

@@ -10,12 +10,12 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
-	"fletch/format/internal/dirs"
 	forms "fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/internal/convert"
 )
 
@@ -23,22 +23,19 @@ import (
 // it) or a glob, in which ** matches any directories. Records come in the order of the files' names. A record that does not
 // fit T fails the job, unless --max-failed-records quarantines it. A record longer than --max-line always fails the job.
 func Read[T any](job *engine.Job, patterns ...string) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), &options{Selection: dirs.Selection{Patterns: patterns}})))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), patterns, nil)))
 }
 
-// ReadWith is Read with options.
+// ReadWith is Read with options: RecordsAt, and those of package source.
 func ReadWith[T any](job *engine.Job, pattern string, set ...Option) engine.Dataset[T] {
-	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
-	for _, option := range set {
-		option(o)
-	}
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), o)))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), []string{pattern}, set)))
 }
 
-func newSource(typ reflect.Type, o *options) forms.Source {
-	from := input.Of(o.Patterns, plan.CutText)
-	from.Where, from.TablesAsFiles, from.OnlyNew = o.Directories, o.TablesAsFiles, o.OnlyNew
-	codec, err := forms.ReadJSON(typ, o.natural) // From says what is wrong with T
+func newSource(typ reflect.Type, patterns []string, set []Option) forms.Source {
+	o, natural := &options{}, source.IsNatural(set...)
+	source.Configure(o, set...)
+	from := input.Of(patterns, plan.CutText)
+	codec, err := forms.ReadJSON(typ, natural) // From says what is wrong with T
 	var members []arrow.Field
 	var arrays bool
 	if err == nil {
@@ -48,27 +45,22 @@ func newSource(typ reflect.Type, o *options) forms.Source {
 	if len(o.path) > 0 {
 		from.Cut, from.Multiline = plan.CutNever, false
 	}
-	return forms.Source{
+	return source.Apply(forms.Source{
 		Op:      "jsonio.Read",
 		Input:   from,
 		Codec:   codec,
-		Options: fmt.Sprintf("%q %t", o.path, o.natural),
+		Options: fmt.Sprintf("%q %t", o.path, natural),
 		Advice:  forms.AdviceForJSON(codec),
-		Err:     o.Err,
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			if err != nil {
 				return nil, err
 			}
-			files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
-			if err != nil {
-				return nil, err
-			}
-			return newReader(files, codec.Schema(), codec.Scalar(), &settings{
+			return newReader(split.Files, codec.Schema(), codec.Scalar(), &settings{
 				ctx: t.Context(), maxLine: t.MaxLine(), sample: t.Sampled(), path: o.path, arrays: arrays, members: members, memory: t,
 				start: input.ReadAhead[lines.Block](t.Coroutine()), do: t.Do, alive: t.Alive, reject: t.Reject, warn: t.WarnIfAll,
 			}), nil
 		},
-	}
+	}, set...)
 }
 
 // Write makes dir a directory of JSON Lines files, part-00000.jsonl and so on.

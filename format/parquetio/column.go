@@ -12,7 +12,7 @@ import (
 
 // column reads one column of a row group, from front to back.
 type column struct {
-	*source
+	*leaf
 	pages
 	rows int64 // of the row group
 	row  int64 // the next one to begin
@@ -27,12 +27,12 @@ type column struct {
 	used       bool         // rows were read in the last row group that was begun
 }
 
-func newColumn(s *source, d *parquet.Decompressor, used bool) *column {
+func newColumn(s *leaf, d *parquet.Decompressor, used bool) *column {
 	size := max(s.codec.width, s.node.Width()) * one(s.as != nil)
 	if s.codec.width == 0 && s.codec.convert != nil { // text of a decimal or a UUID
 		size = 3*size + int(max(s.node.Logical.Scale, 0))
 	}
-	return &column{source: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
+	return &column{leaf: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
 }
 
 // open begins a row group, which is read up to a row.
@@ -60,7 +60,7 @@ func (c *column) read(p *columnBatch, n, most int) error {
 			if n == 0 && c.node.MaxRep == 0 || c.over() {
 				return nil
 			}
-			if _, err := c.next(c.source, 0); err != nil {
+			if _, err := c.next(c.leaf, 0); err != nil {
 				return err
 			}
 			continue
@@ -209,7 +209,7 @@ func (c *column) skipTo(row int64, most int) error {
 	}
 	for c.row < row {
 		if c.at == c.len {
-			skipped, err := c.next(c.source, row-c.row)
+			skipped, err := c.next(c.leaf, row-c.row)
 			if err != nil {
 				return err
 			}
@@ -245,7 +245,7 @@ func (c *column) jump(row int64) error {
 		c.index = index
 	}
 	if c.dictAt == 0 && c.row == 0 && c.len == 0 && c.index[0].Start > c.chunk.Start {
-		if err := c.leading(c.source, c.index[0].Start, row); err != nil {
+		if err := c.leading(c.leaf, c.index[0].Start, row); err != nil {
 			return err
 		}
 	}

@@ -149,10 +149,10 @@ func (b *binder) compare(nodes []*parquet.Node, c where.Tree) (filter, error) {
 
 // columnOf returns the column of the table that has the values of a node. It adds one if necessary.
 func (t *table) columnOf(n *parquet.Node) int {
-	if i := slices.IndexFunc(t.columns, func(s *source) bool { return s.node.Column == n.Column && s.as != nil }); i >= 0 {
+	if i := slices.IndexFunc(t.columns, func(s *leaf) bool { return s.node.Column == n.Column && s.as != nil }); i >= 0 {
 		return i
 	}
-	t.columns = append(t.columns, &source{node: n, path: n.Name, as: arrow.Null, codec: conversion{width: n.Width()}})
+	t.columns = append(t.columns, &leaf{node: n, path: n.Name, as: arrow.Null, codec: conversion{width: n.Width()}})
 	return len(t.columns) - 1
 }
 

@@ -41,14 +41,14 @@ const (
 // table says which columns of a file the fields of the records need.
 type table struct {
 	fields  []*field
-	columns []*source
+	columns []*leaf
 	partial bool
 	arrow   bool // see parquet.Footer.ArrowSchema
 	needed  int  // the first so many columns are those of the fields; only conditions need the others
 }
 
-// source is a column of a file that is read.
-type source struct {
+// leaf is a column of a file that is read.
+type leaf struct {
 	node  *parquet.Node
 	path  string
 	as    arrow.DataType // what its values become; nil if only its levels are read
@@ -193,7 +193,7 @@ func (t *table) matchType(out *field) (*field, error) {
 		return nil, t.mismatch(out)
 	}
 	out.of = len(t.columns)
-	t.columns = append(t.columns, &source{node: node, path: path, as: f.Type, codec: codec})
+	t.columns = append(t.columns, &leaf{node: node, path: path, as: f.Type, codec: codec})
 	return out, nil
 }
 
@@ -239,7 +239,7 @@ func (t *table) levelsOf(node *parquet.Node) int {
 		}
 		node = node.Children[0]
 	}
-	t.columns = append(t.columns, &source{node: node, path: node.Name})
+	t.columns = append(t.columns, &leaf{node: node, path: node.Name})
 	return len(t.columns) - 1
 }
 

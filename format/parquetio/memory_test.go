@@ -63,7 +63,7 @@ func TestSmallShare(t *testing.T) {
 		if test.from > 0 {
 			set = append(set, Where("N", ">=", test.from))
 		}
-		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(m), warn: func(string) { slow = true }}, codec.Schema(), newOptions("", set), split)
+		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(m), warn: func(string) { slow = true }}, codec.Schema(), newOptions(set), split)
 		var got []wide
 		held := int64(0)
 		for {
@@ -108,7 +108,7 @@ func TestResume(t *testing.T) {
 		read := func(share int64) (rows []row, suspended int) {
 			memory := newMemoryAccount(inputtest.Ample(), func() int64 { return share })
 			env := &taskEnv{ctx: t.Context(), start: atOnce, memory: memory, warn: func(string) {}}
-			r := newReader(env, schemaFor[row](t), newOptions("", nil), plan.Split{Files: []plan.FileRange{in}})
+			r := newReader(env, schemaFor[row](t), newOptions(nil), plan.Split{Files: []plan.FileRange{in}})
 			rec, err := r.Next()
 			for ; err == nil; rec, err = r.Next() {
 				rows = append(rows, decode[row](t, rec)...)

@@ -3,33 +3,29 @@ package parquetio
 import (
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/internal/convert"
 )
 
-// Option configures how Read reads files.
-type Option func(*options)
+// Option configures how Read reads files. The options of package source can be assigned to it.
+type Option = source.OptionOf[options]
 
 type options struct {
-	dirs.Selection
-	natural    bool
 	partial    bool
 	conditions where.Tree // all parts have to match
+	err        error      // from invalid options
 }
 
-func newOptions(pattern string, set []Option) *options {
-	o := &options{Selection: dirs.Selection{Patterns: []string{pattern}}}
-	for _, option := range set {
-		option(o)
-	}
+func newOptions(set []Option) *options {
+	o := &options{}
+	source.Configure(o, set...)
 	return o
 }
 
@@ -48,26 +44,15 @@ func newOptions(pattern string, set []Option) *options {
 // This is faster than engine.Filter: the other columns are decoded only for the rows that match, and parts of a file that can't match, by
 // their statistics or Bloom filters, are not read. A value that can't be compared, such as a string with a number, fails the job.
 func Where(column, comparison string, values ...any) Option {
-	return func(o *options) {
-		c, err := where.Parse(column, comparison, withColumns(values))
-		o.conditions.Parts, o.Err = append(o.conditions.Parts, c), errors.Join(o.Err, err)
-	}
+	return source.Own(func(o *options) {
+		c, err := where.Parse(column, comparison, values)
+		o.conditions.Parts, o.err = append(o.conditions.Parts, c), errors.Join(o.err, err)
+	})
 }
 
 // Column is a value for Where that stands for another column of the row: Where("shipped", ">", Column("due")). Numbers and decimals can be
 // compared with each other, dates with times, and strings with strings. A row in which either column is null does not match.
-type Column string
-
-// withColumns returns values as package where takes them.
-func withColumns(values []any) []any {
-	values = slices.Clone(values)
-	for i, v := range values {
-		if name, ok := v.(Column); ok {
-			values[i] = where.Column(name)
-		}
-	}
-	return values
-}
+type Column = where.Column
 
 // AnyOf reads only the rows that match at least one of the conditions, each of which is a Where, an AllOf or an AnyOf.
 func AnyOf(conditions ...Option) Option { return combined("AnyOf", true, conditions) }
@@ -76,35 +61,19 @@ func AnyOf(conditions ...Option) Option { return combined("AnyOf", true, conditi
 func AllOf(conditions ...Option) Option { return combined("AllOf", false, conditions) }
 
 func combined(name string, either bool, conditions []Option) Option {
-	return func(o *options) {
+	return source.Own(func(o *options) {
 		inner := &options{conditions: where.Tree{Any: either}}
-		for _, option := range conditions {
-			if option != nil {
-				option(inner)
-			}
-		}
+		source.Configure(inner, conditions...)
 		if len(conditions) == 0 || len(inner.conditions.Parts) != len(conditions) {
-			inner.Err = fmt.Errorf("parquetio.%s takes one or more of Where, AnyOf and AllOf: give other options to Read itself", name)
+			inner.err = fmt.Errorf("parquetio.%s takes one or more of Where, AnyOf and AllOf: give other options to Read itself", name)
 		}
-		o.conditions.Parts, o.Err = append(o.conditions.Parts, inner.conditions), errors.Join(o.Err, inner.Err)
-	}
-}
-
-// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. It takes
-// the same arguments as Where, but only one prefix and no Column. The other directories are not even listed. Empty strings and missing
-// values have the same name, which is read if either matches.
-func InDirectories(column, comparison string, values ...any) Option {
-	return func(o *options) { o.InDirectories(column, comparison, withColumns(values)) }
+		o.conditions.Parts, o.err = append(o.conditions.Parts, inner.conditions), errors.Join(o.err, inner.err)
+	})
 }
 
 // Partial allows a file to lack the columns of Optional fields, as files written before a column was added do. Those fields then have no
 // value.
-func Partial() Option { return func(o *options) { o.partial = true } }
-
-// Also adds further input patterns to Read. A file that several of them match is read once.
-func Also(patterns ...string) Option {
-	return func(o *options) { o.Patterns = append(o.Patterns, patterns...) }
-}
+func Partial() Option { return source.Own(func(o *options) { o.partial = true }) }
 
 const (
 	writeOp     = "parquetio.Write"
@@ -130,10 +99,6 @@ func timeNanos(options []sink.Option) int64 {
 	}
 	return 1000
 }
-
-// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
-// text, a sql.Null from a column with nulls.
-func Natural() Option { return func(o *options) { o.natural = true } }
 
 // checkTextOrder refuses to compare the order of texts that stand for other values, because "10" is less than "9".
 func checkTextOrder(records *arrow.Schema, conditions where.Tree) error {

@@ -54,7 +54,7 @@ func (p *pages) suspend() {
 }
 
 // resume takes the memory for reading, and reads again what suspend has given up.
-func (p *pages) resume(c *source) error {
+func (p *pages) resume(c *leaf) error {
 	if err := p.stream.resume(); err != nil || p.at == p.len {
 		return err
 	}
@@ -116,7 +116,7 @@ func (p *pages) header() (parquet.PageHeader, error) {
 type skipped struct{ rows, entries int64 }
 
 // next reads up to the next page with data. It leaves out pages that lie within the next skip rows, and stops after the last of these rows.
-func (p *pages) next(c *source, skip int64) (out skipped, err error) {
+func (p *pages) next(c *leaf, skip int64) (out skipped, err error) {
 	for {
 		at := p.stream.pos
 		h, err := p.header()
@@ -146,7 +146,7 @@ func (p *pages) next(c *source, skip int64) (out skipped, err error) {
 }
 
 // leading reads the dictionary, if there is one before the first data page. skip rows are going to be left out.
-func (p *pages) leading(c *source, first, skip int64) error {
+func (p *pages) leading(c *leaf, first, skip int64) error {
 	for p.stream.pos < first {
 		at := p.stream.pos
 		h, err := p.header()
@@ -205,7 +205,7 @@ const fullDictionary = 900 << 10
 
 // dictionary reads the dictionary page that begins at a place of the file. If the pages after the first skip rows may not need it, it is left
 // until one does.
-func (p *pages) dictionary(c *source, h *parquet.PageHeader, at, skip int64) error {
+func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error {
 	p.dropDictionary()
 	if p.dictAt = at; h.Size >= fullDictionary && skip >= int64(h.Values) && skip > 0 {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
@@ -240,7 +240,7 @@ func (p *pages) dropDictionary() {
 }
 
 // dictionaryAgain reads a dictionary that was dropped, and returns to the current place.
-func (p *pages) dictionaryAgain(c *source) error {
+func (p *pages) dictionaryAgain(c *leaf) error {
 	back := p.stream.pos
 	if err := p.stream.seek(p.dictAt); err != nil {
 		return err
@@ -252,7 +252,7 @@ func (p *pages) dictionaryAgain(c *source) error {
 }
 
 // data begins a data page.
-func (p *pages) data(c *source, h *parquet.PageHeader) error {
+func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	p.stream.file.memory.drop(p.held)
 	p.held, p.def, p.rep, p.at, p.len = 0, nil, nil, 0, 0
 	if h.Values == 0 {

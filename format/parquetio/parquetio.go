@@ -11,45 +11,40 @@ import (
 	"fletch/engine"
 	"fletch/engine/plan"
 	"fletch/engine/plan/where"
-	"fletch/format/internal/dirs"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
 	"fletch/format/internal/strict"
 	"fletch/format/sink"
+	"fletch/format/source"
 )
 
 // Read returns the records of the Parquet files that a pattern names: a path, a directory (all files below it) or a glob, in which ** matches
 // any directories. Records come in the order of the files' names. Only the columns that T names are read.
 func Read[T any](job *engine.Job, pattern string, options ...Option) engine.Dataset[T] {
-	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), newOptions(pattern, options))))
+	return engine.From(job, engine.Source[T](newSource(reflect.TypeFor[T](), pattern, options)))
 }
 
-func newSource(typ reflect.Type, o *options) form.Source {
-	source := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: o.Patterns, Cut: plan.CutBlocks, Where: o.Directories}, Err: o.Err}
-	source.Input.TablesAsFiles, source.Input.OnlyNew, source.Conditions = o.TablesAsFiles, o.OnlyNew, len(o.conditions.Parts)
-	source.Options = fmt.Sprint(o.partial, signature(o.conditions))
-	codec, err := form.Read(typ, &source, o.natural, "parquetio.Natural()")
+func newSource(typ reflect.Type, pattern string, set []Option) form.Source {
+	o := newOptions(set)
+	in := form.Source{Op: "parquetio.Read", Input: plan.Input{Patterns: []string{pattern}, Cut: plan.CutBlocks}, Err: o.err}
+	in.Conditions, in.Options = len(o.conditions.Parts), fmt.Sprint(o.partial, signature(o.conditions))
+	codec, err := form.Read(typ, &in, source.IsNatural(set...))
 	if err == nil && codec.Schema().NumFields() == 0 { // From says why T is not supported
-		source.Err = cmp.Or(source.Err, errNoColumns)
+		in.Err = cmp.Or(in.Err, errNoColumns)
 	}
 	if err == nil {
-		source.Err = cmp.Or(source.Err, checkTextOrder(codec.Schema(), o.conditions))
+		in.Err = cmp.Or(in.Err, checkTextOrder(codec.Schema(), o.conditions))
 	}
-	source.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
+	in.Open = func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 		if err != nil {
 			return nil, err
 		}
-		files, err := dirs.Choose(split.Files, o.Directories, codec.Schema())
-		if err != nil {
-			return nil, err
-		}
-		split.Files = files
 		return newReader(&taskEnv{
 			ctx: t.Context(), start: input.ReadAhead[[]byte](t.Coroutine()), memory: newMemoryAccount(t, t.Share),
 			warn: t.Warn, warnIfAll: t.WarnIfAll, reject: t.Reject, dictionaries: true,
 		}, codec.Schema(), o, split), nil
 	}
-	return source
+	return source.Apply(in, set...)
 }
 
 // signature returns a text that differs for different conditions.

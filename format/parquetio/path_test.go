@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"fletch/engine"
+	"fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 	"fletch/storage/storagetest"
@@ -74,7 +75,7 @@ func TestNestedConditions(t *testing.T) {
 			{Where("None.Country", "=", nil), []int64{0, 1, 2, 3, 4}},
 		} {
 			for _, partial := range []bool{false, true} {
-				option := func(o *options) { c.condition(o); o.partial = partial }
+				option := source.Own(func(o *options) { source.Configure(o, c.condition); o.partial = partial })
 				if got := rowsWhere(t, in, option); !slices.Equal(got, c.want) {
 					t.Errorf("condition %d: rows %v, want %v", i, got, c.want)
 				}
@@ -129,7 +130,7 @@ func TestWrongPaths(t *testing.T) {
 
 func TestOrderOfNestedTexts(t *testing.T) {
 	job := engine.NewJob("test")
-	Read[struct{ Peer *struct{ IP netip.Addr } }](job, "x", Natural(), Where("peer.ip", "<", "9.0.0.0"))
+	Read[struct{ Peer *struct{ IP netip.Addr } }](job, "x", source.Natural(), Where("peer.ip", "<", "9.0.0.0"))
 	if err := job.Err(); err == nil || !strings.Contains(err.Error(), "would compare texts") {
 		t.Errorf("the error is %v", err)
 	}

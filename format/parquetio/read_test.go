@@ -14,6 +14,7 @@ import (
 	"fletch/fault/faulttest"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -168,7 +169,7 @@ func TestWrongConditions(t *testing.T) {
 		"parquetio.AnyOf takes one or more of Where": parquetio.AnyOf(small, parquetio.Partial()),
 		"parquetio.AllOf takes one or more of Where": parquetio.AnyOf(small, parquetio.AllOf()),
 		`compares with "~"`:                          parquetio.AllOf(parquetio.Where("small", "~", 1)),
-		"takes neither several prefixes nor another": parquetio.InDirectories("day", "prefix", "a", "b"),
+		"takes neither several prefixes nor another": source.InDirectories("day", "prefix", "a", "b"),
 	} {
 		if _, err := collect[common](t, "testdata/common-arrow.parquet", option); err == nil || !strings.Contains(err.Error(), words) {
 			t.Errorf("%v, want %s", err, words)
@@ -189,8 +190,8 @@ func TestRangesOfDirectories(t *testing.T) {
 		t.Fatal(err)
 	}
 	for _, option := range []parquetio.Option{
-		parquetio.InDirectories("Month", "prefix", "2026-"),
-		parquetio.InDirectories("Month", "between", "2026-01", "2026-02"),
+		source.InDirectories("Month", "prefix", "2026-"),
+		source.InDirectories("Month", "between", "2026-01", "2026-02"),
 		parquetio.AnyOf(parquetio.Where("Month", "prefix", "2026-01", "2030"), parquetio.Where("N", "between", 3, 3.5)),
 	} {
 		if got, err := collect[row](t, dir, option); err != nil || !slices.Equal(got, all[1:3]) {

@@ -231,7 +231,7 @@ func (r *reader) openGroup() error {
 			return err
 		}
 		if likely && runs[0].from == 0 && !r.crowded {
-			if err := c.in(c.resume(c.source)); err != nil {
+			if err := c.in(c.resume(c.leaf)); err != nil {
 				return err
 			}
 			c.stream.readAhead(0)

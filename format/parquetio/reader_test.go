@@ -53,7 +53,7 @@ func readSplit(t testing.TB, m *inputtest.Memory, schema *arrow.Schema, split pl
 	r := newReader(&taskEnv{
 		ctx: context.Background(), start: atOnce, memory: accountOf(m), warn: func(string) {},
 		reject: func(string, int64, []byte, error) (bool, error) { quarantined++; return true, nil },
-	}, schema, newOptions("", options), split)
+	}, schema, newOptions(options), split)
 	for len(records) < mostBatches {
 		var rec arrow.Record
 		if rec, err = r.Next(); err != nil {
@@ -258,7 +258,7 @@ func TestSampleOfDirectories(t *testing.T) {
 	for day := range 12 {
 		split.Files = append(split.Files, storagetest.Put(fmt.Sprintf("days/Day=%d/part", day), content))
 	}
-	r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[dated](t), newOptions("", nil), split)
+	r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[dated](t), newOptions(nil), split)
 	var days []int64
 	for {
 		rec, err := r.Next()
@@ -438,7 +438,7 @@ func TestDecimals(t *testing.T) {
 		r := newReader(&taskEnv{
 			ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()),
 			reject: func(string, int64, []byte, error) (bool, error) { return false, nil },
-		}, schema(bad.scale), newOptions("", nil), file(name, bad.value))
+		}, schema(bad.scale), newOptions(nil), file(name, bad.value))
 		_, err := r.Next()
 		faulttest.Want(t, err, fault.User, "test://"+name+": row 1: column \"price\" "+bad.why)
 		if err := r.Close(); err != nil {

@@ -128,7 +128,7 @@ func (p *columnBatch) recycle(v *parquet.Values) {
 }
 
 // finish returns some rows as the records need them. p may lose its values. If coded is set, indices stay if that is worth it.
-func (p *columnBatch) finish(rows []uint32, c *source, coded bool) *columnBatch {
+func (p *columnBatch) finish(rows []uint32, c *leaf, coded bool) *columnBatch {
 	out, at := p.only(rows)
 	switch {
 	case c.as == nil:

@@ -167,9 +167,9 @@ func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, a
 		}
 		share, suspend := oneOf[int64](random, 1<<30, 1<<30, 1<<17, 1<<13), random.IntN(4) == 0
 		account := newMemoryAccount(inputtest.Ample(), func() int64 { return share })
-		set := newOptions("", options)
-		if set.Err != nil {
-			t.Fatal(set.Err)
+		set := newOptions(options)
+		if set.err != nil {
+			t.Fatal(set.err)
 		}
 		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: account, warn: func(string) {}}, schemaFor[T](t), set, plan.Split{Files: []plan.FileRange{in}})
 		r.dictionaries = true
@@ -368,7 +368,7 @@ func TestRestrict(t *testing.T) {
 				quarantined = append(quarantined, row)
 				return true, nil
 			},
-		}, schema, newOptions("", []Option{Where("Row", ">", 2)}), plan.Split{Files: []plan.FileRange{storagetest.Put(name, content)}})
+		}, schema, newOptions([]Option{Where("Row", ">", 2)}), plan.Split{Files: []plan.FileRange{storagetest.Put(name, content)}})
 		r.Restrict(1, set)
 		rec, err := r.Next()
 		for ; err == nil; rec, err = r.Next() {
@@ -417,7 +417,7 @@ func TestDictionaryArrays(t *testing.T) {
 		return newReader(&taskEnv{
 			ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample()), dictionaries: true,
 			reject: func(string, int64, []byte, error) (bool, error) { return true, nil },
-		}, schemaFor[row](t), newOptions("", nil), plan.Split{Files: []plan.FileRange{storagetest.Put("coded/Day=5/part", content)}})
+		}, schemaFor[row](t), newOptions(nil), plan.Split{Files: []plan.FileRange{storagetest.Put("coded/Day=5/part", content)}})
 	}
 	if rows := readRows(t, open(), all, false); len(rows) != len(all)-1 || slices.Contains(rows, 1500) {
 		t.Errorf("%d rows", len(rows))
@@ -485,7 +485,7 @@ func TestLargeDictionary(t *testing.T) {
 	_, content := fileOf(t, [][][]keyed[string]{slices.Collect(slices.Chunk(all, 4000))}, nil)
 	for _, wanted := range []int{2*entries + 1, pageRows + 1, 3*pageRows - 1} {
 		r := newReader(&taskEnv{ctx: t.Context(), start: atOnce, memory: accountOf(inputtest.Ample())}, schemaFor[keyed[string]](t),
-			newOptions("", []Option{Where("Row", "=", wanted)}), plan.Split{Files: []plan.FileRange{storagetest.Put("large", content)}})
+			newOptions([]Option{Where("Row", "=", wanted)}), plan.Split{Files: []plan.FileRange{storagetest.Put("large", content)}})
 		if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{wanted}) {
 			t.Error(rows)
 		}
@@ -506,7 +506,7 @@ func TestQuarantineOfSelectedRows(t *testing.T) {
 			quarantined = append(quarantined, row)
 			return true, nil
 		},
-	}, schemaFor[keyed[int8]](t), newOptions("", []Option{Where("Row", "=", 4, 5, 9, 50, 51, 52, 98, 99)}), plan.Split{Files: []plan.FileRange{storagetest.Put("unfit", content)}})
+	}, schemaFor[keyed[int8]](t), newOptions([]Option{Where("Row", "=", 4, 5, 9, 50, 51, 52, 98, 99)}), plan.Split{Files: []plan.FileRange{storagetest.Put("unfit", content)}})
 	if rows := readRows(t, r, all, false); !slices.Equal(rows, []int{4, 9, 51, 52, 99}) || !slices.Equal(quarantined, []int64{5, 50, 98}) {
 		t.Errorf("the rows %v, and %v are quarantined", rows, quarantined)
 	}

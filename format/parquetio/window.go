@@ -110,7 +110,7 @@ func (r *reader) finish(w *window) error {
 		}
 		c := r.columns[i]
 		if c.ahead = p.from(w.first + int64(w.n)); i < r.table.needed && len(w.rows) > 0 {
-			w.batches[i] = p.finish(w.rows, c.source, c.text && r.dictionaries)
+			w.batches[i] = p.finish(w.rows, c.leaf, c.text && r.dictionaries)
 		}
 		p.release()
 	}
@@ -130,7 +130,7 @@ func (r *reader) readColumn(c *column, row int64, n int) (*columnBatch, error) {
 		if c.at < c.len {
 			r.warn(slowWarning)
 		}
-		if err := c.in(c.resume(c.source)); err != nil {
+		if err := c.in(c.resume(c.leaf)); err != nil {
 			return nil, err
 		}
 	}

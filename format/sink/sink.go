@@ -72,7 +72,7 @@ func FileSize(bytes int64) Option {
 
 // Natural writes types as they describe themselves, and not by their Go structure: columns have the names of json tags, the fields of
 // embedded structs are columns of the record, an enum or a UUID is its text, and a sql.Null is a column with nulls. In JSON, only the last
-// makes a difference. Read such files with their format's option Natural.
+// makes a difference. Read such files with source.Natural.
 func Natural() Option { return Own("", "sink.Natural()") }
 
 // formatOption is an option specific to one format.

@@ -8,6 +8,7 @@ import (
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
 	"fletch/format/sink"
+	"fletch/format/source"
 )
 
 // Read returns the lines of the files that the patterns name. Each pattern is a path, a directory (all files below it)
@@ -17,13 +18,13 @@ func Read(job *engine.Job, patterns ...string) engine.Dataset[string] {
 	return read(job, patterns, nil)
 }
 
-// ReadWith is Read with options.
+// ReadWith is Read with options: see package source.
 func ReadWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[string] {
 	return read(job, []string{pattern}, set)
 }
 
 func read(job *engine.Job, patterns []string, set []Option) engine.Dataset[string] {
-	return source[string](job, "textio.Read", patterns, set, func(r *reader) engine.Reader { return r })
+	return from[string](job, "textio.Read", patterns, set, func(r *reader) engine.Reader { return r })
 }
 
 // ReadLines is like Read, but also returns the file and offset of each line.
@@ -31,28 +32,24 @@ func ReadLines(job *engine.Job, patterns ...string) engine.Dataset[Line] {
 	return readLines(job, patterns, nil)
 }
 
-// ReadLinesWith is ReadLines with options.
+// ReadLinesWith is ReadLines with options: see package source.
 func ReadLinesWith(job *engine.Job, pattern string, set ...Option) engine.Dataset[Line] {
 	return readLines(job, []string{pattern}, set)
 }
 
 func readLines(job *engine.Job, patterns []string, set []Option) engine.Dataset[Line] {
-	return source[Line](job, "textio.ReadLines", patterns, set, func(r *reader) engine.Reader { return &lineReader{reader: r} })
+	return from[Line](job, "textio.ReadLines", patterns, set, func(r *reader) engine.Reader { return &lineReader{reader: r} })
 }
 
-// source adds a source of lines. as turns the reader into one of records of type T.
-func source[T any](job *engine.Job, op string, patterns []string, set []Option, as func(*reader) engine.Reader) engine.Dataset[T] {
-	o := options{input.Of(patterns, plan.CutText)}
-	for _, option := range set {
-		option(&o)
-	}
-	return engine.From(job, engine.Source[T]{
+// from adds a source of lines. as turns the reader into one of records of type T.
+func from[T any](job *engine.Job, op string, patterns []string, set []Option, as func(*reader) engine.Reader) engine.Dataset[T] {
+	return engine.From(job, source.Apply(engine.Source[T]{
 		Op:    op,
-		Input: o.Input,
+		Input: input.Of(patterns, plan.CutText),
 		Open: func(t *engine.Task, split plan.Split) (engine.Reader, error) {
 			return as(newReader(t.Context(), split.Files, t.MaxLine(), t, input.ReadAhead[lines.Block](t.Coroutine()))), nil
 		},
-	})
+	}, set...))
 }
 
 // Write makes dir a directory of text files, part-00000.txt and so on, with one line for each record. A record that

@@ -13,15 +13,16 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine"
-	"fletch/internal/plan"
+	"fletch/engine/plan"
+	"fletch/format/source"
 	"fletch/internal/units"
 )
 
-// With returns a format with some of its options, as in With[csvio.Option]() or With(csvio.NoHeader()).
-func With[Option ~func(*F), F any](options ...Option) *F {
+// With returns a format with some of its own options, as in With[csvio.Option]() or With(csvio.NoHeader()).
+func With[Option source.OptionOf[F], F any](options ...Option) *F {
 	format := new(F)
 	for _, option := range options {
-		option(format)
+		source.Configure(format, source.OptionOf[F](option))
 	}
 	return format
 }

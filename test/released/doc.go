@@ -6,6 +6,7 @@
 //   - The exported names of the public packages, with their types (testdata/surface.txt). The commit that is released records the new
 //     ones: go test . -run TestSurface -add.
 //   - The idempotency keys and the fingerprints of checkpoints of the job identities (testdata/results).
+//   - The options of sources: the ways in which programs may use their types, and the nodes that they give (testdata/results).
 //   - The commands with their flags and variables (testdata/commands.txt), exit codes (testdata/codes.txt), and all keys of configuration
 //     files (testdata/config.*).
 //

@@ -1,7 +1,6 @@
 package dirs
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 
@@ -13,13 +12,10 @@ import (
 	"fletch/format/internal/names"
 )
 
-// Choose returns the files whose directories match the conditions of a format's option InDirectories. The listing has already excluded the
+// Choose returns the files whose directories match the conditions of source.InDirectories. The listing has already excluded the
 // others, unless it came from a master that does not support conditions. It is an error if the directories of a file do not decide a
 // condition. schema is that of the records.
 func Choose(files []plan.FileRange, conditions []where.Condition, schema *arrow.Schema) ([]plan.FileRange, error) {
-	if len(conditions) == 0 {
-		return files, nil
-	}
 	var chosen []plan.FileRange
 	for _, f := range files {
 		switch open, match := where.Below(conditions, f.Path); {
@@ -53,25 +49,4 @@ func Matches(path string, c where.Condition, schema *arrow.Schema) bool {
 		return c.Match(where.Value{})
 	}
 	return c.MatchText(value)
-}
-
-// Selection is the part of a format's options that says which files to read.
-type Selection struct {
-	Patterns    []string
-	Directories []where.Condition
-	// TablesAsFiles and OnlyNew are those of plan.Input.
-	TablesAsFiles, OnlyNew bool
-	Err                    error // from invalid options
-}
-
-// InDirectories adds a condition on directories.
-func (s *Selection) InDirectories(column, comparison string, values []any) {
-	t, err := where.Parse(column, comparison, values)
-	for _, c := range t.Leaves() {
-		s.Directories = append(s.Directories, c.Condition)
-		if err == nil && (t.Any || c.Other != "") { // masters know only conditions that all have to match
-			err = fmt.Errorf("the condition on column %q: InDirectories takes neither several prefixes nor another column", column)
-		}
-	}
-	s.Err = errors.Join(s.Err, err)
 }

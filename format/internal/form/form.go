@@ -22,23 +22,23 @@ type Source = engine.Source[struct{}]
 type Sink = engine.Sink[struct{}]
 
 // Read sets and returns the codec of a source in a format with columns. The error is one that From reports.
-func Read(t reflect.Type, source *Source, natural bool, option string) (_ *batch.RowCodec, err error) {
+func Read(t reflect.Type, in *Source, natural bool) (_ *batch.RowCodec, err error) {
 	if natural {
-		source.Options += " natural"
+		in.Options += " natural"
 	}
-	if source.Codec, err = codecOf(t, columns{natural}, nil); err != nil {
+	if in.Codec, err = codecOf(t, columns{natural}, nil); err != nil {
 		return nil, err
 	}
 	switch other, _ := codecOf(t, columns{!natural}, nil); { //nolint:errcheck // a form that T can't have is no advice
 	case t.Kind() == reflect.Map || convert.IsAny(t):
-		source.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
-	case other == nil || other.Schema().Fingerprint() == source.Codec.Schema().Fingerprint():
+		in.Advice = "only JSON has whole records as maps: for the columns of other files, use the struct that fletch schema --go prints"
+	case other == nil || other.Schema().Fingerprint() == in.Codec.Schema().Fingerprint():
 	case natural:
-		source.Advice = "if the files were written without sink.Natural(), leave out " + option
+		in.Advice = "if the files were written without sink.Natural(), leave out source.Natural()"
 	default:
-		source.Advice = "if the files have json names, text for enums and UUIDs, or nulls for sql.Null, read them with " + option
+		in.Advice = "if the files have json names, text for enums and UUIDs, or nulls for sql.Null, read them with source.Natural()"
 	}
-	return source.Codec, nil
+	return in.Codec, nil
 }
 
 // AdviceForJSON returns the Advice of a source that reads JSON with a codec.
@@ -49,7 +49,7 @@ func AdviceForJSON(codec *batch.RowCodec) string {
 	if natural, err := ReadJSON(codec.Type(), true); err != nil || natural.Schema().Fingerprint() == codec.Schema().Fingerprint() {
 		return ""
 	}
-	return "if the files have plain values and nulls for a sql.Null, read them with jsonio.Natural()"
+	return "if the files have plain values and nulls for a sql.Null, read them with source.Natural()"
 }
 
 // Write sets and returns the codec of a sink in a format with columns. The error is one that To reports.

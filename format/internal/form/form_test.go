@@ -25,6 +25,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
+	"fletch/format/source"
 	"fletch/local"
 )
 
@@ -162,13 +163,13 @@ func TestServiceStructThroughEveryFormat(t *testing.T) {
 			return jsonio.Read[invoice](j, p)
 		}},
 		"natural parquet": {parquetio.WriteWith[invoice], natural, func(j *engine.Job, p string) engine.Dataset[invoice] {
-			return parquetio.Read[invoice](j, p, parquetio.Natural())
+			return parquetio.Read[invoice](j, p, source.Natural())
 		}},
 		"natural arrow": {arrowio.WriteWith[invoice], natural, func(j *engine.Job, p string) engine.Dataset[invoice] {
-			return arrowio.ReadWith[invoice](j, p, arrowio.Natural())
+			return arrowio.ReadWith[invoice](j, p, source.Natural())
 		}},
 		"natural csv": {csvio.WriteWith[invoice], natural, func(j *engine.Job, p string) engine.Dataset[invoice] {
-			return csvio.Read[invoice](j, p, csvio.Natural())
+			return csvio.Read[invoice](j, p, source.Natural())
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -244,7 +245,7 @@ func TestFormsInCSV(t *testing.T) {
 		if got := content(t, out); got != want {
 			t.Errorf("got\n%s\nwant\n%s", got, want)
 		}
-		if _, err := local.Collect(t.Context(), csvio.Read[legacy](engine.NewJob("read"), out)); options != nil && (err == nil || !strings.Contains(err.Error(), "csvio.Natural()")) {
+		if _, err := local.Collect(t.Context(), csvio.Read[legacy](engine.NewJob("read"), out)); options != nil && (err == nil || !strings.Contains(err.Error(), "source.Natural()")) {
 			t.Errorf("error %v, want one that names the option", err)
 		}
 	}
@@ -264,7 +265,7 @@ func TestNaturalNullIsNotEmpty(t *testing.T) {
 	if err := runJob(t, local.Config{}, func(job *engine.Job) { arrowio.WriteWith(engine.FromSlice(job, want), out, sink.Natural()) }); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := local.Collect(t.Context(), arrowio.ReadWith[wrappedNull](engine.NewJob("read"), out, arrowio.Natural())); !slices.Equal(got, want) {
+	if got, err := local.Collect(t.Context(), arrowio.ReadWith[wrappedNull](engine.NewJob("read"), out, source.Natural())); !slices.Equal(got, want) {
 		t.Errorf("got %v, %v", got, err)
 	}
 }

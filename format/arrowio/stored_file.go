@@ -14,8 +14,8 @@ import (
 	"fletch/storage"
 )
 
-// source is an open file. Lengths that the file names are compared with its size before anything of that length is allocated.
-type source struct {
+// storedFile is an open file. Lengths that the file names are compared with its size before anything of that length is allocated.
+type storedFile struct {
 	storage.File
 	size  int64 // when it was listed
 	alloc memory.Allocator
@@ -26,7 +26,7 @@ type source struct {
 var errIncomplete = errors.New("a part of it is missing")
 
 // bytes returns a part of the file.
-func (s *source) bytes(at, n int64) ([]byte, error) {
+func (s *storedFile) bytes(at, n int64) ([]byte, error) {
 	if at < 0 || n < 0 || at > s.size || n > s.size-at {
 		return nil, errIncomplete
 	}
@@ -67,7 +67,7 @@ type message struct {
 }
 
 // message reads the message at an offset. It returns io.EOF at the end of a stream.
-func (s *source) message(at int64) (*message, error) {
+func (s *storedFile) message(at int64) (*message, error) {
 	const headBytes = 8
 	if at == s.size {
 		return nil, io.EOF // a stream may end without a mark
@@ -100,7 +100,7 @@ func (s *source) message(at int64) (*message, error) {
 }
 
 // expect reads a message that must be there.
-func (s *source) expect(at int64, kind byte) (*message, error) {
+func (s *storedFile) expect(at int64, kind byte) (*message, error) {
 	m, err := s.message(at)
 	switch {
 	case err == io.EOF: //nolint:errorlint // message does not wrap it
@@ -120,7 +120,7 @@ type footer struct {
 	dictionaries, batches []block
 }
 
-func (s *source) readFooter() (*footer, error) {
+func (s *storedFile) readFooter() (*footer, error) {
 	const tailBytes = int64(4 + len(magic)) // the size of the footer, and the magic number again
 	tail, err := s.bytes(s.size-tailBytes, tailBytes)
 	if err != nil || string(tail[4:]) != magic {
@@ -165,7 +165,7 @@ func rowsBefore(ctx context.Context, in plan.FileRange, index int) (rows int64, 
 	}
 	defer func() { err = errors.Join(err, opened.Close()) }()
 	return rows, catchPanic(func() error {
-		s := &source{File: opened, size: in.Size, alloc: memory.DefaultAllocator}
+		s := &storedFile{File: opened, size: in.Size, alloc: memory.DefaultAllocator}
 		f, err := s.readFooter()
 		if err != nil {
 			return err

@@ -23,13 +23,13 @@ type entry struct {
 	Number int    `json:"number,omitempty"` // among the members that are read, from 1, because names may repeat
 }
 
-// source returns the entries of a split, one in each batch. The engine calls visit before it asks for the next one, unless the entry is
+// entries returns the entries of a split, one in each batch. The engine calls visit before it asks for the next one, unless the entry is
 // quarantined. It calls visit again if it searches for failing records.
 //
 // An archive has an entry before its members. If the archive turns out to be damaged, the same entry comes again and fails. The engine then
 // discards the run, and skips the first entry in the next one. So no member of a damaged archive is in the result. That matters because a
 // compressed tar has its only checksum at its end.
-type source struct {
+type entries struct {
 	*options
 	task    *engine.Task
 	files   []plan.FileRange // not yet begun
@@ -49,17 +49,17 @@ type source struct {
 	fileHold, entryHold, visitHold *input.Hold
 }
 
-var _ exec.Indirect = (*source)(nil)
+var _ exec.Indirect = (*entries)(nil)
 
-func newSource(t *engine.Task, o *options, files []plan.FileRange, builder *batch.Builder[entry], closed func()) *source {
-	return &source{
+func newEntries(t *engine.Task, o *options, files []plan.FileRange, builder *batch.Builder[entry], closed func()) *entries {
+	return &entries{
 		options: o, task: t, files: files, builder: builder, closed: closed, members: newSelection(o.globs),
 		fileHold: input.NewHold(t), entryHold: input.NewHold(t), visitHold: input.NewHold(t),
 	}
 }
 
 // Next implements engine.Reader.
-func (s *source) Next() (arrow.Record, error) {
+func (s *entries) Next() (arrow.Record, error) {
 	s.entryHold.Release()
 	if !s.entered || !s.nextMember() {
 		if err := s.nextFile(); err != nil {
@@ -73,7 +73,7 @@ func (s *source) Next() (arrow.Record, error) {
 }
 
 // nextMember advances to the next member that is wanted, or to the entry of a damaged archive. It reports whether there is one.
-func (s *source) nextMember() bool {
+func (s *entries) nextMember() bool {
 	if s.archive == nil {
 		s.archive, s.damage = openArchive(s)
 	}
@@ -94,7 +94,7 @@ func (s *source) nextMember() bool {
 	return s.file.close() == nil // otherwise the file has changed or could not be read, which is no damage
 }
 
-func (s *source) nextFile() error {
+func (s *entries) nextFile() error {
 	if err := s.closeFile(); err != nil {
 		return err
 	}
@@ -107,7 +107,7 @@ func (s *source) nextFile() error {
 	return nil
 }
 
-func (s *source) closeFile() (err error) {
+func (s *entries) closeFile() (err error) {
 	if s.file != nil {
 		err = s.file.close()
 		s.bytes += s.file.bytes
@@ -119,7 +119,7 @@ func (s *source) closeFile() (err error) {
 
 // visit calls f with the content of the current entry. Its error fails that entry, unless Verify has another. The damage of an archive is
 // left for Next.
-func (s *source) visit(f func(File, io.Reader) error) error {
+func (s *entries) visit(f func(File, io.Reader) error) error {
 	if s.archives && s.at.Number == 0 {
 		s.entered = s.damage == nil
 		return s.damage
@@ -131,7 +131,7 @@ func (s *source) visit(f func(File, io.Reader) error) error {
 	return nil
 }
 
-func (s *source) read(f func(File, io.Reader) error) (err error) {
+func (s *entries) read(f func(File, io.Reader) error) (err error) {
 	var content io.Reader = io.NewSectionReader(s.file, 0, s.size)
 	if s.archives {
 		content, err = s.archive.open()
@@ -153,17 +153,17 @@ func (s *source) read(f func(File, io.Reader) error) (err error) {
 }
 
 // decompressed returns the content of r, which may be compressed. h takes the memory for that.
-func (s *source) decompressed(h *input.Hold, name string, r io.Reader) (io.Reader, error) {
+func (s *entries) decompressed(h *input.Hold, name string, r io.Reader) (io.Reader, error) {
 	return input.Decompress(name, r, func(window int) error { return s.reserve(h, int64(window), ": to decompress it") })
 }
 
 // reserve adds n bytes to h. A lack of memory fails the task, because the result must not depend on the amount of memory.
-func (s *source) reserve(h *input.Hold, n int64, purpose string) error {
+func (s *entries) reserve(h *input.Hold, n int64, purpose string) error {
 	return s.file.fail(h.Await(n, s.Position(0)+purpose))
 }
 
 // Verify implements exec.Indirect. Closing the file shows whether it has changed.
-func (s *source) Verify() error {
+func (s *entries) Verify() error {
 	if s.file == nil || s.file.close() == nil {
 		return nil
 	}
@@ -171,7 +171,7 @@ func (s *source) Verify() error {
 }
 
 // Position implements engine.Reader.
-func (s *source) Position(int) string {
+func (s *entries) Position(int) string {
 	if s.at.Number == 0 {
 		return s.at.Path
 	}
@@ -179,10 +179,10 @@ func (s *source) Position(int) string {
 }
 
 // Place implements exec.Placed.
-func (s *source) Place(int) (file string, offset int64) { return s.at.Path, 0 }
+func (s *entries) Place(int) (file string, offset int64) { return s.at.Path, 0 }
 
 // BytesRead implements exec.Measured.
-func (s *source) BytesRead() int64 {
+func (s *entries) BytesRead() int64 {
 	if s.file == nil {
 		return s.bytes
 	}
@@ -190,7 +190,7 @@ func (s *source) BytesRead() int64 {
 }
 
 // Close implements engine.Reader. It returns what visit has left for a call of Next that did not come.
-func (s *source) Close() error {
+func (s *entries) Close() error {
 	s.closed()
 	s.builder.Release()
 	s.entryHold.Release()

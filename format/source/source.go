@@ -1,0 +1,78 @@
+// Package source provides the input options that all formats share, as in
+//
+//	csvio.Read[sale](job, "sales/", source.InDirectories("year", "=", 2026), csvio.Delimiter(';'))
+//
+// Each format has its own type of option, so the compiler refuses csvio.Delimiter in parquetio.Read. The options of this package can be
+// assigned to all of these types. Formats of your own can have the same options: see Apply. docs/guide/files.md describes the options.
+package source
+
+import (
+	"errors"
+	"fmt"
+
+	"fletch/engine/plan/where"
+)
+
+// Option is an option that every format takes. It is an unnamed type, which makes it assignable to each OptionOf. A slice of options
+// needs the type of its format: []csvio.Option{source.Natural(), csvio.NoHeader()}.
+type Option = func(*options)
+
+type options struct {
+	patterns      []string
+	directories   []where.Condition
+	tablesAsFiles bool
+	onlyNew       bool
+	natural       bool
+	own           []any // for each option that Own has made, its func(*F)
+	err           error
+}
+
+func newOptions[O ~Option](set []O) *options {
+	o := &options{}
+	for _, option := range set {
+		if option != nil {
+			option(o)
+		}
+	}
+	return o
+}
+
+// Also adds further input patterns. A file that several of them match is read once.
+func Also(patterns ...string) Option {
+	return func(o *options) { o.patterns = append(o.patterns, patterns...) }
+}
+
+// InDirectories reads only the files in matching Hive-style directories: InDirectories("year", ">=", 2025) reads events/year=2026/. Other
+// directories are not even listed. The comparisons are:
+//
+//	= !=         with one or more values: equal to any of them, or to none
+//	< <= > >=    with one value
+//	between      with the least and the greatest value, which both match
+//	prefix       with one string
+//
+// Empty strings and missing values (nil) share one directory name, which is read if either matches.
+func InDirectories(column, comparison string, values ...any) Option {
+	return func(o *options) {
+		t, err := where.Parse(column, comparison, values)
+		for _, c := range t.Leaves() {
+			o.directories = append(o.directories, c.Condition)
+			if err == nil && (t.Any || c.Other != "") { // a plan has only conditions that all have to match
+				err = fmt.Errorf("the condition on column %q: InDirectories takes neither several prefixes nor another column", column)
+			}
+		}
+		o.err = errors.Join(o.err, err)
+	}
+}
+
+// OnlyNewFiles reads only the files that the job's output has not consumed in earlier jobs. The job needs exactly one output, with
+// sink.Append, which records them together with its parts. A consumed file that has changed is an error.
+func OnlyNewFiles() Option { return func(o *options) { o.onlyNew = true } }
+
+// TablesAsFiles reads the files of a Delta Lake, Iceberg or Hudi table, or of a Spark streaming output, as they are, with any deleted,
+// outdated or uncommitted rows. Without it, such an input is an error unless its metadata proves that the files hold the current rows.
+// Package fileio always reads the files as they are.
+func TablesAsFiles() Option { return func(o *options) { o.tablesAsFiles = true } }
+
+// Natural reads types as they describe themselves, as sink.Natural writes them: columns by the names of json tags, an enum or a UUID from its
+// text, a sql.Null from a column with nulls. In JSON, only the last makes a difference. Text and whole files have no other form.
+func Natural() Option { return func(o *options) { o.natural = true } }
