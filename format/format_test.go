@@ -24,7 +24,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 var formats = []string{"csv", "json", "parquet", "arrow"}
 
 // tryWrite writes records in a format, and returns their directory.
-func tryWrite[T any](t *testing.T, format string, records []T, options ...sink.Option) (string, error) {
+func tryWrite[T any](t testing.TB, format string, records []T, options ...sink.Option) (string, error) {
 	dir, job := filepath.Join(t.TempDir(), format), engine.NewJob("write")
 	map[string]func(engine.Dataset[T], string, ...sink.Option){
 		"csv": csvio.WriteWith[T], "json": jsonio.WriteWith[T], "parquet": parquetio.WriteWith[T], "arrow": arrowio.WriteWith[T],
@@ -33,7 +33,7 @@ func tryWrite[T any](t *testing.T, format string, records []T, options ...sink.O
 	return dir, err
 }
 
-func write[T any](t *testing.T, format string, records []T, options ...sink.Option) string {
+func write[T any](t testing.TB, format string, records []T, options ...sink.Option) string {
 	t.Helper()
 	dir, err := tryWrite(t, format, records, options...)
 	if err != nil {
@@ -71,7 +71,7 @@ func expectError[T any](t *testing.T, in engine.Dataset[T], want string) {
 }
 
 // firstPart returns the content of the first file in a directory.
-func firstPart(t *testing.T, dir string) []byte {
+func firstPart(t testing.TB, dir string) []byte {
 	t.Helper()
 	parts, _ := filepath.Glob(filepath.Join(dir, "part-*"))
 	if len(parts) == 0 {
