@@ -6,13 +6,13 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/internal/look"
+	"fletch/cmd/fletch/internal/inspect"
 	"fletch/cmd/fletch/scaffold"
 	"fletch/internal/terminal"
 )
 
 func initCommand() *cli.Command {
-	how := lookSettings{Config: look.Config{OtherFiles: true}} // the job has --input
+	how := lookSettings{Config: inspect.Config{OtherFiles: true}} // the job has --input
 	return &cli.Command{
 		Name:      "init",
 		Usage:     "make a directory with a new job",

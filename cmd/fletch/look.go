@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/internal/look"
+	"fletch/cmd/fletch/internal/inspect"
 	"fletch/internal/terminal"
 )
 
@@ -64,19 +64,19 @@ Example:
 
 // schemaJSON is what fletch schema --json prints.
 type schemaJSON struct {
-	Format    string       `json:"format"`
-	Files     int          `json:"files"`
-	Bytes     int64        `json:"bytes"`
-	Rows      int64        `json:"rows"`
-	Estimated bool         `json:"rows_estimated"`
-	Columns   []look.Field `json:"columns"`
-	Go        string       `json:"go"`
-	Read      string       `json:"read"`
-	Notes     []string     `json:"notes"`
+	Format    string          `json:"format"`
+	Files     int             `json:"files"`
+	Bytes     int64           `json:"bytes"`
+	Rows      int64           `json:"rows"`
+	Estimated bool            `json:"rows_estimated"`
+	Columns   []inspect.Field `json:"columns"`
+	Go        string          `json:"go"`
+	Read      string          `json:"read"`
+	Notes     []string        `json:"notes"`
 }
 
 func headCommand() *cli.Command {
-	how := lookSettings{Config: look.Config{Records: 10}}
+	how := lookSettings{Config: inspect.Config{Records: 10}}
 	var out output
 	return command(&cli.Command{Name: "head", Usage: "show the first records of an input", ArgsUsage: "PATH",
 		Description: pathHelp + ` The records are those that a job gets with

@@ -8,19 +8,19 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/cmd/fletch/config"
-	"fletch/cmd/fletch/internal/look"
+	"fletch/cmd/fletch/internal/inspect"
 )
 
 // lookSettings override what is detected about an input.
 type lookSettings struct {
-	look.Config
+	inspect.Config
 	delimiter, comment, escape, null, recordsAt string
 	skipLines                                   int
 }
 
 func (s *lookSettings) section() config.Section {
 	settings := []config.Setting{
-		{Name: "format", Usage: "read the input as `FORMAT`: " + strings.Join(look.Formats, ", "), Value: config.Choice(&s.Format, look.Formats...)},
+		{Name: "format", Usage: "read the input as `FORMAT`: " + strings.Join(inspect.Formats, ", "), Value: config.Choice(&s.Format, inspect.Formats...)},
 		{Name: "strings", Usage: "CSV, JSON: keep the text of the `COLUMNS`, such as zip,phone; * is all", Value: config.Text(&s.Strings)},
 		{Name: "delimiter", Usage: "CSV: fields are separated by `CHARACTER`; \\t is a tab", Value: config.Text(&s.delimiter)},
 		{Name: "quotes", Usage: "CSV: whether quotes enclose fields, `yes|no`", Value: config.Choice(&s.Quotes, "yes", "no")},
@@ -29,7 +29,7 @@ func (s *lookSettings) section() config.Section {
 		{Name: "skip-lines", Usage: "CSV: the table begins after `N` lines", Value: config.Count(&s.skipLines, 0, 10_000)},
 		{Name: "comment", Usage: "CSV: skip the lines that begin with `CHARACTER`; '' is none", Value: config.Text(&s.comment)},
 		{Name: "empty-lines", Usage: "CSV: in a file with one column, an empty line is a record", Value: config.Switch(&s.EmptyLines)},
-		{Name: "encoding", Usage: "CSV: the text is in `ENCODING`, such as utf-8, windows-1250 or iso-8859-15", Value: config.Choice(&s.Encoding, look.Encodings...)},
+		{Name: "encoding", Usage: "CSV: the text is in `ENCODING`, such as utf-8, windows-1250 or iso-8859-15", Value: config.Choice(&s.Encoding, inspect.Encodings...)},
 		{Name: "decimal-mark", Usage: "CSV: the fraction of a number follows `MARK`, a point or a comma", Value: config.Choice(&s.DecimalMark, ".", ",")},
 		{Name: "time-layout", Usage: "CSV: dates are in Go's `LAYOUT`, such as 02/01/2006 if the day comes first", Value: config.Text(&s.TimeLayout)},
 		{Name: "null", Usage: "CSV: the `WORDS` mean no value, such as NULL,NA; '' is none", Value: config.Text(&s.null)},
@@ -42,14 +42,14 @@ func (s *lookSettings) section() config.Section {
 }
 
 // open examines an input.
-func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*look.Input, error) {
+func (s *lookSettings) open(ctx context.Context, c *cli.Context, pattern string) (*inspect.Input, error) {
 	if pattern == "" || pattern == "-" {
 		return nil, usagef("%s reads its input more than once: name a file, a directory or a glob", c.Command.HelpName)
 	}
 	if err := s.complete(c); err != nil {
 		return nil, err
 	}
-	in, err := look.Open(ctx, pattern, s.Config)
+	in, err := inspect.Open(ctx, pattern, s.Config)
 	if cause := context.Cause(ctx); cause != nil {
 		return nil, cause
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/format/internal/foreign"
+	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
 )
 
@@ -68,12 +68,12 @@ func (a *allocator) Reallocate(size int, b []byte) []byte {
 // Free implements memory.Allocator.
 func (a *allocator) Free(b []byte) { a.used = max(a.used-len(b), 0) }
 
-// catchPanic calls f and turns a panic into an error. Both the library and this package panic at damaged files, and so does package foreign.
+// catchPanic calls f and turns a panic into an error. Both the library and this package panic at damaged files, and so does package arrowconv.
 func catchPanic(f func() error) (err error) {
 	defer func() {
 		switch p := recover().(type) {
 		case nil:
-		case *foreign.Error: // the file is not damaged
+		case *arrowconv.Error: // the file is not damaged
 			err = p
 		default:
 			err = fmt.Errorf("%v", p)

@@ -10,7 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/memory"
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/format/internal/foreign"
+	"fletch/format/internal/arrowconv"
 )
 
 // loader builds arrays from message bodies.
@@ -59,7 +59,7 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 // data returns a part of a batch as the library wants it. The library checks that the buffers are long enough.
 func (l *loader) data(b *body, p *part) arrow.ArrayData {
 	if p.views && b.swapped {
-		panic(&foreign.Error{Column: p.Name, Why: "it has string views in the byte order of another kind of machine: write the file with plain strings"})
+		panic(&arrowconv.Error{Column: p.Name, Why: "it has string views in the byte order of another kind of machine: write the file with plain strings"})
 	}
 	buffers := make([]*memory.Buffer, len(p.buffers))
 	for i, e := range p.buffers {
@@ -83,7 +83,7 @@ func (l *loader) data(b *body, p *part) arrow.ArrayData {
 		if width := p.widths[1]; width < arrow.Decimal128SizeBytes {
 			buffers[1] = memory.NewBufferBytes(l.widened(buffers[1].Bytes(), width))
 		}
-	case *foreign.Unsupported:
+	case *arrowconv.Unsupported:
 		return array.NewData(t, int(p.rows), buffers[:1], nil, int(p.nulls), 0)
 	case arrow.UnionType:
 		used := 1

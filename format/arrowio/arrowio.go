@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
-	"fletch/format/internal/strict"
+	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
 )
@@ -51,11 +51,11 @@ func WriteWith[T any](in engine.Dataset[T], dir string, options ...sink.Option) 
 func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 	out := form.Sink{Op: writeOp, Location: plan.Location{Path: dir, Suffix: ".arrow"}}
 	codec, err := form.Write(typ, &out, options)
-	newOutput := func() (*strict.Output, error) {
+	newOutput := func() (*writecheck.Output, error) {
 		if err != nil {
 			return nil, err
 		}
-		return strict.NewOutput(writeOp, dir, codec.Schema(), options, strict.UTF8)
+		return writecheck.NewOutput(writeOp, dir, codec.Schema(), options, writecheck.UTF8)
 	}
 	if err == nil { // otherwise To says why T is not supported
 		_, out.Err = newOutput()

@@ -11,8 +11,8 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/fault"
+	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/dirs"
-	"fletch/format/internal/foreign"
 	"fletch/storage"
 	"fletch/storage/content"
 )
@@ -30,7 +30,7 @@ type file struct {
 	columns    *schema
 	stored     *arrow.Schema     // of the records, without the columns from directory names
 	dirColumns *dirs.Columns     // nil if there are none
-	places     []int             // of the columns in the file, by field of stored: see foreign.Match
+	places     []int             // of the columns in the file, by field of stored: see arrowconv.Match
 	needed     map[int64]*column // the values of their dictionaries
 	mismatch   error             // why the columns do not fit the records, which matters only if the file has rows
 
@@ -44,7 +44,7 @@ const unknownRows = -1
 // result is what a read has found: a batch, or none at the end of the file.
 type result struct {
 	rec     arrow.Record
-	badRows []foreign.BadRow
+	badRows []arrowconv.BadRow
 	chosen  chosen // what belongs to the sample
 	index   int    // of the batch in the file
 	first   int64  // the number of its first row in the file, or unknownRows
@@ -146,14 +146,14 @@ func whatIs(head []byte) string {
 
 // match finds the columns of the records in the file, or in the names of its directories.
 func (f *file) match() (err error) {
-	f.dirColumns, err = dirs.For(f.in.Path, f.schema, func(column string) bool { return foreign.Has(f.columns.names, column) })
+	f.dirColumns, err = dirs.For(f.in.Path, f.schema, func(column string) bool { return arrowconv.Has(f.columns.names, column) })
 	if err != nil {
 		return err
 	}
 	if f.stored = f.schema; f.dirColumns != nil {
 		f.stored = f.dirColumns.Files
 	}
-	if f.places, err = foreign.Match(f.columns.names, f.stored); err != nil {
+	if f.places, err = arrowconv.Match(f.columns.names, f.stored); err != nil {
 		return err
 	}
 	f.needed = map[int64]*column{}
@@ -232,7 +232,7 @@ func (f *file) findInStream() (*message, chosen, error) {
 }
 
 // records returns the records of a batch with n rows.
-func (f *file) records(m *message, n int) (arrow.Record, []foreign.BadRow, error) {
+func (f *file) records(m *message, n int) (arrow.Record, []arrowconv.BadRow, error) {
 	if f.mismatch != nil {
 		return nil, nil, f.mismatch
 	}
@@ -240,7 +240,7 @@ func (f *file) records(m *message, n int) (arrow.Record, []foreign.BadRow, error
 	if err != nil {
 		return nil, nil, err
 	}
-	rec, badRows, err := foreign.Record(columns, n, f.stored, &f.mem)
+	rec, badRows, err := arrowconv.Record(columns, n, f.stored, &f.mem)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -255,7 +255,7 @@ func (f *file) explain(err error) error {
 	if fault.ClassOf(err) != fault.Retryable { // from package dirs
 		return err
 	}
-	if _, ok := errors.AsType[*foreign.Error](err); ok {
+	if _, ok := errors.AsType[*arrowconv.Error](err); ok {
 		return fault.WithClass(fault.User, fmt.Errorf("%s: %w", f.in.Path, err))
 	}
 	if _, ok := errors.AsType[notArrow](err); ok {

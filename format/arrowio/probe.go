@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/format/internal/foreign"
+	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
 	"fletch/internal/probe"
 	"fletch/storage"
@@ -85,7 +85,7 @@ func (c *column) described(hasNulls func(*column) bool) *probe.Column {
 		return d
 	}
 	d := &probe.Column{Name: c.Name, Type: goTypes[c.Type.ID()], Optional: hasNulls(c), Stored: c.Type.Name()}
-	if _, ok := c.Type.(*foreign.Unsupported); ok {
+	if _, ok := c.Type.(*arrowconv.Unsupported); ok {
 		d.Type = ""
 	}
 	if len(c.inner) == 0 {

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/format/internal/foreign"
+	"fletch/format/internal/arrowconv"
 )
 
 // schema says which columns a file has.
@@ -106,4 +106,4 @@ func integerOf(t flatbuffers.Table) (arrow.DataType, int) {
 }
 
 // wideIntegers are an extension of the format by Polars.
-var wideIntegers = [2]arrow.DataType{foreign.NewUnsupported("UInt128"), foreign.NewUnsupported("Int128")}
+var wideIntegers = [2]arrow.DataType{arrowconv.NewUnsupported("UInt128"), arrowconv.NewUnsupported("Int128")}

@@ -6,7 +6,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	flatbuffers "github.com/google/flatbuffers/go"
 
-	"fletch/format/internal/foreign"
+	"fletch/format/internal/arrowconv"
 )
 
 // setType sets the type of a column with the given kind, and says which buffers it has. See Arrow's format/Schema.fbs and Columnar.rst.
@@ -82,7 +82,7 @@ func (r *schemaReader) setNested(c *column, kind byte, t flatbuffers.Table) {
 	case 14:
 		r.setUnion(c, fields, t)
 	case 16:
-		c.Type, c.widths = foreign.NewUnsupported("fixed_size_list[0]"), []int{1}
+		c.Type, c.widths = arrowconv.NewUnsupported("fixed_size_list[0]"), []int{1}
 		if n := t.GetInt32Slot(4, 0); n != 0 {
 			c.Type = arrow.FixedSizeListOfField(n, fields[0])
 		}
@@ -101,7 +101,7 @@ func (r *schemaReader) setNested(c *column, kind byte, t flatbuffers.Table) {
 	case 0:
 		panic(fmt.Sprintf("column %s has no type", c.Name))
 	default: // without its number of buffers, those of the other columns can't be found
-		panic(&foreign.Error{Column: c.Name, Why: fmt.Sprintf("it has the type number %d, which this version of Fletch does not know: write the file without it", kind)})
+		panic(&arrowconv.Error{Column: c.Name, Why: fmt.Sprintf("it has the type number %d, which this version of Fletch does not know: write the file without it", kind)})
 	}
 }
 

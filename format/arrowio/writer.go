@@ -8,8 +8,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/ipc"
 
 	"fletch/fault"
-	"fletch/format/internal/foreign"
-	"fletch/format/internal/strict"
+	"fletch/format/internal/arrowconv"
+	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 )
 
@@ -17,7 +17,7 @@ const writeOp = "arrowio.Write"
 
 // AsBytes writes a column of strings as binary instead of utf8, which must be valid UTF-8. Read takes either into a string. A nested column is
 // named with dots, as in "user.name" or, for a slice of KV, "labels.key". The elements of a slice have its name.
-func AsBytes(column string) sink.Option { return strict.UTF8.Waive(writeOp, column) }
+func AsBytes(column string) sink.Option { return writecheck.UTF8.Waive(writeOp, column) }
 
 // writer writes batches of one schema as a file.
 type writer struct {
@@ -27,7 +27,7 @@ type writer struct {
 }
 
 func newWriter(schema *arrow.Schema, out io.Writer) (*writer, error) {
-	w := &writer{schema: foreign.ExportSchema(schema), check: func(arrow.Record) {}}
+	w := &writer{schema: arrowconv.ExportSchema(schema), check: func(arrow.Record) {}}
 	var err error
 	w.file, err = ipc.NewFileWriter(&position{Writer: out}, ipc.WithSchema(w.schema))
 	return w, err
@@ -38,7 +38,7 @@ func (w *writer) Write(rec arrow.Record) error {
 		return nil
 	}
 	w.check(rec)
-	rec, err := foreign.Export(rec, w.schema)
+	rec, err := arrowconv.Export(rec, w.schema)
 	if err != nil {
 		return fault.WithClass(fault.User, err)
 	}

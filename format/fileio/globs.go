@@ -7,7 +7,7 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"fletch/format/internal/absent"
+	"fletch/format/internal/missingfield"
 )
 
 // shownNames is how many names of members a warning quotes.
@@ -57,7 +57,7 @@ func matches(glob, name string) bool {
 func (s *selection) report(warnIfAll func(topic, text string)) {
 	text := "" // a task without members leaves it to the others
 	if len(s.names) > 0 {
-		text = `no member matches the glob "{topic}"; the first members are ` + absent.List(s.names) + ": * does not match a /, but **/ matches any directories"
+		text = `no member matches the glob "{topic}"; the first members are ` + missingfield.List(s.names) + ": * does not match a /, but **/ matches any directories"
 	}
 	for i, glob := range s.globs {
 		if !s.matched[i] {

@@ -6,8 +6,8 @@ import (
 	"math"
 	"slices"
 
-	"fletch/format/internal/absent"
 	"fletch/format/internal/jsontext"
+	"fletch/format/internal/missingfield"
 	"fletch/storage/content"
 )
 
@@ -146,7 +146,7 @@ func (r *reader) stepInside(in *container) (found bool, err error) {
 	case c == in.end:
 		if c == '}' && !in.found {
 			err = r.fail(in.start, nil, &jsontext.Error{
-				Why: fmt.Sprintf("the object has no member %q, which jsonio.RecordsAt names; it has %s", r.path[in.level], absent.List(in.names)),
+				Why: fmt.Sprintf("the object has no member %q, which jsonio.RecordsAt names; it has %s", r.path[in.level], missingfield.List(in.names)),
 			})
 		}
 		r.consume(r.at + 1)

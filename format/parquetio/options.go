@@ -8,7 +8,7 @@ import (
 
 	"fletch/engine/plan/where"
 	"fletch/format/internal/jsontext"
-	"fletch/format/internal/strict"
+	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
 	"fletch/internal/convert"
@@ -86,11 +86,11 @@ func Nanoseconds() sink.Option { return sink.Own(writeOp, nanoseconds) }
 
 // AsBytes writes a column of strings as BYTE_ARRAY instead of STRING, which must be valid UTF-8. Read takes either into a string. A nested
 // column is named with dots, as in "user.name" or, for a slice of KV, "labels.key". The elements of a slice have its name.
-func AsBytes(column string) sink.Option { return strict.UTF8.Waive(writeOp, column) }
+func AsBytes(column string) sink.Option { return writecheck.UTF8.Waive(writeOp, column) }
 
 // AsList writes a slice of KV as a LIST of groups instead of a MAP, which must not have a key twice. Read takes either into a slice of KV.
 // The column is named as for AsBytes.
-func AsList(column string) sink.Option { return strict.UniqueKeys.Waive(writeOp, column) }
+func AsList(column string) sink.Option { return writecheck.UniqueKeys.Waive(writeOp, column) }
 
 // timeNanos returns the unit in which times are written.
 func timeNanos(options []sink.Option) int64 {

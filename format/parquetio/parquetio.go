@@ -13,7 +13,7 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/format/internal/form"
 	"fletch/format/internal/input"
-	"fletch/format/internal/strict"
+	"fletch/format/internal/writecheck"
 	"fletch/format/sink"
 	"fletch/format/source"
 )
@@ -78,8 +78,8 @@ func newSink(typ reflect.Type, dir string, options []sink.Option) form.Sink {
 // opener returns the function that begins a file, and an error if the records can't be written with these options.
 func opener(records *arrow.Schema, dir string, options []sink.Option) (func(*engine.Task, io.Writer) (engine.Writer, error), error) {
 	unit := timeNanos(options)
-	newOutput := func() (*strict.Output, error) {
-		return strict.NewOutput(writeOp, dir, records, options, strict.UTF8, strict.UniqueKeys)
+	newOutput := func() (*writecheck.Output, error) {
+		return writecheck.NewOutput(writeOp, dir, records, options, writecheck.UTF8, writecheck.UniqueKeys)
 	}
 	columns, err := newOutput()
 	if err == nil {

@@ -8,7 +8,7 @@ import (
 
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
-	"fletch/format/internal/strict"
+	"fletch/format/internal/writecheck"
 )
 
 // schemaOf returns the schema of the files that hold records of an Arrow schema.
@@ -77,7 +77,7 @@ func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 	repeated := s.child(n, "list", parquet.Repeated)
 	repeated.MaxDef++
 	repeated.MaxRep++
-	if strict.IsMap(t) {
+	if writecheck.IsMap(t) {
 		n.Logical.Kind, repeated.Name = parquet.Map, "key_value"
 		for _, f := range element.Type.(*arrow.StructType).Fields() {
 			s.add(repeated, f)

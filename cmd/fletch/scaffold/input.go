@@ -4,13 +4,13 @@ import (
 	"slices"
 	"strings"
 
-	"fletch/cmd/fletch/internal/look"
+	"fletch/cmd/fletch/internal/inspect"
 	"fletch/internal/terminal"
 )
 
 // input is what the templates of a job for an input need, as Go code.
 type input struct {
-	*look.Source
+	*inspect.Source
 	Default string // of --input
 	Flag    string // see InputFlag
 	Charmap bool   // an option needs that package
@@ -18,7 +18,7 @@ type input struct {
 	Key, KeyType, Low, High string
 }
 
-func newInput(from *look.Input) (*input, error) {
+func newInput(from *inspect.Input) (*input, error) {
 	source, err := from.Source()
 	if err != nil {
 		return nil, err
@@ -41,7 +41,7 @@ func newInput(from *look.Input) (*input, error) {
 
 // InputFlag returns what a command line needs to run the job on its input, with a space before it. A local input is the job's default. A URL
 // can't be, because fletch run provides the client of a store only if an argument names one.
-func InputFlag(from *look.Input) string {
+func InputFlag(from *inspect.Input) string {
 	if !from.Remote() {
 		return ""
 	}

@@ -19,7 +19,7 @@ import (
 
 	"golang.org/x/mod/module"
 
-	"fletch/cmd/fletch/internal/look"
+	"fletch/cmd/fletch/internal/inspect"
 	"fletch/plugins/source"
 )
 
@@ -37,7 +37,7 @@ type values struct {
 
 // Job creates the module in a directory, which must be empty or not exist. The module's path is name, or else the
 // directory's name. The job reads the input from, or sample data if that is nil. Job returns the name of the job.
-func Job(ctx context.Context, dir, name string, from *look.Input) (job string, err error) {
+func Job(ctx context.Context, dir, name string, from *inspect.Input) (job string, err error) {
 	if name == "" {
 		abs, err := filepath.Abs(dir)
 		if err != nil {

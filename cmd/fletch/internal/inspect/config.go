@@ -1,0 +1,104 @@
+package inspect
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"golang.org/x/text/encoding/charmap"
+
+	"fletch/format/csvio"
+	"fletch/internal/probe"
+)
+
+// Config overrides what would be detected. Each field up to Records has the flag of its name.
+type Config struct {
+	Format string // one of Formats
+	// Strings names the columns whose types are not inferred, with commas between them, or is * for all.
+	Strings string
+
+	// Of CSV:
+	Delimiter       byte
+	Comment, Escape *byte  // zero: there is none
+	Header, Quotes  string // whether files have them: "yes" or "no"
+	SkipLines       *int   // above the header or the first record
+	EmptyLines      bool
+	Encoding        string // one of Encodings
+	DecimalMark     string
+	TimeLayout      string
+	Null            []string // if it is empty but not nil, no word means no value
+
+	// RecordsAt are the names that lead to the records of JSON files. If it is empty but not nil, the records are at the top.
+	RecordsAt []string
+
+	// Records is how many records from the beginning the sample must include.
+	Records int
+	// OtherFiles says that the types and options will also read files that were not sampled.
+	OtherFiles bool
+}
+
+// Validate refuses settings with which no file could be read.
+func (c *Config) Validate() error {
+	switch {
+	case c.TimeLayout != "" && probe.With(csvio.TimeLayout(c.TimeLayout)).Err != nil:
+		return fmt.Errorf("--time-layout is %q: write how the files would have January 2, 2006, such as 02/01/2006 if the day comes first", c.TimeLayout)
+	case c.Quotes == "no" && c.Escape != nil && *c.Escape != 0:
+		return errors.New("--escape applies only within quotes: leave out either it or --quotes no")
+	}
+	return nil
+}
+
+// impliesCSV reports whether a setting is given that only CSV has.
+func (c *Config) impliesCSV() bool {
+	return c.Delimiter != 0 || c.Comment != nil || c.Escape != nil || c.SkipLines != nil || c.EmptyLines || c.Null != nil ||
+		c.Header+c.Quotes+c.Encoding+c.DecimalMark+c.TimeLayout != ""
+}
+
+// The encodings that are detected.
+const (
+	utf8Name    = "utf-8"
+	windowsName = "windows-1252"
+)
+
+// charmaps are the encodings other than UTF-8, with their names in package charmap.
+var charmaps = map[string]struct {
+	value *charmap.Charmap
+	code  string
+}{
+	"windows-1250": {charmap.Windows1250, "Windows1250"}, "windows-1251": {charmap.Windows1251, "Windows1251"},
+	"windows-1252": {charmap.Windows1252, "Windows1252"}, "windows-1253": {charmap.Windows1253, "Windows1253"},
+	"windows-1254": {charmap.Windows1254, "Windows1254"}, "windows-1255": {charmap.Windows1255, "Windows1255"},
+	"windows-1256": {charmap.Windows1256, "Windows1256"}, "windows-1257": {charmap.Windows1257, "Windows1257"},
+	"iso-8859-1": {charmap.ISO8859_1, "ISO8859_1"}, "iso-8859-2": {charmap.ISO8859_2, "ISO8859_2"}, "iso-8859-15": {charmap.ISO8859_15, "ISO8859_15"},
+	"cp437": {charmap.CodePage437, "CodePage437"}, "cp850": {charmap.CodePage850, "CodePage850"},
+	"koi8-r": {charmap.KOI8R, "KOI8R"}, "macintosh": {charmap.Macintosh, "Macintosh"},
+}
+
+// Encodings are the names of all encodings that can be given.
+var Encodings = append([]string{utf8Name}, slices.Sorted(maps.Keys(charmaps))...)
+
+// isString reports whether Config.Strings names a column.
+func (in *Input) isString(column string) bool {
+	in.inferred = append(in.inferred, column)
+	given := in.config.Strings
+	return given == "*" || given != "" && (given == column || slices.Contains(strings.Split(given, ","), column))
+}
+
+// checkStrings refuses a name in Config.Strings that has had no effect.
+func (in *Input) checkStrings() error {
+	given := in.config.Strings
+	if given == "" || given == "*" || slices.Contains(in.inferred, given) {
+		return nil
+	}
+	for name := range strings.SplitSeq(given, ",") {
+		switch {
+		case len(in.inferred) == 0:
+			return fmt.Errorf("no type of input %s is inferred: leave out --strings", in.Pattern)
+		case !slices.Contains(in.inferred, name):
+			return fmt.Errorf("--strings names %q, but the types that are inferred are those of %s", name, listOf("column", in.inferred))
+		}
+	}
+	return nil
+}

@@ -1,0 +1,174 @@
+// Package inspect finds out what an input holds, without a job: its format, the options and the Go type with which a job reads it, its
+// number of rows and its first records. It reads metadata or a sample, always with the readers of jobs, which package probe makes
+// available. Its own part is guessing and printing. The rules are in docs/guide/look.md.
+package inspect
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"math"
+	"strings"
+
+	"golang.org/x/sync/errgroup"
+
+	"fletch/engine/plan"
+	"fletch/format/textio"
+	"fletch/internal/probe"
+	"fletch/storage"
+)
+
+// Input is what is known about the files of a pattern.
+type Input struct {
+	Pattern string
+	Format  string // one of Formats
+	Record  *probe.Column
+	// Options are the Go expressions that the format's Read needs.
+	Options   []string
+	Files     int
+	Bytes     int64
+	Rows      int64
+	Estimated bool // Rows is
+	// Sampled is the number of records from which the types of CSV and JSON were inferred.
+	Sampled int64
+	// Guesses are sentences about what is uncertain. They quote no record.
+	Guesses []string
+	// Failure is a sentence about what the sample has that fails a job. It may be empty.
+	Failure string
+
+	config   Config
+	files    []plan.FileRange // each as a whole
+	reader   probe.Format
+	arrays   bool     // see probe.Request.Arrays
+	partial  bool     // some files lack columns
+	inferred []string // the names of the columns whose types were inferred
+}
+
+// Open examines the files that a pattern names.
+func Open(ctx context.Context, pattern string, config Config) (*Input, error) {
+	in := &Input{Pattern: pattern, config: config}
+	if err := in.examine(ctx); err != nil {
+		return nil, advise(err)
+	}
+	return in, in.checkStrings()
+}
+
+func (in *Input) examine(ctx context.Context) error {
+	if err := in.list(ctx); err != nil {
+		return err
+	}
+	first, err := in.detectFormat(ctx)
+	if err != nil {
+		return err
+	}
+	switch in.Format {
+	case Parquet, Arrow:
+		err = in.describe(ctx)
+	case CSV:
+		err = in.inferCSV(ctx, first)
+	case JSON:
+		err = in.inferJSON(ctx, first)
+	default:
+		err = in.countLines(ctx)
+	}
+	return err
+}
+
+// countLines samples text, whose records need no inference.
+func (in *Input) countLines(ctx context.Context) error {
+	in.reader, in.Record = probe.With[textio.Option](), &probe.Column{Name: "line", Type: probe.String}
+	parts, err := in.sample(ctx, func(head) (probe.Format, *probe.Column) { return in.reader, in.Record })
+	in.count(parts)
+	return err
+}
+
+// source returns a graph that reads the input. Without knowing the format, it assumes the one for which tables are looked for most
+// thoroughly, and whose files are not opened.
+func (in *Input) source() *plan.Graph {
+	return &plan.Graph{Nodes: []plan.Node{{Kind: plan.Source, Op: "parquetio.Read", Source: &plan.Input{Patterns: []string{in.Pattern}, Cut: plan.CutBlocks}}}}
+}
+
+// list finds the files as a job does. So it also refuses a URL with a secret, which messages and generated code would repeat.
+func (in *Input) list(ctx context.Context) error {
+	splits, err := storage.Inputs(ctx, in.source(), []plan.Stage{{}})
+	if err != nil {
+		return cmp.Or(errors.Unwrap(err), err) // without the name of the operator
+	}
+	for _, split := range splits[0] {
+		for _, f := range split.Files {
+			if f.Offset == 0 {
+				f.Length, f.Blocks = f.Size, false
+				in.files = append(in.files, f)
+			}
+		}
+	}
+	if in.Files, in.Bytes = len(in.files), sizeOf(in.files); in.Files == 0 {
+		return fmt.Errorf("input %s is the output of a job without records, so it has no columns", in.Pattern)
+	}
+	return nil
+}
+
+func sizeOf(files []plan.FileRange) (size int64) {
+	for _, f := range files {
+		size += f.Size
+	}
+	return size
+}
+
+// Absolute returns a pattern that names the same files from any directory.
+func (in *Input) Absolute() (string, error) {
+	g := in.source()
+	err := storage.AbsoluteInputs(g)
+	return g.Nodes[0].Source.Patterns[0], err
+}
+
+// Remote reports whether the input is in a store or on a web server.
+func (in *Input) Remote() bool {
+	return strings.Contains(in.Pattern, "://") && !strings.HasPrefix(in.Pattern, "file://")
+}
+
+// maxFiles returns how many files can be opened in a fraction of a second.
+func (in *Input) maxFiles() int {
+	if in.Remote() {
+		return 64
+	}
+	return 1000
+}
+
+// estimate scales the rows, which are those in so many bytes, to the whole input. More than three digits would claim a precision that the
+// result lacks.
+func (in *Input) estimate(bytes float64) {
+	rows := float64(in.Rows) * max(float64(in.Bytes)/max(bytes, 1), 1)
+	unit := math.Pow10(max(int(math.Log10(rows+1))-2, 0))
+	in.Rows, in.Estimated = int64(math.Round(rows/unit)*unit), true
+}
+
+// spread returns up to n elements that are evenly spaced, with the first and the last one. n is at least 2.
+func spread[E any](all []E, n int) []E {
+	if len(all) <= n {
+		return all
+	}
+	some := make([]E, n)
+	for i := range some {
+		some[i] = all[i*(len(all)-1)/(n-1)]
+	}
+	return some
+}
+
+// each calls f for all elements, in parallel to hide the latency of a store. It returns the results in order, or the first error.
+func each[E, R any](all []E, f func(E) (R, error)) ([]R, error) {
+	var g errgroup.Group
+	g.SetLimit(sampleFiles)
+	results, errs := make([]R, len(all)), make([]error, len(all))
+	for i := range all {
+		g.Go(func() error {
+			results[i], errs[i] = f(all[i])
+			return errs[i]
+		})
+	}
+	if g.Wait() != nil {
+		return nil, cmp.Or(errs...)
+	}
+	return results, nil
+}

@@ -1,0 +1,152 @@
+// Package missingfield warns of fields that no record of an input has. Formats read them as null, which is right if only some
+// records lack them, and hides a wrong name if all do. Each task notes the names in its part of the input, and the engine
+// shows the warning if all tasks agree: see engine.Task.WarnIfAll.
+package missingfield
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/format/internal/jsontext"
+	"fletch/format/internal/names"
+	"fletch/internal/convert"
+)
+
+// A warning quotes up to maxNames names of the input, and up to maxNameRunes of each.
+const (
+	maxNames     = 12
+	maxNameRunes = 40
+)
+
+// Fields notes which fields of a struct an input has.
+type Fields struct {
+	fields []field
+	met    bool     // the input has such a struct
+	others []string // names in the input that no field has; one more than maxNames if there are more
+}
+
+type field struct {
+	name     string
+	warns    bool   // otherwise a record that lacks it fails, or its tag says that it may be missing
+	tag      string // the key of the tag that names it
+	found    bool
+	spelling string  // of its name in the input; empty if only directories have it
+	inner    *Fields // of the structs in its values
+}
+
+// New returns the fields of a column's values: of a struct, or of the structs in a list. Other types have none.
+func New(column arrow.Field) *Fields {
+	if inner, ok := jsontext.Boxed(column); ok {
+		return New(inner)
+	}
+	if list, ok := column.Type.(arrow.ListLikeType); ok {
+		return New(list.ElemField())
+	}
+	s := &Fields{}
+	if t, ok := column.Type.(*arrow.StructType); ok && !jsontext.IsTime(t) {
+		for _, f := range t.Fields() {
+			zero, ok := f.Metadata.GetValue(convert.ZeroIfAbsent)
+			tag := "fletch"
+			if jsontext.Marked(f, convert.Field) && ok {
+				tag = "json"
+			}
+			s.fields = append(s.fields, field{name: f.Name, tag: tag, warns: (f.Nullable || ok) && zero != convert.Expected, inner: New(f)})
+		}
+	}
+	return s
+}
+
+// structIn returns the struct that a type is, or has as its elements.
+func structIn(t arrow.DataType) (*arrow.StructType, bool) {
+	switch t := t.(type) {
+	case *arrow.DictionaryType:
+		return structIn(t.ValueType)
+	case arrow.ListLikeType:
+		return structIn(t.Elem())
+	}
+	s, ok := t.(*arrow.StructType)
+	return s, ok
+}
+
+// Add notes the names in a type that the input has.
+func (s *Fields) Add(t arrow.DataType) {
+	have, ok := structIn(t)
+	if !ok || len(s.fields) == 0 {
+		return
+	}
+	s.met = true
+	for _, f := range have.Fields() {
+		i := slices.IndexFunc(s.fields, func(mine field) bool { return mine.name == f.Name })
+		if i < 0 {
+			i = slices.IndexFunc(s.fields, func(mine field) bool { return names.Matches(mine.name, f.Name) })
+		}
+		if i >= 0 {
+			s.fields[i].found, s.fields[i].spelling = true, f.Name
+			s.fields[i].inner.Add(f.Type)
+		} else if len(s.others) <= maxNames && !slices.Contains(s.others, f.Name) {
+			s.others = append(s.others, f.Name)
+		}
+	}
+}
+
+// Supply notes that a field gets its values from the names of directories.
+func (s *Fields) Supply(field int) { s.fields[field].found = true }
+
+// Any reports whether the input has any of the fields.
+func (s *Fields) Any() bool {
+	return slices.ContainsFunc(s.fields, func(f field) bool { return f.found })
+}
+
+// Report calls warnIfAll for each field that was not found. A task without records can't tell whether the input has it.
+// advice is added to the warnings.
+func (s *Fields) Report(warnIfAll func(topic, text string), records bool, advice string) {
+	s.report(warnIfAll, "", records, advice)
+}
+
+func (s *Fields) report(warnIfAll func(topic, text string), prefix string, records bool, advice string) {
+	for _, f := range s.fields {
+		path := prefix + f.name
+		switch {
+		case f.found || !f.warns:
+		case records && s.met:
+			warnIfAll(path, fmt.Sprintf("no record has the field {topic}, so it is always empty; the input has %s: if one of these is meant, "+
+				"name it in a tag such as `%s:\"user_id\"`%s", s.names(prefix), f.tag, advice))
+		default:
+			warnIfAll(path, "")
+		}
+		f.inner.report(warnIfAll, path+".", records, advice)
+	}
+}
+
+// names lists names that the input has. Those that no field has come first, because one of them is probably meant.
+func (s *Fields) names(prefix string) string {
+	names := slices.Sorted(slices.Values(s.others))
+	for _, f := range s.fields {
+		if f.spelling != "" {
+			names = append(names, f.spelling)
+		}
+	}
+	list := List(names)
+	if prefix != "" {
+		list += " in " + strings.TrimSuffix(prefix, ".")
+	}
+	return list
+}
+
+// List quotes the first few of an input's names for a message.
+func List(names []string) string {
+	if len(names) == 0 {
+		return "no names"
+	}
+	var quoted []string
+	for _, name := range names[:min(len(names), maxNames)] {
+		quoted = append(quoted, fmt.Sprintf("%.*q", maxNameRunes, name))
+	}
+	if len(names) > maxNames {
+		quoted = append(quoted, "...")
+	}
+	return strings.Join(quoted, ", ")
+}
