@@ -69,6 +69,7 @@ func BenchmarkConversions(b *testing.B) {
 	b.Run("int64-null", conversion[engine.Optional[int64], engine.Optional[int64]](halfNull(long)))
 	b.Run("int32-int64", conversion[int32, int64](short))
 	b.Run("int32-int64-null", conversion[engine.Optional[int32], engine.Optional[int64]](halfNull(short)))
+	b.Run("int16-int64", conversion[int16, int64](func(n int64) int16 { return int16(n) }))
 	b.Run("int64-int32", conversion[int64, int32](long))
 	b.Run("decimal", conversion[cents, cents](amount))
 	b.Run("decimal-float64", conversion[cents, float64](amount))

@@ -420,7 +420,7 @@ func TestErrors(t *testing.T) {
 	}
 	read := func(content []byte) plan.FileRange { return storagetest.Put("in", content) }
 	_, _, err := readFiles[one[bool]](t, inputtest.Ample(), read(file))
-	check(err, "test://in row 1: column V: it has the type int64, which can't be read as bool without loss")
+	check(err, "test://in row 1: column V: it has the type int64, which does not fit into bool without loss")
 	_, _, err = readFiles[struct{ V int }](t, inputtest.Ample(), read(file))
 	check(err, "test://in row 3: column V: it has no value: make its field an Optional (--max-failed-records")
 	_, _, err = readFiles[struct{ X int }](t, inputtest.Ample(), read(file))

@@ -118,7 +118,7 @@ func TestStrangeColumns(t *testing.T) {
 		second(collect[struct{ Runs string }](t, "testdata/strange.arrow")),
 		second(collect[struct{ View []int }](t, "testdata/strange.arrow")),
 	} {
-		faulttest.Want(t, err, fault.User, "testdata/strange.arrow row 1: column ", "which can't be read as")
+		faulttest.Want(t, err, fault.User, "testdata/strange.arrow row 1: column ", "which does not fit into")
 	}
 }
 

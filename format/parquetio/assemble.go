@@ -12,7 +12,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/format/internal/parquet"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 )
 
 // assembler builds the columns of a batch from column batches with equal row counts. Parquet stores a nested field as the levels of the
@@ -299,7 +300,7 @@ func (a *assembler) reportBadValues(f *field, p *columnBatch) {
 }
 
 // spread returns the values with zeros in the places of nulls. It has no branch that depends on a null outside of lists.
-func spread(p *columnBatch, s slots, n int) *parquet.Values {
+func spread(p *columnBatch, s slots, n int) *flat.Values {
 	def := p.def
 	if n < p.entries {
 		def = make([]uint8, 0, n)
@@ -332,10 +333,10 @@ func spread(p *columnBatch, s slots, n int) *parquet.Values {
 }
 
 // dataOf turns n values into an array. Once that is released, the memory of its numbers or offsets is recycled.
-func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
+func dataOf(t arrow.DataType, v *flat.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	switch t := t.(type) {
 	case *arrow.StringType, *arrow.BinaryType:
-		offsets := recycled(parquet.Bytes(v.Offsets))
+		offsets := recycled(flat.Bytes(v.Offsets))
 		defer offsets.Release()
 		return array.NewData(t, n, []*memory.Buffer{valid, offsets, memory.NewBufferBytes(v.Bytes)}, nil, nulls, 0)
 	case *arrow.BooleanType:
@@ -346,9 +347,9 @@ func dataOf(t arrow.DataType, v *parquet.Values, n int, valid *memory.Buffer, nu
 		return array.NewData(t, n, []*memory.Buffer{valid, memory.NewBufferBytes(bits)}, nil, nulls, 0)
 	case *arrow.StructType: // a time
 		sec, nano := borrowValues(8, n), borrowValues(4, n)
-		secs, nanos := parquet.Extend[int64](sec, n), parquet.Extend[int32](nano, n)
-		for i, v := range parquet.Cast[instant](v.Fixed) {
-			secs[i], nanos[i] = v.sec, v.nano
+		secs, nanos := flat.Extend[int64](sec, n), flat.Extend[int32](nano, n)
+		for i, v := range flat.View[cast.Instant](v.Fixed) {
+			secs[i], nanos[i] = v.Sec, v.Nano
 		}
 		recycleValues(v)
 		parts := []arrow.ArrayData{dataOf(t.Field(0).Type, sec, n, nil, 0), dataOf(t.Field(1).Type, nano, n, nil, 0)}

@@ -6,6 +6,8 @@ import (
 	"math"
 	"unicode/utf8"
 
+	"fletch/format/internal/exact"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -14,7 +16,7 @@ const maxBoundBytes = 64
 
 // boundsOf returns the least and the greatest of the values, as statistics have them. They are nil if the values have no order, or none
 // that readers agree on. used says which values count; nil: all.
-func boundsOf(n *parquet.Node, v *parquet.Values, used []bool) (lo, hi []byte) {
+func boundsOf(n *parquet.Node, v *flat.Values, used []bool) (lo, hi []byte) {
 	unsigned := n.Logical.Kind == parquet.Integer && !n.Logical.Signed
 	switch {
 	case n.Logical.Kind == parquet.Decimal || v.Len() == 0:
@@ -43,10 +45,10 @@ func boundsOf(n *parquet.Node, v *parquet.Values, used []bool) (lo, hi []byte) {
 
 // numberBounds returns no bounds if there is a NaN. DuckDB, Spark and Polars sort it above all numbers, and would skip its row by bounds
 // that leave it out. As the format asks, a zero has the sign that includes the other zero.
-func numberBounds[E number](v *parquet.Values, used []bool) (lo, hi []byte) {
+func numberBounds[E exact.Number](v *flat.Values, used []bool) (lo, hi []byte) {
 	var least, most E
 	found := false
-	for i, x := range parquet.Cast[E](v.Fixed) {
+	for i, x := range flat.View[E](v.Fixed) {
 		if used != nil && !used[i] {
 			continue
 		}
@@ -64,7 +66,7 @@ func numberBounds[E number](v *parquet.Values, used []bool) (lo, hi []byte) {
 	return storedNumber(least, true), storedNumber(most, false)
 }
 
-func storedNumber[E number](v E, least bool) []byte {
+func storedNumber[E exact.Number](v E, least bool) []byte {
 	zero := uint64(0)
 	if least {
 		zero = 1 << 63
@@ -94,7 +96,7 @@ func storedNumber[E number](v E, least bool) []byte {
 	return nil
 }
 
-func textBounds(v *parquet.Values, used []bool) (lo, hi []byte) {
+func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {
 	for i := range v.Len() {
 		if used != nil && !used[i] {
 			continue

@@ -6,14 +6,14 @@ import (
 	"testing"
 	"unicode/utf8"
 
-	"fletch/format/internal/parquet"
+	"fletch/format/internal/flat"
 )
 
 // TestBoundsOfLongStrings cuts strings at each byte of a character.
 func TestBoundsOfLongStrings(t *testing.T) {
 	for before := range 5 {
 		for _, letter := range []string{"x", "é", "€", "😀"} {
-			v := parquet.NewValues(0)
+			v := flat.NewValues(0)
 			s := []byte(strings.Repeat("x", before) + strings.Repeat(letter, 100))
 			v.Append(s)
 			lo, hi := textBounds(v, nil)

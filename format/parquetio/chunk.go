@@ -8,6 +8,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/klauspost/compress/zstd"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -21,7 +22,7 @@ type chunkWriter struct {
 	zstd   *zstd.Encoder
 
 	// The page that is being filled:
-	values   *parquet.Values
+	values   *flat.Values
 	def, rep []uint8
 	entries  int
 	rows     int64 // before it, in the row group
@@ -109,7 +110,7 @@ func (c *chunkWriter) endPage(rows int64) {
 		body = parquet.AppendHybrid(append(body, byte(width)), numbers, width)
 	} else {
 		stats.Min, stats.Max = boundsOf(c.node, c.values, nil)
-		body = c.values.AppendPlain(body, c.node.Type)
+		body = parquet.AppendPlain(body, c.values, c.node.Type)
 	}
 	*c.buffer = body
 	page := c.pack(&h, body)
@@ -148,7 +149,7 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 	c.done.Codec, c.done.Encodings = parquet.Zstd, []parquet.Encoding{parquet.PlainEncoding, parquet.RLE}
 	if c.dict != nil && c.dict.values.Len() > 0 {
 		h := parquet.PageHeader{Kind: parquet.DictionaryPage, Values: c.dict.values.Len(), Encoding: parquet.PlainEncoding}
-		page := c.pack(&h, c.dict.values.AppendPlain(nil, c.node.Type))
+		page := c.pack(&h, parquet.AppendPlain(nil, c.dict.values, c.node.Type))
 		if _, err := out.Write(page); err != nil {
 			return c.done, err
 		}
@@ -170,7 +171,7 @@ func (c *chunkWriter) write(out io.Writer, at int64) (parquet.ChunkPages, error)
 // total returns the statistics of all pages.
 func (c *chunkWriter) total() parquet.Statistics {
 	all := parquet.Statistics{}
-	bounds := parquet.NewValues(c.node.Width())
+	bounds := flat.NewValues(c.node.Width())
 	known := true
 	for _, s := range c.stats {
 		all.Nulls += s.Nulls

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -28,8 +29,8 @@ type column struct {
 }
 
 func newColumn(s *leaf, d *parquet.Decompressor, used bool) *column {
-	size := max(s.codec.width, s.node.Width()) * one(s.as != nil)
-	if s.codec.width == 0 && s.codec.convert != nil { // text of a decimal or a UUID
+	size := max(s.codec.Width, s.node.Width()) * one(s.as != nil)
+	if s.codec.Width == 0 && s.codec.Convert != nil { // text of a decimal or a UUID
 		size = 3*size + int(max(s.node.Logical.Scale, 0))
 	}
 	return &column{leaf: s, pages: pages{decompressor: d}, valueBytes: size, used: used, rowBytes: cmp.Or(size, 16)}
@@ -48,7 +49,7 @@ func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, piece int) 
 
 // newColumnBatch returns an empty columnBatch for the next n rows.
 func (c *column) newColumnBatch(n int) *columnBatch {
-	return &columnBatch{Values: parquet.NewValues(c.node.Width()), first: c.row, room: n, most: c.node.MaxDef}
+	return &columnBatch{Values: flat.NewValues(c.node.Width()), first: c.row, room: n, most: c.node.MaxDef}
 }
 
 // read adds up to n rows to p. It stops earlier, but after a row, if there are more than most bytes of strings, or elements of lists that
@@ -199,7 +200,7 @@ func (c *column) valuesOf(p *columnBatch, n, most int) (done int, err error) {
 	if p.dict.longest > 0 {
 		n = min(n, max(most/p.dict.longest+1-p.Len(), 0))
 	}
-	return n, indices.Indices(parquet.Extend[uint32](p.Values, n))
+	return n, indices.Indices(flat.Extend[uint32](p.Values, n))
 }
 
 // skipTo leaves out the rows before the given one.

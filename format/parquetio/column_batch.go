@@ -3,13 +3,14 @@ package parquetio
 import (
 	"slices"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
 // columnBatch holds the entries that were read from one column. An entry is a value, a null or an empty list. The values are as the file
 // stores them, or indices of its dictionary, until it is known which rows are needed.
 type columnBatch struct {
-	*parquet.Values
+	*flat.Values
 	dict    *chunkDictionary // if set, the values are indices of it
 	def     []uint8          // by entry; nil: each has a value
 	rep     []uint8          // by entry; nil: each is a row
@@ -59,14 +60,14 @@ func (p *columnBatch) addLevels(def []uint8, n int) {
 // expand replaces indices by their values, so that the dictionary can go.
 func (p *columnBatch) expand() {
 	if p != nil && p.dict != nil {
-		p.Values, p.dict = picked(p.dict.stored, parquet.Cast[uint32](p.Fixed)), nil
+		p.Values, p.dict = picked(p.dict.stored, flat.View[uint32](p.Fixed)), nil
 	}
 }
 
 // picked returns borrowed copies of the values with the given numbers.
-func picked(v *parquet.Values, at []uint32) *parquet.Values {
+func picked(v *flat.Values, at []uint32) *flat.Values {
 	out := borrowValues(v.Width, len(at))
-	out.Pick(v, at)
+	parquet.Pick(out, v, at)
 	return out
 }
 
@@ -91,7 +92,7 @@ func (p *columnBatch) from(row int64) *columnBatch {
 	}
 	values = min(values, p.Len()) // there are none if only the levels are read
 	tail := &columnBatch{
-		Values: &parquet.Values{Width: p.Width}, dict: p.dict, most: p.most, entries: p.entries - entries, rows: p.rows - n, first: row, room: p.room,
+		Values: &flat.Values{Width: p.Width}, dict: p.dict, most: p.most, entries: p.entries - entries, rows: p.rows - n, first: row, room: p.room,
 		def: slices.Clone(p.def[min(entries, len(p.def)):]), rep: slices.Clone(p.rep[min(entries, len(p.rep)):]),
 	}
 	if p.Width > 0 {

@@ -5,7 +5,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
-	"fletch/format/internal/parquet"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 )
 
 // maxEntryBytes is how long the strings of a dictionary may be if batches keep their indices. The size of a batch follows from the longest.
@@ -14,13 +15,13 @@ const maxEntryBytes = 256
 // chunkDictionary is the dictionary of a column chunk. Work that is the same for equal values is done once for each entry, as soon as more rows
 // than there are entries have needed it. So a large dictionary of which few entries are used costs little.
 type chunkDictionary struct {
-	stored  *parquet.Values
+	stored  *flat.Values
 	longest int // of the strings
 
-	sharing  int             // rows for which shares was called
-	used     int             // rows that were converted
-	fields   *parquet.Values // the entries as the records have them; nil before that, or if some can't be converted
-	strings  *array.Data     // the entries for dictionary arrays; nil until one is made
+	sharing  int          // rows for which shares was called
+	used     int          // rows that were converted
+	fields   *flat.Values // the entries as the records have them; nil before that, or if some can't be converted
+	strings  *array.Data  // the entries for dictionary arrays; nil until one is made
 	verdicts map[*member]*verdicts
 }
 
@@ -30,7 +31,7 @@ type verdicts struct {
 	of    []uint8
 }
 
-func newChunkDictionary(stored *parquet.Values) *chunkDictionary {
+func newChunkDictionary(stored *flat.Values) *chunkDictionary {
 	d := &chunkDictionary{stored: stored, verdicts: map[*member]*verdicts{}}
 	for i := 1; i < len(stored.Offsets); i++ {
 		d.longest = max(d.longest, int(stored.Offsets[i]-stored.Offsets[i-1]))
@@ -47,7 +48,7 @@ func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
 	}
 	if v.asked += n; v.of == nil && v.asked > 2*d.stored.Len() {
 		v.of = make([]uint8, d.stored.Len())
-		for _, entry := range m.matchKeys(m.keys.apply(d.stored, nil), ascending(make([]uint32, len(v.of)))) {
+		for _, entry := range m.matchKeys(convertValues(m.keys, d.stored, nil), ascending(make([]uint32, len(v.of)))) {
 			v.of[entry] = 1
 		}
 	}
@@ -55,11 +56,11 @@ func (d *chunkDictionary) verdictsOf(m *member, n int) []uint8 {
 }
 
 // fieldsOf returns the converted entries for n more rows, or nil if the rows have to be converted. The conversion is always the same.
-func (d *chunkDictionary) fieldsOf(c conversion, n int) *parquet.Values {
+func (d *chunkDictionary) fieldsOf(c cast.Conversion, n int) *flat.Values {
 	worth := 2 * d.stored.Len()
 	if d.used += n; d.used > worth && d.used-n <= worth {
 		fit := true
-		if fields := c.apply(d.stored, func(int, string) { fit = false }); fit {
+		if fields := convertValues(c, d.stored, func(int, string) { fit = false }); fit {
 			d.fields = fields
 		}
 	}
@@ -82,9 +83,9 @@ func (d *chunkDictionary) shares(n int) bool {
 var codedStrings = &arrow.DictionaryType{IndexType: arrow.PrimitiveTypes.Int32, ValueType: arrow.BinaryTypes.String}
 
 // dataOf turns n indices into a dictionary array of strings.
-func (d *chunkDictionary) dataOf(indices *parquet.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
+func (d *chunkDictionary) dataOf(indices *flat.Values, n int, valid *memory.Buffer, nulls int) arrow.ArrayData {
 	if d.strings == nil {
-		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(parquet.Bytes(d.stored.Offsets)), memory.NewBufferBytes(d.stored.Bytes)}
+		buffers := []*memory.Buffer{nil, memory.NewBufferBytes(flat.Bytes(d.stored.Offsets)), memory.NewBufferBytes(d.stored.Bytes)}
 		d.strings = array.NewData(arrow.BinaryTypes.String, d.stored.Len(), buffers, nil, 0, 0)
 	}
 	numbers := recycled(indices.Fixed)

@@ -7,6 +7,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/dirs"
 	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
@@ -152,7 +153,7 @@ func (t *table) columnOf(n *parquet.Node) int {
 	if i := slices.IndexFunc(t.columns, func(s *leaf) bool { return s.node.Column == n.Column && s.as != nil }); i >= 0 {
 		return i
 	}
-	t.columns = append(t.columns, &leaf{node: n, path: n.Name, as: arrow.Null, codec: conversion{width: n.Width()}})
+	t.columns = append(t.columns, &leaf{node: n, path: n.Name, as: arrow.Null, codec: cast.Conversion{Width: n.Width()}})
 	return len(t.columns) - 1
 }
 

@@ -8,6 +8,7 @@ import (
 	"unsafe"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/internal/keyset"
 )
@@ -84,7 +85,7 @@ func setOf[K cmp.Ordered](is where.Comparison, values []where.Value, around func
 func (m *member) merge(f filter, either bool) bool {
 	o, ok := f.(*member)
 	switch {
-	case !ok || o.column != m.column || o.keys.width != m.keys.width || m.node.Logical.Kind == parquet.UUID: // which has two forms
+	case !ok || o.column != m.column || o.keys.Width != m.keys.Width || m.node.Logical.Kind == parquet.UUID: // which has two forms
 		return false
 	case either:
 		m.numbers, m.texts, m.nulls = m.numbers.or(o.numbers), m.texts.or(o.texts), m.nulls || o.nulls
@@ -126,7 +127,7 @@ func (m *member) matchValues(p *columnBatch, rows []uint32) []uint32 {
 	at := p.positions(rows)
 	if p.dict != nil {
 		if verdicts := p.dict.verdictsOf(m, len(rows)); verdicts != nil {
-			return matchEntries(verdicts, parquet.Cast[uint32](p.Fixed), at, rows)
+			return matchEntries(verdicts, flat.View[uint32](p.Fixed), at, rows)
 		}
 	}
 	keys := p.converted(at, m.keys, nil)
@@ -147,12 +148,12 @@ func matchEntries(verdicts []uint8, entries, at, rows []uint32) []uint32 {
 }
 
 // matchKeys keeps the rows whose keys are in the set. There is a key for each row.
-func (m *member) matchKeys(keys *parquet.Values, rows []uint32) []uint32 {
+func (m *member) matchKeys(keys *flat.Values, rows []uint32) []uint32 {
 	switch keys.Width {
 	case 4:
-		return matchNumbers(m, parquet.Cast[int32](keys.Fixed), rows)
+		return matchNumbers(m, flat.View[int32](keys.Fixed), rows)
 	case 8:
-		return matchNumbers(m, parquet.Cast[int64](keys.Fixed), rows)
+		return matchNumbers(m, flat.View[int64](keys.Fixed), rows)
 	}
 	kept := 0
 	for i, row := range rows {
@@ -163,7 +164,7 @@ func (m *member) matchKeys(keys *parquet.Values, rows []uint32) []uint32 {
 }
 
 // textAt returns a view of a key that is a string.
-func textAt(keys *parquet.Values, i int) string {
+func textAt(keys *flat.Values, i int) string {
 	text := keys.String(i)
 	return unsafe.String(unsafe.SliceData(text), len(text))
 }

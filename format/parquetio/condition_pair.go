@@ -7,6 +7,8 @@ import (
 	"strconv"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -46,7 +48,7 @@ func (p *pair) prune(f *file, g *parquet.Group) (spans[int64], filter, error) {
 	a, b := p.sides[0].extentOf(f, g), p.sides[1].extentOf(f, g)
 	possible := uint8(1<<less | 1<<equal | 1<<greater)
 	if a.keys != nil && b.keys != nil {
-		stored, keys := [2]*parquet.Values{a.stored, b.stored}, [2]*parquet.Values{a.keys, b.keys}
+		stored, keys := [2]*flat.Values{a.stored, b.stored}, [2]*flat.Values{a.keys, b.keys}
 		possible &= 0xff << p.compare(stored, keys, [2]int{0, 1}) & (2<<p.compare(stored, keys, [2]int{1, 0}) - 1)
 	}
 	if p.sides[0].float || p.sides[1].float {
@@ -61,20 +63,20 @@ func (p *pair) prune(f *file, g *parquet.Group) (spans[int64], filter, error) {
 func (p *pair) match(batches []*columnBatch, rows []uint32) ([]uint32, error) {
 	a, b := p.sides[0], p.sides[1]
 	rows = batches[b.column].having(batches[a.column].having(rows, true), true)
-	var stored, keys [2]*parquet.Values
+	var stored, keys [2]*flat.Values
 	for i, s := range p.sides {
 		column := batches[s.column]
-		stored[i] = column.converted(column.positions(rows), conversion{}, nil)
+		stored[i] = column.converted(column.positions(rows), cast.Conversion{}, nil)
 		defer column.recycle(stored[i])
-		if keys[i] = s.keys.apply(stored[i], nil); keys[i] != stored[i] {
+		if keys[i] = convertValues(s.keys, stored[i], nil); keys[i] != stored[i] {
 			defer recycleValues(keys[i])
 		}
 	}
-	if p.alike && !a.float && a.digits == nil && b.digits == nil && a.keys.width == b.keys.width {
-		if a.keys.width == 4 {
-			return matchPairs(p.holds, parquet.Cast[int32](keys[0].Fixed), parquet.Cast[int32](keys[1].Fixed), rows), nil
+	if p.alike && !a.float && a.digits == nil && b.digits == nil && a.keys.Width == b.keys.Width {
+		if a.keys.Width == 4 {
+			return matchPairs(p.holds, flat.View[int32](keys[0].Fixed), flat.View[int32](keys[1].Fixed), rows), nil
 		}
-		return matchPairs(p.holds, parquet.Cast[int64](keys[0].Fixed), parquet.Cast[int64](keys[1].Fixed), rows), nil
+		return matchPairs(p.holds, flat.View[int64](keys[0].Fixed), flat.View[int64](keys[1].Fixed), rows), nil
 	}
 	kept := 0
 	for i, row := range rows {
@@ -95,7 +97,7 @@ func matchPairs[K int32 | int64](holds uint8, a, b []K, rows []uint32) []uint32 
 }
 
 // compare returns the outcome for one value of each side. It computes exactly only if the floats next to the values do not decide.
-func (p *pair) compare(stored, keys [2]*parquet.Values, at [2]int) int {
+func (p *pair) compare(stored, keys [2]*flat.Values, at [2]int) int {
 	if p.sides[0].kind == where.Text {
 		return equal + cmp.Compare(textAt(keys[0], at[0]), textAt(keys[1], at[1]))
 	}
@@ -121,7 +123,7 @@ func (p *pair) compare(stored, keys [2]*parquet.Values, at [2]int) int {
 }
 
 // number returns a stored value that has the given key, and is finite. A float with a fraction counts as the decimal that it is printed as.
-func (o *ordering) number(stored *parquet.Values, i int, key int64) *big.Rat {
+func (o *ordering) number(stored *flat.Values, i int, key int64) *big.Rat {
 	r := new(big.Rat)
 	switch f := floatOf(key); {
 	case o.float && f == math.Trunc(f):
@@ -130,7 +132,7 @@ func (o *ordering) number(stored *parquet.Values, i int, key int64) *big.Rat {
 		r.SetString(strconv.FormatFloat(f, 'e', -1, 64>>one(o.single)))
 		return r
 	case o.digits != nil:
-		return r.SetInt(signed(o.digits(new([16]byte), stored, i))).Mul(r, o.unit)
+		return r.SetInt(cast.BigInt(o.digits(new([16]byte), stored, i))).Mul(r, o.unit)
 	}
 	return r.SetInt64(key).Mul(r, o.unit)
 }

@@ -4,7 +4,7 @@ import (
 	"hash/maphash"
 	"math/bits"
 
-	"fletch/format/internal/parquet"
+	"fletch/format/internal/flat"
 )
 
 // maxDictBytes is the size at which a dictionary is complete. Pages with other values are then written without it.
@@ -12,7 +12,7 @@ const maxDictBytes = 2 << 20
 
 // dictionary numbers the distinct values of a column in the order in which they come. It is a hash table with open addressing.
 type dictionary struct {
-	values *parquet.Values
+	values *flat.Values
 	slots  []slot // a power of two, at most half of them in use
 	used   []bool // by entry: the current page has it
 	seed   maphash.Seed
@@ -30,12 +30,12 @@ func newDictionary(width int) *dictionary {
 	if width != 0 && width != 4 && width != 8 {
 		return nil
 	}
-	return &dictionary{values: parquet.NewValues(width), slots: make([]slot, firstSlots), seed: maphash.MakeSeed()}
+	return &dictionary{values: flat.NewValues(width), slots: make([]slot, firstSlots), seed: maphash.MakeSeed()}
 }
 
 // number returns the entries of values. It returns false if there are too many distinct ones; the dictionary has then no more of them than
 // before, and takes no further values.
-func (d *dictionary) number(v *parquet.Values) (entries []uint32, ok bool) {
+func (d *dictionary) number(v *flat.Values) (entries []uint32, ok bool) {
 	before, n := d.values.Len(), v.Len()
 	entries = make([]uint32, n)
 	clear(d.used)
@@ -43,9 +43,9 @@ func (d *dictionary) number(v *parquet.Values) (entries []uint32, ok bool) {
 	case 0:
 		ok = d.strings(v, entries)
 	case 4:
-		ok = numberFixed(d, parquet.Cast[uint32](v.Fixed), entries)
+		ok = numberFixed(d, flat.View[uint32](v.Fixed), entries)
 	default:
-		ok = numberFixed(d, parquet.Cast[uint64](v.Fixed), entries)
+		ok = numberFixed(d, flat.View[uint64](v.Fixed), entries)
 	}
 	if ok && (before > 0 || d.values.Len() <= n/2) {
 		return entries, true
@@ -62,15 +62,15 @@ func (d *dictionary) number(v *parquet.Values) (entries []uint32, ok bool) {
 
 func numberFixed[E uint32 | uint64](d *dictionary, in []E, entries []uint32) bool {
 	shift := 64 - bits.Len(uint(len(d.slots)-1))
-	known := parquet.Cast[E](d.values.Fixed)
+	known := flat.View[E](d.values.Fixed)
 	for i, v := range in {
 		hash := uint64(v) * 0x9e3779b97f4a7c15
 		at := hash >> shift
 		for ; ; at = (at + 1) & uint64(len(d.slots)-1) {
 			s := d.slots[at]
 			if s.entry == 0 {
-				parquet.Extend[E](d.values, 1)[0] = v
-				known = parquet.Cast[E](d.values.Fixed)
+				flat.Extend[E](d.values, 1)[0] = v
+				known = flat.View[E](d.values.Fixed)
 				entries[i] = uint32(len(known) - 1)
 				if !d.add(at, uint32(hash>>32)) {
 					return false
@@ -88,7 +88,7 @@ func numberFixed[E uint32 | uint64](d *dictionary, in []E, entries []uint32) boo
 	return true
 }
 
-func (d *dictionary) strings(v *parquet.Values, entries []uint32) bool {
+func (d *dictionary) strings(v *flat.Values, entries []uint32) bool {
 	for i := range entries {
 		text := v.String(i)
 		hash := uint32(maphash.Bytes(d.seed, text) >> 32)

@@ -10,15 +10,18 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"fletch/format/internal/cast"
+	"fletch/format/internal/exact"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
 // encode adds the values in some rows of an array to those of a column. If rows is nil, it adds all of them.
-type encode func(dst *parquet.Values, a arrow.Array, rows []int32) error
+type encode func(dst *flat.Values, a arrow.Array, rows []int32) error
 
 // encodingOf returns how the values of a type become those of a column.
 func encodingOf(n *parquet.Node, t arrow.DataType) encode {
-	if size, ok := bytesOf(t); ok {
+	if size, ok := cast.ByteArray(t); ok {
 		return byValue(size, func(a arrow.Array) func(dst []byte, row int) {
 			data := a.(*array.FixedSizeList).ListValues().(*array.Uint8).Uint8Values()
 			first := a.Data().Offset()
@@ -63,7 +66,7 @@ func encodingOf(n *parquet.Node, t arrow.DataType) encode {
 
 // byValue encodes one value after the other. of returns the function that writes the value in a row.
 func byValue(width int, of func(a arrow.Array) func(dst []byte, row int)) encode {
-	return func(dst *parquet.Values, a arrow.Array, rows []int32) error {
+	return func(dst *flat.Values, a arrow.Array, rows []int32) error {
 		put, n := of(a), a.Len()
 		if rows != nil {
 			n = len(rows)
@@ -79,10 +82,10 @@ func byValue(width int, of func(a arrow.Array) func(dst []byte, row int)) encode
 		return nil
 	}
 }
-func encodeNumbers[S, D number](dst *parquet.Values, a arrow.Array, rows []int32) error {
-	in := parquet.Cast[S](a.Data().Buffers()[1].Bytes())[a.Data().Offset():][:a.Len()]
+func encodeNumbers[S, D exact.Number](dst *flat.Values, a arrow.Array, rows []int32) error {
+	in := flat.View[S](a.Data().Buffers()[1].Bytes())[a.Data().Offset():][:a.Len()]
 	if rows == nil {
-		out := parquet.Extend[D](dst, len(in))
+		out := flat.Extend[D](dst, len(in))
 		if same, ok := any(out).([]S); ok {
 			copy(same, in)
 			return nil
@@ -92,7 +95,7 @@ func encodeNumbers[S, D number](dst *parquet.Values, a arrow.Array, rows []int32
 		}
 		return nil
 	}
-	out := parquet.Extend[D](dst, len(rows))
+	out := flat.Extend[D](dst, len(rows))
 	for i, row := range rows {
 		out[i] = D(in[row])
 	}
@@ -101,12 +104,12 @@ func encodeNumbers[S, D number](dst *parquet.Values, a arrow.Array, rows []int32
 
 var errPageTooLarge = errors.New("the strings of one batch have more than 2 GiB")
 
-func encodeStrings(dst *parquet.Values, a arrow.Array, rows []int32) error {
+func encodeStrings(dst *flat.Values, a arrow.Array, rows []int32) error {
 	data := a.Data()
 	if data.Len() == 0 {
 		return nil
 	}
-	offsets := parquet.Cast[int32](data.Buffers()[1].Bytes())[data.Offset():][:data.Len()+1]
+	offsets := flat.View[int32](data.Buffers()[1].Bytes())[data.Offset():][:data.Len()+1]
 	var text []byte
 	if b := data.Buffers()[2]; b != nil {
 		text = b.Bytes()
@@ -131,13 +134,13 @@ func encodeStrings(dst *parquet.Values, a arrow.Array, rows []int32) error {
 // encodeTimes writes times in a unit. It does not round, because that would lose something silently.
 func encodeTimes(nanos int64) encode {
 	perSecond := int64(time.Second) / nanos
-	return func(dst *parquet.Values, a arrow.Array, rows []int32) error {
+	return func(dst *flat.Values, a arrow.Array, rows []int32) error {
 		secs, rest := a.(*array.Struct).Field(0).(*array.Timestamp).TimestampValues(), a.(*array.Struct).Field(1).(*array.Int32).Int32Values()
 		n := len(secs)
 		if rows != nil {
 			n = len(rows)
 		}
-		out := parquet.Extend[int64](dst, n)
+		out := flat.Extend[int64](dst, n)
 		for i := range out {
 			row := i
 			if rows != nil {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/names"
 	"fletch/format/internal/parquet"
@@ -51,9 +52,9 @@ type table struct {
 type leaf struct {
 	node  *parquet.Node
 	path  string
-	as    arrow.DataType // what its values become; nil if only its levels are read
-	codec conversion     // of its values
-	text  bool           // it is a field of the records themselves, and has their strings as they are
+	as    arrow.DataType  // what its values become; nil if only its levels are read
+	codec cast.Conversion // of its values
+	text  bool            // it is a field of the records themselves, and has their strings as they are
 }
 
 // match finds the columns of a schema in a file.
@@ -65,7 +66,7 @@ func match(schema *arrow.Schema, f *parquet.Footer, partial bool) (*table, error
 			return nil, err
 		}
 		if t.fields = append(t.fields, found); found.kind == ofValues && column.Type.ID() == arrow.STRING {
-			t.columns[found.of].text = t.columns[found.of].codec.convert == nil
+			t.columns[found.of].text = t.columns[found.of].codec.Convert == nil
 		}
 	}
 	if len(t.columns) == 0 && t.levelsOf(f.Root) < 0 { // the pages of a column tell how many rows there really are
@@ -178,7 +179,7 @@ func (t *table) matchType(out *field) (*field, error) {
 		if node.IsGroup() {
 			return t.listGroup(out)
 		}
-		if _, ok := bytesOf(f.Type); !ok {
+		if _, ok := cast.ByteArray(f.Type); !ok {
 			return nil, t.mismatch(out)
 		}
 	}
@@ -331,6 +332,18 @@ func (t *table) mismatch(f *field) error {
 	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s", f.path, f.node, goType(f.Field), t.advice(f.node))
 }
 
+// goType returns the type of a field as its author wrote it, or close to that.
+func goType(f arrow.Field) string {
+	if inner, ok := jsontext.Boxed(f); ok {
+		return "an Optional of " + goType(inner)
+	}
+	name := cast.GoType(f.Type)
+	if f.Nullable && !strings.HasPrefix(name, "[]") {
+		return "Optional[" + name + "]"
+	}
+	return name
+}
+
 func (t *table) advice(n *parquet.Node) string {
 	if n.Repetition == parquet.Repeated {
 		return "make the field a slice"
@@ -346,7 +359,7 @@ func (t *table) advice(n *parquet.Node) string {
 		}
 		return "make the field a struct"
 	}
-	return "make the field " + fits(n)
+	return storedType(n).Advice()
 }
 
 var errNoColumns = errors.New("the records have no fields, so there is nothing to read: give their type an exported field")

@@ -11,7 +11,9 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/plan/where"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -19,7 +21,7 @@ import (
 // so they see the values that the file has, whether or not these fit the records.
 type ordering struct {
 	kind where.Kind // of the values; Int for all numbers
-	keys conversion
+	keys cast.Conversion
 	// unit is what the key 1 stands for, in seconds if it is a time. It is nil for floats and strings.
 	unit    *big.Rat
 	decimal bool
@@ -27,46 +29,46 @@ type ordering struct {
 	single  bool // a float counts as the decimal that it is printed as with 32 bits
 	// digits is set if values may need more than 64 bits. Their keys are then the limits of an int64. It returns the number of units, with the
 	// highest byte first, and may use buf for it.
-	digits func(buf *[16]byte, stored *parquet.Values, i int) []byte
+	digits func(buf *[16]byte, stored *flat.Values, i int) []byte
 }
 
 // orderingOf returns the ordering of a column, or nil if it has none. field is the type that the records have for it, if any. A UUID that
 // has no field is compared as text, unless raw is set.
 func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
-	o := &ordering{kind: where.Int, keys: conversion{width: n.Width()}, unit: big.NewRat(1, 1)}
-	s, isNumber := sourceOf(n)
-	_, isTime := timesOf(n)
+	o := &ordering{kind: where.Int, keys: cast.Conversion{Width: n.Width()}, unit: big.NewRat(1, 1)}
+	s := storedType(n)
 	switch {
-	case n.Logical.Kind == parquet.Null:
+	case s.Kind == cast.None:
 		return nil
-	case n.Logical.Kind == parquet.Decimal && validDecimal(n):
-		if o.decimal, o.unit, o.keys = true, exact.Power(-n.Logical.Scale), decimalKeys(n); o.keys.convert != nil {
-			o.digits = func(_ *[16]byte, stored *parquet.Values, i int) []byte { return stored.At(i) }
-		}
-	case n.Type == parquet.Int96:
+	case s.Kind == cast.Decimal:
+		o.decimal, o.unit = true, exact.Power(-s.Scale)
+	case s.Kind == cast.BigEndianDecimal:
+		o.decimal, o.unit, o.keys = true, exact.Power(-s.Scale), decimalKeys(s)
+		o.digits = func(_ *[16]byte, stored *flat.Values, i int) []byte { return stored.At(i) }
+	case s.Kind == cast.Time:
 		o.kind, o.unit = where.Time, exact.Power(-9)
-		o.wide(func(stored *parquet.Values, i int) decimal128.Num {
-			t := int96(parquet.Cast[[12]byte](stored.Fixed)[i])
-			return decimal128.FromI64(t.sec).Mul(decimal128.FromI64(1e9)).Add(decimal128.FromI64(int64(t.nano)))
+		o.wide(func(stored *flat.Values, i int) decimal128.Num {
+			t := int96(flat.View[[12]byte](stored.Fixed)[i])
+			return decimal128.FromI64(t.Sec).Mul(decimal128.FromI64(1e9)).Add(decimal128.FromI64(int64(t.Nano)))
 		})
-	case isTime && n.Logical.Kind == parquet.Date:
+	case s.Kind == cast.Date:
 		o.kind, o.unit = where.Time, big.NewRat(daySeconds, 1)
-	case isTime:
-		o.kind, o.unit = where.Time, big.NewRat(n.Logical.Nanos, 1e9)
-	case s.float && field != arrow.BINARY:
-		o.float, o.single, o.unit, o.keys = true, s.bits <= 32 && field != arrow.FLOAT64, nil, floatKeys(n)
-	case isNumber && !s.signed && n.Type == parquet.Int32:
-		o.keys = each(8, func(v uint32) int64 { return int64(v) })
-	case isNumber && !s.signed:
-		o.wide(func(stored *parquet.Values, i int) decimal128.Num {
-			return decimal128.FromU64(parquet.Cast[uint64](stored.Fixed)[i])
+	case s.Kind == cast.Timestamp:
+		o.kind, o.unit = where.Time, big.NewRat(s.Nanos, 1e9)
+	case s.Kind == cast.Float && field != arrow.BINARY:
+		o.float, o.single, o.unit, o.keys = true, s.Bits <= 32 && field != arrow.FLOAT64, nil, floatKeys(s)
+	case s.Kind == cast.Uint && s.Width == 4:
+		o.keys = cast.Each(8, func(v uint32) int64 { return int64(v) })
+	case s.Kind == cast.Uint:
+		o.wide(func(stored *flat.Values, i int) decimal128.Num {
+			return decimal128.FromU64(flat.View[uint64](stored.Fixed)[i])
 		})
-	case isNumber && !s.float:
-	case n.Type == parquet.Boolean:
-		o.kind, o.keys = where.Bool, each(8, func(v uint8) int64 { return int64(v) })
+	case s.Kind == cast.Int:
+	case s.Kind == cast.Bool:
+		o.kind, o.keys = where.Bool, cast.Each(8, func(v uint8) int64 { return int64(v) })
 	default:
 		var as arrow.DataType = arrow.BinaryTypes.Binary
-		if n.Logical.Kind == parquet.UUID && (field == arrow.STRING || field != arrow.BINARY && !raw) {
+		if s.Kind == cast.UUID && (field == arrow.STRING || field != arrow.BINARY && !raw) {
 			as = arrow.BinaryTypes.String
 		}
 		keys, ok := conversionOf(n, as, false)
@@ -79,14 +81,14 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 }
 
 // wide sets the keys and digits of a column whose numbers of units have up to 128 bits.
-func (o *ordering) wide(units func(stored *parquet.Values, i int) decimal128.Num) {
-	o.keys = conversion{width: 8, convert: func(dst, src *parquet.Values, _ func(int, string)) {
-		out := parquet.Extend[int64](dst, src.Len())
+func (o *ordering) wide(units func(stored *flat.Values, i int) decimal128.Num) {
+	o.keys = cast.Conversion{Width: 8, Convert: func(dst, src *flat.Values, _ func(int, string)) {
+		out := flat.Extend[int64](dst, src.Len())
 		for i := range out {
 			out[i] = saturated(units(src, i))
 		}
 	}}
-	o.digits = func(buf *[16]byte, stored *parquet.Values, i int) []byte {
+	o.digits = func(buf *[16]byte, stored *flat.Values, i int) []byte {
 		v := units(stored, i)
 		return binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(buf[:0], uint64(v.HighBits())), v.LowBits())
 	}
@@ -100,32 +102,17 @@ func saturated(v decimal128.Num) int64 {
 	return math.MaxInt64 ^ v.HighBits()>>63
 }
 
-// decimalKeys converts decimals to their digits as an int32 or the nearest int64.
-func decimalKeys(n *parquet.Node) conversion {
-	if n.Type == parquet.Int32 || n.Type == parquet.Int64 {
-		return conversion{width: n.Width()}
-	}
-	return conversion{width: 8, convert: saturateBytes}
-}
-
-func saturateBytes(dst, src *parquet.Values, _ func(int, string)) {
-	out := parquet.Extend[int64](dst, src.Len())
-	if src.Width > 0 && src.Width <= 16 {
-		wide := borrowValues(16, len(out))
+// decimalKeys converts decimals that are stored as bytes to the int64 that is nearest to their digits.
+func decimalKeys(t cast.Type) cast.Conversion {
+	return cast.Conversion{Width: 8, Convert: func(dst, src *flat.Values, _ func(int, string)) {
+		out, wide := flat.Extend[int64](dst, src.Len()), borrowValues(16, src.Len())
 		defer recycleValues(wide)
-		widenBytes(wide, src, nil)
-		for i, v := range parquet.Cast[decimal128.Num](wide.Fixed) {
+		digits := flat.Extend[decimal128.Num](wide, len(out))
+		t.Widen(digits, src, 0)
+		for i, v := range digits {
 			out[i] = saturated(v)
 		}
-		return
-	}
-	for i := range out {
-		if sign, digits := trimmed(src.At(i)); len(digits) > 8 {
-			out[i] = math.MaxInt64 ^ int64(int8(sign))
-		} else {
-			out[i] = saturated(small(src.At(i)[max(len(src.At(i))-16, 0):]))
-		}
-	}
+	}}
 }
 
 // trimmed returns the byte that extends the sign of a number, and the number without such bytes at its beginning.
@@ -148,7 +135,7 @@ func appendOrdered(dst, number []byte) []byte {
 // asStrings returns an ordering with digits whose keys are strings, which are exact for all values.
 func (o ordering) asStrings() *ordering {
 	var buf [16]byte
-	o.keys = conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
+	o.keys = cast.Conversion{Convert: func(dst, src *flat.Values, _ func(int, string)) {
 		for i := range src.Len() {
 			dst.Bytes = appendOrdered(dst.Bytes, o.digits(&buf, src, i))
 			dst.Append(nil)
@@ -170,16 +157,16 @@ func floatOf(key int64) float64 {
 	return math.Copysign(math.Float64frombits(uint64(max(key, -key))), float64(key))
 }
 
-func floatKeys(n *parquet.Node) conversion {
-	doubles, _ := numbersOf(n, arrow.PrimitiveTypes.Float64)
-	return conversion{width: 8, convert: func(dst, src *parquet.Values, _ func(int, string)) {
-		out := parquet.Extend[int64](dst, src.Len())
-		if doubles.convert != nil {
-			wide := &parquet.Values{Width: 8, Fixed: parquet.Bytes(out)[:0]}
-			doubles.convert(wide, src, nil)
+func floatKeys(t cast.Type) cast.Conversion {
+	doubles, _ := cast.Find(t, arrow.PrimitiveTypes.Float64)
+	return cast.Conversion{Width: 8, Convert: func(dst, src *flat.Values, _ func(int, string)) {
+		out := flat.Extend[int64](dst, src.Len())
+		if doubles.Convert != nil {
+			wide := &flat.Values{Width: 8, Fixed: flat.Bytes(out)[:0]}
+			doubles.Convert(wide, src, nil)
 			src = wide
 		}
-		for i, f := range parquet.Cast[float64](src.Fixed) {
+		for i, f := range flat.View[float64](src.Fixed) {
 			out[i] = floatKey(f)
 		}
 	}}
@@ -226,7 +213,7 @@ func single(v where.Value) where.Value {
 }
 
 // keyAt returns a key that is a number.
-func keyAt(keys *parquet.Values, i int) int64 {
+func keyAt(keys *flat.Values, i int) int64 {
 	if keys.Width == 4 {
 		return int64(int32(binary.LittleEndian.Uint32(keys.Fixed[4*i:])))
 	}

@@ -7,6 +7,7 @@ import (
 	"hash/crc32"
 	"math"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 	"fletch/format/internal/parquet"
 )
@@ -75,7 +76,7 @@ func (p *pages) resume(c *leaf) error {
 	if p.def != nil {
 		at = count(p.def[:at], c.node.MaxDef)
 	}
-	used := parquet.NewValues(c.node.Width())
+	used := flat.NewValues(c.node.Width())
 	for at > 0 {
 		used.Reset()
 		n, err := p.values.Decode(used, min(at, 512), minPiece)
@@ -216,7 +217,7 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 	if err != nil || c.as == nil {
 		return err
 	}
-	stored := parquet.NewValues(c.node.Width())
+	stored := flat.NewValues(c.node.Width())
 	if size := h.Values * stored.Width; p.unpacked != nil && size > 0 && size <= len(data) && c.node.Type != parquet.Boolean && c.node.Calendar == nil {
 		stored.Fixed, p.unpacked = data[:size], nil // the page has the values as they are needed
 	} else if decoder, err := parquet.NewDecoder(c.node, parquet.PlainEncoding, data, h.Values, nil); err != nil {
@@ -224,7 +225,7 @@ func (p *pages) dictionary(c *leaf, h *parquet.PageHeader, at, skip int64) error
 	} else if n, err := decoder.Decode(stored, h.Values, math.MaxInt32); err != nil || n < h.Values {
 		return cmp.Or(err, errCut)
 	}
-	if size := h.Values * c.codec.width; c.codec.convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
+	if size := h.Values * c.codec.Width; c.codec.Convert != nil && p.chunk.Values > 2*int64(h.Values) { // see fieldsOf
 		if err := p.stream.file.memory.take(size, "to read a page"); err != nil {
 			return err
 		}
@@ -287,7 +288,7 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 	if c.as == nil {
 		return nil
 	}
-	var dict *parquet.Values
+	var dict *flat.Values
 	if p.dict != nil {
 		dict = p.dict.stored
 	}

@@ -6,8 +6,8 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
-	"fletch/format/internal/parquet"
 )
 
 // pools has the buffers that readers are done with, by size. Reusing them saves page faults and runs of the garbage collector, which also
@@ -44,23 +44,23 @@ func recycle(b []byte) {
 }
 
 // borrowValues returns no values, with room for n unless that is very much.
-func borrowValues(width, n int) *parquet.Values {
+func borrowValues(width, n int) *flat.Values {
 	if width == 0 {
-		return &parquet.Values{Offsets: append(parquet.Cast[int32](borrow(4 * (n + 1)))[:0], 0)}
+		return &flat.Values{Offsets: append(flat.View[int32](borrow(4 * (n + 1)))[:0], 0)}
 	}
-	return &parquet.Values{Width: width, Fixed: borrow(min(n*width, maxPooled))[:0]}
+	return &flat.Values{Width: width, Fixed: borrow(min(n*width, maxPooled))[:0]}
 }
 
 // recycleValues is recycle for values that no batch has.
-func recycleValues(v *parquet.Values) {
+func recycleValues(v *flat.Values) {
 	recycle(v.Fixed)
-	recycle(parquet.Bytes(v.Offsets))
+	recycle(flat.Bytes(v.Offsets))
 }
 
 // borrowRows returns room for n numbers of rows or values.
-func borrowRows(n int) []uint32 { return parquet.Cast[uint32](borrow(4 * n)) }
+func borrowRows(n int) []uint32 { return flat.View[uint32](borrow(4 * n)) }
 
-func recycleRows(rows []uint32) { recycle(parquet.Bytes(rows)) }
+func recycleRows(rows []uint32) { recycle(flat.Bytes(rows)) }
 
 // recycler is an Arrow allocator that recycles the buffers of released batches. Only Free is called.
 type recycler struct{ memory.Allocator }

@@ -5,10 +5,9 @@ import (
 	"math/bits"
 	"slices"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"fletch/engine"
 	"fletch/engine/plan"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/parquet"
 	"fletch/internal/probe"
 )
@@ -105,33 +104,28 @@ func (d *describer) noNulls(n *parquet.Node) bool {
 
 // naturalType returns the type that holds all values of a column.
 func naturalType(n *parquet.Node) probe.Type {
-	kind := n.Logical.Kind
-	fits := func(field arrow.DataType) bool { // an annotation may be on a type that can't have it
-		_, ok := conversionOf(n, field, false)
-		return ok
-	}
-	number, isNumber := sourceOf(n)
-	switch {
-	case kind == parquet.Null:
-		return probe.Null
-	case kind == parquet.Timestamp && fits(timeType), n.Type == parquet.Int96:
-		return probe.Time
-	case kind == parquet.Date && fits(arrow.FixedWidthTypes.Date32):
-		return probe.Date
-	case kind == parquet.Time && fits(arrow.FixedWidthTypes.Duration_ns):
-		return probe.Duration
-	case (kind == parquet.String || kind == parquet.Enum || kind == parquet.JSON || kind == parquet.UUID) && fits(arrow.BinaryTypes.String):
-		return probe.String
-	case n.Type == parquet.Boolean:
+	switch t := storedType(n); t.Kind {
+	case cast.Bool:
 		return probe.Bool
-	case number.float:
-		return probe.Type(fmt.Sprint("float", max(number.bits, 32)))
-	case isNumber && number.signed:
-		return probe.Type(fmt.Sprint("int", 1<<bits.Len(uint(number.bits-1))))
-	case isNumber:
-		return probe.Type(fmt.Sprint("uint", 1<<bits.Len(uint(number.bits-1))))
-	case n.Type == parquet.ByteArray || n.Type == parquet.FixedLenByteArray:
+	case cast.Int:
+		return probe.Type(fmt.Sprint("int", 1<<bits.Len(uint(t.Bits-1))))
+	case cast.Uint:
+		return probe.Type(fmt.Sprint("uint", 1<<bits.Len(uint(t.Bits-1))))
+	case cast.Float:
+		return probe.Type(fmt.Sprint("float", max(t.Bits, 32)))
+	case cast.Text, cast.UUID:
+		return probe.String
+	case cast.Binary, cast.Opaque:
 		return probe.Bytes
+	case cast.Date:
+		return probe.Date
+	case cast.Timestamp, cast.Time:
+		return probe.Time
+	case cast.Duration:
+		return probe.Duration
+	}
+	if n.Logical.Kind == parquet.Null {
+		return probe.Null
 	}
 	return ""
 }

@@ -5,6 +5,7 @@ import (
 	"math"
 	"slices"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/parquet"
 )
 
@@ -58,8 +59,8 @@ func (m *member) overlap(e extent) (some, all bool) {
 
 // wanted returns the values that match, as the column stores them. It returns nil unless they are single ones, each with only one form.
 func (m *member) wanted() (stored [][]byte) {
-	s, isNumber := sourceOf(m.node)
-	if m.nulls || m.texts.first || m.numbers.first || m.keys.width == 0 && m.keys.convert != nil || m.keys.width > 0 && (!isNumber || s.float) {
+	kind := storedType(m.node).Kind
+	if m.nulls || m.texts.first || m.numbers.first || m.keys.Width == 0 && m.keys.Convert != nil || m.keys.Width > 0 && kind != cast.Int && kind != cast.Uint {
 		return nil
 	}
 	for edges := m.texts.edges; len(edges) > 0; edges = edges[2:] {

@@ -6,6 +6,7 @@ import (
 
 	"github.com/apache/arrow/go/v15/arrow"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
 	"fletch/format/internal/writecheck"
@@ -40,7 +41,7 @@ func (s *schemaWriter) add(group *parquet.Node, f arrow.Field) {
 		n.Repetition = parquet.Optional
 		n.MaxDef++
 	}
-	if _, ok := bytesOf(f.Type); ok {
+	if _, ok := cast.ByteArray(f.Type); ok {
 		s.column(n, f.Type)
 		return
 	}
@@ -92,7 +93,7 @@ func (s *schemaWriter) list(n *parquet.Node, t arrow.DataType) {
 func (s *schemaWriter) column(n *parquet.Node, t arrow.DataType) {
 	n.Column = s.columns
 	s.columns++
-	if size, ok := bytesOf(t); ok {
+	if size, ok := cast.ByteArray(t); ok {
 		n.Type, n.Length = parquet.FixedLenByteArray, int32(size)
 		return
 	}

@@ -1,8 +1,9 @@
 package parquetio
 
 import (
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
-	"fletch/format/internal/parquet"
 )
 
 // The methods in this file take a selection: ascending numbers of rows, counted from the beginning of the reader's batch.
@@ -95,25 +96,25 @@ func (p *columnBatch) only(rows []uint32) (out *columnBatch, at []uint32) {
 }
 
 // converted returns the values with the given numbers, or all if at is nil, after a conversion. They are borrowed, unless they are those of p.
-func (p *columnBatch) converted(at []uint32, c conversion, bad func(i int, why string)) *parquet.Values {
+func (p *columnBatch) converted(at []uint32, c cast.Conversion, bad func(i int, why string)) *flat.Values {
 	v := p.pick(at)
 	if p.dict != nil {
 		defer p.recycle(v)
-		if bad != nil && c.convert != nil { // for the records, which always have the same conversion
+		if bad != nil && c.Convert != nil { // for the records, which always have the same conversion
 			if fields := p.dict.fieldsOf(c, v.Len()); fields != nil {
-				return picked(fields, parquet.Cast[uint32](v.Fixed))
+				return picked(fields, flat.View[uint32](v.Fixed))
 			}
 		}
-		v = picked(p.dict.stored, parquet.Cast[uint32](v.Fixed))
+		v = picked(p.dict.stored, flat.View[uint32](v.Fixed))
 	}
-	if c.convert != nil {
+	if c.Convert != nil {
 		defer p.recycle(v)
 	}
-	return c.apply(v, bad)
+	return convertValues(c, v, bad)
 }
 
 // pick is converted without a conversion, and leaves indices as they are.
-func (p *columnBatch) pick(at []uint32) *parquet.Values {
+func (p *columnBatch) pick(at []uint32) *flat.Values {
 	if at == nil || len(at) == p.Len() {
 		return p.Values
 	}
@@ -121,7 +122,7 @@ func (p *columnBatch) pick(at []uint32) *parquet.Values {
 }
 
 // recycle takes back what converted has returned.
-func (p *columnBatch) recycle(v *parquet.Values) {
+func (p *columnBatch) recycle(v *flat.Values) {
 	if v != p.Values {
 		recycleValues(v)
 	}
@@ -132,7 +133,7 @@ func (p *columnBatch) finish(rows []uint32, c *leaf, coded bool) *columnBatch {
 	out, at := p.only(rows)
 	switch {
 	case c.as == nil:
-		out.Values = parquet.NewValues(0)
+		out.Values = flat.NewValues(0)
 	case coded && p.dict != nil && p.dict.shares(len(rows)):
 		out.Values, out.dict = p.pick(at), p.dict
 	default:

@@ -23,7 +23,9 @@ import (
 	"fletch/engine"
 	"fletch/engine/batch"
 	"fletch/engine/plan"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input/inputtest"
 	"fletch/format/internal/parquet"
 	"fletch/internal/keyset"
@@ -297,7 +299,7 @@ func TestSelection(t *testing.T) {
 			}
 			err = errors.Join(err, b.Append(all[before:]), w.Write(b.Record()))
 			for _, c := range w.shred.columns {
-				if zeros := parquet.NewValues(c.values.Width); c.dict != nil && !c.closed && c.dict.values.Len() == 0 { // or a small page would not use it
+				if zeros := flat.NewValues(c.values.Width); c.dict != nil && !c.closed && c.dict.values.Len() == 0 { // or a small page would not use it
 					zeros.Zeros(2)
 					c.dict.number(zeros)
 				}
@@ -441,7 +443,7 @@ func TestStoredDecimals(t *testing.T) {
 		if length == 0 {
 			n.Type = parquet.ByteArray
 		}
-		stored := parquet.NewValues(n.Width())
+		stored := flat.NewValues(n.Width())
 		for range 200 {
 			number := slices.Repeat([]byte{oneOf[byte](random, 0, 0xff)}, cmp.Or(int(length), random.IntN(20)))
 			for i := range min(random.IntN(len(number)+1), 15) {
@@ -451,24 +453,24 @@ func TestStoredDecimals(t *testing.T) {
 				stored.Append(number)
 			}
 		}
-		convert := func(as arrow.DataType) (*parquet.Values, map[int]bool) {
-			c, _ := decimalsOf(n, as)
+		convert := func(as arrow.DataType) (*flat.Values, map[int]bool) {
+			c, _ := conversionOf(n, as, false)
 			bad := map[int]bool{}
-			return c.apply(stored, func(i int, _ string) { bad[i] = true }), bad
+			return convertValues(c, stored, func(i int, _ string) { bad[i] = true }), bad
 		}
 		o := orderingOf(n, arrow.NULL, false)
-		keys, texts := o.keys.apply(stored, nil), o.asStrings().keys.apply(stored, nil)
+		keys, texts := convertValues(o.keys, stored, nil), convertValues(o.asStrings().keys, stored, nil)
 		decimals, noDecimal := convert(&arrow.Decimal128Type{Precision: 38, Scale: 2})
 		floats, noFloat := convert(arrow.PrimitiveTypes.Float64)
 		for i := range stored.Len() {
-			v, other := signed(stored.At(i)), random.IntN(stored.Len())
+			v, other := cast.BigInt(stored.At(i)), random.IntN(stored.Len())
 			decimal, isDecimal := exact.Rescale(v, n.Logical.Scale, 2)
 			float, isFloat := exact.FromDecimal[float64](v, n.Logical.Scale)
 			switch key := keyAt(keys, i); {
 			case v.IsInt64() && key != v.Int64(), !v.IsInt64() && key != map[int]int64{-1: math.MinInt64, 1: math.MaxInt64}[v.Sign()],
-				textAt(texts, i) != orderedText(v), strings.Compare(textAt(texts, i), textAt(texts, other)) != v.Cmp(signed(stored.At(other))),
-				noDecimal[i] == isDecimal, isDecimal && parquet.Cast[decimal128.Num](decimals.Fixed)[i] != decimal,
-				noFloat[i] == isFloat, isFloat && parquet.Cast[float64](floats.Fixed)[i] != float:
+				textAt(texts, i) != orderedText(v), strings.Compare(textAt(texts, i), textAt(texts, other)) != v.Cmp(cast.BigInt(stored.At(other))),
+				noDecimal[i] == isDecimal, isDecimal && flat.View[decimal128.Num](decimals.Fixed)[i] != decimal,
+				noFloat[i] == isFloat, isFloat && flat.View[float64](floats.Fixed)[i] != float:
 				t.Fatalf("%x of %v", stored.At(i), n)
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
 
+	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
 )
 
@@ -48,7 +49,7 @@ func (s *shredder) field(f arrow.Field, a arrow.Array, e entries) error {
 	if f.Nullable {
 		e = present(a, e)
 	}
-	if _, ok := bytesOf(f.Type); !ok {
+	if _, ok := cast.ByteArray(f.Type); !ok {
 		switch a := a.(type) {
 		case *array.List:
 			return s.list(f, a.ListValues(), a.ValueOffsets, e)

@@ -1,6 +1,7 @@
 package parquetio
 
 import (
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -15,9 +16,9 @@ type statistics struct {
 
 // extent is what is known of the values in some rows.
 type extent struct {
-	stored, keys *parquet.Values // the least and the greatest value, apart from NaN; nil: unknown
-	nulls        bool            // there may be rows without a value
-	allNull      bool            // there are no other rows
+	stored, keys *flat.Values // the least and the greatest value, apart from NaN; nil: unknown
+	nulls        bool         // there may be rows without a value
+	allNull      bool         // there are no other rows
 }
 
 // extentOf returns the extent of a row group.
@@ -59,14 +60,14 @@ func (s *statistics) extent(stats parquet.Statistics, rows int64) (e extent, ok 
 	if !bounded || !s.trust.Bounds || stats.Old && !s.trust.OldBounds {
 		return e, true
 	}
-	stored := parquet.NewValues(s.node.Width())
+	stored := flat.NewValues(s.node.Width())
 	if stored.Width == 0 {
 		stored.Append(stats.Min)
 		stored.Append(stats.Max)
 	} else if stored.Fixed = append(append(stored.Fixed, stats.Min...), stats.Max...); len(stats.Min) != stored.Width || len(stats.Max) != stored.Width {
 		return unknown, false
 	}
-	keys := s.keys.apply(stored, nil)
+	keys := convertValues(s.keys, stored, nil)
 	switch {
 	case s.float && (s.isNaN(keyAt(keys, 0)) || s.isNaN(keyAt(keys, 1))): // NaN may have displaced the other bound, too
 		return e, true

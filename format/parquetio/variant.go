@@ -9,6 +9,8 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -51,9 +53,9 @@ func storedField(n *parquet.Node) arrow.Field {
 }
 
 // variantsOf converts the values of a typed_value column to the binary encoding.
-func variantsOf(n *parquet.Node) (conversion, bool) {
+func variantsOf(n *parquet.Node) (cast.Conversion, bool) {
 	kind, ok := primitiveOf(n)
-	return conversion{convert: func(dst, src *parquet.Values, _ func(int, string)) {
+	return cast.Conversion{Convert: func(dst, src *flat.Values, _ func(int, string)) {
 		for i := range src.Len() {
 			dst.Bytes = appendPrimitive(dst.Bytes, kind, n.Logical.Scale, src.At(i))
 			dst.Append(nil)
@@ -80,7 +82,9 @@ func primitiveOf(n *parquet.Node) (kind primitive, ok bool) {
 		if kind, ok = map[parquet.Type]primitive{parquet.Int32: variantDecimal4, parquet.Int64: variantDecimal8}[n.Type]; !ok {
 			kind = variantDecimal16
 		}
-		return kind, validDecimal(n) && l.Precision <= maxVariantDigits && 0 <= l.Scale && l.Scale <= maxVariantDigits
+		stored := storedType(n).Kind
+		isDecimal := stored == cast.Decimal || stored == cast.BigEndianDecimal
+		return kind, isDecimal && l.Precision <= maxVariantDigits && 0 <= l.Scale && l.Scale <= maxVariantDigits
 	}
 	kind, ok = map[parquet.Type]primitive{
 		parquet.Boolean: variantTrue, parquet.Int32: variantInt32, parquet.Int64: variantInt64,
@@ -103,7 +107,7 @@ func appendPrimitive(dst []byte, kind primitive, scale int32, stored []byte) []b
 		if _, digits := trimmed(stored); len(digits) > 16 {
 			return dst // an incomplete value makes its row bad
 		}
-		v := small(stored[max(len(stored)-16, 0):])
+		v := cast.Saturated(stored[max(len(stored)-16, 0):])
 		return binary.LittleEndian.AppendUint64(binary.LittleEndian.AppendUint64(append(dst, byte(scale)), v.LowBits()), uint64(v.HighBits()))
 	}
 	return append(dst, stored...)
@@ -134,7 +138,7 @@ func (a *assembler) variant(f *field, s slots) arrow.ArrayData {
 	if a.err != nil {
 		return noneOf(f.Type, stored.Len()).Data()
 	}
-	buffers := []*memory.Buffer{stored.Data().Buffers()[0], memory.NewBufferBytes(parquet.Bytes(offsets)), memory.NewBufferBytes(w.text)}
+	buffers := []*memory.Buffer{stored.Data().Buffers()[0], memory.NewBufferBytes(flat.Bytes(offsets)), memory.NewBufferBytes(w.text)}
 	return array.NewData(f.Type, stored.Len(), buffers, nil, stored.NullN(), 0)
 }
 

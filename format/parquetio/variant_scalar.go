@@ -10,6 +10,7 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/decimal128"
 
 	"fletch/engine/batch/decimal"
+	"fletch/format/internal/cast"
 	"fletch/format/internal/jsontext"
 )
 
@@ -95,7 +96,7 @@ func appendScalarJSON(dst, data []byte) (_ []byte, ok bool) {
 	case variantBinary:
 		dst = base64.StdEncoding.AppendEncode(append(dst, '"'), v)
 	case variantUUID:
-		dst = append(append(dst, '"'), uuidText(v)...)
+		dst = cast.AppendUUID(append(dst, '"'), v)
 	default:
 		dst = appendVariantTime(append(dst, '"'), kind, signExtended(v))
 	}

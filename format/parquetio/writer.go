@@ -9,6 +9,8 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"fletch/fault"
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
 
@@ -77,7 +79,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder
 
 func (w *writer) addColumns(n *parquet.Node) {
 	if !n.IsGroup() {
-		c := &chunkWriter{node: n, zstd: w.zstd, buffer: &w.buffer, values: parquet.NewValues(n.Width())}
+		c := &chunkWriter{node: n, zstd: w.zstd, buffer: &w.buffer, values: flat.NewValues(n.Width())}
 		c.reset()
 		w.shred.columns = append(w.shred.columns, c)
 	}
@@ -90,7 +92,7 @@ func (w *writer) addColumns(n *parquet.Node) {
 func leafTypes(types []arrow.DataType, fields []arrow.Field) []arrow.DataType {
 	for _, f := range fields {
 		element, isList := elementOf(f.Type)
-		_, isBytes := bytesOf(f.Type)
+		_, isBytes := cast.ByteArray(f.Type)
 		group, isStruct := f.Type.(*arrow.StructType)
 		switch {
 		case isList && !isBytes:
@@ -143,7 +145,7 @@ func (w *writer) shrinkPages() {
 	}
 	w.pageBytes = small
 	for _, c := range w.shred.columns {
-		c.values = parquet.NewValues(c.node.Width())
+		c.values = flat.NewValues(c.node.Width())
 	}
 }
 

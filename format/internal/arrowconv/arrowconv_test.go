@@ -60,10 +60,10 @@ func TestRecord(t *testing.T) {
 	}{
 		{arrow.PrimitiveTypes.Uint32, `[1,null,4294967295]`, arrow.PrimitiveTypes.Int64, true, `[1,null,4294967295]`},
 		{arrow.PrimitiveTypes.Uint32, `[1,null,2,null]`, arrow.PrimitiveTypes.Int64, false, `1 column v: it has no value: make its field an Optional; 3 column v: it has no value: make its field an Optional; `},
-		{arrow.PrimitiveTypes.Int64, `[1,2147483648]`, arrow.PrimitiveTypes.Int32, false, "1 column v: it has the value 2147483648, which can't be read as int32 without loss: make its field an int64; "},
+		{arrow.PrimitiveTypes.Int64, `[1,2147483648]`, arrow.PrimitiveTypes.Int32, false, "1 column v: it has the value 2147483648, which does not fit into int32 without loss: make the field an int64; "},
 		{arrow.PrimitiveTypes.Int64, `[1]`, arrow.PrimitiveTypes.Uint64, false, "[1]"},
 		{tenths, `["1.5",null]`, cents, true, `["1.5",null]`},
-		{cents, `["1.50","1.25"]`, tenths, false, "1 column v: it has the value 1.25, which can't be read as decimal(38, 1) without loss: make its field an engine.Decimal with 2 places or more, or a string; "},
+		{cents, `["1.50","1.25"]`, tenths, false, "1 column v: it has the value 1.25, which does not fit into a decimal with 38 digits, 1 of them after the point, without loss: make the field an engine.Decimal with 2 places or more, or a string; "},
 		{arrow.FixedWidthTypes.Duration_s, `["1s"]`, arrow.FixedWidthTypes.Duration_ns, false, `["1000000000ns"]`},
 		// In a list, the row of the record counts. Only its first error is reported.
 		{arrow.ListOf(pairs), `[[],[{"a":1}],[{"a":2},{"a":null},{"a":null}],null]`, arrow.ListOf(wanted), true, `2 column v[].A: it has no value: make its field an Optional; `},
@@ -103,7 +103,7 @@ func TestFits(t *testing.T) {
 		if got := converted(t, array.MakeArrayOfNull(memory.DefaultAllocator, typ, 1), cents, true); got != "[null]" {
 			t.Errorf("a null of the type %s is %s", typ, got)
 		}
-		if got := typeHint(typ); got != "make its field "+want {
+		if got := typeHint(typ); got != "make the field "+want {
 			t.Errorf("%s: %s", typ, got)
 		}
 	}

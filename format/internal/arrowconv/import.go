@@ -2,17 +2,8 @@
 // engine/batch defines. Conversions are lossless: a row with a value that does not fit is reported as bad. A damaged column
 // causes a panic, never an invalid result.
 //
-//	record            also read from
-//	numbers           integers, floats and decimals of any type
-//	string            large and dictionary-encoded strings, binary; decimals, as their digits
-//	[]byte            binary columns of any form, strings
-//	time.Time         timestamps of every unit, dates; written as timestamps in nanoseconds UTC
-//	Date              dates, timestamps at midnight, strings
-//	time.Duration     durations of every unit, times of day
-//	slices            lists, large lists, and maps as slices of KV
-//	maps              maps, lists of structs with a key and a value
-//	structs, arrays   structs; lists of the same fixed size
-//	Optional          any of the above, and the nulls of a column of any type
+// Package cast converts the values. This package handles Arrow's layouts: nulls, dictionaries, the forms of strings, lists, maps and structs.
+// docs/guide/types.md says what each field is read from.
 package arrowconv
 
 import (

@@ -2,6 +2,7 @@ package arrowconv
 
 import (
 	"fmt"
+	"iter"
 	"math"
 	"unsafe"
 
@@ -10,82 +11,58 @@ import (
 	"github.com/apache/arrow/go/v15/arrow/bitutil"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
 	"fletch/format/internal/jsontext"
 )
 
 // values converts what a column holds to a type. It returns the buffers after the bitmap, and the children. Where a value is
 // absent, any will do. It reads with Arrow's checked accessors, so a column that does not hold what it says makes it panic.
 func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent func(int) bool) ([]*memory.Buffer, []arrow.ArrayData, *Error) {
-	if _, ok := a.DataType().(*Unsupported); ok {
-		return nil, nil, typeError(a, t, name)
-	}
-	var buffers []*memory.Buffer
 	switch t := t.(type) {
-	case *arrow.BooleanType:
-		if get := booleans(a); get != nil {
-			bits := c.mem.Allocate(int(bitutil.BytesForBits(int64(a.Len()))))
-			clear(bits)
-			for i := range a.Len() {
-				if !absent(i) && get(i) {
-					bitutil.SetBit(bits, i)
-				}
-			}
-			buffers = []*memory.Buffer{memory.NewBufferBytes(bits)}
-		}
-	case *arrow.Int8Type:
-		buffers = numbers[int8](c, a, t, name, absent)
-	case *arrow.Int16Type:
-		buffers = numbers[int16](c, a, t, name, absent)
-	case *arrow.Int32Type:
-		buffers = numbers[int32](c, a, t, name, absent)
-	case *arrow.Int64Type:
-		buffers = numbers[int64](c, a, t, name, absent)
-	case *arrow.Uint8Type:
-		buffers = numbers[uint8](c, a, t, name, absent)
-	case *arrow.Uint16Type:
-		buffers = numbers[uint16](c, a, t, name, absent)
-	case *arrow.Uint32Type:
-		buffers = numbers[uint32](c, a, t, name, absent)
-	case *arrow.Uint64Type:
-		buffers = numbers[uint64](c, a, t, name, absent)
-	case *arrow.Float32Type:
-		buffers = numbers[float32](c, a, t, name, absent)
-	case *arrow.Float64Type:
-		buffers = numbers[float64](c, a, t, name, absent)
-	case *arrow.Decimal128Type:
-		buffers = c.decimals(a, t, name, absent)
-	case *arrow.Date32Type:
-		buffers = c.dates(a, name, absent)
-	case *arrow.DurationType:
-		return c.durations(a, name, absent)
-	case *arrow.StringType:
-		buffers = c.texts(a, false, absent)
-	case *arrow.BinaryType:
-		buffers = c.texts(a, true, absent)
 	case arrow.ListLikeType:
 		return c.lists(a, t, name, absent)
 	case *arrow.StructType:
-		if jsontext.IsTime(t) {
-			return c.times(a, t, name, absent)
-		}
-		if s, ok := a.(*array.Struct); ok {
+		if s, ok := a.(*array.Struct); ok && !jsontext.IsTime(t) && !isUnsupported(a) {
 			children, err := c.members(s, t.Fields(), name+".", absent)
 			return nil, children, err
 		}
 	}
-	if buffers == nil {
+	from := storedType(a.DataType())
+	conversion, ok := cast.Find(from, t)
+	switch _, coded := a.(*array.Dictionary); {
+	case !ok:
 		return nil, nil, typeError(a, t, name)
+	case t.ID() == arrow.BOOL:
+		return c.booleans(a, absent), nil, nil
+	case t.ID() == arrow.STRUCT:
+		return nil, c.times(a.Len(), c.blocks(a, conversion, name, absent), t.(*arrow.StructType)), nil
+	case from.Kind == cast.Decimal && conversion.Width == 0:
+		return c.convertedTexts(a.Len(), c.blocks(a, conversion, name, absent)), nil, nil
+	case conversion.Width == 0:
+		return c.texts(a, absent), nil, nil
+	case conversion.Convert == nil && !coded && a.Len() > 0:
+		return shared(a, conversion.Width), nil, nil
 	}
-	return buffers, nil, nil
+	values, buffer := makeBuffer[byte](c, a.Len()*conversion.Width)
+	for rows, block := range c.blocks(a, conversion, name, absent) {
+		if consecutive(rows) {
+			copy(values[rows[0]*block.Width:], block.Fixed)
+		} else {
+			move(values, rows, block.Fixed, ascending[:len(rows)], block.Width)
+		}
+	}
+	return []*memory.Buffer{buffer}, nil, nil
+}
+
+func isUnsupported(a arrow.Array) bool {
+	_, ok := a.DataType().(*Unsupported)
+	return ok
 }
 
 // typeError returns the error for a column of which no value fits a type.
 func typeError(a arrow.Array, t arrow.DataType, name string) *Error {
-	to := t.String()
-	if s, ok := t.(*arrow.StructType); ok && jsontext.IsTime(s) {
-		to = "time"
-	}
-	return &Error{name, fmt.Sprintf("it has the type %s, which can't be read as %s without loss: %s", a.DataType(), to, typeHint(a.DataType()))}
+	return &Error{name, fmt.Sprintf("it has the type %s, which does not fit into %s without loss: %s", a.DataType(), cast.GoType(t), typeHint(a.DataType()))}
 }
 
 // makeBuffer returns a buffer of n values, and the values to fill.
@@ -113,75 +90,55 @@ func decoded[V any](a arrow.Array, get func(arrow.Array) func(int) V) func(int) 
 		return get(a)
 	}
 	value := get(d.Dictionary())
-	if value == nil {
-		return nil
-	}
 	return func(i int) V { return value(d.GetValueIndex(i)) }
 }
 
-func booleans(a arrow.Array) func(int) bool {
-	return decoded(a, func(a arrow.Array) func(int) bool {
-		if a, ok := a.(*array.Boolean); ok {
-			return a.Value
+func (c *converter) booleans(a arrow.Array, absent func(int) bool) []*memory.Buffer {
+	get := decoded(a, func(a arrow.Array) func(int) bool { return a.(*array.Boolean).Value })
+	bits, buffer := makeBuffer[byte](c, int(bitutil.BytesForBits(int64(a.Len()))))
+	for i := range a.Len() {
+		if !absent(i) && get(i) {
+			bitutil.SetBit(bits, i)
 		}
-		return nil
-	})
-}
-
-// valueType returns the type of a column's values.
-func valueType(a arrow.Array) arrow.DataType {
-	if d, ok := a.DataType().(*arrow.DictionaryType); ok {
-		return d.ValueType
 	}
-	return a.DataType()
+	return []*memory.Buffer{buffer}
 }
 
-// stringsOf returns the function that reads a column of strings, or nil if it has another type.
-func stringsOf(a arrow.Array) func(int) string {
-	if a, ok := a.(interface{ Value(i int) string }); ok {
-		return a.Value
-	}
-	return nil
-}
-
-// texts converts to strings, or to bytes if asBytes is set.
-func (c *converter) texts(a arrow.Array, asBytes bool, absent func(int) bool) []*memory.Buffer {
-	get := decoded(a, func(a arrow.Array) func(int) string {
-		switch a := a.(type) {
-		case *array.Decimal128:
-			if !asBytes {
-				scale := a.DataType().(*arrow.Decimal128Type).Scale
-				return func(i int) string { return a.Value(i).ToString(scale) }
-			}
-		case *array.Decimal256:
-			if !asBytes {
-				scale := a.DataType().(*arrow.Decimal256Type).Scale
-				return func(i int) string { return a.Value(i).ToString(scale) }
-			}
-		case interface{ Value(i int) []byte }:
-			if _, isFixed := a.(*array.FixedSizeBinary); asBytes || !isFixed {
-				return func(i int) string {
-					v := a.Value(i)
-					return unsafe.String(unsafe.SliceData(v), len(v))
-				}
-			}
+// times splits the instants of n rows into seconds and nanoseconds.
+func (c *converter) times(n int, blocks iter.Seq2[[]int, *flat.Values], t *arrow.StructType) []arrow.ArrayData {
+	seconds, first := makeBuffer[int64](c, n)
+	nanos, second := makeBuffer[int32](c, n)
+	for rows, block := range blocks {
+		for i, v := range flat.View[cast.Instant](block.Fixed) {
+			seconds[rows[i]], nanos[rows[i]] = v.Sec, v.Nano
 		}
-		return stringsOf(a)
-	})
-	if get == nil {
-		return nil
 	}
-	size := 0
+	return []arrow.ArrayData{
+		array.NewData(t.Field(0).Type, n, []*memory.Buffer{nil, first}, nil, 0, 0),
+		array.NewData(t.Field(1).Type, n, []*memory.Buffer{nil, second}, nil, 0, 0),
+	}
+}
+
+// bytesOf returns the function that reads a column of strings or of bytes.
+func bytesOf(a arrow.Array) func(int) string {
+	if a, ok := a.(interface{ Value(i int) []byte }); ok {
+		return func(i int) string {
+			v := a.Value(i)
+			return unsafe.String(unsafe.SliceData(v), len(v))
+		}
+	}
+	return a.(interface{ Value(i int) string }).Value
+}
+
+// texts copies strings or bytes of any layout to one with offsets of 32 bits.
+func (c *converter) texts(a arrow.Array, absent func(int) bool) []*memory.Buffer {
+	get, size := decoded(a, bytesOf), 0
 	for i := range a.Len() {
 		if !absent(i) {
 			size += len(get(i))
 		}
 	}
-	if size > math.MaxInt32 {
-		panic("the strings of a batch have more than 2 GiB")
-	}
-	offsets, ends := makeBuffer[int32](c, a.Len()+1)
-	data, bytes := makeBuffer[byte](c, size)
+	offsets, data, buffers := c.makeTexts(a.Len(), size)
 	at := 0
 	for i := range a.Len() {
 		if !absent(i) {
@@ -189,5 +146,36 @@ func (c *converter) texts(a arrow.Array, asBytes bool, absent func(int) bool) []
 		}
 		offsets[i+1] = int32(at)
 	}
-	return []*memory.Buffer{ends, bytes}
+	return buffers
+}
+
+// convertedTexts is texts for the strings that a conversion makes of n rows. It converts them twice, so that their memory is counted first.
+func (c *converter) convertedTexts(n int, blocks iter.Seq2[[]int, *flat.Values]) []*memory.Buffer {
+	size := 0
+	for _, block := range blocks {
+		size += len(block.Bytes)
+	}
+	offsets, data, buffers := c.makeTexts(n, size)
+	at := 0
+	for rows, block := range blocks {
+		for i, row := range rows {
+			at += copy(data[at:], block.String(i))
+			offsets[row+1] = int32(at)
+		}
+	}
+	for i := range n { // absent values are empty
+		offsets[i+1] = max(offsets[i+1], offsets[i])
+	}
+	return buffers
+}
+
+// makeTexts returns the buffers of n strings with a total size, and their contents to fill.
+func (c *converter) makeTexts(n, size int) (offsets []int32, data []byte, buffers []*memory.Buffer) {
+	if size > math.MaxInt32 {
+		panic("the strings of a batch have more than 2 GiB")
+	}
+	buffers = make([]*memory.Buffer, 2)
+	offsets, buffers[0] = makeBuffer[int32](c, n+1)
+	data, buffers[1] = makeBuffer[byte](c, size)
+	return offsets, data, buffers
 }

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"regexp"
 	"time"
+
+	"fletch/format/internal/flat"
 )
 
 // HybridCalendar is the calendar of java.util, which is Julian before 15 October 1582. Spark calls it legacy. Parquet and Go are
@@ -48,7 +50,7 @@ type rebased struct {
 	column *Node
 }
 
-func (d *rebased) Decode(dst *Values, n, most int) (int, error) {
+func (d *rebased) Decode(dst *flat.Values, n, most int) (int, error) {
 	before := len(dst.Fixed)
 	n, err := d.stored.Decode(dst, n, most)
 	if err != nil {
@@ -56,14 +58,14 @@ func (d *rebased) Decode(dst *Values, n, most int) (int, error) {
 	}
 	switch added := dst.Fixed[before:]; d.column.Type {
 	case Int32:
-		days := Cast[int32](added)
+		days := flat.View[int32](added)
 		for i, day := range days {
 			days[i] += int32(julianShift(int64(day)))
 		}
 	case Int64:
-		err = d.timestamps(Cast[int64](added))
+		err = d.timestamps(flat.View[int64](added))
 	default:
-		err = d.int96s(Cast[[12]byte](added))
+		err = d.int96s(flat.View[[12]byte](added))
 	}
 	return n, err
 }

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"fletch/format/internal/flat"
 )
 
 // TestJulianShift counts the days of the Julian calendar backwards from its last one.
@@ -71,14 +73,14 @@ func TestCalendarInFooter(t *testing.T) {
 // An unknown zone matters only for the timestamps that need it.
 func TestUnknownZone(t *testing.T) {
 	n := &Node{Type: Int64, Logical: Logical{Kind: Timestamp, Nanos: 1e6}, Calendar: &HybridCalendar{zoneName: "Mars/Olympus"}}
-	d, err := NewDecoder(n, PlainEncoding, Bytes([]int64{year1900 * 1000, year1900*1000 - 1}), 2, nil)
+	d, err := NewDecoder(n, PlainEncoding, flat.Bytes([]int64{year1900 * 1000, year1900*1000 - 1}), 2, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := d.Decode(NewValues(8), 1, 0); err != nil {
+	if _, err := d.Decode(flat.NewValues(8), 1, 0); err != nil {
 		t.Error(err)
 	}
-	if _, err := d.Decode(NewValues(8), 1, 0); err == nil || !strings.Contains(err.Error(), "Mars/Olympus") {
+	if _, err := d.Decode(flat.NewValues(8), 1, 0); err == nil || !strings.Contains(err.Error(), "Mars/Olympus") {
 		t.Errorf("the error is %v", err)
 	}
 }

@@ -7,17 +7,19 @@ import (
 	"math"
 	"slices"
 	"unsafe"
+
+	"fletch/format/internal/flat"
 )
 
 // Decoder decodes the values of one page.
 type Decoder interface {
 	// Decode adds up to n values to dst, fewer if there are then more than most bytes of strings. It returns how many it has added. most is
 	// less than 1 GiB.
-	Decode(dst *Values, n, most int) (int, error)
+	Decode(dst *flat.Values, n, most int) (int, error)
 }
 
 // NewDecoder returns the decoder of a page with count values of a column. dict is the column's dictionary, if it has one.
-func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *Values) (Decoder, error) {
+func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *flat.Values) (Decoder, error) {
 	d, err := newStoredDecoder(column, encoding, data, count, dict)
 	if _, coded := d.(*Entries); err != nil || coded || column.Calendar == nil { // a dictionary was rebased when it was decoded
 		return d, err
@@ -25,7 +27,7 @@ func NewDecoder(column *Node, encoding Encoding, data []byte, count int, dict *V
 	return &rebased{stored: d, column: column}, nil
 }
 
-func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, dict *Values) (Decoder, error) {
+func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, dict *flat.Values) (Decoder, error) {
 	switch {
 	case encoding == PlainDictionary || encoding == RLEDictionary:
 		if dict == nil {
@@ -67,14 +69,14 @@ func newStoredDecoder(column *Node, encoding Encoding, data []byte, count int, d
 // Entries is the Decoder of a page of dictionary indices.
 type Entries struct {
 	hybrid hybrid
-	dict   *Values
+	dict   *flat.Values
 	ahead  []uint32 // decoded, but not used yet
 	buffer []uint32
 }
 
 // Decode adds the entries that the indices stand for.
-func (d *Entries) Decode(dst *Values, n, most int) (done int, err error) {
-	dst.reserve(n, len(d.dict.Bytes)/max(d.dict.Len(), 1))
+func (d *Entries) Decode(dst *flat.Values, n, most int) (done int, err error) {
+	reserve(dst, n, len(d.dict.Bytes)/max(d.dict.Len(), 1))
 	for done < n && len(dst.Bytes) <= most {
 		if len(d.ahead) == 0 {
 			size := min(n-done, 1024)
@@ -84,7 +86,7 @@ func (d *Entries) Decode(dst *Values, n, most int) (done int, err error) {
 				return done, err
 			}
 		}
-		used, err := dst.gather(d.dict, d.ahead[:min(n-done, len(d.ahead))], most)
+		used, err := gather(dst, d.dict, d.ahead[:min(n-done, len(d.ahead))], most)
 		if err != nil {
 			return done, err
 		}
@@ -106,7 +108,7 @@ func (d *Entries) Indices(dst []uint32) error {
 
 type plainFixed struct{ data []byte }
 
-func (d *plainFixed) Decode(dst *Values, n, _ int) (int, error) {
+func (d *plainFixed) Decode(dst *flat.Values, n, _ int) (int, error) {
 	size := n * dst.Width
 	if size > len(d.data) {
 		return 0, errPage
@@ -121,7 +123,7 @@ type packedBools struct {
 	bit  int
 }
 
-func (d *packedBools) Decode(dst *Values, n, _ int) (int, error) {
+func (d *packedBools) Decode(dst *flat.Values, n, _ int) (int, error) {
 	if d.bit+n > 8*len(d.data) {
 		return 0, errPage
 	}
@@ -133,7 +135,7 @@ func (d *packedBools) Decode(dst *Values, n, _ int) (int, error) {
 // levels are bools in the encoding of levels.
 type levels struct{ hybrid hybrid }
 
-func (d *levels) Decode(dst *Values, n, _ int) (int, error) {
+func (d *levels) Decode(dst *flat.Values, n, _ int) (int, error) {
 	return n, unpack(&d.hybrid, dst.Extend(n))
 }
 
@@ -142,12 +144,12 @@ type plainStrings struct {
 	left int // values that are to come
 }
 
-func (d *plainStrings) Decode(dst *Values, n, most int) (int, error) {
+func (d *plainStrings) Decode(dst *flat.Values, n, most int) (int, error) {
 	have := len(dst.Offsets)
 	if n > d.left || n > len(d.data)/4 { // each string has its length before it
 		return 0, errPage
 	}
-	dst.reserve(n, len(d.data)/max(d.left, 1))
+	reserve(dst, n, len(d.data)/max(d.left, 1))
 	data, out := d.data, dst.Bytes
 	i := 0
 	for ; i < n && len(out) <= most; i++ {
@@ -178,7 +180,7 @@ type split struct {
 	at, count int
 }
 
-func (d *split) Decode(dst *Values, n, _ int) (int, error) {
+func (d *split) Decode(dst *flat.Values, n, _ int) (int, error) {
 	if n > d.count-d.at {
 		return 0, errPage
 	}

@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"errors"
 	"math"
+
+	"fletch/format/internal/flat"
 )
 
 // delta decodes integers that are written as differences, in blocks of packed bits.
@@ -142,16 +144,16 @@ func newDeltaNumbers(data []byte, count int) (Decoder, error) {
 	return &deltaNumbers{delta: d}, err
 }
 
-func (d *deltaNumbers) Decode(dst *Values, n, _ int) (int, error) {
+func (d *deltaNumbers) Decode(dst *flat.Values, n, _ int) (int, error) {
 	for left := n; left > 0; {
 		some := d.buffer[:min(left, len(d.buffer))]
 		if err := d.next(some); err != nil {
 			return 0, err
 		}
 		if dst.Width == 8 {
-			copy(Extend[int64](dst, len(some)), some)
+			copy(flat.Extend[int64](dst, len(some)), some)
 		} else {
-			for i, out := 0, Extend[int32](dst, len(some)); i < len(some); i++ {
+			for i, out := 0, flat.Extend[int32](dst, len(some)); i < len(some); i++ {
 				out[i] = int32(some[i])
 			}
 		}
@@ -193,7 +195,7 @@ func (d *deltaLengths) next() ([]byte, error) {
 	return s, nil
 }
 
-func (d *deltaLengths) Decode(dst *Values, n, most int) (done int, err error) {
+func (d *deltaLengths) Decode(dst *flat.Values, n, most int) (done int, err error) {
 	for ; done < n && len(dst.Bytes) <= most; done++ {
 		s, err := d.next()
 		if err != nil {
@@ -233,7 +235,7 @@ func newDeltaStrings(data []byte, count int) (Decoder, error) {
 	return d, err
 }
 
-func (d *deltaStrings) Decode(dst *Values, n, most int) (done int, err error) {
+func (d *deltaStrings) Decode(dst *flat.Values, n, most int) (done int, err error) {
 	for ; done < n && len(dst.Bytes) <= most; done++ {
 		var prefix [1]int64
 		if err := d.prefixes.next(prefix[:]); err != nil {

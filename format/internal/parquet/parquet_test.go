@@ -6,6 +6,7 @@ import (
 	"slices"
 	"testing"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 	"fletch/test/seed"
 )
@@ -104,13 +105,13 @@ func FuzzValues(f *testing.F) {
 	f.Add([]byte{128, 1, 4, 2, 0, 0, 0, 0, 0, 128, 1, 4, 2, 2, 0, 0, 0, 0, 'x', 'y'}, uint8(parquet.ByteArray), uint8(parquet.DeltaByteArray), uint8(2), uint8(0))
 	f.Fuzz(func(t *testing.T, data []byte, typ, encoding, count, length uint8) {
 		n := &parquet.Node{Type: parquet.Type(typ % 8), Length: int32(length%20) + 1}
-		dict := parquet.NewValues(n.Width())
+		dict := flat.NewValues(n.Width())
 		dict.Zeros(3)
 		d, err := parquet.NewDecoder(n, parquet.Encoding(encoding%10), data, int(count), dict)
 		if err != nil {
 			return
 		}
-		out := parquet.NewValues(n.Width())
+		out := flat.NewValues(n.Width())
 		for left := int(count); left > 0; {
 			got, err := d.Decode(out, min(left, 7), math.MaxInt16)
 			if err != nil || len(out.Bytes) > math.MaxInt16 {

@@ -7,62 +7,15 @@ import (
 	"slices"
 	"unsafe"
 
+	"fletch/format/internal/flat"
 	"fletch/format/internal/input"
 )
-
-// Values are decoded values of a column, without nulls: those of a fixed width one after another, or strings with their offsets. A Boolean is
-// a byte.
-type Values struct {
-	Width   int     // of a value in bytes; zero for strings
-	Fixed   []byte  // values of a fixed width
-	Offsets []int32 // one more than there are strings
-	Bytes   []byte  // of the strings
-}
-
-// NewValues returns no values of the given width.
-func NewValues(width int) *Values {
-	v := &Values{Width: width}
-	if width == 0 {
-		v.Offsets = []int32{0}
-	}
-	return v
-}
-
-// Len returns the number of values.
-func (v *Values) Len() int {
-	if v.Width == 0 {
-		return len(v.Offsets) - 1
-	}
-	return len(v.Fixed) / v.Width
-}
-
-// Size returns the bytes of the values.
-func (v *Values) Size() int { return len(v.Fixed) + 4*len(v.Offsets) + len(v.Bytes) }
-
-// Reset drops the values and keeps the memory.
-func (v *Values) Reset() {
-	v.Fixed, v.Bytes = v.Fixed[:0], v.Bytes[:0]
-	if v.Width == 0 {
-		v.Offsets = v.Offsets[:1]
-	}
-}
-
-// String returns a string of the values. It is valid until Reset.
-func (v *Values) String(i int) []byte { return v.Bytes[v.Offsets[i]:v.Offsets[i+1]] }
-
-// At returns the bytes of a value of any width.
-func (v *Values) At(i int) []byte {
-	if v.Width == 0 {
-		return v.String(i)
-	}
-	return v.Fixed[i*v.Width : (i+1)*v.Width]
-}
 
 // maxReserved is the most room that is made for strings before they are there.
 const maxReserved = 1 << 20
 
 // reserve makes room for n strings of about the given length.
-func (v *Values) reserve(n, length int) {
+func reserve(v *flat.Values, n, length int) {
 	if v.Width == 0 && n <= maxReserved/4 {
 		v.Offsets = slices.Grow(v.Offsets, n)
 		if size := min(n*(length+1)+spareBytes, maxReserved); v.Bytes == nil {
@@ -71,47 +24,6 @@ func (v *Values) reserve(n, length int) {
 			v.Bytes = slices.Grow(v.Bytes, size)
 		}
 	}
-}
-
-// Append adds a string.
-func (v *Values) Append(s []byte) {
-	v.Bytes = append(v.Bytes, s...)
-	v.Offsets = append(v.Offsets, int32(len(v.Bytes)))
-}
-
-// Extend adds n values of a fixed width, with any content, and returns their bytes.
-func (v *Values) Extend(n int) []byte {
-	have := len(v.Fixed)
-	v.Fixed = slices.Grow(v.Fixed, n*v.Width)[:have+n*v.Width]
-	return v.Fixed[have:]
-}
-
-// Zeros adds n values that are zero or empty.
-func (v *Values) Zeros(n int) {
-	if v.Width > 0 {
-		clear(v.Extend(n))
-		return
-	}
-	for range n {
-		v.Offsets = append(v.Offsets, int32(len(v.Bytes)))
-	}
-}
-
-// Extend adds n values, with any content, of a type of the Values' width, and returns them.
-func Extend[E any](v *Values, n int) []E {
-	return Cast[E](v.Extend(n))
-}
-
-// Cast views bytes as values, with their capacity. The bytes must have the alignment of E.
-func Cast[E any](b []byte) []E {
-	size := int(unsafe.Sizeof(*new(E)))
-	return unsafe.Slice((*E)(unsafe.Pointer(unsafe.SliceData(b))), cap(b)/size)[:len(b)/size]
-}
-
-// Bytes is the reverse of Cast.
-func Bytes[E any](values []E) []byte {
-	size := int(unsafe.Sizeof(*new(E)))
-	return unsafe.Slice((*byte)(unsafe.Pointer(unsafe.SliceData(values))), cap(values)*size)[:len(values)*size]
 }
 
 // spareBytes are copied for any string that is not longer, because a copy of a known size takes no call and no branch. The next value
@@ -125,28 +37,28 @@ func copySpare(to, from unsafe.Pointer) {
 	dst[2] = src[2]
 }
 
-// Pick adds the values of src that have the given numbers, all of which exist.
-func (v *Values) Pick(src *Values, at []uint32) {
-	v.reserve(len(at), len(src.Bytes)/max(src.Len(), 1))
-	if _, err := v.gather(src, at, math.MaxInt32); err != nil {
+// Pick adds to v the values of src that have the given numbers, all of which exist.
+func Pick(v *flat.Values, src *flat.Values, at []uint32) {
+	reserve(v, len(at), len(src.Bytes)/max(src.Len(), 1))
+	if _, err := gather(v, src, at, math.MaxInt32); err != nil {
 		panic(err)
 	}
 }
 
-// gather adds the entries of a dictionary that have the given numbers. Strings end once there are more than most bytes of them.
-func (v *Values) gather(dict *Values, entries []uint32, most int) (n int, err error) {
+// gather adds to v the entries of a dictionary that have the given numbers. Strings end once there are more than most bytes of them.
+func gather(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int, err error) {
 	if err := checkEntries(entries, dict); err != nil {
 		return 0, err
 	}
 	switch v.Width {
 	case 0:
-		return v.gatherStrings(dict, entries, most), nil
+		return gatherStrings(v, dict, entries, most), nil
 	case 4:
-		pick(Extend[uint32](v, len(entries)), Cast[uint32](dict.Fixed), entries)
+		pick(flat.Extend[uint32](v, len(entries)), flat.View[uint32](dict.Fixed), entries)
 	case 8:
-		pick(Extend[uint64](v, len(entries)), Cast[uint64](dict.Fixed), entries)
+		pick(flat.Extend[uint64](v, len(entries)), flat.View[uint64](dict.Fixed), entries)
 	case 16:
-		pick(Extend[[2]uint64](v, len(entries)), Cast[[2]uint64](dict.Fixed), entries)
+		pick(flat.Extend[[2]uint64](v, len(entries)), flat.View[[2]uint64](dict.Fixed), entries)
 	default:
 		out, width := v.Extend(len(entries)), v.Width
 		for _, e := range entries {
@@ -161,7 +73,7 @@ func (v *Values) gather(dict *Values, entries []uint32, most int) (n int, err er
 	return len(entries), nil
 }
 
-func checkEntries(entries []uint32, dict *Values) error {
+func checkEntries(entries []uint32, dict *flat.Values) error {
 	if len(entries) > 0 && int(greatest(entries)) >= dict.Len() {
 		return fmt.Errorf("a page refers to entry %d of a dictionary that has %d: the file is damaged", greatest(entries), dict.Len())
 	}
@@ -184,10 +96,10 @@ func pick[E any](dst, dict []E, entries []uint32) {
 }
 
 // gatherStrings is pick for strings. It also stops once there are more than most bytes.
-func (v *Values) gatherStrings(dict *Values, entries []uint32, most int) (n int) {
+func gatherStrings(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int) {
 	v.Offsets, dict.Bytes = slices.Grow(v.Offsets, len(entries)), slices.Grow(dict.Bytes, spareBytes)
 	for n < len(entries) && len(v.Bytes) <= most {
-		if n += v.gatherShort(dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most {
+		if n += gatherShort(v, dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most {
 			break
 		}
 		s := dict.String(int(entries[n]))
@@ -202,7 +114,7 @@ func (v *Values) gatherStrings(dict *Values, entries []uint32, most int) (n int)
 
 // gatherShort adds strings for as long as they are short and there is room for them. Its loop has no calls, so it keeps all in
 // registers.
-func (v *Values) gatherShort(dict *Values, entries []uint32, most int) (n int) {
+func gatherShort(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int) {
 	have, at, last := len(v.Offsets), len(v.Bytes), min(cap(v.Bytes)-spareBytes, most)
 	ends, starts := v.Offsets[have:][:len(entries)], dict.Offsets
 	from, to := unsafe.Pointer(unsafe.SliceData(dict.Bytes)), unsafe.Pointer(unsafe.SliceData(v.Bytes))
@@ -221,7 +133,7 @@ func (v *Values) gatherShort(dict *Values, entries []uint32, most int) (n int) {
 }
 
 // AppendPlain adds the values in the encoding PLAIN.
-func (v *Values) AppendPlain(dst []byte, t Type) []byte {
+func AppendPlain(dst []byte, v *flat.Values, t Type) []byte {
 	switch {
 	case t == Boolean:
 		return appendBits(dst, v.Fixed, 1)[:len(dst)+(len(v.Fixed)+7)/8]

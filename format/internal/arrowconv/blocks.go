@@ -1,0 +1,126 @@
+package arrowconv
+
+import (
+	"iter"
+	"time"
+	"unsafe"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/array"
+
+	"fletch/format/internal/cast"
+	"fletch/format/internal/flat"
+)
+
+// A block ends after so many values or bytes of strings. No task counts the memory of blocks, so they stay small.
+const (
+	blockValues = 512
+	blockBytes  = 64 << 10
+)
+
+// blocks converts the values of a column that are present, and reports those that do not fit. It yields them with their rows, a few at a
+// time. Both are valid until the next block. Absent values are left out because they may be anything, and an error for each would be slow.
+func (c *converter) blocks(a arrow.Array, conversion cast.Conversion, name string, absent func(int) bool) iter.Seq2[[]int, *flat.Values] {
+	return func(yield func([]int, *flat.Values) bool) {
+		dictionary, coded := a.(*array.Dictionary)
+		stored, converted := flat.NewValues(storedType(a.DataType()).Width), flat.NewValues(conversion.Width)
+		rows, entries := make([]int, 0, min(a.Len(), blockValues)), []int(nil)
+		bad := func(i int, why string) { c.reportBad(name, rows[i], "it "+why) }
+		for next, n := 0, a.Len(); next < n; {
+			for rows = rows[:0]; next < n && len(rows) < blockValues; next++ {
+				if !absent(next) {
+					rows = append(rows, next)
+				}
+			}
+			if len(rows) == 0 {
+				return
+			}
+			block := stored
+			switch {
+			case coded:
+				entries = entries[:0]
+				for _, row := range rows {
+					entries = append(entries, dictionary.GetValueIndex(row))
+				}
+				load(stored, dictionary.Dictionary(), entries)
+			case stored.Width > 0 && a.DataType().ID() != arrow.STRUCT && consecutive(rows):
+				block = &flat.Values{Width: stored.Width, Fixed: shared(a, stored.Width)[0].Bytes()[rows[0]*stored.Width:][:len(rows)*stored.Width]}
+			default:
+				load(stored, a, rows)
+			}
+			if loaded := block.Len(); loaded < len(rows) {
+				rows, next = rows[:loaded], rows[loaded]
+			}
+			if conversion.Convert != nil {
+				converted.Reset()
+				conversion.Convert(converted, block, bad)
+				block = converted
+			}
+			if !yield(rows, block) {
+				return
+			}
+		}
+	}
+}
+
+// consecutive reports whether the rows of a block have no gap.
+func consecutive(rows []int) bool { return rows[len(rows)-1]-rows[0] == len(rows)-1 }
+
+// load sets dst to the values of a at some indexes. Of long strings it takes only the first ones, but at least one.
+func load(dst *flat.Values, a arrow.Array, at []int) {
+	dst.Reset()
+	if own, ok := a.(*array.Struct); ok {
+		loadTimes(dst, own, at)
+	} else if dst.Width > 0 {
+		move(dst.Extend(len(at)), ascending[:len(at)], shared(a, dst.Width)[0].Bytes(), at, dst.Width)
+	} else {
+		for get := bytesOf(a); len(at) > 0 && len(dst.Bytes) < blockBytes; at = at[1:] {
+			s := get(at[0])
+			dst.Append(unsafe.Slice(unsafe.StringData(s), len(s)))
+		}
+	}
+}
+
+// loadTimes is load for Fletch's own form of times.
+func loadTimes(dst *flat.Values, a *array.Struct, at []int) {
+	seconds, nanos := flat.NewValues(8), a.Field(1).(*array.Int32)
+	load(seconds, a.Field(0), at)
+	times, _ := cast.Find(storedType(a.Field(0).DataType()), a.DataType())
+	times.Convert(dst, seconds, nil)
+	instants := flat.View[cast.Instant](dst.Fixed)
+	for i, v := range instants {
+		instants[i] = cast.InstantOf(v.Time().Add(time.Duration(nanos.Value(at[i]))))
+	}
+}
+
+// ascending has the indexes of a block.
+var ascending = func() (all [blockValues]int) {
+	for i := range all {
+		all[i] = i
+	}
+	return all
+}()
+
+// move copies the values of src at some indexes to those of dst at others. An index that is out of range causes a panic.
+func move(dst []byte, to []int, src []byte, from []int, width int) {
+	switch width {
+	case 1:
+		moveAs(dst, to, src, from)
+	case 2:
+		moveAs(flat.View[uint16](dst), to, flat.View[uint16](src), from)
+	case 4:
+		moveAs(flat.View[uint32](dst), to, flat.View[uint32](src), from)
+	case 8:
+		moveAs(flat.View[uint64](dst), to, flat.View[uint64](src), from)
+	case 16:
+		moveAs(flat.View[[2]uint64](dst), to, flat.View[[2]uint64](src), from)
+	default: // a decimal of 256 bits
+		moveAs(flat.View[[4]uint64](dst), to, flat.View[[4]uint64](src), from)
+	}
+}
+
+func moveAs[E any](dst []E, to []int, src []E, from []int) {
+	for i, at := range from {
+		dst[to[i]] = src[at]
+	}
+}

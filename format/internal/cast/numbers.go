@@ -1,0 +1,172 @@
+package cast
+
+import (
+	"fmt"
+
+	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/apache/arrow/go/v15/arrow/decimal128"
+
+	"fletch/format/internal/exact"
+	"fletch/format/internal/flat"
+)
+
+// toNumbers converts integers, floats and decimals to one of these types. The values decide: one that does not fit is bad.
+func toNumbers(from Type, to arrow.DataType) (Conversion, bool) {
+	var c Conversion
+	switch to := to.(type) {
+	case *arrow.Int8Type:
+		c = into[int8](from, to)
+	case *arrow.Int16Type:
+		c = into[int16](from, to)
+	case *arrow.Int32Type:
+		c = into[int32](from, to)
+	case *arrow.Int64Type:
+		c = into[int64](from, to)
+	case *arrow.Uint8Type:
+		c = into[uint8](from, to)
+	case *arrow.Uint16Type:
+		c = into[uint16](from, to)
+	case *arrow.Uint32Type:
+		c = into[uint32](from, to)
+	case *arrow.Uint64Type:
+		c = into[uint64](from, to)
+	case *arrow.Float32Type:
+		c = into[float32](from, to)
+	case *arrow.Float64Type:
+		c = into[float64](from, to)
+	case *arrow.Decimal128Type:
+		c = intoDecimals(from, to)
+	}
+	return c, c.Width > 0
+}
+
+// widened returns the conversion of numbers with fewer than 4 bytes to those with 4, and the type of its results. Such columns are rare, and
+// converting them twice saves a loop for each type of field.
+func widened(from Type) (Conversion, Type) {
+	var c Conversion
+	switch {
+	case !from.IsNumber() || from.Width >= 4:
+		return c, from
+	case from.Kind == Float:
+		c = Each(4, exact.Half)
+	case from.Kind == Int && from.Width == 1:
+		c = unchecked[int8, int32](4)
+	case from.Kind == Int:
+		c = unchecked[int16, int32](4)
+	case from.Width == 1:
+		c = unchecked[uint8, uint32](4)
+	default:
+		c = unchecked[uint16, uint32](4)
+	}
+	from.Width = 4
+	return c, from
+}
+
+// numberType returns the type of a field's integers or floats.
+func numberType(t arrow.FixedWidthDataType) Type {
+	kind := Int
+	if arrow.IsFloating(t.ID()) {
+		kind = Float
+	} else if arrow.IsUnsignedInteger(t.ID()) {
+		kind = Uint
+	}
+	return Type{Kind: kind, Width: t.Bytes(), Bits: t.BitWidth()}
+}
+
+// into converts numbers of any type to integers or floats. It returns the zero Conversion if the column has no numbers.
+func into[D exact.Number](from Type, to arrow.FixedWidthDataType) Conversion {
+	if field := numberType(to); from.Kind == field.Kind && from.Width == field.Width {
+		return Conversion{Width: field.Width}
+	}
+	switch widen, from := widened(from); {
+	case from.Kind == Decimal || from.Kind == BigEndianDecimal:
+		return decimalsToNumbers[D](from, to)
+	case from.Kind == Float && from.Width == 4:
+		return widen.Then(between[float32, D](from, to))
+	case from.Kind == Float:
+		return between[float64, D](from, to)
+	case from.Kind == Int && from.Width == 4:
+		return widen.Then(between[int32, D](from, to))
+	case from.Kind == Int:
+		return between[int64, D](from, to)
+	case from.Kind == Uint && from.Width == 4:
+		return widen.Then(between[uint32, D](from, to))
+	case from.Kind == Uint:
+		return between[uint64, D](from, to)
+	}
+	return Conversion{}
+}
+
+// between converts integers and floats. It checks them only if the types allow a loss.
+func between[S, D exact.Number](from Type, to arrow.FixedWidthDataType) Conversion {
+	if _, equal := any(S(0)).(D); equal {
+		return Conversion{Width: to.Bytes()}
+	}
+	if from.within(numberType(to)) {
+		return unchecked[S, D](to.Bytes())
+	}
+	return Conversion{Width: to.Bytes(), Convert: func(dst, src *flat.Values, bad func(int, string)) {
+		out := flat.Extend[D](dst, src.Len())
+		var ok bool
+		for i, v := range flat.View[S](src.Fixed) {
+			if out[i], ok = exact.Convert[D](v); !ok {
+				bad(i, from.unfit(fmt.Sprint(v), to))
+			}
+		}
+	}}
+}
+
+// within reports whether each number of the type is one of another type.
+func (t Type) within(other Type) bool {
+	switch {
+	case t.Kind == other.Kind:
+		return t.Bits <= other.Bits
+	case other.Kind == Float:
+		return t.Bits <= map[int]int{32: 24, 64: 53}[other.Bits] // the digits of the float
+	}
+	return t.Kind == Uint && t.Bits < other.Bits
+}
+
+// unchecked is Each without a call for each value.
+func unchecked[S, D exact.Number](width int) Conversion {
+	return Conversion{Width: width, Convert: func(dst, src *flat.Values, _ func(int, string)) {
+		in := flat.View[S](src.Fixed)
+		out := flat.Extend[D](dst, len(in))
+		for i, v := range in {
+			out[i] = D(v)
+		}
+	}}
+}
+
+// intoDecimals is into for decimals.
+func intoDecimals(from Type, to *arrow.Decimal128Type) Conversion {
+	switch widen, from := widened(from); {
+	case from.Kind == Decimal || from.Kind == BigEndianDecimal:
+		return rescale(from, to)
+	case from.Kind == Float && from.Width == 4:
+		return widen.Then(numbersToDecimals[float32](from, to))
+	case from.Kind == Float:
+		return numbersToDecimals[float64](from, to)
+	case from.Kind == Int && from.Width == 4:
+		return widen.Then(numbersToDecimals[int32](from, to))
+	case from.Kind == Int:
+		return numbersToDecimals[int64](from, to)
+	case from.Kind == Uint && from.Width == 4:
+		return widen.Then(numbersToDecimals[uint32](from, to))
+	case from.Kind == Uint:
+		return numbersToDecimals[uint64](from, to)
+	}
+	return Conversion{}
+}
+
+func numbersToDecimals[S exact.Number](from Type, to *arrow.Decimal128Type) Conversion {
+	return Conversion{Width: 16, Convert: func(dst, src *flat.Values, bad func(int, string)) {
+		out := flat.Extend[decimal128.Num](dst, src.Len())
+		var ok bool
+		for i, v := range flat.View[S](src.Fixed) {
+			if out[i], ok = exact.ToDecimal(v, to.Scale); !ok {
+				bad(i, from.unfit(fmt.Sprint(v), to))
+			}
+		}
+	}}
+}

@@ -1,0 +1,116 @@
+// Package cast converts the values that Parquet and Arrow files store to the types of the records' fields. It is the only implementation
+// of "Columns of other types" in docs/guide/types.md. A conversion loses nothing: it reports each value that its field can't hold.
+//
+// A reader describes a column as a Type, and Find returns its Conversion. The package sees only flat values. Nulls, dictionaries, lists and
+// structs are left to the readers, because the two formats store them in different ways. Package exact converts single numbers.
+package cast
+
+import (
+	"fmt"
+
+	"github.com/apache/arrow/go/v15/arrow"
+
+	"fletch/format/internal/jsontext"
+)
+
+// Kind is what the values of a column mean.
+type Kind uint8
+
+// The kinds. Numbers have the byte order of the machine, unless the kind says otherwise.
+const (
+	None             Kind = iota // no field reads the values
+	Bool                         // a byte
+	Int                          // of 1, 2, 4 or 8 bytes
+	Uint                         // likewise
+	Float                        // of 2, 4 or 8 bytes
+	Decimal                      // the digits as an integer of 4, 8, 16 or 32 bytes
+	BigEndianDecimal             // the digits as an integer of any length, with the highest byte first
+	Text                         // a string
+	Binary                       // bytes of any length, which may be text
+	Opaque                       // bytes that are not text, such as all of a fixed length
+	UUID                         // 16 bytes
+	Date                         // days since 1970, in 4 bytes
+	Timestamp                    // units since 1970 in UTC, in 8 bytes
+	Time                         // an Instant
+	Duration                     // units, in 4 or 8 bytes; also a time of day
+)
+
+// MaxScale is more places than a decimal has. Readers refuse a larger Scale, which limits the powers of ten that a damaged file asks for.
+const MaxScale = 1000
+
+// Type says how a file stores the values of a column.
+type Type struct {
+	Kind  Kind
+	Width int   // of a value, as in flat.Values
+	Bits  int   // of an Int, a Uint or a Float: so many hold all values. Parquet stores integers of 8 bits in 4 bytes.
+	Scale int32 // of a decimal: its places, which may be negative
+	Nanos int64 // of a Timestamp or a Duration: the length of its unit, at most a second
+}
+
+// IsNumber reports whether the values are integers or floats.
+func (t Type) IsNumber() bool { return t.Kind == Int || t.Kind == Uint || t.Kind == Float }
+
+// Advice says which Go type takes every value of the column.
+func (t Type) Advice() string {
+	var field string
+	switch t.Kind {
+	case None:
+		return "Fletch can't read this type, so write the file with another one"
+	case Bool:
+		field = "a bool"
+	case Int:
+		field = fmt.Sprint("an int", t.Bits)
+	case Uint:
+		field = fmt.Sprint("a uint", t.Bits)
+	case Float:
+		if field = "a float64"; t.Bits < 64 {
+			field = "a float32 or a float64"
+		}
+	case Decimal, BigEndianDecimal:
+		field = fmt.Sprintf("an engine.Decimal with %d places or more, or a string", max(t.Scale, 0))
+	case Text:
+		field = "a string"
+	case Binary, Opaque:
+		field = "a []byte"
+	case UUID:
+		field = "a string or a [16]byte"
+	case Date:
+		field = "an engine.Date or a time.Time"
+	case Timestamp, Time:
+		field = "a time.Time"
+	case Duration:
+		field = "a time.Duration"
+	}
+	return "make the field " + field
+}
+
+// unfit says why a number of the column is bad.
+func (t Type) unfit(value string, to arrow.DataType) string {
+	return fmt.Sprintf("has the value %.100s, which does not fit into %s without loss: %s", value, GoType(to), t.Advice())
+}
+
+// GoType returns the type of a field as its author wrote it, or close to that.
+func GoType(t arrow.DataType) string {
+	switch t := t.(type) {
+	case *arrow.StringType:
+		return "string"
+	case *arrow.BinaryType:
+		return "[]byte"
+	case *arrow.Date32Type:
+		return "engine.Date"
+	case *arrow.DurationType:
+		return "time.Duration"
+	case *arrow.StructType:
+		if jsontext.IsTime(t) {
+			return "time.Time"
+		}
+		return "a struct"
+	case *arrow.ListType:
+		return "[]" + GoType(t.Elem())
+	case *arrow.FixedSizeListType:
+		return fmt.Sprintf("[%d]%s", t.Len(), GoType(t.Elem()))
+	case *arrow.Decimal128Type:
+		return fmt.Sprintf("a decimal with %d digits, %d of them after the point,", t.Precision, t.Scale)
+	}
+	return t.Name()
+}
