@@ -41,7 +41,7 @@ func Job(args []string) (*engine.Job, error) {
 		next := engine.MapWith(received, total(pages), nextRank)
 		return next, engine.Map(next, func(p named) bool { return math.Abs(p.Value.Rank-p.Value.Before) < *tolerance })
 	})
-	csvio.Write(engine.SortBy(engine.Map(pages, round), engine.Desc(rankOf), engine.Asc(nameOf)), *output)
+	csvio.Write(engine.SortBy(engine.Map(pages, roundRank), engine.Desc(rankOf), engine.Asc(nameOf)), *output)
 	return job, nil
 }
 

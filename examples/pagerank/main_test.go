@@ -135,12 +135,12 @@ func TestRandom(t *testing.T) {
 	}
 }
 
-// TestRound checks that numbers that differ only in the last bit are rounded in the same way, also halfway between two
+// TestRoundRank checks that numbers that differ only in the last bit are rounded in the same way, also halfway between two
 // results.
-func TestRound(t *testing.T) {
+func TestRoundRank(t *testing.T) {
 	for _, rank := range []float64{1. / 1024, 0.1234565, 1. / 3, 2.5e-7} {
-		below := round(engine.Pair("p", page{Rank: math.Nextafter(rank, 0)}))
-		above := round(engine.Pair("p", page{Rank: math.Nextafter(rank, 1)}))
+		below := roundRank(engine.Pair("p", page{Rank: math.Nextafter(rank, 0)}))
+		above := roundRank(engine.Pair("p", page{Rank: math.Nextafter(rank, 1)}))
 		if below != above || math.Abs(below.Rank-rank) > 0.51e-5*rank {
 			t.Errorf("%v becomes %v and %v", rank, below.Rank, above.Rank)
 		}

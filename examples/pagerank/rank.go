@@ -52,10 +52,10 @@ type ranked struct {
 func nameOf(r ranked) string  { return r.Page }
 func rankOf(r ranked) float64 { return r.Rank }
 
-// round removes digits that may differ between runs. The last of the 16 digits of a sum depends on the order in which
-// the engine adds floats. Some numbers end in a 5 after the sixth digit and could be rounded either way. round adds a
+// roundRank removes digits that may differ between runs. The last of the 16 digits of a sum depends on the order in which
+// the engine adds floats. Some numbers end in a 5 after the sixth digit and could be rounded either way. roundRank adds a
 // tiny amount first, so that they are always rounded up.
-func round(p named) ranked {
+func roundRank(p named) ranked {
 	text := strconv.FormatFloat(p.Value.Rank*(1+1e-12), 'g', 6, 64)
 	rank, _ := strconv.ParseFloat(text, 64) //nolint:errcheck // text is a number
 	return ranked{p.Key, rank}

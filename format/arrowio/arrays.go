@@ -38,13 +38,13 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 			return nil, notArrow(fmt.Sprintf("is compressed with the codec number %d, which this version of Fletch does not know: write it with lz4 or zstd", b.codec))
 		}
 	}
-	var pieces []extent
+	var extents []extent
 	for _, i := range places {
 		if i >= 0 {
-			pieces = parts[i].extents(pieces)
+			extents = parts[i].extents(extents)
 		}
 	}
-	if err := b.fetch(m.body, pieces); err != nil {
+	if err := b.fetch(m.body, extents); err != nil {
 		return nil, err
 	}
 	out := make([]arrow.Array, len(places))

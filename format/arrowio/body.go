@@ -8,7 +8,7 @@ import (
 	"unsafe"
 )
 
-// body has the pieces of a message's body that are needed.
+// body has the extents of a message's body that are needed.
 type body struct {
 	*storedFile
 	mem     *allocator
@@ -18,7 +18,7 @@ type body struct {
 	swapped bool // see schema
 }
 
-// run is a piece of a body that was read at once.
+// run is a part of a body that was read at once.
 type run struct {
 	extent
 	data []byte
@@ -27,10 +27,10 @@ type run struct {
 // gapBytes is the largest gap between two buffers that is read through instead of starting another read.
 const gapBytes = 32 << 10
 
-// fetch reads pieces of the body that begins at an offset of the file.
-func (b *body) fetch(at int64, pieces []extent) error {
-	slices.SortFunc(pieces, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
-	for _, p := range pieces {
+// fetch reads extents of the body that begins at an offset of the file.
+func (b *body) fetch(at int64, extents []extent) error {
+	slices.SortFunc(extents, func(a, b extent) int { return cmp.Compare(a.from, b.from) })
+	for _, p := range extents {
 		if n := len(b.runs); n > 0 && p.from <= b.runs[n-1].to+gapBytes {
 			b.runs[n-1].to = max(b.runs[n-1].to, p.to)
 		} else {

@@ -10,7 +10,7 @@ import (
 
 // dictionary has the values that the batches of some columns refer to by index.
 type dictionary struct {
-	pieces []arrow.Array // the first one and what was added to it; joined before they are used
+	chunks []arrow.Array // the first one and what was added to it; joined before they are used
 	bytes  int           // that they take
 }
 
@@ -40,7 +40,7 @@ func (l *loader) addDictionary(m *message, wanted map[int64]*column, isFile bool
 		l.mem.drop(d.bytes)
 		*d = dictionary{}
 	}
-	d.pieces = append(d.pieces, values[0])
+	d.chunks = append(d.chunks, values[0])
 	d.bytes += l.mem.keep()
 	return nil
 }
@@ -55,14 +55,14 @@ func (l *loader) values(c *column) arrow.Array {
 }
 
 func (d *dictionary) joined(mem memory.Allocator) arrow.Array {
-	if len(d.pieces) > 1 {
-		all, err := array.Concatenate(d.pieces, mem)
+	if len(d.chunks) > 1 {
+		all, err := array.Concatenate(d.chunks, mem)
 		if err != nil {
 			panic(err) // a value type that the library can't join
 		}
-		d.pieces = []arrow.Array{all}
+		d.chunks = []arrow.Array{all}
 	}
-	return d.pieces[0]
+	return d.chunks[0]
 }
 
 // dictionariesOf adds the dictionaries that a column needs.

@@ -16,7 +16,7 @@ type part struct {
 	inner       []part
 }
 
-// extent is a piece of a message's body.
+// extent is a byte range of a message's body.
 type extent struct{ from, to int64 }
 
 // layout says where the columns of a record batch are. Its fields are what is left of the batch's lists.
@@ -69,7 +69,7 @@ func (l *layout) next(c *column) part {
 	return p
 }
 
-// extents adds the pieces of the body that have the values of a column.
+// extents adds the extents of the body that have the values of a column.
 func (p *part) extents(all []extent) []extent {
 	for _, b := range p.buffers {
 		if b.from < b.to {

@@ -124,8 +124,8 @@ func TestBytesReadBySort(t *testing.T) {
 	if _, err := local.Run(context.Background(), job, local.Config{MaxLineBytes: 2 << 20}); err != nil {
 		t.Fatal(err)
 	}
-	const ranges, pieces = 9, 9 * 8
-	if n, most := storagetest.BytesRead(in), in.Size+pieces*(256<<10)+(ranges+pieces)*(96<<10); n < in.Size || n > most {
+	const ranges, chunks = 9, 9 * 8
+	if n, most := storagetest.BytesRead(in), in.Size+chunks*(256<<10)+(ranges+chunks)*(96<<10); n < in.Size || n > most {
 		t.Errorf("%d bytes of %d were read, want at most %d", n, in.Size, most)
 	}
 }

@@ -4,7 +4,7 @@
 // REPEAT fills X with the four bytes of AX.
 #define REPEAT(X) MOVD AX, X; PSHUFD $0, X, X
 
-// SPREAD is a step that turns each bit of BX into the parity of the bits up to it.
+// SPREAD turns each bit of BX into the parity of the bits up to it.
 #define SPREAD(by) MOVL BX, CX; SHLL $by, CX; XORL CX, BX
 
 // STORE stores the marks of the eight bytes that the low byte of AX stands for. A wordMarks has three words.

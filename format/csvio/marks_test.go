@@ -9,8 +9,8 @@ import (
 // Both forms of storeMarks find what a loop over the bytes does.
 func TestStoreMarks(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 2))
-	for round := range 3000 {
-		delimiter, isQuoted := ",;\t"[round%3], round%2 == 0
+	for trial := range 3000 {
+		delimiter, isQuoted := ",;\t"[trial%3], trial%2 == 0
 		alphabet := []byte{delimiter, '\n', '"', 'a', 0, delimiter | 0x80, '\n' | 0x80, '"' | 0x80}[:1+r.IntN(8)]
 		text := make([]byte, r.IntN(100)+padding)
 		for i := range text {

@@ -193,7 +193,7 @@ var csvText = rapid.Map(rapid.SliceOfN(rapid.OneOf(
 	rapid.SampledFrom([]string{"a,b\n", "\"a\",b\n", "a,\"b\"\r\n", "\"\",\"\"\n", "\"a\nb\",\"c\"\"d\"\n", "\"a,b\",\"\n\"\n", "1,2\n"}),
 	rapid.SampledFrom([]string{"a,b\n", "\"a\",b\n", "a,\"b\"\r\n", "\"\",\"\"\n", "\"a\nb\",\"c\"\"d\"\n", "\"a,b\",\"\n\"\n", "1,2\n"}),
 	rapid.Map(rapid.IntRange(0, 30), func(n int) string { return strings.Repeat("x", n) }),
-), 0, 40), func(pieces []string) []byte { return []byte(strings.Join(pieces, "")) })
+), 0, 40), func(fragments []string) []byte { return []byte(strings.Join(fragments, "")) })
 
 // validText is valid CSV with the given number of columns.
 var validText = rapid.Custom(func(t *rapid.T) []byte {

@@ -146,7 +146,7 @@ func roundTrip[T any](record *rapid.Generator[T]) func(t *testing.T) {
 			rows := rapid.SliceOfN(record, 0, 8).Draw(t, "rows")
 			content := writeAll(t, codec, rows)
 			cuts := rapid.SliceOfN(rapid.Int64Range(1, int64(len(content))), 0, 3).Draw(t, "cuts")
-			r := newTestReader(t, codec.Schema(), 1<<20, cutAt(storagetest.Put("round", content), cuts...))
+			r := newTestReader(t, codec.Schema(), 1<<20, cutAt(storagetest.Put("round trip", content), cuts...))
 			r.blocks.readSize = rapid.IntRange(1, 300).Draw(t, "chunk")
 			got, err := readAll(t, codec, r)
 			if err != nil {

@@ -124,7 +124,7 @@ func (s *scanner) grow() {
 // record finds the fields of the record at start. An empty line has none and is skipped. It returns where the next
 // record begins, or a number below zero if this one is incomplete.
 //
-// It steps from mark to mark: delimiters, newlines and quotes. Within quotes it searches only for the next quote. It
+// It moves from mark to mark: delimiters, newlines and quotes. Within quotes it searches only for the next quote. It
 // leaves records that differ from RFC 4180 to repair, also those with escapes.
 func (s *scanner) record(text []byte, start int, eof bool) (next int, wrong *badRecord) {
 	if s.isComment(text, start) {

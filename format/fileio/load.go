@@ -10,31 +10,31 @@ import (
 	"fletch/format/internal/input"
 )
 
-// Content of an unknown length is read in pieces, which grow from minPiece to maxPiece bytes.
+// Content of an unknown length is read in buffers, which grow from minBuffer to maxBuffer bytes.
 const (
-	minPiece = 32 << 10
-	maxPiece = 1 << 20
+	minBuffer = 32 << 10
+	maxBuffer = 1 << 20
 )
 
 // load reads all of r, which is expected to have size bytes. h takes the memory before it is allocated.
 //
 // The size of a member may be a lie, and that of a compressed file says nothing of its content. So beyond the size of the file, memory is
-// taken only as bytes arrive. They are collected in pieces and joined once: a buffer that grows would leave copies of itself behind, which
+// taken only as bytes arrive. They are collected in buffers and joined once: a buffer that grows would leave copies of itself behind, which
 // together are twice as large as the content.
 func (s *entries) load(h *input.Hold, r io.Reader, size int64) ([]byte, error) {
-	var pieces [][]byte
+	var buffers [][]byte
 	var total int64
-	for more := min(size, s.file.in.Size, 1<<60) + 1; ; more = min(total/2+minPiece, maxPiece) {
+	for more := min(size, s.file.in.Size, 1<<60) + 1; ; more = min(total/2+minBuffer, maxBuffer) {
 		if rest := size - total; 0 <= rest && rest < more {
 			more = rest + 1 // one more byte, to see the end
 		}
 		if err := s.reserve(h, more, " does not fit into memory: read it as a stream with fileio.Process. To hold it"); err != nil {
 			return nil, err
 		}
-		piece, err := fill(make([]byte, 0, more), r)
-		pieces, total = append(pieces, piece), total+int64(len(piece))
+		buffer, err := fill(make([]byte, 0, more), r)
+		buffers, total = append(buffers, buffer), total+int64(len(buffer))
 		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage
-			return join(pieces, total, total > s.task.Share()/copiedShare), nil
+			return join(buffers, total, total > s.task.Share()/copiedShare), nil
 		} else if err != nil {
 			return nil, err
 		}
@@ -54,16 +54,16 @@ func fill(buf []byte, r io.Reader) (_ []byte, err error) {
 // copiedShare is the inverse of the part of a task's memory that may be resident twice while it is joined.
 const copiedShare = 8
 
-// join returns the bytes of the pieces, which must not be used again. With release, each part of them goes back to the kernel as soon as it
+// join returns the bytes of the buffers, which must not be used again. With release, each part of them goes back to the kernel as soon as it
 // is copied. The pages of the result become resident only as they are written, so the content is resident once.
-func join(pieces [][]byte, total int64, release bool) []byte {
-	if len(pieces[0]) == int(total) {
-		return pieces[0][:total:total]
+func join(buffers [][]byte, total int64, release bool) []byte {
+	if len(buffers[0]) == int(total) {
+		return buffers[0][:total:total]
 	}
 	all := input.Unzeroed(int(total))[:0]
-	for _, rest := range pieces {
+	for _, rest := range buffers {
 		for len(rest) > 0 {
-			part := rest[:min(len(rest), maxPiece)]
+			part := rest[:min(len(rest), maxBuffer)]
 			if all, rest = append(all, part...), rest[len(part):]; release {
 				releasePages(part)
 			}

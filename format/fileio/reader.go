@@ -55,7 +55,7 @@ func (r *reader) close() (begun bool, err error) {
 	return r.begun, r.err
 }
 
-// block is offload for a step of reading, which counts as progress and is left out once the task is cancelled.
+// block is offload for one read, which counts as progress and is left out once the task is cancelled.
 func block(t *engine.Task, f func() error) error {
 	if err := context.Cause(t.Context()); err != nil {
 		return err

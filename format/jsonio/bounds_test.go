@@ -53,13 +53,13 @@ func readCut(t *testing.T, text string, chunk int, path []string, cuts ...int) (
 	return out
 }
 
-// everyCut checks that a text gives the same, wherever it is cut into ranges and pieces.
+// everyCut checks that a text gives the same, wherever it is cut into ranges and chunks.
 func everyCut(t *testing.T, text string, path []string, want outcome) {
 	t.Helper()
 	for cut := range len(text) + 1 {
 		chunk := []int{1, 5, 23, lines.ChunkBytes}[cut%4]
 		if got := readCut(t, text, chunk, path, cut, min(cut+cut%7, len(text))); !reflect.DeepEqual(got, want) {
-			t.Fatalf("%s\ncut at %d, pieces of %d:\n got %#v\nwant %#v", text, cut, chunk, got, want)
+			t.Fatalf("%s\ncut at %d, chunks of %d:\n got %#v\nwant %#v", text, cut, chunk, got, want)
 		}
 	}
 }
@@ -138,7 +138,7 @@ func TestLongConcatenation(t *testing.T) {
 	}
 }
 
-// FuzzRanges checks that neither ranges nor pieces change what is read, and that valid objects are read as encoding/json finds them.
+// FuzzRanges checks that neither ranges nor chunks change what is read, and that valid objects are read as encoding/json finds them.
 func FuzzRanges(f *testing.F) {
 	f.Add(line(1)+"\n"+indented(2, " ")+line(3)+"\n{\"N\":\n"+line(4), uint16(70), uint8(3), false)
 	f.Add("["+line(1)+",x,"+line(2)+"]\n", uint16(9), uint8(0), false)

@@ -111,7 +111,7 @@ func TestOneBrokenRecord(t *testing.T) {
 		got := readCut(t, text, lines.ChunkBytes, nil)
 		cut, chunk := r.IntN(len(text)), 1+r.IntN(40)
 		if again := readCut(t, text, chunk, nil, cut); !reflect.DeepEqual(got, again) {
-			t.Fatalf("%q\ncut at %d, pieces of %d:\n got %#v\nwant %#v", text, cut, chunk, again, got)
+			t.Fatalf("%q\ncut at %d, chunks of %d:\n got %#v\nwant %#v", text, cut, chunk, again, got)
 		}
 		if got.err != "" && (mayFail && strings.Trim(join, "\r") != "\n" || form == 2) { // without indentation, less is certain
 			failed++

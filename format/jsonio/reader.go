@@ -40,7 +40,7 @@ type settings struct {
 	warn    func(topic, text string) // see engine.Task.WarnIfAll; nil: nothing is reported
 }
 
-// reader returns the records of a split. It reads the next piece of text while the task works on the current one. Only the
+// reader returns the records of a split. It reads the next chunk of text while the task works on the current one. Only the
 // parser knows where a record ends, so the reader parses what the window has, and again with more text if that was too little.
 type reader struct {
 	*settings
@@ -73,12 +73,12 @@ func newReader(files []plan.FileRange, schema *arrow.Schema, scalar bool, s *set
 	}
 	r.records = jsontext.NewRecords(schema, scalar, r.reserveColumn)
 	r.window = window{onRead: s.alive, joinedHold: input.NewHold(s.memory), blocks: lines.NewReader(files, lines.Config{
-		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Pieces: true,
+		Context: s.ctx, Chunk: lines.ChunkBytes, MaxLine: min(s.maxLine, lines.MaxLineLimit), Memory: s.memory, Start: s.start, Chunked: true,
 	})}
 	return r
 }
 
-// Next returns the records of about one piece, or a part of them if they are large.
+// Next returns the records of about one chunk, or a part of them if they are large.
 func (r *reader) Next() (arrow.Record, error) {
 	if r.err != nil {
 		return nil, r.err
@@ -140,9 +140,9 @@ func (r *reader) nextFile() (err error) {
 	return err
 }
 
-// fill reads records until one has needed another piece, the batch is large, or the range ends.
+// fill reads records until one has needed another chunk, the batch is large, or the range ends.
 func (r *reader) fill() (err error) {
-	for piece := r.pieces; r.reading && r.pieces == piece && (r.held < batchBytes || r.records.Len() < max(r.rows, 1)); {
+	for chunks := r.chunks; r.reading && r.chunks == chunks && (r.held < batchBytes || r.records.Len() < max(r.rows, 1)); {
 		if r.nextLine() {
 			err = r.read()
 		} else if r.reading, err = r.seek(); r.reading {

@@ -321,13 +321,13 @@ func TestSampledArray(t *testing.T) {
 		text := []byte("[" + strings.Repeat("{\"User\":\"a\"}"+between, 999) + "{\"User\":\"a\"}]")
 		s := newTest()
 		s.sample, s.chunk = true, 100
-		var pieces []plan.FileRange
+		var ranges []plan.FileRange
 		for _, offset := range []int64{0, 8000} {
 			in := storagetest.Put("sampled", text)
 			in.Plain, in.Offset, in.Length = true, offset, 70
-			pieces = append(pieces, in)
+			ranges = append(ranges, in)
 		}
-		got, _, err := readFiles[event](t, s, pieces...)
+		got, _, err := readFiles[event](t, s, ranges...)
 		if err != nil || len(got) != want {
 			t.Errorf("%q between records: %d records, error %v", between, len(got), err)
 		}

@@ -85,9 +85,9 @@ func (r *reader) seek() (found bool, err error) {
 			return false, r.checkEnd()
 		}
 		if len(r.around) > 0 {
-			found, err = r.stepInside(&r.around[len(r.around)-1])
+			found, err = r.seekInside(&r.around[len(r.around)-1])
 		} else {
-			found, err = r.stepOutside()
+			found, err = r.seekOutside()
 		}
 	}
 	return found, err
@@ -116,8 +116,8 @@ func (r *reader) checkEnd() error {
 	return r.fail(offset, nil, &jsontext.Error{Why: "the file ends within its " + what + ": it was probably truncated, so write it again"})
 }
 
-// stepOutside moves past what precedes a record outside of all containers, or reports that a record begins here.
-func (r *reader) stepOutside() (found bool, err error) {
+// seekOutside moves past what precedes a record outside of all containers, or reports that a record begins here.
+func (r *reader) seekOutside() (found bool, err error) {
 	switch c := r.Bytes[r.at]; {
 	case c == ',' && r.at+1 == r.end && !r.last:
 		return false, r.extend(0)
@@ -138,8 +138,8 @@ func (r *reader) stepOutside() (found bool, err error) {
 	return true, nil
 }
 
-// stepInside is stepOutside within a container.
-func (r *reader) stepInside(in *container) (found bool, err error) {
+// seekInside is seekOutside within a container.
+func (r *reader) seekInside(in *container) (found bool, err error) {
 	switch c := r.Bytes[r.at]; {
 	case c == ',':
 		r.consume(r.at + 1)

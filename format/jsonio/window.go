@@ -9,8 +9,8 @@ import (
 	"fletch/format/internal/lines"
 )
 
-// window is the part of a file's text that is being read. It is usually one piece of the file. If a record continues in the
-// next pieces, extend joins them.
+// window is the part of a file's text that is being read. It is usually one chunk of the file. If a record continues in the
+// next chunks, extend joins them.
 type window struct {
 	// Text.Bytes is the text up to end, and a newline if that does not end with one.
 	jsontext.Text
@@ -26,7 +26,7 @@ type window struct {
 	span lines.Range
 
 	blocks     *lines.Reader
-	pieces     int    // how many have been read
+	chunks     int    // how many have been read
 	onRead     func() // called for each of them
 	joined     []byte // the buffer of extend
 	joinedHold *input.Hold
@@ -34,7 +34,7 @@ type window struct {
 
 // open moves to the next file, or returns io.EOF.
 func (w *window) open() error {
-	b, err := w.piece()
+	b, err := w.nextChunk()
 	if err != nil {
 		return err
 	}
@@ -43,10 +43,10 @@ func (w *window) open() error {
 	return nil
 }
 
-func (w *window) piece() (lines.Block, error) {
+func (w *window) nextChunk() (lines.Block, error) {
 	b, err := w.blocks.Next()
 	w.last = b.Last
-	w.pieces++
+	w.chunks++
 	w.onRead()
 	return b, err
 }
@@ -83,7 +83,7 @@ func (w *window) drop() {
 	w.base = w.offset()
 }
 
-// ensure moves on to the next piece if all of this one has been read. It returns false at the end of the file.
+// ensure moves on to the next chunk if all of this one has been read. It returns false at the end of the file.
 func (w *window) ensure() (bool, error) {
 	for w.at == w.end {
 		if w.last {
@@ -91,7 +91,7 @@ func (w *window) ensure() (bool, error) {
 		}
 		w.drop()
 		w.shrink(0)
-		b, err := w.piece()
+		b, err := w.nextChunk()
 		if err != nil {
 			return false, err
 		}
@@ -124,7 +124,7 @@ func (w *window) skipSpace() (bool, error) {
 // consume moves to an offset of the window, past something that is not a space.
 func (w *window) consume(to int) { w.at, w.fresh = to, false }
 
-// skipLine moves to the beginning of the next line, but reads no piece that begins at limit or later.
+// skipLine moves to the beginning of the next line, but reads no chunk that begins at limit or later.
 func (w *window) skipLine(limit int64) error {
 	for {
 		if n := bytes.IndexByte(w.rest(), '\n'); n >= 0 {
@@ -155,7 +155,7 @@ func (w *window) skipValue() error {
 	}
 }
 
-// extend adds a piece to the text that has not been read, and then more until it has want bytes, if memory allows. The file
+// extend adds a chunk to the text that has not been read, and then more until it has want bytes, if memory allows. The file
 // must not end at the window's end.
 func (w *window) extend(want int) error {
 	rest := w.rest()
@@ -171,7 +171,7 @@ func (w *window) extend(want int) error {
 	w.joined = append(w.joined[:0], rest...)
 	defer func() { w.set(w.joined) }()
 	for first := true; first || len(w.joined) < want && !w.last; first = false {
-		b, err := w.piece()
+		b, err := w.nextChunk()
 		if err == nil {
 			err = w.reserve(len(w.joined) + len(b.Text) + 1)
 		}
@@ -200,7 +200,7 @@ func (w *window) extendLine(most int) error {
 	return nil
 }
 
-// room is enough for a piece.
+// room is enough for a chunk.
 func (w *window) room() int { return 2 * w.blocks.Chunk }
 
 // reserve makes room for size bytes in joined.

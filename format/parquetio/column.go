@@ -37,13 +37,13 @@ func newColumn(s *leaf, d *parquet.Decompressor, used bool) *column {
 }
 
 // open begins a row group, which is read up to a row.
-func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, piece int) error {
+func (c *column) open(f *file, chunk *parquet.Chunk, rows, to int64, readBytes int) error {
 	c.ahead, c.used = nil, false
 	if err := chunk.Codec.Check(); err != nil {
 		return err
 	}
 	c.chunk, c.rows, c.row, c.left, c.index, c.jumped = chunk, rows, 0, chunk.Values, nil, false
-	c.stream.open(f, chunk, float64(to)/float64(rows), piece)
+	c.stream.open(f, chunk, float64(to)/float64(rows), readBytes)
 	return nil
 }
 

@@ -79,7 +79,7 @@ func (p *pages) resume(c *leaf) error {
 	used := flat.NewValues(c.node.Width())
 	for at > 0 {
 		used.Reset()
-		n, err := p.values.Decode(used, min(at, 512), minPiece)
+		n, err := p.values.Decode(used, min(at, 512), minReadBytes)
 		if err != nil {
 			return err
 		}
@@ -260,7 +260,7 @@ func (p *pages) data(c *leaf, h *parquet.PageHeader) error {
 		return p.stream.seek(p.stream.pos + int64(h.Compressed))
 	}
 	isDict := h.Encoding == parquet.PlainDictionary || h.Encoding == parquet.RLEDictionary
-	if !isDict && h.Size >= minPiece { // the dictionary was full; a small page may just have no values
+	if !isDict && h.Size >= minReadBytes { // the dictionary was full; a small page may just have no values
 		p.dropDictionary()
 	} else if isDict && p.dict == nil && p.dictAt > 0 && c.as != nil {
 		if err := p.dictionaryAgain(c); err != nil {

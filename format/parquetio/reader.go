@@ -21,12 +21,12 @@ const (
 	minColumnBytes = 1 << 10
 	// elementBytes is what an element of a list counts towards these limits.
 	elementBytes = 8
-	// aheadBytes is how much is read ahead of all columns together, in pieces of minPiece to maxPiece. In little memory they may be as small
-	// as tinyPiece.
-	aheadBytes = 16 << 20
-	tinyPiece  = 2 << 10
-	minPiece   = 64 << 10
-	maxPiece   = 1 << 20
+	// aheadBytes is how much is read ahead of all columns together, in reads of minReadBytes to maxReadBytes. In little memory they may be as
+	// small as tinyReadBytes.
+	aheadBytes    = 16 << 20
+	tinyReadBytes = 2 << 10
+	minReadBytes  = 64 << 10
+	maxReadBytes  = 1 << 20
 )
 
 // reader returns the records of a split.
@@ -224,10 +224,10 @@ func (r *reader) openGroup() error {
 	if r.open = nil; open != nil { // of the same type, since some rows may match
 		r.open = open.(*combination).parts
 	}
-	piece := min(max(aheadBytes/len(r.columns)/2, minPiece), maxPiece, max(r.memory.share()/8/len(r.columns)/2, tinyPiece))
+	readBytes := min(max(aheadBytes/len(r.columns)/2, minReadBytes), maxReadBytes, max(r.memory.share()/8/len(r.columns)/2, tinyReadBytes))
 	for i, c := range r.columns {
 		likely := len(r.open) == 0 || c.used // to be needed
-		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, runs[len(runs)-1].to, piece)); err != nil {
+		if err := c.in(c.open(r.file, &g.Columns[i], g.Rows, runs[len(runs)-1].to, readBytes)); err != nil {
 			return err
 		}
 		if likely && runs[0].from == 0 && !r.crowded {

@@ -201,21 +201,21 @@ func TestEachRowOnce(t *testing.T) {
 func TestBlocksOfLargeGroups(t *testing.T) {
 	const size, rowCount = 100*blockBytes + 12345, 1_000_003
 	g := &parquet.Group{Start: 4, Bytes: size - 100, Rows: rowCount}
-	const pieces = 16
+	const splits = 16
 	next := int64(0)
-	for i := range int64(pieces) {
-		in := plan.FileRange{Offset: size / pieces * i, Length: size / pieces, Size: size}
-		if i == pieces-1 {
+	for i := range int64(splits) {
+		in := plan.FileRange{Offset: size / splits * i, Length: size / splits, Size: size}
+		if i == splits-1 {
 			in.Length = size - in.Offset
 		}
 		got := rowsIn(g, in)
-		if n := got.to - got.from; got.from != next || n < rowCount/pieces/2 || n > rowCount/pieces*2 {
-			t.Errorf("piece %d has the rows %v", i, got)
+		if n := got.to - got.from; got.from != next || n < rowCount/splits/2 || n > rowCount/splits*2 {
+			t.Errorf("split %d has the rows %v", i, got)
 		}
 		next = got.to
 	}
 	if next != rowCount {
-		t.Errorf("the pieces end at row %d", next)
+		t.Errorf("the splits end at row %d", next)
 	}
 }
 

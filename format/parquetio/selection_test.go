@@ -153,14 +153,14 @@ func (o *oracle) comparison(kind []string) drawn {
 }
 
 // checkSelection reads a file of records with random conditions, restrictions of the first field, and memory.
-func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, all []T, rounds int, kinds ...[]string) {
+func checkSelection[T any](t *testing.T, random *rand.Rand, in plan.FileRange, all []T, trials int, kinds ...[]string) {
 	o := &oracle{Rand: random, cells: map[string][]cell{}, kinds: kinds, rows: len(all)}
 	for _, column := range slices.Concat(kinds...) {
 		for _, record := range all {
 			o.cells[column] = append(o.cells[column], cellOf(reflect.ValueOf(record).FieldByName(column)))
 		}
 	}
-	for range rounds {
+	for range trials {
 		var conditions []drawn
 		var options []Option
 		for range random.IntN(4) {

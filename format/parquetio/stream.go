@@ -6,35 +6,35 @@ import (
 	"fletch/format/internal/parquet"
 )
 
-// stream reads the pages of one column chunk from front to back, in pieces. It reads a piece ahead.
+// stream reads the pages of one column chunk from front to back. It keeps one read ahead of its user.
 type stream struct {
-	file  *file
-	piece int    // how much is read at once
-	data  []byte // read, but not used yet
-	whole []byte // the buffer that data is in; what take has returned is valid until the next call
-	pos   int64  // of data in the file
-	end   int64  // of the chunk
-	until int64  // about where the rows that are needed end
-	held  int    // zero while the stream is suspended
+	file      *file
+	readBytes int    // how much is read at once
+	data      []byte // read, but not used yet
+	whole     []byte // the buffer that data is in; what take has returned is valid until the next call
+	pos       int64  // of data in the file
+	end       int64  // of the chunk
+	until     int64  // about where the rows that are needed end
+	held      int    // zero while the stream is suspended
 
-	ahead       int // the length of the piece that is being read; zero if none is
+	ahead       int // the length of the read in progress; zero if there is none
 	await, join func() ([]byte, error)
 }
 
 var errCut = errors.New("the pages of a column end too early: the file is damaged")
 
 // open begins a chunk, of whose rows the first fraction is needed. The stream is suspended at first.
-func (s *stream) open(f *file, c *parquet.Chunk, needed float64, piece int) {
+func (s *stream) open(f *file, c *parquet.Chunk, needed float64, readBytes int) {
 	s.until = c.Start + int64(needed*float64(c.Bytes)) + maxUnderstatedBytes
-	s.file, s.pos, s.end, s.piece = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), piece
+	s.file, s.pos, s.end, s.readBytes = f, c.Start, min(c.Start+c.Bytes+maxUnderstatedBytes, f.in.Size-parquet.TailBytes), readBytes
 }
 
 // maxUnderstatedBytes is by how much old versions of Spark and Hive understate the length of a chunk, at most.
 const maxUnderstatedBytes = 100
 
-// resume takes the memory for two pieces, or for the rest of the chunk.
+// resume takes the memory for two reads, or for the rest of the chunk.
 func (s *stream) resume() error {
-	size := int(max(min(2*int64(s.piece), s.end-s.pos), 1))
+	size := int(max(min(2*int64(s.readBytes), s.end-s.pos), 1))
 	if err := s.file.memory.take(size, "to read pages"); err != nil {
 		return err
 	}
@@ -44,16 +44,16 @@ func (s *stream) resume() error {
 
 // suspend gives up what was read ahead.
 func (s *stream) suspend() {
-	s.drop() //nolint:errcheck // nobody needs the piece
+	s.drop() //nolint:errcheck // nobody needs the bytes
 	s.file.memory.drop(s.held)
 	s.use(nil)
 	s.held = 0
 }
 
-// readAhead begins to read a piece of at least n bytes, unless the chunk ends here. Pieces are smaller around the end of what is needed.
+// readAhead begins a read of at least n bytes, unless the chunk ends here. Reads are smaller around the end of what is needed.
 func (s *stream) readAhead(n int) {
 	at := s.pos + int64(len(s.data))
-	n = max(n, int(min(max(s.until-at, at-s.until, minPiece), int64(s.piece))))
+	n = max(n, int(min(max(s.until-at, at-s.until, minReadBytes), int64(s.readBytes))))
 	if s.ahead = int(max(min(int64(n), s.end-at), 0)); s.ahead > 0 {
 		f, n := s.file, s.ahead
 		s.await, s.join = f.start(func() ([]byte, error) { return f.fetch(at, n) })
@@ -106,7 +106,7 @@ func (s *stream) take(n int) ([]byte, error) {
 	if len(data) < n {
 		return nil, errCut
 	}
-	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 && n > s.piece {
+	if s.data, s.pos = data[n:], s.pos+int64(n); len(s.data) == 0 && n > s.readBytes {
 		s.data, s.whole = nil, nil // a large page would stay in memory after it is decompressed
 	}
 	return data[:n:n], nil
@@ -129,7 +129,7 @@ func (s *stream) seek(pos int64) error {
 	return nil
 }
 
-// drop waits for the piece that is being read, which nobody needs.
+// drop waits for the read in progress, which nobody needs.
 func (s *stream) drop() error {
 	if s.ahead == 0 {
 		return nil

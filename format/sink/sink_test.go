@@ -100,8 +100,8 @@ func TestCompressedTwice(t *testing.T) {
 	}
 }
 
-// A compressor takes no more memory than the task has reserved for it, and its bytes don't depend on the pieces in which it is given the text.
-func TestMemoryAndPieces(t *testing.T) {
+// A compressor takes no more memory than the task has reserved for it, and its bytes don't depend on the chunks in which it is given the text.
+func TestMemoryAndChunks(t *testing.T) {
 	const seed = 1
 	r := rand.New(rand.NewPCG(seed, 0))
 	text := make([]byte, 16<<20)
@@ -115,7 +115,7 @@ func TestMemoryAndPieces(t *testing.T) {
 				out := sha256.New()
 				job := engine.NewJob("test")
 				engine.To(engine.FromSlice(job, []string{""}), sink.Apply(engine.Sink[string]{Op: "test", Open: func(_ *engine.Task, w io.Writer) (engine.Writer, error) {
-					return pieces{w, text, size}, nil
+					return chunks{w, text, size}, nil
 				}}, p.option))
 				program := job.Program()
 				before, held := allocated(), task.Share.Used()
@@ -134,7 +134,7 @@ func TestMemoryAndPieces(t *testing.T) {
 					out.Sum(first[:0])
 				}
 				if !bytes.Equal(first[:], out.Sum(nil)) {
-					t.Errorf("%s: pieces of %d bytes give other bytes (seed %d)", suffix, size, seed)
+					t.Errorf("%s: chunks of %d bytes give other bytes (seed %d)", suffix, size, seed)
 				}
 			}
 			return nil
@@ -151,18 +151,18 @@ func allocated() uint64 {
 	return m.TotalAlloc
 }
 
-// pieces writes a text in pieces of a size.
-type pieces struct {
+// chunks writes a text in chunks of a size.
+type chunks struct {
 	w    io.Writer
 	text []byte
 	size int
 }
 
-func (p pieces) Write(arrow.Record) error { return nil }
+func (p chunks) Write(arrow.Record) error { return nil }
 
-func (p pieces) Close() error {
-	for piece := range slices.Chunk(p.text, p.size) {
-		if _, err := p.w.Write(piece); err != nil {
+func (p chunks) Close() error {
+	for chunk := range slices.Chunk(p.text, p.size) {
+		if _, err := p.w.Write(chunk); err != nil {
 			return err
 		}
 	}

@@ -150,16 +150,16 @@ func TestReturnsAtAnyPlace(t *testing.T) {
 
 // A sample may contain files that were not examined before. If such a text can only be read from its beginning, the
 // sample still gets whole lines.
-func TestPiecesOfUnknownFiles(t *testing.T) {
+func TestRangesOfUnknownFiles(t *testing.T) {
 	text := string(sample())
 	for name, content := range map[string]string{
 		"plain.txt":   text,
 		"returns.txt": strings.ReplaceAll(text, "\n", "\r"),
 		"packed.txt":  string(storagetest.Zip(t, ".zst", []byte(text))),
 	} {
-		piece := storagetest.Put(name, []byte(content))
-		piece.Offset, piece.Length = piece.Size/2, 1000
-		got, err := readTexts(t, piece)
+		part := storagetest.Put(name, []byte(content))
+		part.Offset, part.Length = part.Size/2, 1000
+		got, err := readTexts(t, part)
 		if err != nil || len(got) < 10 {
 			t.Errorf("%s: %d lines, %v", name, len(got), err)
 		}

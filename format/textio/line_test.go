@@ -79,7 +79,7 @@ func TestLinesKnowTheirPlace(t *testing.T) {
 		var ranges []plan.FileRange
 		var want []Line
 		for k := range rapid.IntRange(0, 4).Draw(t, "files") {
-			content := []byte(strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"\n", "\r\n", "a", "some words\n"}), 0, 30).Draw(t, "pieces"), ""))
+			content := []byte(strings.Join(rapid.SliceOfN(rapid.SampledFrom([]string{"\n", "\r\n", "a", "some words\n"}), 0, 30).Draw(t, "fragments"), ""))
 			whole := storagetest.Put(fmt.Sprint("placed", k), content)
 			cut := int64(rapid.IntRange(0, len(content)).Draw(t, "cut"))
 			first, second := whole, whole

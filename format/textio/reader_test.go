@@ -95,12 +95,12 @@ func checkLines(t interface{ Fatalf(string, ...any) }, got, want []line) {
 
 // Wherever a file is split, its ranges return each line once, in order.
 func TestRangesYieldEveryLineOnce(t *testing.T) {
-	piece := rapid.OneOf(
+	fragment := rapid.OneOf(
 		rapid.SampledFrom([]string{"\n", "\n", "\r\n", "\r", "", "a", "word", "\xff\xfe", "naïve"}),
 		rapid.Map(rapid.IntRange(0, 300), func(n int) string { return strings.Repeat("x", n) }),
 	)
 	rapid.Check(t, func(t *rapid.T) {
-		content := []byte(strings.Join(rapid.SliceOfN(piece, 0, 40).Draw(t, "pieces"), ""))
+		content := []byte(strings.Join(rapid.SliceOfN(fragment, 0, 40).Draw(t, "fragments"), ""))
 		cuts := rapid.SliceOfN(rapid.IntRange(0, len(content)), 0, 8).Draw(t, "cuts")
 		cuts = append(cuts, 0, len(content))
 		slices.Sort(cuts)

@@ -17,7 +17,7 @@ var packages = map[string]string{
 	"invertedindex": "../../examples/invertedindex",
 	"join":          "../../examples/join",
 	"pagerank":      "../../examples/pagerank",
-	"streaming":     "../../examples/streaming",
+	"streaming":     "../../examples/pipe",
 	"terasort":      "../../examples/terasort",
 	"wordcount":     "../../examples/wordcount",
 	"components":    "../../examples/components",

@@ -106,7 +106,7 @@ func TestExamples(t *testing.T) {
 	}
 	t.Run("streaming", func(t *testing.T) {
 		t.Parallel()
-		dir, err := filepath.Abs("../../examples/streaming")
+		dir, err := filepath.Abs("../../examples/pipe")
 		harness.Must(t, err)
 		sameBytes(t, c, "streaming", "--input", texts(t), "--mapper", dir+"/mapper.py", "--reducer", dir+"/reducer.py")
 	})

@@ -25,14 +25,14 @@ func endOfLine(file storage.File, listed int64, head []byte) (int64, error) {
 		newline = "\r"
 	}
 	width := int64(len(newline))
-	piece := make([]byte, 64<<10)
-	for at := (listed - 1) / width * width; at < file.Size(); at += int64(len(piece)) { // from the last character
-		n, err := file.ReadAt(piece, at)
+	buf := make([]byte, 64<<10)
+	for at := (listed - 1) / width * width; at < file.Size(); at += int64(len(buf)) { // from the last character
+		n, err := file.ReadAt(buf, at)
 		if err != nil && err != io.EOF { //nolint:errorlint // ReadAt does not wrap io.EOF
 			return 0, err
 		}
 		for i := 0; i < n; i += len(newline) {
-			if bytes.HasPrefix(piece[i:n], []byte(newline)) {
+			if bytes.HasPrefix(buf[i:n], []byte(newline)) {
 				return at + int64(i) + width, nil
 			}
 		}

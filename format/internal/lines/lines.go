@@ -2,7 +2,7 @@
 // can read a large file, each of them a range of it: a range holds the lines that begin in it. So its reader skips the
 // line that began before the range, and reads the last line to its end.
 //
-// A format whose records may span or share lines gets pieces instead, and finds its records itself: see Config.Pieces.
+// A format whose records may span or share lines gets chunks instead, and finds its records itself: see Config.Chunked.
 package lines
 
 import (
@@ -31,18 +31,18 @@ type Config struct {
 	MaxLine int             // the longest line, in bytes
 	Memory  input.Memory
 	Start   input.Start[Block]
-	// Pieces makes the blocks pieces of the file, of about Chunk bytes. A piece ends with a line if one ends in it. The first
+	// Chunked makes the blocks chunks of the file, of about Chunk bytes. A chunk ends with a line if one ends in it. The first
 	// begins BeforeBytes before the range. They continue until the file ends or the caller calls SkipFile. The last may be empty.
-	Pieces bool
+	Chunked bool
 }
 
 // Block is a part of a file. Nothing else ever uses the buffer of its text.
 type Block struct {
 	In    plan.FileRange
 	Start int64 // offset of the first byte; in a compressed file, the offset in the text
-	// Text has whole lines, or is a piece. If it does not end with a newline, the buffer has room for one.
+	// Text has whole lines, or is a chunk. If it does not end with a newline, the buffer has room for one.
 	Text  []byte
-	Range Range // only in pieces
+	Range Range // only in chunks
 	Last  bool  // the file's last block
 
 	rest []byte      // the beginning of a line that the next block completes
@@ -69,7 +69,7 @@ func NewReader(files []plan.FileRange, c Config) *Reader {
 	return &Reader{Config: c, files: files, lastHold: input.NewHold(c.Memory)}
 }
 
-// Next returns the next block, which has some text unless it is a piece, or io.EOF. The memory of the last block is released, so its text must
+// Next returns the next block, which has some text unless it is a chunk, or io.EOF. The memory of the last block is released, so its text must
 // not be kept much longer.
 func (r *Reader) Next() (Block, error) {
 	r.lastHold.Release()
@@ -97,7 +97,7 @@ func (r *Reader) Next() (Block, error) {
 		} else {
 			r.nextFile()
 		}
-		if len(b.Text) > 0 || r.Pieces {
+		if len(b.Text) > 0 || r.Chunked {
 			return b, nil
 		}
 	}

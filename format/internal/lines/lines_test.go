@@ -103,18 +103,18 @@ func TestMemory(t *testing.T) {
 	faulttest.Want(t, err, fault.User, "test://large byte 0: to read the line, ", "--memory")
 }
 
-// TestPieces reads from before a range to the end of its file, in pieces that are small however long a line is.
-func TestPieces(t *testing.T) {
+// TestChunks reads from before a range to the end of its file, in chunks that are small however long a line is.
+func TestChunks(t *testing.T) {
 	text := "a\nb\n" + strings.Repeat("c", 200) + "\nd"
-	in := storagetest.Put("pieces", []byte(content.Mark+text))
+	in := storagetest.Put("chunks", []byte(content.Mark+text))
 	in.Plain, in.Length = true, 4
 	for from, want := range map[int64]string{0: text, 5: text, 100: (content.Mark + text)[100-BeforeBytes:]} {
 		in.Offset = from
-		blocks, err := read(t, inputtest.Ample(), Config{Chunk: 8, MaxLine: 10, Pieces: true}, in)
+		blocks, err := read(t, inputtest.Ample(), Config{Chunk: 8, MaxLine: 10, Chunked: true}, in)
 		all := ""
 		for _, b := range blocks {
 			if all += string(b.Text); len(b.Text) > 16 || b.Range.From != from || b.Range.To != from+4 || string(b.Range.Head) != text {
-				t.Errorf("piece %+v", b)
+				t.Errorf("chunk %+v", b)
 			}
 		}
 		if err != nil || all != want {

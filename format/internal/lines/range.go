@@ -17,7 +17,7 @@ type rangeReader struct {
 	begun    bool        // the file is at the first block
 	end      int64       // lines that begin at this offset or later belong to other ranges; MaxInt64: none do
 	skipping bool        // the line that began before the range is being skipped
-	span     Range       // of pieces
+	span     Range       // of chunks
 }
 
 // next returns the block that begins with rest, which the previous block left. The block has at least one line, unless
@@ -38,8 +38,8 @@ func (in *rangeReader) next(rest []byte, hold *input.Hold) (Block, error) {
 			return Block{}, err
 		}
 	}
-	if in.Pieces {
-		return in.piece(rest, hold)
+	if in.Chunked {
+		return in.nextChunk(rest, hold)
 	}
 	buf := rest
 	for {
@@ -86,8 +86,8 @@ func (in *rangeReader) begin() error {
 	from, to := f.Range()
 	in.end = to
 	first := f.Begin()
-	if in.Pieces {
-		return in.beginPieces(from, first)
+	if in.Chunked {
+		return in.beginChunks(from, first)
 	}
 	if from > 0 {
 		// Read the byte before the range, too. If it is a newline, a line begins exactly here, and only that newline is

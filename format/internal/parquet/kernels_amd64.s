@@ -120,7 +120,7 @@ overlap:
 	ADDQ    DI, CX
 
 repeat:
-	// Each step copies as much as is there already, up to eight bytes. The distance doubles until it is that long.
+	// Each iteration copies as much as is there already, up to eight bytes. The distance doubles until it is that long.
 	MOVQ (BX), R12
 	MOVQ R12, (DI)
 	CMPQ DX, $8

@@ -11,7 +11,7 @@ import (
 	"fletch/test/seed"
 )
 
-// TestUnpack reads integers of each width in pieces of any length, in assembly and in Go.
+// TestUnpack reads integers of each width in parts of any length, in assembly and in Go.
 func TestUnpack(t *testing.T) {
 	random, available := seed.Rand(t), vectors
 	defer func() { vectors = available }()
@@ -25,11 +25,11 @@ func TestUnpack(t *testing.T) {
 		for _, vectors = range []bool{false, available} {
 			h, got := &hybrid{data: data, width: width}, make([]uint32, len(want))
 			for rest := got; len(rest) > 0; {
-				piece := rest[:1+random.IntN(len(rest))]
-				if err := unpack(h, piece); err != nil || greatest(piece) != slices.Max(piece) {
-					t.Fatalf("the greatest of %v is %d, %v", piece, greatest(piece), err)
+				part := rest[:1+random.IntN(len(rest))]
+				if err := unpack(h, part); err != nil || greatest(part) != slices.Max(part) {
+					t.Fatalf("the greatest of %v is %d, %v", part, greatest(part), err)
 				}
-				rest = rest[len(piece):]
+				rest = rest[len(part):]
 			}
 			if !slices.Equal(got, want) {
 				t.Fatalf("%d bits, in assembly %t:\n got %v\nwant %v", width, vectors, got, want)

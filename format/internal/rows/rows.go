@@ -1,4 +1,4 @@
-// Package rows writes records as text, one after the other, for all text formats. It writes the text in large pieces,
+// Package rows writes records as text, one after the other, for all text formats. It writes the text in large chunks,
 // and its errors say which record could not be written.
 package rows
 

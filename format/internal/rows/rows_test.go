@@ -12,19 +12,19 @@ import (
 	"fletch/format/internal/rows"
 )
 
-// pieces records the size of each write.
-type pieces struct {
+// writes records the size of each write.
+type writes struct {
 	bytes.Buffer
 	writes int
 }
 
-func (p *pieces) Write(b []byte) (int, error) {
+func (p *writes) Write(b []byte) (int, error) {
 	p.writes++
 	return p.Buffer.Write(b)
 }
 
 func TestBatches(t *testing.T) {
-	var out pieces
+	var out writes
 	w := rows.New(&out, []byte("head\n"))
 	want := []byte("head\n")
 	for range 3 {
@@ -45,7 +45,7 @@ func TestBatches(t *testing.T) {
 		t.Errorf("%d bytes, want %d", out.Len(), len(want))
 	}
 	if most := len(want)/(64<<10) + 1; out.writes > most {
-		t.Errorf("written in %d pieces, want at most %d", out.writes, most)
+		t.Errorf("written in %d chunks, want at most %d", out.writes, most)
 	}
 }
 
@@ -78,16 +78,16 @@ func (f *full) Write(p []byte) (int, error) {
 
 // TestFailingOutput fails the first write, which Batch makes, and the last one, which Close makes.
 func TestFailingOutput(t *testing.T) {
-	const piece = 64 << 10
-	texts := []string{strings.Repeat("x", piece), "y"}
-	for _, room := range []int{0, piece} {
+	const chunk = 64 << 10
+	texts := []string{strings.Repeat("x", chunk), "y"}
+	for _, room := range []int{0, chunk} {
 		w := rows.New(&full{room}, nil)
 		err := w.Batch(len(texts), func(dst []byte, row int) ([]byte, error) { return append(dst, texts[row]...), nil })
 		if failed := room == 0; errors.Is(err, errFull) != failed {
 			t.Errorf("room for %d bytes: Batch returns %v", room, err)
 		}
-		if err := w.Close(); err == nil && room == piece {
-			t.Error("Close says nothing of the piece that was not taken")
+		if err := w.Close(); err == nil && room == chunk {
+			t.Error("Close says nothing of the chunk that was not taken")
 		}
 	}
 }

@@ -13,7 +13,7 @@ import (
 
 // Job pipes the input through the mapper, groups its lines by key, and pipes them through the reducer.
 func Job(args []string) (*engine.Job, error) {
-	flags := flag.NewFlagSet("streaming", flag.ContinueOnError)
+	flags := flag.NewFlagSet("pipe", flag.ContinueOnError)
 	input := flags.String("input", "", "text files (a path, a directory or a glob)")
 	output := flags.String("output", "", "directory for the reducer's lines")
 	mapper := flags.String("mapper", "mapper.py", "Python script that prints lines of a key, a tab and a value")
@@ -21,7 +21,7 @@ func Job(args []string) (*engine.Job, error) {
 	if err := local.Parse(flags, args); err != nil {
 		return nil, err
 	}
-	job := engine.NewJob("streaming")
+	job := engine.NewJob("pipe")
 	mapped := engine.Pipe(textio.Read(job, *input), "python3", *mapper)
 	// Not SortBy, which may divide the lines of one key among partitions, and so among reducers.
 	grouped := engine.GroupByKey(engine.KeyBy(mapped, key), func(_ string, lines iter.Seq[string]) iter.Seq[string] { return lines })

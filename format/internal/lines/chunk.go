@@ -8,20 +8,20 @@ import (
 )
 
 const (
-	// BeforeBytes is how much of the text before a range its first piece has.
+	// BeforeBytes is how much of the text before a range its first chunk has.
 	BeforeBytes = 64
 	// headBytes is the size of Range.Head.
 	headBytes = 4 << 10
 )
 
-// Range tells a format that reads pieces which records are its own.
+// Range tells a format that reads chunks which records are its own.
 type Range struct {
 	From, To int64  // see input.File.Range
 	Head     []byte // the beginning of the file's text, without a byte order mark
 }
 
-// beginPieces finds the first piece.
-func (in *rangeReader) beginPieces(from, first int64) error {
+// beginChunks finds the first chunk.
+func (in *rangeReader) beginChunks(from, first int64) error {
 	head, err := in.file.Peek(headBytes)
 	if err != nil {
 		return err
@@ -36,8 +36,8 @@ func (in *rangeReader) beginPieces(from, first int64) error {
 	return nil
 }
 
-// piece is next for Config.Pieces.
-func (in *rangeReader) piece(rest []byte, hold *input.Hold) (Block, error) {
+// nextChunk is next for Config.Chunked.
+func (in *rangeReader) nextChunk(rest []byte, hold *input.Hold) (Block, error) {
 	start := in.file.Pos() - int64(len(rest))
 	n, missing := in.reserve(len(rest), hold)
 	if missing > 0 {
