@@ -36,20 +36,20 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 	case t.ID() == arrow.BOOL:
 		return c.booleans(a, absent), nil, nil
 	case t.ID() == arrow.STRUCT:
-		return nil, c.times(a.Len(), c.blocks(a, conversion, name, absent), t.(*arrow.StructType)), nil
+		return nil, c.times(a.Len(), c.chunks(a, conversion, name, absent), t.(*arrow.StructType)), nil
 	case from.Kind == cast.Decimal && conversion.Width == 0:
-		return c.convertedTexts(a.Len(), c.blocks(a, conversion, name, absent)), nil, nil
+		return c.convertedTexts(a.Len(), c.chunks(a, conversion, name, absent)), nil, nil
 	case conversion.Width == 0:
 		return c.texts(a, absent), nil, nil
 	case conversion.Convert == nil && !coded && a.Len() > 0:
 		return shared(a, conversion.Width), nil, nil
 	}
 	values, buffer := makeBuffer[byte](c, a.Len()*conversion.Width)
-	for rows, block := range c.blocks(a, conversion, name, absent) {
+	for rows, chunk := range c.chunks(a, conversion, name, absent) {
 		if consecutive(rows) {
-			copy(values[rows[0]*block.Width:], block.Fixed)
+			copy(values[rows[0]*chunk.Width:], chunk.Fixed)
 		} else {
-			move(values, rows, block.Fixed, ascending[:len(rows)], block.Width)
+			move(values, rows, chunk.Fixed, ascending[:len(rows)], chunk.Width)
 		}
 	}
 	return []*memory.Buffer{buffer}, nil, nil
@@ -105,11 +105,11 @@ func (c *converter) booleans(a arrow.Array, absent func(int) bool) []*memory.Buf
 }
 
 // times splits the instants of n rows into seconds and nanoseconds.
-func (c *converter) times(n int, blocks iter.Seq2[[]int, *flat.Values], t *arrow.StructType) []arrow.ArrayData {
+func (c *converter) times(n int, chunks iter.Seq2[[]int, *flat.Values], t *arrow.StructType) []arrow.ArrayData {
 	seconds, first := makeBuffer[int64](c, n)
 	nanos, second := makeBuffer[int32](c, n)
-	for rows, block := range blocks {
-		for i, v := range flat.View[cast.Instant](block.Fixed) {
+	for rows, chunk := range chunks {
+		for i, v := range flat.View[cast.Instant](chunk.Fixed) {
 			seconds[rows[i]], nanos[rows[i]] = v.Sec, v.Nano
 		}
 	}
@@ -150,16 +150,16 @@ func (c *converter) texts(a arrow.Array, absent func(int) bool) []*memory.Buffer
 }
 
 // convertedTexts is texts for the strings that a conversion makes of n rows. It converts them twice, so that their memory is counted first.
-func (c *converter) convertedTexts(n int, blocks iter.Seq2[[]int, *flat.Values]) []*memory.Buffer {
+func (c *converter) convertedTexts(n int, chunks iter.Seq2[[]int, *flat.Values]) []*memory.Buffer {
 	size := 0
-	for _, block := range blocks {
-		size += len(block.Bytes)
+	for _, chunk := range chunks {
+		size += len(chunk.Bytes)
 	}
 	offsets, data, buffers := c.makeTexts(n, size)
 	at := 0
-	for rows, block := range blocks {
+	for rows, chunk := range chunks {
 		for i, row := range rows {
-			at += copy(data[at:], block.String(i))
+			at += copy(data[at:], chunk.String(i))
 			offsets[row+1] = int32(at)
 		}
 	}

@@ -144,8 +144,8 @@ func rescale(from Type, to *arrow.Decimal128Type) Conversion {
 	}}
 }
 
-// wideBlock is how many decimals are widened at a time, on the stack.
-const wideBlock = 256
+// wideChunk is how many decimals are widened at a time, on the stack.
+const wideChunk = 256
 
 // decimalsToNumbers converts decimals to integers or floats. Whole numbers, and those that a float64 identifies, take a shortcut.
 func decimalsToNumbers[D exact.Number](from Type, to arrow.FixedWidthDataType) Conversion {
@@ -153,10 +153,10 @@ func decimalsToNumbers[D exact.Number](from Type, to arrow.FixedWidthDataType) C
 	divides, unit := to.ID() == arrow.FLOAT64 && scale >= 0 && scale <= 18, math.Pow10(int(scale))
 	return Conversion{Width: to.Bytes(), Convert: func(dst, src *flat.Values, bad func(int, string)) {
 		all := flat.Extend[D](dst, src.Len())
-		var wide [wideBlock]decimal128.Num
+		var wide [wideChunk]decimal128.Num
 		var digits big.Int
-		for first := 0; first < len(all); first += wideBlock {
-			out := all[first:min(first+wideBlock, len(all))]
+		for first := 0; first < len(all); first += wideChunk {
+			out := all[first:min(first+wideChunk, len(all))]
 			from.Widen(wide[:len(out)], src, first)
 			for i, v := range wide[:len(out)] {
 				low, ok := int64(v.LowBits()), true

@@ -13,9 +13,9 @@ import (
 	"fletch/engine/batch"
 )
 
-// TestBlocks converts a part of a column that has blocks with and without nulls, and bad values. Each result and each error must stay with its row.
-func TestBlocks(t *testing.T) {
-	const rows, skipped, bad = 4 * blockValues, 5, "bad"
+// TestChunks converts a part of a column that has chunks with and without nulls, and bad values. Each result and each error must stay with its row.
+func TestChunks(t *testing.T) {
+	const rows, skipped, bad = 4 * chunkValues, 5, "bad"
 	cents := &arrow.Decimal128Type{Precision: 38, Scale: 2}
 	number := func(i int) (value, want string) {
 		if i%100 == 1 {
@@ -33,7 +33,7 @@ func TestBlocks(t *testing.T) {
 		{cents, arrow.BinaryTypes.String, func(i int) (string, string) { return fmt.Sprint(i), fmt.Sprint(i, ".00") }},
 		{arrow.BinaryTypes.String, arrow.FixedWidthTypes.Date32, func(i int) (string, string) {
 			if i%100 == 1 {
-				return strings.Repeat("x", blockBytes/2), bad // two end a block
+				return strings.Repeat("x", chunkBytes/2), bad // two end a chunk
 			}
 			return batch.Date(i).String(), batch.Date(i).String()
 		}},
@@ -42,7 +42,7 @@ func TestBlocks(t *testing.T) {
 		var want []string
 		for i := range rows {
 			value, result := test.row(i)
-			if i%7 == 0 && i < blockValues || i > rows-3 {
+			if i%7 == 0 && i < chunkValues || i > rows-3 {
 				value, result = array.NullValueStr, array.NullValueStr
 			}
 			if err := b.AppendValueFromString(value); err != nil {

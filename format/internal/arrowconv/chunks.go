@@ -12,22 +12,22 @@ import (
 	"fletch/format/internal/flat"
 )
 
-// A block ends after so many values or bytes of strings. No task counts the memory of blocks, so they stay small.
+// A chunk ends after so many values or bytes of strings. No task counts the memory of chunks, so they stay small.
 const (
-	blockValues = 512
-	blockBytes  = 64 << 10
+	chunkValues = 512
+	chunkBytes  = 64 << 10
 )
 
-// blocks converts the values of a column that are present, and reports those that do not fit. It yields them with their rows, a few at a
-// time. Both are valid until the next block. Absent values are left out because they may be anything, and an error for each would be slow.
-func (c *converter) blocks(a arrow.Array, conversion cast.Conversion, name string, absent func(int) bool) iter.Seq2[[]int, *flat.Values] {
+// chunks converts the values of a column that are present, and reports those that do not fit. It yields them with their rows, a few at a
+// time. Both are valid until the next chunk. Absent values are left out because they may be anything, and an error for each would be slow.
+func (c *converter) chunks(a arrow.Array, conversion cast.Conversion, name string, absent func(int) bool) iter.Seq2[[]int, *flat.Values] {
 	return func(yield func([]int, *flat.Values) bool) {
 		dictionary, coded := a.(*array.Dictionary)
 		stored, converted := flat.NewValues(storedType(a.DataType()).Width), flat.NewValues(conversion.Width)
-		rows, entries := make([]int, 0, min(a.Len(), blockValues)), []int(nil)
+		rows, entries := make([]int, 0, min(a.Len(), chunkValues)), []int(nil)
 		bad := func(i int, why string) { c.reportBad(name, rows[i], "it "+why) }
 		for next, n := 0, a.Len(); next < n; {
-			for rows = rows[:0]; next < n && len(rows) < blockValues; next++ {
+			for rows = rows[:0]; next < n && len(rows) < chunkValues; next++ {
 				if !absent(next) {
 					rows = append(rows, next)
 				}
@@ -35,7 +35,7 @@ func (c *converter) blocks(a arrow.Array, conversion cast.Conversion, name strin
 			if len(rows) == 0 {
 				return
 			}
-			block := stored
+			chunk := stored
 			switch {
 			case coded:
 				entries = entries[:0]
@@ -44,26 +44,26 @@ func (c *converter) blocks(a arrow.Array, conversion cast.Conversion, name strin
 				}
 				load(stored, dictionary.Dictionary(), entries)
 			case stored.Width > 0 && a.DataType().ID() != arrow.STRUCT && consecutive(rows):
-				block = &flat.Values{Width: stored.Width, Fixed: shared(a, stored.Width)[0].Bytes()[rows[0]*stored.Width:][:len(rows)*stored.Width]}
+				chunk = &flat.Values{Width: stored.Width, Fixed: shared(a, stored.Width)[0].Bytes()[rows[0]*stored.Width:][:len(rows)*stored.Width]}
 			default:
 				load(stored, a, rows)
 			}
-			if loaded := block.Len(); loaded < len(rows) {
+			if loaded := chunk.Len(); loaded < len(rows) {
 				rows, next = rows[:loaded], rows[loaded]
 			}
 			if conversion.Convert != nil {
 				converted.Reset()
-				conversion.Convert(converted, block, bad)
-				block = converted
+				conversion.Convert(converted, chunk, bad)
+				chunk = converted
 			}
-			if !yield(rows, block) {
+			if !yield(rows, chunk) {
 				return
 			}
 		}
 	}
 }
 
-// consecutive reports whether the rows of a block have no gap.
+// consecutive reports whether the rows of a chunk have no gap.
 func consecutive(rows []int) bool { return rows[len(rows)-1]-rows[0] == len(rows)-1 }
 
 // load sets dst to the values of a at some indexes. Of long strings it takes only the first ones, but at least one.
@@ -74,7 +74,7 @@ func load(dst *flat.Values, a arrow.Array, at []int) {
 	} else if dst.Width > 0 {
 		move(dst.Extend(len(at)), ascending[:len(at)], shared(a, dst.Width)[0].Bytes(), at, dst.Width)
 	} else {
-		for get := bytesOf(a); len(at) > 0 && len(dst.Bytes) < blockBytes; at = at[1:] {
+		for get := bytesOf(a); len(at) > 0 && len(dst.Bytes) < chunkBytes; at = at[1:] {
 			s := get(at[0])
 			dst.Append(unsafe.Slice(unsafe.StringData(s), len(s)))
 		}
@@ -93,8 +93,8 @@ func loadTimes(dst *flat.Values, a *array.Struct, at []int) {
 	}
 }
 
-// ascending has the indexes of a block.
-var ascending = func() (all [blockValues]int) {
+// ascending has the indexes of a chunk.
+var ascending = func() (all [chunkValues]int) {
 	for i := range all {
 		all[i] = i
 	}
