@@ -17,7 +17,7 @@ import (
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
 	"fletch/format/sink"
-	"fletch/format/source"
+	sourceopt "fletch/format/source"
 	"fletch/local"
 )
 
@@ -34,16 +34,16 @@ func TestReadDirectories(t *testing.T) {
 	}
 	above := map[string]func(job *engine.Job, dir, column string, least any) engine.Dataset[visit]{
 		"csv": func(job *engine.Job, dir, column string, least any) engine.Dataset[visit] {
-			return csvio.Read[visit](job, dir, source.InDirectories(column, ">=", least))
+			return csvio.Read[visit](job, dir, sourceopt.InDirectories(column, ">=", least))
 		},
 		"json": func(job *engine.Job, dir, column string, least any) engine.Dataset[visit] {
-			return jsonio.ReadWith[visit](job, dir+"/country=DE", source.Also(dir), source.InDirectories(column, ">=", least))
+			return jsonio.ReadWith[visit](job, dir+"/country=DE", sourceopt.Also(dir), sourceopt.InDirectories(column, ">=", least))
 		},
 		"arrow": func(job *engine.Job, dir, column string, least any) engine.Dataset[visit] {
-			return arrowio.ReadWith[visit](job, dir+"/country=DE", source.Also(dir), source.InDirectories(column, ">=", least))
+			return arrowio.ReadWith[visit](job, dir+"/country=DE", sourceopt.Also(dir), sourceopt.InDirectories(column, ">=", least))
 		},
 		"parquet": func(job *engine.Job, dir, column string, least any) engine.Dataset[visit] {
-			return parquetio.Read[visit](job, dir, source.InDirectories(column, ">=", least))
+			return parquetio.Read[visit](job, dir, sourceopt.InDirectories(column, ">=", least))
 		},
 	}
 	for name, f := range map[string]format{
@@ -113,11 +113,11 @@ func TestWhereDirectories(t *testing.T) {
 	read := func(options ...parquetio.Option) ([]page, error) {
 		return local.Collect(t.Context(), parquetio.Read[page](engine.NewJob("read"), dir, options...))
 	}
-	got, err := read(source.InDirectories("Year", ">", 2003), parquetio.Where("country", "=", "c0"), parquetio.Where("Page", "!=", "4"))
+	got, err := read(sourceopt.InDirectories("Year", ">", 2003), parquetio.Where("country", "=", "c0"), parquetio.Where("Page", "!=", "4"))
 	if err != nil || len(got) != 29 { // 30 of the years 2004, 2006 and 2008, without one
 		t.Errorf("%d records, %v", len(got), err)
 	}
-	_, err = read(source.InDirectories("Year", ">", 2010))
+	_, err = read(sourceopt.InDirectories("Year", ">", 2010))
 	faulttest.Want(t, err, fault.Permanent, "holds no files in directories that can have Year > 2010")
 }
 

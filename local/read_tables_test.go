@@ -13,7 +13,7 @@ import (
 	"fletch/format/csvio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
-	"fletch/format/source"
+	sourceopt "fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -32,19 +32,19 @@ func writeNumbered(t *testing.T, write func(engine.Dataset[numbered], string), d
 
 // TestTablesAsFiles follows the advice of the error in each format. The input is a streaming output whose only file was never committed.
 func TestTablesAsFiles(t *testing.T) {
-	tryTable(t, "parquetio.Read", parquetio.Write, parquetio.Read[numbered], source.TablesAsFiles())
-	tryTable(t, "csvio.Read", csvio.Write, csvio.Read[numbered], source.TablesAsFiles())
-	tryTable(t, "jsonio.ReadWith", jsonio.Write, jsonio.ReadWith[numbered], source.TablesAsFiles())
-	tryTable(t, "arrowio.ReadWith", arrowio.Write, arrowio.ReadWith[numbered], source.TablesAsFiles())
-	tryTable(t, "textio.ReadWith", jsonio.Write, textio.ReadWith, source.TablesAsFiles())
-	tryTable(t, "textio.ReadLinesWith", jsonio.Write, textio.ReadLinesWith, source.TablesAsFiles())
+	tryTable(t, "parquetio.Read", parquetio.Write, parquetio.Read[numbered], sourceopt.TablesAsFiles())
+	tryTable(t, "csvio.Read", csvio.Write, csvio.Read[numbered], sourceopt.TablesAsFiles())
+	tryTable(t, "jsonio.ReadWith", jsonio.Write, jsonio.ReadWith[numbered], sourceopt.TablesAsFiles())
+	tryTable(t, "arrowio.ReadWith", arrowio.Write, arrowio.ReadWith[numbered], sourceopt.TablesAsFiles())
+	tryTable(t, "textio.ReadWith", jsonio.Write, textio.ReadWith, sourceopt.TablesAsFiles())
+	tryTable(t, "textio.ReadLinesWith", jsonio.Write, textio.ReadLinesWith, sourceopt.TablesAsFiles())
 }
 
 // directoryConditions are the options that can compare a column in the names of directories.
 var directoryConditions = []func(string, string, ...any) parquetio.Option{
 	parquetio.Where,
 	func(column, is string, values ...any) parquetio.Option {
-		return source.InDirectories(column, is, values...)
+		return sourceopt.InDirectories(column, is, values...)
 	},
 }
 

@@ -17,7 +17,7 @@ import (
 	"fletch/format/fileio"
 	"fletch/format/jsonio"
 	"fletch/format/parquetio"
-	"fletch/format/source"
+	sourceopt "fletch/format/source"
 	"fletch/format/textio"
 	"fletch/local"
 )
@@ -78,7 +78,7 @@ func TestStaleReaderOptions(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	wantToldApart(t, reading(csvio.Read[struct{ A string }], dir+"/a.csv", csvio.Comment('b'), csvio.DecimalMark('.'), csvio.Delimiter(';'), csvio.EmptyLines(), source.Natural(),
+	wantToldApart(t, reading(csvio.Read[struct{ A string }], dir+"/a.csv", csvio.Comment('b'), csvio.DecimalMark('.'), csvio.Delimiter(';'), csvio.EmptyLines(), sourceopt.Natural(),
 		csvio.Encoding(charmap.Windows1252), csvio.NoHeader(), csvio.NoQuotes(), csvio.Null("b"), csvio.Partial(), csvio.SkipLines(1), csvio.TimeLayout("2006"))...)
 	wantToldApart(t, reading(csvio.Read[struct{ A string }], dir+"/a.csv")[0], reading(csvio.Read[struct{ A engine.Optional[string] }], dir+"/a.csv")[0])
 	wantToldApart(t, reading(fileio.Read, dir+"/a.csv", fileio.Decompress())...)

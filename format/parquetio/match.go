@@ -332,7 +332,7 @@ func (t *table) mismatch(f *field) error {
 	return fmt.Errorf("column %q is %v, which does not fit into %s without loss: %s", f.path, f.node, goType(f.Field), t.advice(f.node))
 }
 
-// goType returns the type of a field as its author wrote it, or close to that.
+// goType is cast.GoType for a field, which may be an Optional.
 func goType(f arrow.Field) string {
 	if inner, ok := jsontext.Boxed(f); ok {
 		return "an Optional of " + goType(inner)

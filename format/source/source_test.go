@@ -62,12 +62,12 @@ func TestDirectoriesWithoutColumns(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	notOne := source.InDirectories("n", "!=", 1)
+	notNull := source.InDirectories("n", "!=", nil)
 	for _, in := range []engine.Dataset[string]{
-		textio.ReadWith(engine.NewJob("text"), dir, notOne),
-		engine.Map(fileio.Read(engine.NewJob("files"), dir, notOne), func(f fileio.File) string { return string(f.Content) }),
+		textio.ReadWith(engine.NewJob("text"), dir, notNull),
+		engine.Map(fileio.Read(engine.NewJob("files"), dir, notNull), func(f fileio.File) string { return string(f.Content) }),
 	} {
-		if got, err := local.Collect(t.Context(), in); err != nil || !reflect.DeepEqual(got, []string{"two"}) {
+		if got, err := local.Collect(t.Context(), in); err != nil || !reflect.DeepEqual(got, []string{"one", "two"}) {
 			t.Errorf("%q, %v", got, err)
 		}
 	}

@@ -38,7 +38,7 @@ func copySpare(to, from unsafe.Pointer) {
 }
 
 // Pick adds to v the values of src that have the given numbers, all of which exist.
-func Pick(v *flat.Values, src *flat.Values, at []uint32) {
+func Pick(v, src *flat.Values, at []uint32) {
 	reserve(v, len(at), len(src.Bytes)/max(src.Len(), 1))
 	if _, err := gather(v, src, at, math.MaxInt32); err != nil {
 		panic(err)
@@ -46,7 +46,7 @@ func Pick(v *flat.Values, src *flat.Values, at []uint32) {
 }
 
 // gather adds to v the entries of a dictionary that have the given numbers. Strings end once there are more than most bytes of them.
-func gather(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int, err error) {
+func gather(v, dict *flat.Values, entries []uint32, most int) (n int, err error) {
 	if err := checkEntries(entries, dict); err != nil {
 		return 0, err
 	}
@@ -96,7 +96,7 @@ func pick[E any](dst, dict []E, entries []uint32) {
 }
 
 // gatherStrings is pick for strings. It also stops once there are more than most bytes.
-func gatherStrings(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int) {
+func gatherStrings(v, dict *flat.Values, entries []uint32, most int) (n int) {
 	v.Offsets, dict.Bytes = slices.Grow(v.Offsets, len(entries)), slices.Grow(dict.Bytes, spareBytes)
 	for n < len(entries) && len(v.Bytes) <= most {
 		if n += gatherShort(v, dict, entries[n:], most); n == len(entries) || len(v.Bytes) > most {
@@ -114,7 +114,7 @@ func gatherStrings(v *flat.Values, dict *flat.Values, entries []uint32, most int
 
 // gatherShort adds strings for as long as they are short and there is room for them. Its loop has no calls, so it keeps all in
 // registers.
-func gatherShort(v *flat.Values, dict *flat.Values, entries []uint32, most int) (n int) {
+func gatherShort(v, dict *flat.Values, entries []uint32, most int) (n int) {
 	have, at, last := len(v.Offsets), len(v.Bytes), min(cap(v.Bytes)-spareBytes, most)
 	ends, starts := v.Offsets[have:][:len(entries)], dict.Offsets
 	from, to := unsafe.Pointer(unsafe.SliceData(dict.Bytes)), unsafe.Pointer(unsafe.SliceData(v.Bytes))
