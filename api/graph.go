@@ -70,6 +70,9 @@ func nodeOf(n *plan.Node) *Node {
 	if c := n.Checkpoint; c != nil {
 		m.Checkpoint = &Checkpoint{Name: []byte(c.Name), Version: []byte(c.Version)}
 	}
+	if s := n.Sort; s != nil {
+		m.Sort = &Sort{Sample: narrow(s.Sample), Bounds: narrow(s.Bounds), Ranges: narrow(s.Ranges)}
+	}
 	if l := n.Loop; l != nil {
 		m.Loop = &Loop{Rounds: narrow(l.Rounds), Next: narrow(l.Next), Done: narrow(l.Done)}
 	}
@@ -145,6 +148,9 @@ func (c *checker) node(m *Node) plan.Node {
 	}
 	if checkpoint := m.GetCheckpoint(); checkpoint != nil {
 		n.Checkpoint = &plan.Checkpoint{Name: string(checkpoint.GetName()), Version: string(checkpoint.GetVersion())}
+	}
+	if s := m.GetSort(); s != nil {
+		n.Sort = &plan.Sort{Sample: int(s.GetSample()), Bounds: int(s.GetBounds()), Ranges: int(s.GetRanges())}
 	}
 	if l := m.GetLoop(); l != nil {
 		n.Loop = &plan.Loop{Rounds: int(l.GetRounds()), Next: c.index("a loop's end", l.GetNext(), maxNodes), Done: c.index("a loop's end", l.GetDone(), maxNodes)}

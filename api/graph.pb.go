@@ -81,7 +81,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23, 0}
+	return file_graph_proto_rawDescGZIP(), []int{24, 0}
 }
 
 type StepResult_Published int32
@@ -133,7 +133,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24, 0}
+	return file_graph_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type Graph struct {
@@ -683,6 +683,7 @@ type Node struct {
 	Checkpoint    *Checkpoint            `protobuf:"bytes,18,opt,name=checkpoint,proto3" json:"checkpoint,omitempty"` // since protocol 2
 	Loop          *Loop                  `protobuf:"bytes,19,opt,name=loop,proto3" json:"loop,omitempty"`             // since protocol 2
 	Options       string                 `protobuf:"bytes,20,opt,name=options,proto3" json:"options,omitempty"`       // empty for programs before version 1.8, and unless all masters know it
+	Sort          *Sort                  `protobuf:"bytes,21,opt,name=sort,proto3" json:"sort,omitempty"`             // only with a plan_version
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -857,6 +858,73 @@ func (x *Node) GetOptions() string {
 	return ""
 }
 
+func (x *Node) GetSort() *Sort {
+	if x != nil {
+		return x.Sort
+	}
+	return nil
+}
+
+type Sort struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Sample        int32                  `protobuf:"varint,1,opt,name=sample,proto3" json:"sample,omitempty"`
+	Bounds        int32                  `protobuf:"varint,2,opt,name=bounds,proto3" json:"bounds,omitempty"`
+	Ranges        int32                  `protobuf:"varint,3,opt,name=ranges,proto3" json:"ranges,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Sort) Reset() {
+	*x = Sort{}
+	mi := &file_graph_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Sort) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Sort) ProtoMessage() {}
+
+func (x *Sort) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Sort.ProtoReflect.Descriptor instead.
+func (*Sort) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{8}
+}
+
+func (x *Sort) GetSample() int32 {
+	if x != nil {
+		return x.Sample
+	}
+	return 0
+}
+
+func (x *Sort) GetBounds() int32 {
+	if x != nil {
+		return x.Bounds
+	}
+	return 0
+}
+
+func (x *Sort) GetRanges() int32 {
+	if x != nil {
+		return x.Ranges
+	}
+	return 0
+}
+
 type Connector struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Name          []byte                 `protobuf:"bytes,1,opt,name=name,proto3" json:"name,omitempty"`
@@ -867,7 +935,7 @@ type Connector struct {
 
 func (x *Connector) Reset() {
 	*x = Connector{}
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -879,7 +947,7 @@ func (x *Connector) String() string {
 func (*Connector) ProtoMessage() {}
 
 func (x *Connector) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[8]
+	mi := &file_graph_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -892,7 +960,7 @@ func (x *Connector) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Connector.ProtoReflect.Descriptor instead.
 func (*Connector) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{8}
+	return file_graph_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *Connector) GetName() []byte {
@@ -919,7 +987,7 @@ type Calls struct {
 
 func (x *Calls) Reset() {
 	*x = Calls{}
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -931,7 +999,7 @@ func (x *Calls) String() string {
 func (*Calls) ProtoMessage() {}
 
 func (x *Calls) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[9]
+	mi := &file_graph_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -944,7 +1012,7 @@ func (x *Calls) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Calls.ProtoReflect.Descriptor instead.
 func (*Calls) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{9}
+	return file_graph_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *Calls) GetConcurrency() int32 {
@@ -978,7 +1046,7 @@ type Input struct {
 
 func (x *Input) Reset() {
 	*x = Input{}
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -990,7 +1058,7 @@ func (x *Input) String() string {
 func (*Input) ProtoMessage() {}
 
 func (x *Input) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[10]
+	mi := &file_graph_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1003,7 +1071,7 @@ func (x *Input) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Input.ProtoReflect.Descriptor instead.
 func (*Input) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{10}
+	return file_graph_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *Input) GetPatterns() [][]byte {
@@ -1084,7 +1152,7 @@ type Found struct {
 
 func (x *Found) Reset() {
 	*x = Found{}
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1096,7 +1164,7 @@ func (x *Found) String() string {
 func (*Found) ProtoMessage() {}
 
 func (x *Found) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[11]
+	mi := &file_graph_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1109,7 +1177,7 @@ func (x *Found) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Found.ProtoReflect.Descriptor instead.
 func (*Found) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{11}
+	return file_graph_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *Found) GetFiles() int64 {
@@ -1175,7 +1243,7 @@ type Shuffle struct {
 
 func (x *Shuffle) Reset() {
 	*x = Shuffle{}
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1187,7 +1255,7 @@ func (x *Shuffle) String() string {
 func (*Shuffle) ProtoMessage() {}
 
 func (x *Shuffle) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[12]
+	mi := &file_graph_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1200,7 +1268,7 @@ func (x *Shuffle) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Shuffle.ProtoReflect.Descriptor instead.
 func (*Shuffle) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{12}
+	return file_graph_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *Shuffle) GetPartitioning() uint32 {
@@ -1259,7 +1327,7 @@ type Location struct {
 
 func (x *Location) Reset() {
 	*x = Location{}
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1271,7 +1339,7 @@ func (x *Location) String() string {
 func (*Location) ProtoMessage() {}
 
 func (x *Location) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[13]
+	mi := &file_graph_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1284,7 +1352,7 @@ func (x *Location) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Location.ProtoReflect.Descriptor instead.
 func (*Location) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{13}
+	return file_graph_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *Location) GetPath() []byte {
@@ -1345,7 +1413,7 @@ type FileRange struct {
 
 func (x *FileRange) Reset() {
 	*x = FileRange{}
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1357,7 +1425,7 @@ func (x *FileRange) String() string {
 func (*FileRange) ProtoMessage() {}
 
 func (x *FileRange) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[14]
+	mi := &file_graph_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1370,7 +1438,7 @@ func (x *FileRange) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use FileRange.ProtoReflect.Descriptor instead.
 func (*FileRange) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{14}
+	return file_graph_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *FileRange) GetPath() []byte {
@@ -1443,7 +1511,7 @@ type Split struct {
 
 func (x *Split) Reset() {
 	*x = Split{}
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1455,7 +1523,7 @@ func (x *Split) String() string {
 func (*Split) ProtoMessage() {}
 
 func (x *Split) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[15]
+	mi := &file_graph_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1468,7 +1536,7 @@ func (x *Split) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Split.ProtoReflect.Descriptor instead.
 func (*Split) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{15}
+	return file_graph_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *Split) GetFiles() []*FileRange {
@@ -1524,7 +1592,7 @@ type NodeSplits struct {
 
 func (x *NodeSplits) Reset() {
 	*x = NodeSplits{}
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1536,7 +1604,7 @@ func (x *NodeSplits) String() string {
 func (*NodeSplits) ProtoMessage() {}
 
 func (x *NodeSplits) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[16]
+	mi := &file_graph_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1549,7 +1617,7 @@ func (x *NodeSplits) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeSplits.ProtoReflect.Descriptor instead.
 func (*NodeSplits) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{16}
+	return file_graph_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *NodeSplits) GetNode() int32 {
@@ -1589,7 +1657,7 @@ type Stage struct {
 
 func (x *Stage) Reset() {
 	*x = Stage{}
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1601,7 +1669,7 @@ func (x *Stage) String() string {
 func (*Stage) ProtoMessage() {}
 
 func (x *Stage) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[17]
+	mi := &file_graph_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1614,7 +1682,7 @@ func (x *Stage) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Stage.ProtoReflect.Descriptor instead.
 func (*Stage) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{17}
+	return file_graph_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *Stage) GetId() int32 {
@@ -1732,7 +1800,7 @@ type KeyFilter struct {
 
 func (x *KeyFilter) Reset() {
 	*x = KeyFilter{}
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1744,7 +1812,7 @@ func (x *KeyFilter) String() string {
 func (*KeyFilter) ProtoMessage() {}
 
 func (x *KeyFilter) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[18]
+	mi := &file_graph_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1757,7 +1825,7 @@ func (x *KeyFilter) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use KeyFilter.ProtoReflect.Descriptor instead.
 func (*KeyFilter) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{18}
+	return file_graph_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *KeyFilter) GetExchange() int32 {
@@ -1784,7 +1852,7 @@ type Condition struct {
 
 func (x *Condition) Reset() {
 	*x = Condition{}
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1796,7 +1864,7 @@ func (x *Condition) String() string {
 func (*Condition) ProtoMessage() {}
 
 func (x *Condition) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[19]
+	mi := &file_graph_proto_msgTypes[20]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1809,7 +1877,7 @@ func (x *Condition) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Condition.ProtoReflect.Descriptor instead.
 func (*Condition) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{19}
+	return file_graph_proto_rawDescGZIP(), []int{20}
 }
 
 func (x *Condition) GetExchange() int32 {
@@ -1837,7 +1905,7 @@ type Skew struct {
 
 func (x *Skew) Reset() {
 	*x = Skew{}
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1849,7 +1917,7 @@ func (x *Skew) String() string {
 func (*Skew) ProtoMessage() {}
 
 func (x *Skew) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[20]
+	mi := &file_graph_proto_msgTypes[21]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1862,7 +1930,7 @@ func (x *Skew) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Skew.ProtoReflect.Descriptor instead.
 func (*Skew) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{20}
+	return file_graph_proto_rawDescGZIP(), []int{21}
 }
 
 func (x *Skew) GetPartition() int32 {
@@ -1903,7 +1971,7 @@ type Task struct {
 
 func (x *Task) Reset() {
 	*x = Task{}
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1915,7 +1983,7 @@ func (x *Task) String() string {
 func (*Task) ProtoMessage() {}
 
 func (x *Task) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[21]
+	mi := &file_graph_proto_msgTypes[22]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1928,7 +1996,7 @@ func (x *Task) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Task.ProtoReflect.Descriptor instead.
 func (*Task) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{21}
+	return file_graph_proto_rawDescGZIP(), []int{22}
 }
 
 func (x *Task) GetStage() int32 {
@@ -2018,7 +2086,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2030,7 +2098,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[22]
+	mi := &file_graph_proto_msgTypes[23]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2043,7 +2111,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{22}
+	return file_graph_proto_rawDescGZIP(), []int{23}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2176,7 +2244,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2188,7 +2256,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2201,7 +2269,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2288,7 +2356,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2300,7 +2368,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2313,7 +2381,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -2404,7 +2472,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2416,7 +2484,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2429,7 +2497,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -2463,7 +2531,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2475,7 +2543,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2488,7 +2556,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -2528,7 +2596,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2540,7 +2608,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2553,7 +2621,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -2676,7 +2744,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2688,7 +2756,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2701,7 +2769,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -2763,7 +2831,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2775,7 +2843,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2788,7 +2856,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -2821,7 +2889,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2833,7 +2901,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2846,7 +2914,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *Part) GetSink() int32 {
@@ -2920,7 +2988,7 @@ type Result struct {
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2932,7 +3000,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2945,7 +3013,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3008,7 +3076,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3020,7 +3088,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3033,7 +3101,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3068,7 +3136,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3080,7 +3148,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[34]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3093,7 +3161,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_graph_proto_rawDescGZIP(), []int{34}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3168,7 +3236,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x04Loop\x12\x16\n" +
 	"\x06rounds\x18\x01 \x01(\x05R\x06rounds\x12\x12\n" +
 	"\x04next\x18\x02 \x01(\x05R\x04next\x12\x12\n" +
-	"\x04done\x18\x03 \x01(\x05R\x04done\"\xdf\x04\n" +
+	"\x04done\x18\x03 \x01(\x05R\x04done\"\x84\x05\n" +
 	"\x04Node\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\rR\x04kind\x12\x0e\n" +
@@ -3192,7 +3260,12 @@ const file_graph_proto_rawDesc = "" +
 	"checkpoint\x18\x12 \x01(\v2\x15.fletch.v1.CheckpointR\n" +
 	"checkpoint\x12#\n" +
 	"\x04loop\x18\x13 \x01(\v2\x0f.fletch.v1.LoopR\x04loop\x12\x18\n" +
-	"\aoptions\x18\x14 \x01(\tR\aoptions\"A\n" +
+	"\aoptions\x18\x14 \x01(\tR\aoptions\x12#\n" +
+	"\x04sort\x18\x15 \x01(\v2\x0f.fletch.v1.SortR\x04sort\"N\n" +
+	"\x04Sort\x12\x16\n" +
+	"\x06sample\x18\x01 \x01(\x05R\x06sample\x12\x16\n" +
+	"\x06bounds\x18\x02 \x01(\x05R\x06bounds\x12\x16\n" +
+	"\x06ranges\x18\x03 \x01(\x05R\x06ranges\"A\n" +
 	"\tConnector\x12\x12\n" +
 	"\x04name\x18\x01 \x01(\fR\x04name\x12 \n" +
 	"\vconcurrency\x18\x02 \x01(\x05R\vconcurrency\"?\n" +
@@ -3452,7 +3525,7 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 35)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -3464,33 +3537,34 @@ var file_graph_proto_goTypes = []any{
 	(*Checkpoint)(nil),        // 7: fletch.v1.Checkpoint
 	(*Loop)(nil),              // 8: fletch.v1.Loop
 	(*Node)(nil),              // 9: fletch.v1.Node
-	(*Connector)(nil),         // 10: fletch.v1.Connector
-	(*Calls)(nil),             // 11: fletch.v1.Calls
-	(*Input)(nil),             // 12: fletch.v1.Input
-	(*Found)(nil),             // 13: fletch.v1.Found
-	(*Shuffle)(nil),           // 14: fletch.v1.Shuffle
-	(*Location)(nil),          // 15: fletch.v1.Location
-	(*FileRange)(nil),         // 16: fletch.v1.FileRange
-	(*Split)(nil),             // 17: fletch.v1.Split
-	(*NodeSplits)(nil),        // 18: fletch.v1.NodeSplits
-	(*Stage)(nil),             // 19: fletch.v1.Stage
-	(*KeyFilter)(nil),         // 20: fletch.v1.KeyFilter
-	(*Condition)(nil),         // 21: fletch.v1.Condition
-	(*Skew)(nil),              // 22: fletch.v1.Skew
-	(*Task)(nil),              // 23: fletch.v1.Task
-	(*Orders)(nil),            // 24: fletch.v1.Orders
-	(*Step)(nil),              // 25: fletch.v1.Step
-	(*StepResult)(nil),        // 26: fletch.v1.StepResult
-	(*Listing)(nil),           // 27: fletch.v1.Listing
-	(*NodeFound)(nil),         // 28: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 29: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 30: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 31: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 32: fletch.v1.Part
-	(*Result)(nil),            // 33: fletch.v1.Result
-	(*Frequent)(nil),          // 34: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 35: fletch.v1.Quarantine
-	nil,                       // 36: fletch.v1.Result.CountersEntry
+	(*Sort)(nil),              // 10: fletch.v1.Sort
+	(*Connector)(nil),         // 11: fletch.v1.Connector
+	(*Calls)(nil),             // 12: fletch.v1.Calls
+	(*Input)(nil),             // 13: fletch.v1.Input
+	(*Found)(nil),             // 14: fletch.v1.Found
+	(*Shuffle)(nil),           // 15: fletch.v1.Shuffle
+	(*Location)(nil),          // 16: fletch.v1.Location
+	(*FileRange)(nil),         // 17: fletch.v1.FileRange
+	(*Split)(nil),             // 18: fletch.v1.Split
+	(*NodeSplits)(nil),        // 19: fletch.v1.NodeSplits
+	(*Stage)(nil),             // 20: fletch.v1.Stage
+	(*KeyFilter)(nil),         // 21: fletch.v1.KeyFilter
+	(*Condition)(nil),         // 22: fletch.v1.Condition
+	(*Skew)(nil),              // 23: fletch.v1.Skew
+	(*Task)(nil),              // 24: fletch.v1.Task
+	(*Orders)(nil),            // 25: fletch.v1.Orders
+	(*Step)(nil),              // 26: fletch.v1.Step
+	(*StepResult)(nil),        // 27: fletch.v1.StepResult
+	(*Listing)(nil),           // 28: fletch.v1.Listing
+	(*NodeFound)(nil),         // 29: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 30: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 31: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 32: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 33: fletch.v1.Part
+	(*Result)(nil),            // 34: fletch.v1.Result
+	(*Frequent)(nil),          // 35: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 36: fletch.v1.Quarantine
+	nil,                       // 37: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	9,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -3498,48 +3572,49 @@ var file_graph_proto_depIdxs = []int32{
 	4,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
 	5,  // 3: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
 	6,  // 4: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	32, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	32, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
-	12, // 7: fletch.v1.Node.source:type_name -> fletch.v1.Input
-	14, // 8: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
-	15, // 9: fletch.v1.Node.sink:type_name -> fletch.v1.Location
-	11, // 10: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
-	10, // 11: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
+	33, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	33, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	13, // 7: fletch.v1.Node.source:type_name -> fletch.v1.Input
+	15, // 8: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
+	16, // 9: fletch.v1.Node.sink:type_name -> fletch.v1.Location
+	12, // 10: fletch.v1.Node.calls:type_name -> fletch.v1.Calls
+	11, // 11: fletch.v1.Node.connector:type_name -> fletch.v1.Connector
 	7,  // 12: fletch.v1.Node.checkpoint:type_name -> fletch.v1.Checkpoint
 	8,  // 13: fletch.v1.Node.loop:type_name -> fletch.v1.Loop
-	13, // 14: fletch.v1.Input.found:type_name -> fletch.v1.Found
-	16, // 15: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
-	17, // 16: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
-	21, // 17: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
-	20, // 18: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
-	17, // 19: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	25, // 20: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	24, // 21: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	32, // 22: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	32, // 23: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	0,  // 24: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	32, // 25: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	32, // 26: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	27, // 27: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 28: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	18, // 29: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	28, // 30: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	4,  // 31: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	13, // 32: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	30, // 33: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	31, // 34: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	32, // 35: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	36, // 36: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	29, // 37: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	35, // 38: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	34, // 39: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	26, // 40: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	32, // 41: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	42, // [42:42] is the sub-list for method output_type
-	42, // [42:42] is the sub-list for method input_type
-	42, // [42:42] is the sub-list for extension type_name
-	42, // [42:42] is the sub-list for extension extendee
-	0,  // [0:42] is the sub-list for field type_name
+	10, // 14: fletch.v1.Node.sort:type_name -> fletch.v1.Sort
+	14, // 15: fletch.v1.Input.found:type_name -> fletch.v1.Found
+	17, // 16: fletch.v1.Split.files:type_name -> fletch.v1.FileRange
+	18, // 17: fletch.v1.NodeSplits.splits:type_name -> fletch.v1.Split
+	22, // 18: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
+	21, // 19: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
+	18, // 20: fletch.v1.Task.split:type_name -> fletch.v1.Split
+	26, // 21: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	25, // 22: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	33, // 23: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	33, // 24: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	0,  // 25: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	33, // 26: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	33, // 27: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	28, // 28: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 29: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	19, // 30: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	29, // 31: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	4,  // 32: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	14, // 33: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	31, // 34: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	32, // 35: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	33, // 36: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	37, // 37: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	30, // 38: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	36, // 39: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	35, // 40: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	27, // 41: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	33, // 42: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	43, // [43:43] is the sub-list for method output_type
+	43, // [43:43] is the sub-list for method input_type
+	43, // [43:43] is the sub-list for extension type_name
+	43, // [43:43] is the sub-list for extension extendee
+	0,  // [0:43] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -3553,7 +3628,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   35,
+			NumMessages:   36,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -6,6 +6,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/sorting"
 	"fletch/engine/plan"
+	internalplan "fletch/internal/plan"
 )
 
 // SortBy returns the records in the given order: SortBy(orders, Desc(amount), Asc(name)). The order is total: all records of a partition,
@@ -20,7 +21,7 @@ func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 
 func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	in = in.beside(in)
-	// The planner recognises a sort by these four exchanges, in this order.
+	// Masters before version 1.9 recognise a sort by these four exchanges, in this order.
 	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
 	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
 	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, thin, nil)
@@ -28,7 +29,7 @@ func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
 
 	op := kept.op()
-	op.Moved = kept.typ.Schema()
+	op.Moved, op.Sort = kept.typ.Schema(), &internalplan.Sort{Sample: samples.node, Bounds: bounds.node, Ranges: sorted.node}
 	op.Write = func(t *exec.Task, port exec.Port, _ int) exec.Stream {
 		return sorting.Keep(t, kept.node, port, kept.typ, by.key(t, sorted.node))
 	}

@@ -90,8 +90,11 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 			MaxFailedRecords: int(settings.GetMaxFailedRecords()), Profile: settings.GetProfile(), Priority: int(settings.GetPriority()),
 		},
 	}
-	if version.number < 3 { // an older master derives the plan, and drops the program's version
+	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
 		c.Legacy, c.Lookups, graph.PlanVersion = true, graph.MayLookUp(), 0
+		for i := range graph.Nodes {
+			graph.Nodes[i].Sort = nil
+		}
 	}
 	if version.number < 2 {
 		if c.Settings.Priority != 0 {

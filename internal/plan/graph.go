@@ -99,6 +99,7 @@ type Node struct {
 
 	Checkpoint *Checkpoint `json:"checkpoint,omitempty"` // set for an Exchange that is stored
 	Loop       *Loop       `json:"loop,omitempty"`       // set for the Exchange with which a loop begins
+	Sort       *Sort       `json:"-"`                    // set for the optional Exchange of a sort, unless Graph.PlanVersion is zero
 }
 
 // Partitioning is how an exchange chooses a record's partition.

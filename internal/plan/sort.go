@@ -2,6 +2,33 @@ package plan
 
 import "slices"
 
+// Sort names the other exchanges of a sort. Its optional exchange, which may keep the input, has this description.
+type Sort struct {
+	Sample int // a sample of the input
+	Bounds int // computed from the sample
+	Ranges int // the input, partitioned by the bounds
+}
+
+// fits reports whether the sort's exchanges are connected as the planner expects. Their numbers must be those of nodes.
+func (s *Sort) fits(g *Graph, kept *Node) bool {
+	sample, ranges := &g.Nodes[s.Sample], &g.Nodes[s.Ranges]
+	return kept.Optional() && kept.Exchange.Partitioning == ByRange && sample.Exchange != nil && sample.Exchange.Thin && slices.Equal(sample.Inputs, kept.Inputs) &&
+		ranges.Exchange != nil && slices.Equal(ranges.Inputs, kept.Inputs) && slices.Equal(ranges.Sides, []int{s.Bounds})
+}
+
+// SortAt returns the sort whose optional exchange is a node, or nil. Programs before version 1.9 don't describe their sorts, whose exchanges
+// are four consecutive nodes.
+func SortAt(g *Graph, id int) *Sort {
+	s := g.Nodes[id].Sort
+	if g.PlanVersion == 0 && g.Nodes[id].Optional() {
+		s = &Sort{Sample: id + 1, Bounds: id + 2, Ranges: id + 3}
+	}
+	if s == nil || min(s.Sample, s.Bounds, s.Ranges) <= id || max(s.Sample, s.Bounds, s.Ranges) >= len(g.Nodes) || !s.fits(g, &g.Nodes[id]) {
+		return nil
+	}
+	return s
+}
+
 // HasOptional reports whether the graph has an exchange with Shuffle.Optional.
 func (g *Graph) HasOptional() bool {
 	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Optional() })
@@ -15,7 +42,7 @@ func (n *Node) WithoutOptional() Node {
 	out := *n
 	if n.Optional() {
 		x := *n.Exchange
-		x.Optional, out.Exchange = false, &x
+		x.Optional, out.Exchange, out.Sort = false, &x, nil
 	}
 	return out
 }

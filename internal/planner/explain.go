@@ -337,11 +337,12 @@ func (e *explainer) moves(n *plan.Node) (notes []string) {
 // dead names the operators that no stage contains.
 func (e *explainer) dead() string {
 	var names []string
-	for i := 0; i < len(e.live); i++ {
-		if beginsSort(e.graph, i) { // the last exchange stands for the sort
-			i += sortRanges
+	unnamed := map[int]bool{} // the last exchange stands for a sort
+	for i := range e.live {
+		if s := plan.SortAt(e.graph, i); s != nil {
+			unnamed[i], unnamed[s.Sample], unnamed[s.Bounds] = true, true, true
 		}
-		if !e.live[i] {
+		if !e.live[i] && !unnamed[i] {
 			n := &e.graph.Nodes[i]
 			names = append(names, n.Op+" ("+place(n)+")")
 		}

@@ -7,30 +7,13 @@ import (
 	"fletch/internal/plan"
 )
 
-// A sort is four consecutive exchanges: an optional one that keeps the input, the sample, the bounds, and the ranges. The first has no users,
+// A sort is four exchanges: an optional one that keeps the input, the sample, the bounds, and the ranges. The first has no users,
 // so Stages leaves it out. In that plan the operators before the sort run twice on whatever is sampled. Settle avoids that where it matters:
 //
 //   - A sort into one partition needs no bounds, and so no sample.
 //   - If the input is small, or the sample would be a large part of it, the input is kept, and the sample and the ranges both read it from there.
 //
 // Masters before version 1.8 don't know Shuffle.Optional, and run the plan of Stages.
-
-// The positions of a sort's exchanges after the optional one.
-const (
-	sortSample = 1 + iota
-	sortBounds
-	sortRanges
-)
-
-// beginsSort reports whether a node is the optional exchange of a sort.
-func beginsSort(g *plan.Graph, id int) bool {
-	if id+sortRanges >= len(g.Nodes) || !g.Nodes[id].Optional() {
-		return false
-	}
-	kept, sample, ranges := &g.Nodes[id], &g.Nodes[id+sortSample], &g.Nodes[id+sortRanges]
-	return kept.Exchange.Partitioning == plan.ByRange && sample.Exchange != nil && sample.Exchange.Thin && slices.Equal(sample.Inputs, kept.Inputs) &&
-		ranges.Exchange != nil && slices.Equal(ranges.Inputs, kept.Inputs) && slices.Equal(ranges.Sides, []int{id + sortBounds})
-}
 
 // settleSorts returns the graph with its sorts connected in the way that suits their inputs, and its stages.
 func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) (*plan.Graph, []plan.Stage, error) {
@@ -41,10 +24,11 @@ func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64
 	out := *g
 	out.Nodes = slices.Clone(g.Nodes)
 	for id := range g.Nodes {
-		if !beginsSort(g, id) {
+		s := plan.SortAt(g, id)
+		if s == nil {
 			continue
 		}
-		sample, ranges := &out.Nodes[id+sortSample], &out.Nodes[id+sortRanges]
+		sample, ranges := &out.Nodes[s.Sample], &out.Nodes[s.Ranges]
 		switch {
 		case r.partitions(ranges.Exchange, facts.Partitions, upstream[ranges.ID]) == 1:
 			ranges.Sides = nil

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"fletch/internal/plan"
+	"fletch/internal/plan/plantest"
 )
 
 // sortGraph returns a job that sorts a source of files, after a function if mapped is set.
@@ -91,5 +92,24 @@ func TestSettleSorts(t *testing.T) {
 				t.Errorf("the plan is\n%s", text)
 			}
 		})
+	}
+}
+
+// TestSortNamesItsExchanges has another node between those of a sort. Only a graph that describes the sort gets the plan without a sample.
+func TestSortNamesItsExchanges(t *testing.T) {
+	g, err := plantest.Parse("in = items 1 1\nin | shuffle range\nin | Map\nbounds = in | shuffle one sample | shuffle one\nin | shuffle range with bounds | write out")
+	if err != nil {
+		t.Fatal(err)
+	}
+	g.Nodes[1].Exchange.Optional, g.Nodes[1].Sort = true, &plan.Sort{Sample: 3, Bounds: 4, Ranges: 5}
+	for version, want := range map[uint32]int{0: 4, plan.Version: 2} {
+		g.PlanVersion = version
+		if p, err := rules.Plan(Job{Graph: g}); err != nil || len(p.Stages) != want {
+			t.Errorf("version %d: %+v, %v, want %d stages", version, p, err, want)
+		}
+	}
+	g.PlanVersion, g.Nodes[1].Sort.Ranges = plan.Version, 9
+	if err := g.Validate(); err == nil || !strings.Contains(err.Error(), "not those of a sort") {
+		t.Errorf("a sort with a missing exchange: %v", err)
 	}
 }
