@@ -183,7 +183,7 @@ linters:
         format:
           list-mode: lax
           files: ["${config-path}/format/**", "!$test"]
-          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/probe, fletch/internal/timetext, fletch/fault, fletch/engine, fletch/storage, fletch/format]
+          allow: [fletch/internal/convert, fletch/internal/keyset, fletch/internal/timetext, fletch/internal/units, fletch/fault, fletch/engine, fletch/storage, fletch/format]
           deny:
             - { pkg: fletch, desc: "a format is built on engine and storage" }
         connector:
@@ -191,7 +191,7 @@ linters:
           files: ["${config-path}/connector/*.go", "!$test"]
           allow: [fletch/fault, fletch/engine]
           deny:
-            - { pkg: fletch, desc: "package connector is built on the engine alone; internal/steps calls what it declares" }
+            - { pkg: fletch, desc: "package connector is built on the engine alone; worker/steps calls what it declares" }
         connectortest:
           list-mode: lax
           files: ["${config-path}/connector/connectortest/**", "!$test"]
@@ -200,33 +200,33 @@ linters:
             - { pkg: fletch, desc: "the conformance test runs in users' modules, on the public packages" }
         saved:
           list-mode: lax
-          files: ["${config-path}/internal/saved/**", "!$test"]
+          files: ["${config-path}/worker/internal/saved/**", "!$test"]
           allow: [fletch/fault, fletch/engine/batch, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "saved results are batches in a folder: every job's plugin carries this package" }
             - { pkg: "net", desc: "the packages of the stores have the network" }
         checkpoint:
           list-mode: lax
-          files: ["${config-path}/internal/checkpoint/**", "!$test"]
+          files: ["${config-path}/worker/internal/checkpoint/**", "!$test"]
           allow: [fletch/fault, fletch/engine/batch, fletch/internal/plan$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "checkpoints are frames in a folder: every job's plugin carries this package" }
         attempt:
           list-mode: lax
           files: ["${config-path}/worker/attempt/**", "!$test"]
-          allow: [fletch/internal/checkpoint, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
+          allow: [fletch/worker/internal/checkpoint, fletch/internal/ratelimit, fletch/worker/internal/saved, fletch/internal/failpoint, fletch/internal/machine, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/worker/attempt]
           deny:
             - { pkg: fletch, desc: "an attempt joins engine, shuffle and storage, and knows nothing above" }
         worker:
           list-mode: lax
           files: ["${config-path}/worker/**", "!$test"]
-          allow: [fletch/internal/outage, fletch/internal/checkpoint, fletch/internal/steps, fletch/internal/ratelimit, fletch/internal/saved, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
+          allow: [fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/backoff, fletch/internal/flock, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/machine, fletch/internal/regular, fletch/internal/sealed, fletch/internal/queue, fletch/internal/trust, fletch/internal/plan$, fletch/internal/planner$, fletch/internal/planner/current, fletch/fault, fletch/engine, fletch/shuffle, fletch/storage, fletch/plugins$, fletch/serve, fletch/worker, fletch/api, fletch/internal/mask, fletch/internal/shipped, fletch/internal/credentials]
           deny:
             - { pkg: fletch, desc: "master and worker meet in api" }
         master:
           list-mode: lax
           files: ["${config-path}/master/**", "!$test"]
-          allow: [fletch/internal/machine, fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
+          allow: [fletch/internal/machine, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/units, fletch/internal/backoff, fletch/internal/flock, fletch/internal/sealed, fletch/internal/failpoint, fletch/internal/logtext, fletch/internal/queue, fletch/internal/trust, fletch/fault, fletch/internal/plan$, fletch/internal/planner, fletch/report, fletch/dashboard, fletch/plugins$, fletch/serve, fletch/master, fletch/api]
           deny:
             - { pkg: fletch, desc: "the master sees plans, never a worker's code or a record" }
             - { pkg: "plugin", desc: "the master never opens a plugin" }
@@ -259,7 +259,7 @@ linters:
         local:
           list-mode: lax
           files: ["${config-path}/local/**", "!$test"]
-          allow: [fletch/internal/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/internal/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
+          allow: [fletch/master/advice, fletch/internal/outage, fletch/internal/ratelimit, fletch/internal/plan$, fletch/internal/planner$, fletch/master/planning, fletch/fault, fletch/engine, fletch/report, fletch/shuffle, fletch/storage, fletch/internal/backoff, fletch/worker/steps, fletch/worker/attempt, fletch/master/state, fletch/master/schedule, fletch/master/view, fletch/master/journal, fletch/internal/logtext, fletch/internal/machine, fletch/internal/spelling, fletch/internal/terminal, fletch/local, fletch/internal/mask, fletch/internal/flock]
           deny:
             - { pkg: fletch, desc: "local is the engine without a cluster" }
             - { pkg: "github.com/urfave/cli", desc: "local stays small, as every job's plugin carries it" }
@@ -276,10 +276,16 @@ linters:
             - { pkg: "sync", desc: "a schedule follows from its seed alone" }
         plugins:
           list-mode: lax
-          files: ["${config-path}/plugins/**", "!${config-path}/plugins/open/**", "!${config-path}/plugins/host/**", "!$test"]
+          files: ["${config-path}/plugins/**", "!${config-path}/plugins/open/**", "!${config-path}/plugins/host/**", "!${config-path}/plugins/describe/**", "!$test"]
           allow: [fletch/internal/failpoint, fletch/internal/sealed, fletch$, fletch/fault, fletch/plugins$, fletch/plugins/source]
           deny:
-            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open and plugins/host run their code" }
+            - { pkg: fletch, desc: "plugins knows how jobs are built, not what they do; plugins/open, plugins/host and plugins/describe run their code" }
+        describe:
+          list-mode: lax
+          files: ["${config-path}/plugins/describe/**", "!$test"]
+          allow: [fletch/internal/credentials, fletch/internal/machine, fletch/internal/mask, fletch/internal/plan$, fletch/fault, fletch/engine$, fletch/storage$, fletch/api]
+          deny:
+            - { pkg: fletch, desc: "describe asks a job for its graph, and knows nothing of clients, masters or workers" }
         opening:
           list-mode: lax
           files: ["!**/plugins/open/**", "!$test"]
@@ -306,7 +312,7 @@ linters:
         client:
           list-mode: lax
           files: ["${config-path}/client/**", "!$test"]
-          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/internal/describe, fletch/internal/upload, fletch/plugins$, fletch/storage$]
+          allow: [fletch/internal/backoff, fletch/internal/trust, fletch/internal/plan$, fletch/fault, fletch/engine/plan, fletch/report, fletch/client, fletch/api, fletch/internal/shipped, fletch/internal/mask, fletch/plugins/describe, fletch/plugins$, fletch/storage$]
           deny:
             - { pkg: fletch, desc: "a client knows the masters' api and the files of jobs, not how masters and workers work" }
 

@@ -133,7 +133,7 @@ race-cluster:
 # set such timers, hence -cpu=1. The detector does not need goroutines to run in parallel to find their races.
 race-services: engine/call_test.go connector/postgres/locks_test.go
 	@$(TEST) -p=1 -race -cpu=1 -skip=$(BULK) -run $(call TESTS_IN,engine/call*_test.go internal/ratelimit/*_test.go) ./engine ./internal/ratelimit
-	$(TEST) -p=1 -race -skip=$(BULK) ./internal/saved ./internal/steps ./engine/httpcall ./connector ./connector/connectortest
+	$(TEST) -p=1 -race -skip=$(BULK) ./worker/internal/saved ./worker/steps ./engine/httpcall ./connector ./connector/connectortest
 	@$(TEST) -race -tags=integration -run $(call TESTS_IN,connector/postgres/locks_test.go) ./connector/postgres
 
 safeguards: ## Show for each safeguard which test fails without it

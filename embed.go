@@ -22,9 +22,9 @@ import (
 //go:embed engine/internal/operator/*.go engine/internal/operator/aggregate/*.go engine/internal/operator/call/*.go engine/internal/operator/check/*.go engine/internal/operator/group/*.go engine/internal/operator/join/*.go engine/internal/operator/keyed/*.go engine/internal/operator/pipe/*.go engine/internal/operator/quantile/*.go engine/internal/operator/sorting/*.go engine/internal/operator/spill/*.go
 //go:embed engine/httpcall/*.go engine/protobuf/*.go
 //go:embed format/fileio/*.go
-//go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go internal/steps/*.go
-//go:embed internal/probe/*.go internal/saved/*.go internal/checkpoint/*.go internal/describe/*.go internal/upload/*.go
-//go:embed internal/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go
+//go:embed connector/*.go connector/postgres/*.go connector/connectortest/*.go worker/steps/*.go
+//go:embed format/probe/*.go worker/internal/saved/*.go worker/internal/checkpoint/*.go plugins/describe/*.go client/upload/*.go
+//go:embed master/advice/*.go internal/credentials/*.go internal/mask/*.go internal/outage/*.go internal/shipped/*.go
 //go:embed api/*.go client/*.go plugins/*.go plugins/host/*.go plugins/open/*.go cmd/executor/*.go
 var Sources embed.FS
 

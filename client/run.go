@@ -8,10 +8,10 @@ import (
 	"os"
 	"path/filepath"
 
-	"fletch/internal/describe"
+	"fletch/client/upload"
 	"fletch/internal/mask"
-	"fletch/internal/upload"
 	"fletch/plugins"
+	"fletch/plugins/describe"
 	"fletch/report"
 )
 

@@ -11,7 +11,7 @@ import (
 	"fletch/engine/batch"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage/storagetest"
 )
 

@@ -19,7 +19,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage/storagetest"
 )
 

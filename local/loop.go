@@ -14,9 +14,9 @@ import (
 
 	"fletch/engine/coro"
 	"fletch/fault"
-	"fletch/internal/advice"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
+	"fletch/master/advice"
 	"fletch/master/planning"
 	"fletch/master/schedule"
 	"fletch/master/state"

@@ -16,11 +16,11 @@ import (
 	"fletch/internal/flock"
 	"fletch/internal/mask"
 	"fletch/internal/plan"
-	"fletch/internal/steps"
 	"fletch/master/planning"
 	"fletch/master/state"
 	"fletch/report"
 	"fletch/storage"
+	"fletch/worker/steps"
 )
 
 // prepared is a job that is planned as far as its graph and inputs allow. No output is open yet.

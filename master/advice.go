@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"fletch/internal/advice"
+	"fletch/master/advice"
 	"fletch/master/archive"
 	"fletch/master/journal"
 	"fletch/master/state"

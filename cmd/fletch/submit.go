@@ -10,16 +10,16 @@ import (
 	"github.com/urfave/cli/v2"
 
 	"fletch/client"
+	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
 	"fletch/engine/plan"
-	"fletch/internal/describe"
 	"fletch/internal/mask"
 	"fletch/internal/terminal"
-	"fletch/internal/upload"
 	"fletch/local"
 	"fletch/master/state"
 	"fletch/plugins"
+	"fletch/plugins/describe"
 	"fletch/report"
 )
 

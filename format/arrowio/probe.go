@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/arrowconv"
 	"fletch/format/internal/input"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage"
 )
 

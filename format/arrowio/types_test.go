@@ -11,7 +11,7 @@ import (
 	flatbuffers "github.com/google/flatbuffers/go"
 
 	"fletch/format/internal/input/inputtest"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage/storagetest"
 )
 

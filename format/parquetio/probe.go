@@ -9,7 +9,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/parquet"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 )
 
 // Open implements probe.Format.

@@ -7,7 +7,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/internal/input"
 	"fletch/format/internal/lines"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 )
 
 // Open implements probe.Format.

@@ -14,10 +14,10 @@ import (
 	"syscall"
 
 	"fletch/engine"
-	"fletch/internal/describe"
 	"fletch/internal/failpoint"
 	"fletch/local"
 	"fletch/plugins"
+	"fletch/plugins/describe"
 	"fletch/plugins/open"
 	"fletch/worker/executor"
 )

@@ -60,25 +60,25 @@ var table = []file{
 			"TestEveryFlippedBitIsFound shuffle.TestEveryFlippedByteIsFound shuffle.TestDamagedMemory shuffle/spill.TestFlippedBits"},
 		{"a stream that lacks frames", `if «wantFrames != uint64(frames) || wantRows != uint64(rows)» {`, "false", "TestStreamThatIsNotWhatWasWritten"},
 	}},
-	{"internal/checkpoint/dir.go", []safeguard{
+	{"worker/internal/checkpoint/dir.go", []safeguard{
 		{"a damaged index, seal or record", `case «crc32.Checksum(text, castagnoli) != sum»:`, "false", "TestEveryDamageIsFound"},
 	}},
-	{"internal/checkpoint/piece.go", []safeguard{
+	{"worker/internal/checkpoint/piece.go", []safeguard{
 		{"a piece under another name", `return «x.Name == name» && `, "true", "TestEveryDamageIsFound"},
 		{"a piece that only its own run may use", `«!p.index.Reusable»`, "false", "TestPieceThatIsNotReusable"},
 	}},
-	{"internal/checkpoint/seal.go", []safeguard{
+	{"worker/internal/checkpoint/seal.go", []safeguard{
 		{"a damaged copy of a quarantine", `«crc32.Checksum(lines, castagnoli) != part.CRC32C»`, "false", "TestDamagedQuarantine"},
 	}},
-	{"internal/checkpoint/begin.go", []safeguard{
+	{"worker/internal/checkpoint/begin.go", []safeguard{
 		{"an append after the resumed job was listed", `if «published» {`, "false", "TestAppendAfterListing"},
 		{"a commit while the resumed job begins", `«d.checkAsListed(ctx, &r)»; err != nil { // again`, "nil", "TestCommitDuringBegin"},
 	}},
-	{"internal/checkpoint/commit.go", []safeguard{
+	{"worker/internal/checkpoint/commit.go", []safeguard{
 		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
-		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "internal/steps.TestResumeAfterAFailedCommit"},
+		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "worker/steps.TestResumeAfterAFailedCommit"},
 	}},
-	{"internal/checkpoint/cleanup.go", []safeguard{
+	{"worker/internal/checkpoint/cleanup.go", []safeguard{
 		{"a resumed job that begins during a clean-up", `; «latest != job» {`, "false", "TestBeginDuringCleanup"},
 		{"outputs count as published after a success", `«r.Runs = nil» //`, skipped, "TestRunAfterASuccessCommits"},
 	}},
@@ -112,14 +112,14 @@ var table = []file{
 		{"fsync of a part", `err = «w.file.Sync()»`, "nil", "TestOutputIsSyncedStepByStep TestLocalOutputIsSynced TestPartOnFailingDisk"},
 	}},
 	{"storage/folder.go", []safeguard{
-		{"fsync of saved results", `err = «file.Sync()»`, "nil", "internal/saved.TestIsSynced"},
-		{"fsync of their name", `return f.explain(«sealed.SyncDir(string(f))»)`, "nil", "internal/saved.TestIsSynced"},
-		{"fsync of their directories", `if err = «sealed.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "internal/saved.TestIsSynced"},
+		{"fsync of saved results", `err = «file.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their name", `return f.explain(«sealed.SyncDir(string(f))»)`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their directories", `if err = «sealed.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
-	{"internal/saved/decode.go", []safeguard{
+	{"worker/internal/saved/decode.go", []safeguard{
 		{"a damaged segment", `if «crc32.Checksum(content, castagnoli) != p.sum» {`, "false", "TestEveryDamagedByteIsFound"},
 	}},
-	{"internal/saved/segment.go", []safeguard{
+	{"worker/internal/saved/segment.go", []safeguard{
 		{"results of other types", `case «p.types != s.types»:`, "false", "TestRefusesOtherSegments"},
 	}},
 	{"storage/shared.go", []safeguard{
@@ -258,10 +258,10 @@ var table = []file{
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},
 	}},
-	{"internal/steps/files.go", []safeguard{
+	{"worker/steps/files.go", []safeguard{
 		{"an output with hidden files", `if «contains(path, hidden) || contains(hidden, path)» {`, "false", "TestOutputsAvoidHiddenFiles"},
 	}},
-	{"internal/steps/commit.go", []safeguard{
+	{"worker/steps/commit.go", []safeguard{
 		{"a refusal after a try that may have committed", `return «!repeated» && `, "true", "TestResumeAfterAFailedCommit"},
 		{"new records without the list of their files", `&& «j.Graph.Consumes() == ""» {`, "false", "TestCommitNeedsTheConsumedFiles"},
 	}},

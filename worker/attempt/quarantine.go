@@ -10,9 +10,9 @@ import (
 	"fletch/engine/coro"
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
+	"fletch/worker/internal/checkpoint"
 )
 
 // writeQuarantine writes the records that the run has skipped to a part of the quarantine, which belongs to the job's first

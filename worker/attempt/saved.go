@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"fletch/engine/exec"
-	"fletch/internal/saved"
+	"fletch/worker/internal/saved"
 )
 
 // savedStore adapts saved results to the operators' interface, because the engine knows no storage.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"fletch/api"
-	"fletch/internal/describe"
+	"fletch/plugins/describe"
 	"fletch/test/harness"
 )
 

@@ -10,7 +10,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/format/arrowio"
 	"fletch/format/parquetio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 )
 
 // describe finds the columns and rows of Parquet or Arrow files in their metadata.

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/text/encoding/charmap"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 )
 
 // Config overrides what would be detected. Each field up to Records has the flag of its name.

@@ -10,7 +10,7 @@ import (
 	"strconv"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/internal/units"
 )
 

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"fletch/format/csvio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage/content"
 )
 

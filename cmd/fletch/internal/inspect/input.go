@@ -14,8 +14,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/engine/plan"
+	"fletch/format/probe"
 	"fletch/format/textio"
-	"fletch/internal/probe"
 	"fletch/storage"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"fletch/format/jsonio"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/storage/content"
 )
 

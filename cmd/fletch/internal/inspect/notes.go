@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"slices"
 
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/internal/units"
 )
 

@@ -12,7 +12,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/plan"
-	"fletch/internal/probe"
+	"fletch/format/probe"
 )
 
 const (

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode"
 
-	"fletch/internal/probe"
+	"fletch/format/probe"
 	"fletch/internal/units"
 )
 

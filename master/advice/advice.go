@@ -2,6 +2,8 @@
 // grows, and Advise judges it. The masters, one-file reports and package local all use it, so pages and terminals agree.
 //
 // The package is pure. Times are in microseconds after the job's submission, as in docs/format/journal.md.
+//
+// This package is not an API.
 package advice
 
 import (

@@ -14,7 +14,7 @@ import (
 	"fletch/api"
 	"fletch/engine"
 	"fletch/format/textio"
-	"fletch/internal/describe"
+	"fletch/plugins/describe"
 )
 
 func TestMain(m *testing.M) {

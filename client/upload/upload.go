@@ -1,5 +1,7 @@
 // Package upload turns a built job into what a submission needs: it asks the plugin for the job's graph, and sends the plugin and its program to
 // a cluster. The command line and package client share it.
+//
+// This package is not an API.
 package upload
 
 import (
@@ -9,9 +11,9 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"fletch/api"
-	"fletch/internal/describe"
 	"fletch/internal/plan"
 	"fletch/plugins"
+	"fletch/plugins/describe"
 )
 
 // Cluster takes files: see client.Client.

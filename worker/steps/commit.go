@@ -9,9 +9,9 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/fault"
-	"fletch/internal/checkpoint"
 	"fletch/internal/plan"
 	"fletch/storage"
+	"fletch/worker/internal/checkpoint"
 )
 
 // Each sink commits atomically, but a job's sinks do not commit together, and a commit is never undone. Invariants:
