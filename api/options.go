@@ -19,7 +19,7 @@ const (
 	MaxCommandBytes = 48 << 20
 	// MaxProducers is the maximum number of outputs that one stage reads, over all of its exchanges.
 	MaxProducers = 2_000_000
-	// ChunkBytes is the size of the pieces in which larger data, such as a plugin, is sent.
+	// ChunkBytes is the size of the portions in which larger data, such as a plugin, is sent.
 	ChunkBytes = 1 << 20
 )
 

@@ -6,8 +6,8 @@ const (
 	MaxProfileBytes = 8 << 20
 	// ProfileBegun is the level of a line that says that an executor was asked for a profile.
 	ProfileBegun = "begun"
-	// ProfilePiece is the level of a line whose text is the next piece of a profile, in base64.
-	ProfilePiece = "piece"
+	// ProfileData is the level of a line whose text is the next portion of a profile, in base64.
+	ProfileData = "piece"
 	// ProfileHeader is set in a worker's response with these lines. A worker before version 1.8 sends the ordinary log instead.
 	ProfileHeader = "Fletch-Profile"
 )

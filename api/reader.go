@@ -2,10 +2,10 @@ package api
 
 import "io"
 
-// chunk is a message with the next piece of something long.
+// chunk is a message with the next portion of something long.
 type chunk interface{ GetData() []byte }
 
-// ReadChunks returns a reader for the pieces that next returns, after the first bytes.
+// ReadChunks returns a reader for the portions that next returns, after the first bytes.
 func ReadChunks[C chunk](first []byte, next func() (C, error)) io.Reader {
 	return &chunks[C]{rest: first, next: next}
 }

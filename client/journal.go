@@ -25,9 +25,9 @@ func (c *Client) Journal(ctx context.Context, id string) (lines []byte, err erro
 		var all bytes.Buffer
 		stream, err := master.JobJournal(ctx, &api.JobJournalRequest{Id: id})
 		for err == nil {
-			var piece *api.JournalPiece
-			piece, err = stream.Recv()
-			all.Write(piece.GetData())
+			var portion *api.JournalPiece
+			portion, err = stream.Recv()
+			all.Write(portion.GetData())
 		}
 		if status.Code(err) == codes.Unimplemented {
 			return fault.WithClass(fault.Permanent, errors.New("the cluster's masters run a fletch before version 1.5, which keeps no journals: upgrade them first"))

@@ -30,9 +30,9 @@ func (e *NoLeaderError) Error() string {
 func (e *NoLeaderError) Unwrap() error { return e.Last }
 
 const (
-	firstProbeTimeout = 700 * time.Millisecond // how long masters may take to say who leads, in the first rounds
-	probeTimeout      = 2 * time.Second        // the same in later rounds
-	searchInterval    = 100 * time.Millisecond // between two rounds of questions
+	firstProbeTimeout = 700 * time.Millisecond // how long masters may take to say who leads, in the first polls
+	probeTimeout      = 2 * time.Second        // the same in later polls
+	searchInterval    = 100 * time.Millisecond // between two polls
 	watchInterval     = 500 * time.Millisecond // between two checks of the leader during a call
 	firstReconnect    = time.Second            // how long a search keeps its first connections; later ones get longer, in case they are just slow
 	// maxSilent is how many times in a row no master may say that it leads before a call is given up. The machines may
@@ -47,7 +47,7 @@ var errMoved = errors.New("the master no longer leads, or does not answer")
 type search struct {
 	client     *Client
 	began      time.Time // of the first failure; zero if there is none
-	rounds     int       // of questions
+	polls      int       // how often all masters were asked
 	reconnects int
 	last       error
 }
@@ -98,7 +98,7 @@ func (s *search) leader(ctx context.Context) (route, error) {
 		return leader, nil
 	}
 	for {
-		leader, err := s.client.ask(ctx, s.roundTimeout(), true)
+		leader, err := s.client.ask(ctx, s.pollTimeout(), true)
 		if leader.address != "" {
 			s.client.learn(leader)
 			return leader, nil
@@ -115,11 +115,11 @@ func (s *search) leader(ctx context.Context) (route, error) {
 	}
 }
 
-// roundTimeout returns how long the next round of questions may take. A silent master must not delay the answers of the others.
-// If all masters are slow, the rounds become longer.
-func (s *search) roundTimeout() time.Duration {
-	wait := min(probeTimeout, firstProbeTimeout<<min(s.rounds/4, 8))
-	s.rounds++
+// pollTimeout returns how long the next poll may take. A silent master must not delay the answers of the others.
+// If all masters are slow, the polls become longer.
+func (s *search) pollTimeout() time.Duration {
+	wait := min(probeTimeout, firstProbeTimeout<<min(s.polls/4, 8))
+	s.polls++
 	if !s.began.IsZero() {
 		wait = min(wait, s.client.timeout-time.Since(s.began))
 	}

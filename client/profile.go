@@ -51,7 +51,7 @@ func (p Profiles) with(l *api.LogLine) Profiles {
 	switch level := l.GetLevel(); {
 	case level == api.ProfileBegun:
 		p.Executors++
-	case level == api.ProfilePiece:
+	case level == api.ProfileData:
 		var err error
 		if p.Data, err = base64.StdEncoding.AppendDecode(p.Data, []byte(l.GetText())); err != nil {
 			p.Problem = err.Error()

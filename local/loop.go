@@ -25,7 +25,7 @@ import (
 	"fletch/worker/attempt"
 )
 
-// loop is the goroutine that owns the job's state. It applies commands, performs the job's next steps, starts attempts
+// loop is the goroutine that owns the job's state. It applies commands, performs the job's next actions, starts attempts
 // and handles their ends.
 type loop struct {
 	*prepared
@@ -82,8 +82,8 @@ func (l *loop) loop(ctx context.Context) error {
 		for _, source := range l.job().Releasable() {
 			l.steps.EndPlan(source)
 		}
-		if l.job().NextStep != state.NoStep {
-			err = l.performStep(ctx)
+		if l.job().NextAction != state.NoAction {
+			err = l.performAction(ctx)
 			continue
 		}
 		wake := l.assign(ctx)
@@ -130,13 +130,13 @@ func (l *loop) apply(c state.Command) error {
 	return err
 }
 
-// performStep performs the job's next step.
-func (l *loop) performStep(ctx context.Context) error {
+// performAction performs the job's next action.
+func (l *loop) performAction(ctx context.Context) error {
 	job := l.job()
-	switch job.NextStep {
-	case state.StepPlan:
+	switch job.NextAction {
+	case state.ActionPlan:
 		return l.apply(planning.New().Next(job, time.Now()))
-	case state.StepCommit:
+	case state.ActionCommit:
 		return l.apply(state.Publish{Job: l.id, At: time.Now()})
 	default:
 		end := l.commit(ctx, job)
@@ -149,7 +149,7 @@ func (l *loop) performStep(ctx context.Context) error {
 func (l *loop) assign(ctx context.Context) <-chan time.Time {
 	now := time.Now()
 	l.taskScheduler.SetSlots(worker, l.slots+min(int(l.storing.Load()), maxStoring))
-	d := l.taskScheduler.Assign(l.machine.Active(), schedule.Round{Now: now, Term: 1, Next: l.number})
+	d := l.taskScheduler.Assign(l.machine.Active(), schedule.Args{Now: now, Term: 1, Next: l.number})
 	for _, s := range d.Starts {
 		l.start(ctx, s)
 	}

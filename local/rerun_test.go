@@ -208,11 +208,11 @@ func (l *lossy) run() {
 				l.t.Fatal(err)
 			}
 			return
-		case j.NextStep == state.StepPlan:
+		case j.NextAction == state.ActionPlan:
 			l.apply(planning.New().Next(j, time.Time{}))
-		case j.NextStep == state.StepCommit:
+		case j.NextAction == state.ActionCommit:
 			l.apply(state.Publish{Job: j.ID})
-		case j.NextStep == state.StepPublish:
+		case j.NextAction == state.ActionPublish:
 			for sink, parts := range j.Parts() {
 				if err := l.attempts.Outputs[sink].Publish(parts, j.QuarantineParts()[sink]...); err != nil {
 					l.t.Fatal(err)

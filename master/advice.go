@@ -88,7 +88,7 @@ type adviser struct {
 	until   time.Time // when list is stale
 }
 
-func (a *adviser) advise(p *archive.Piece, live *advice.Live) ([]report.Advice, error) {
+func (a *adviser) advise(p *archive.Excerpt, live *advice.Live) ([]report.Advice, error) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if p.ID != a.journal {

@@ -32,7 +32,7 @@ func TestAdviser(t *testing.T) {
 			a.until = time.Now().Add(time.Hour)
 		}
 		text := strings.NewReader(begin + strings.Repeat(failure, step.failures))
-		list, err := a.advise(&archive.Piece{SectionReader: io.NewSectionReader(text, 0, text.Size()), ID: step.id, Ended: step.ended}, nil)
+		list, err := a.advise(&archive.Excerpt{SectionReader: io.NewSectionReader(text, 0, text.Size()), ID: step.id, Ended: step.ended}, nil)
 		if err != nil || len(list) != 1 || !strings.Contains(list[0].Text, step.want) {
 			t.Errorf("%s: got %v, %v, want %s", step.why, list, err, step.want)
 		}

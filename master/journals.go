@@ -96,7 +96,7 @@ const (
 
 // journal returns a job's journal. If this master lacks some of what happened to a job that has ended, it looks for a complete journal on the other
 // masters.
-func (m *Master) journal(ctx context.Context, job string) (*archive.Piece, error) {
+func (m *Master) journal(ctx context.Context, job string) (*archive.Excerpt, error) {
 	p, err := m.currentJournal(ctx, job)
 	if err == nil && p.Ended && !p.Partial || !m.endedBefore(job, time.Now().Add(-maxJournalLag)) {
 		return p, err
@@ -118,7 +118,7 @@ func (m *Master) journal(ctx context.Context, job string) (*archive.Piece, error
 
 // currentJournal returns this master's journal of a job. The archive writes a moment after the state has changed. So if the job has just begun or ended,
 // it waits until the journal says so.
-func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece, error) {
+func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Excerpt, error) {
 	var j *state.Job
 	m.replica.Read(func(s *state.Machine) { j = s.Job(job) })
 	if j == nil {
@@ -140,7 +140,7 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Piece
 			return nil, err
 		}
 		m.archive.Hurry()
-		backoff.Sleep(ctx, journalPollInterval) //nolint:errcheck // the next round checks ctx
+		backoff.Sleep(ctx, journalPollInterval) //nolint:errcheck // the next poll checks ctx
 	}
 }
 
@@ -195,7 +195,7 @@ func (s *clusterServer) JobJournal(r *api.JobJournalRequest, stream grpc.ServerS
 	return s.writeJournal(ctx, r.GetId(), send)
 }
 
-func closed(p *archive.Piece) error {
+func closed(p *archive.Excerpt) error {
 	if p == nil {
 		return nil
 	}

@@ -30,8 +30,8 @@ type leader struct {
 	calls           chan func()
 	lead            *lead.Coordinator
 	loopbackWorkers loopbackWorkers
-	secrets         map[string][]byte // of active jobs, unsealed, by job
-	resealing       map[string]bool   // the jobs for which a state.Reseal is proposed
+	secrets         map[string][]byte // of active jobs, decrypted, by job
+	reencrypting    map[string]bool   // the jobs for which a state.Reencrypt is proposed
 	commands
 }
 
@@ -40,7 +40,7 @@ const maxCalls = 4096
 
 // run runs the jobs until ctx ends with the term.
 func (m *Master) run(ctx context.Context, term uint64) error {
-	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}, secrets: map[string][]byte{}, resealing: map[string]bool{}}
+	l := &leader{Master: m, term: term, calls: make(chan func()), loopbackWorkers: loopbackWorkers{}, secrets: map[string][]byte{}, reencrypting: map[string]bool{}}
 	l.work, l.ctx = errgroup.WithContext(ctx)
 	m.config.Log.Info("leading", "term", term)
 	m.metrics.leads.Set(1)
@@ -78,7 +78,7 @@ func (l *leader) loop() error {
 	demand := time.Tick(time.Second) // less often, because it looks at every task
 	for {
 		changed := l.replica.Changed()
-		wake := l.step()
+		wake := l.advance()
 		select {
 		case f := <-l.calls:
 			f()
@@ -87,7 +87,7 @@ func (l *leader) loop() error {
 		case <-wake:
 		case <-ticks.C:
 			l.lead.Tick(time.Now())
-			l.resealSecrets()
+			l.reencryptSecrets()
 			l.metrics.setJobs(l.lead.Jobs())
 		case <-demand:
 			l.metrics.setDemand(l.lead.Demand())
@@ -97,10 +97,10 @@ func (l *leader) loop() error {
 	}
 }
 
-// step lets the Coordinator look at the jobs. The channel fires when it wants to do so again.
-func (l *leader) step() <-chan time.Time {
+// advance lets the Coordinator look at the jobs. The channel fires when it wants to do so again.
+func (l *leader) advance() <-chan time.Time {
 	now := time.Now()
-	wake := l.lead.Step(now)
+	wake := l.lead.Advance(now)
 	l.flush()
 	l.metrics.workers.Set(float64(l.lead.Connected()))
 	l.metrics.running.Set(float64(l.lead.RunningAttempts()))
@@ -110,7 +110,7 @@ func (l *leader) step() <-chan time.Time {
 	return time.After(wake.Sub(now))
 }
 
-// drain runs the calls that already wait, so that one step serves many of them.
+// drain runs the calls that already wait, so that one call of advance serves many of them.
 func (l *leader) drain() {
 	for range maxCalls {
 		select {

@@ -260,7 +260,7 @@ func (m *Master) open(sha256 string) (*os.File, error) {
 	return os.Open(path)
 }
 
-// chunks sends one of this master's plugins in pieces.
+// chunks sends one of this master's plugins in portions.
 func (m *Master) chunks(sha256 string, send func(*api.PluginChunk) error) error {
 	f, err := m.open(sha256)
 	if err != nil {

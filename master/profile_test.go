@@ -19,7 +19,7 @@ func TestProfiles(t *testing.T) {
 		c.worker(&fakeworker.Worker{ID: id, Slots: 10, Attempt: succeed, Address: logServer(t, func(w http.ResponseWriter, r *http.Request) {
 			level := "INFO"
 			if id == "new" && r.FormValue("profile") == "1" {
-				level = api.ProfilePiece
+				level = api.ProfileData
 				w.Header().Set(api.ProfileHeader, "1")
 			}
 			fmt.Fprintf(w, `{"time":"2026-01-02T03:04:05Z","level":%q,"text":"text"}`+"\n", level)

@@ -10,14 +10,14 @@ import (
 	"fletch/master/state"
 )
 
-// The replicated state has the secrets of a job only sealed with the cluster's keys. The leader unseals them for workers. When a rotation adds a
-// key, it seals them again.
+// The replicated state has the secrets of a job only encrypted with the cluster's keys. The leader decrypts them for workers. When a rotation adds a
+// key, it encrypts them again.
 
 // environmentOf checks what a submitter gives to a job, and returns it as it is replicated.
 func (l *leader) environmentOf(ctx context.Context, r *api.SubmitRequest) (env state.Environment, err error) {
 	given := r.GetEnvironment()
 	if err = r.CheckEnvironment(); err == nil && len(given.GetSecrets()) > 0 {
-		env.Sealed, err = l.config.Credentials.Seal(r.GetId(), bytes.Join(given.GetSecrets(), separator))
+		env.Encrypted, err = l.config.Credentials.Encrypt(r.GetId(), bytes.Join(given.GetSecrets(), separator))
 	}
 	if err != nil {
 		return env, fault.WithClass(fault.Permanent, err)
@@ -31,19 +31,19 @@ func (l *leader) environmentOf(ctx context.Context, r *api.SubmitRequest) (env s
 	return env, err
 }
 
-// separator is between a job's secrets when they are sealed. No variable can contain it.
+// separator is between a job's secrets when they are encrypted. No variable can contain it.
 var separator = []byte{0}
 
 // secretsOf returns a job's secrets, each as NAME=value.
 func (l *leader) secretsOf(j *state.Job) ([][]byte, error) {
-	secrets, _, err := l.unseal(j)
+	secrets, _, err := l.decrypt(j)
 	return bytes.Split(secrets, separator), err
 }
 
-// unseal returns a job's secrets, and whether they are sealed with all of the cluster's keys. The leader remembers them, because it may get
+// decrypt returns a job's secrets, and whether they are encrypted with all of the cluster's keys. The leader remembers them, because it may get
 // all steps of a rotation at once.
-func (l *leader) unseal(j *state.Job) (secrets []byte, current bool, err error) {
-	secrets, current, err = l.config.Credentials.Unseal(j.ID, j.Environment.Sealed)
+func (l *leader) decrypt(j *state.Job) (secrets []byte, current bool, err error) {
+	secrets, current, err = l.config.Credentials.Decrypt(j.ID, j.Environment.Encrypted)
 	if known, ok := l.secrets[j.ID]; ok {
 		return known, current, nil
 	}
@@ -53,25 +53,25 @@ func (l *leader) unseal(j *state.Job) (secrets []byte, current bool, err error) 
 	return secrets, current, err
 }
 
-// resealSecrets seals the secrets of jobs again if the cluster has a new key, and forgets those that no job needs any more.
-func (l *leader) resealSecrets() {
+// reencryptSecrets encrypts the secrets of jobs again if the cluster has a new key, and forgets those that no job needs any more.
+func (l *leader) reencryptSecrets() {
 	var active []*state.Job
 	l.Read(func(s *state.Machine) { active = append(s.Active(), s.Leftovers()...) })
 	needed := map[string][]byte{}
 	for _, j := range active {
-		if len(j.Environment.Sealed) == 0 {
+		if len(j.Environment.Encrypted) == 0 {
 			continue
 		}
-		secrets, current, err := l.unseal(j)
+		secrets, current, err := l.decrypt(j)
 		if err != nil {
 			continue // the job fails if another worker needs them
 		}
-		if needed[j.ID] = secrets; current || l.resealing[j.ID] {
+		if needed[j.ID] = secrets; current || l.reencrypting[j.ID] {
 			continue
 		}
-		if sealed, err := l.config.Credentials.Seal(j.ID, secrets); err == nil {
-			l.resealing[j.ID] = true
-			l.Propose(state.Reseal{Job: j.ID, Sealed: sealed}, func(time.Time, state.Outcome, error) { delete(l.resealing, j.ID) })
+		if encrypted, err := l.config.Credentials.Encrypt(j.ID, secrets); err == nil {
+			l.reencrypting[j.ID] = true
+			l.Propose(state.Reencrypt{Job: j.ID, Encrypted: encrypted}, func(time.Time, state.Outcome, error) { delete(l.reencrypting, j.ID) })
 		}
 	}
 	l.secrets = needed

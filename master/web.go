@@ -359,7 +359,7 @@ func number(r *http.Request, name string, otherwise int64) (int64, error) {
 	return n, nil
 }
 
-// writeTimeout is how long a browser may take to read a piece of a long answer.
+// writeTimeout is how long a browser may take to read a portion of a long answer.
 const writeTimeout = 30 * time.Second
 
 // journal answers with the lines of a job's journal after the first from bytes. The header Fletch-From says where the answer begins, which is 0 if the

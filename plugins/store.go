@@ -19,8 +19,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/durable"
 	"fletch/internal/failpoint"
-	"fletch/internal/sealed"
 )
 
 // Store keeps plugins in a directory, each under its SHA-256:
@@ -87,7 +87,7 @@ func (s *Store) Put(ctx context.Context, sum string, size int64, r io.Reader) (e
 	}
 	err = copyVerified(ctx, f, sum, size, r)
 	if err == nil {
-		err = s.seal(f)
+		err = s.finalize(f)
 	}
 	return s.name(f, sum, err)
 }
@@ -121,13 +121,13 @@ func (s *Store) Take(ctx context.Context, path, sum string, size int64) error {
 	}
 	verified := make(chan error, 1)
 	go func() { verified <- copyVerified(ctx, io.Discard, sum, size, io.NewSectionReader(f, 0, size+1)) }()
-	err = s.seal(f) // the disk works meanwhile
+	err = s.finalize(f) // the disk works meanwhile
 	err = errors.Join(err, <-verified)
 	return s.name(f, sum, err)
 }
 
-// seal makes a file's bytes final, and durable unless the store is a cache.
-func (s *Store) seal(f *os.File) error {
+// finalize makes a file's bytes final, and durable unless the store is a cache.
+func (s *Store) finalize(f *os.File) error {
 	if err := f.Chmod(0o555); err != nil || s.cache {
 		return err
 	}
@@ -154,7 +154,7 @@ func (s *Store) name(f *os.File, sum string, err error) error {
 	if s.cache {
 		return nil
 	}
-	return sealed.SyncDir(s.dir)
+	return durable.SyncDir(s.dir)
 }
 
 // copyVerified copies r to w, and checks its size and SHA-256.

@@ -6,13 +6,13 @@ import (
 	"fletch/internal/units"
 )
 
-// A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateStep apart. A single call may
+// A rate covers the last rateSpan, or less at the start, but at least minRateSpan. Samples are at least rateInterval apart. A single call may
 // take longer than rateSpan, so the rate of calls covers callRateSpan.
 const (
 	rateSpan     = 4 * time.Second
 	callRateSpan = time.Minute
 	minRateSpan  = time.Second
-	rateStep     = 250 * time.Millisecond
+	rateInterval = 250 * time.Millisecond
 )
 
 // meter measures how fast one stage reads, or how fast its calls answer requests. Reused results don't count: they come all at once
@@ -38,7 +38,7 @@ func (m *meter) add(now time.Time, s *Stage) {
 	if n > 0 && count < m.samples[n-1].count {
 		m.samples, n = m.samples[:0], 0
 	}
-	if n > 0 && now.Sub(m.samples[n-1].at) < rateStep {
+	if n > 0 && now.Sub(m.samples[n-1].at) < rateInterval {
 		return
 	}
 	m.samples = append(m.samples, sample{now, count})

@@ -35,7 +35,7 @@ type waits struct {
 // waitsFor is how long a job has to wait before that is shown. Between stages it always waits for a moment.
 const waitsFor = 3 * time.Second
 
-// view is one of the two ways to show progress. Its methods return what to write, in one piece.
+// view is one of the two ways to show progress. Its methods return what to write, all at once.
 type view interface {
 	update(now time.Time, j *Job) []byte
 	// log inserts complete lines between the earlier and the later output.

@@ -125,8 +125,8 @@ func isTransient(err error) bool {
 func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
 	raw, peer := conn, m.creds.PlaintextPeer()
 	first, p, err := m.peek(ctx, conn)
-	sealed := p == encrypted && err == nil
-	if sealed {
+	isEncrypted := p == encrypted && err == nil
+	if isEncrypted {
 		if m.creds == nil {
 			err = errUnknownProtocol
 		} else {
@@ -136,7 +136,7 @@ func (m *Mux) dispatch(ctx context.Context, conn net.Conn) {
 			first, p, err = m.peek(ctx, conn)
 		}
 	}
-	out := &peeked{Conn: conn, first: first, peer: peer, encrypted: sealed}
+	out := &peeked{Conn: conn, first: first, peer: peer, encrypted: isEncrypted}
 	if err == nil && peer.Role == "" {
 		out.slot = m.limiter.admit(raw)
 	}

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// TimedWriter writes a long reply. It aborts the reply if the client does not read a piece within the limit.
+// TimedWriter writes a long reply. It aborts the reply if the client does not read a portion within the limit.
 type TimedWriter struct {
 	w       io.Writer
 	control *http.ResponseController
@@ -19,15 +19,15 @@ func NewTimedWriter(w http.ResponseWriter, limit time.Duration) TimedWriter {
 	return TimedWriter{w, http.NewResponseController(w), limit}
 }
 
-// timedPiece is how many bytes the client has to read within the limit.
-const timedPiece = 64 << 10
+// timedPortion is how many bytes the client has to read within the limit.
+const timedPortion = 64 << 10
 
 func (t TimedWriter) Write(p []byte) (written int, err error) {
-	for piece := range slices.Chunk(p, timedPiece) {
+	for portion := range slices.Chunk(p, timedPortion) {
 		if err := t.control.SetWriteDeadline(time.Now().Add(t.limit)); err != nil {
 			return written, err
 		}
-		n, err := t.w.Write(piece)
+		n, err := t.w.Write(portion)
 		if written += n; err != nil {
 			return written, err
 		}
@@ -43,7 +43,7 @@ func (t TimedWriter) Flush() error {
 	return t.control.Flush()
 }
 
-// TimedReply returns a reply that is aborted if the client does not read a piece within the limit. It is for handlers that copy a long reply, such as
+// TimedReply returns a reply that is aborted if the client does not read a portion within the limit. It is for handlers that copy a long reply, such as
 // proxies.
 func TimedReply(w http.ResponseWriter, limit time.Duration) http.ResponseWriter {
 	return timedReply{w, NewTimedWriter(w, limit)}

@@ -12,7 +12,7 @@ import (
 
 // TestTimedWriter sends a large reply with one call. A client that reads slowly gets all of it, one that doesn't read holds nobody up.
 func TestTimedWriter(t *testing.T) {
-	const size, limit = 32 * timedPiece, time.Second
+	const size, limit = 32 * timedPortion, time.Second
 	for _, reads := range []bool{true, false} {
 		var written chan error // capacity 1
 		served(t, func(w http.ResponseWriter, _ *http.Request) {
@@ -32,7 +32,7 @@ func TestTimedWriter(t *testing.T) {
 			began := time.Now()
 			for reads && err == nil {
 				time.Sleep(limit / 4)
-				_, err = io.CopyN(io.Discard, r.Body, timedPiece)
+				_, err = io.CopyN(io.Discard, r.Body, timedPortion)
 			}
 			if reads && !errors.Is(err, io.EOF) {
 				t.Errorf("a slow client: %v", err)

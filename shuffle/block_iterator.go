@@ -6,8 +6,8 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// piece holds consecutive frames of one block.
-type piece struct {
+// portion holds consecutive frames of one block.
+type portion struct {
 	attempt   string
 	partition int
 	frames    []extent.Frame // with offsets in the file, or in the stream of the query
@@ -19,7 +19,7 @@ type piece struct {
 	holder    string         // the worker that answered
 }
 
-// blockIterator iterates over the blocks of a Reader in order, one piece at a time, and reads those on this machine. One goroutine at a time
+// blockIterator iterates over the blocks of a Reader in order, one portion at a time, and reads those on this machine. One goroutine at a time
 // uses it: the one that runs the coroutine, or an I/O goroutine that reads ahead.
 type blockIterator struct {
 	store     *Store
@@ -31,7 +31,7 @@ type blockIterator struct {
 	rest      *fileBlock // of the current block, nil if nothing is left
 }
 
-// at returns the producer of the next piece, if there is one.
+// at returns the producer of the next portion, if there is one.
 func (w *blockIterator) at() (Producer, bool) {
 	if w.rest != nil || w.done() {
 		return Producer{}, false
@@ -39,33 +39,33 @@ func (w *blockIterator) at() (Producer, bool) {
 	return w.producers[w.producer], true
 }
 
-// step moves to the next block.
-func (w *blockIterator) step() {
+// advance moves to the next block.
+func (w *blockIterator) advance() {
 	if w.producer++; w.producer == len(w.producers) {
 		w.producer, w.partition = 0, w.partition+1
 	}
 }
 
-// next returns the next piece, which may have no frame, and io.EOF after the last one. An error is a LostError or one of this process.
-func (w *blockIterator) next() (piece, error) {
+// next returns the next portion, which may have no frame, and io.EOF after the last one. An error is a LostError or one of this process.
+func (w *blockIterator) next() (portion, error) {
 	if w.rest != nil {
 		return w.read()
 	}
 	if w.done() {
-		return piece{}, io.EOF
+		return portion{}, io.EOF
 	}
-	p := piece{attempt: w.producers[w.producer].Attempt, partition: w.partition, last: true}
-	w.step()
+	p := portion{attempt: w.producers[w.producer].Attempt, partition: w.partition, last: true}
+	w.advance()
 	out := w.store.output(p.attempt)
 	switch {
 	case out == nil:
-		return piece{}, w.lost(p, errNoOutput)
+		return portion{}, w.lost(p, errNoOutput)
 	case out.file != nil:
 		return w.open(p, out.file)
 	}
 	block, err := out.block(w.exchange, p.partition)
 	if err != nil {
-		return piece{}, w.lost(p, err)
+		return portion{}, w.lost(p, err)
 	}
 	p.rows = block.rows
 	p.frames = make([]extent.Frame, len(block.frames))
@@ -90,15 +90,15 @@ func (w *blockIterator) needsIO() bool {
 
 func (w *blockIterator) done() bool { return w.partition >= w.hi || len(w.producers) == 0 }
 
-// open begins a block in a file and returns its first piece.
-func (w *blockIterator) open(p piece, file *File) (piece, error) {
+// open begins a block in a file and returns its first portion.
+func (w *blockIterator) open(p portion, file *File) (portion, error) {
 	index, err := file.loadIndex()
 	if err != nil {
-		return piece{}, w.lost(p, err)
+		return portion{}, w.lost(p, err)
 	}
 	extents, err := index.partition(w.exchange, p.partition)
 	if err != nil {
-		return piece{}, w.lost(p, err)
+		return portion{}, w.lost(p, err)
 	}
 	if len(extents) == 0 {
 		return p, nil
@@ -107,13 +107,13 @@ func (w *blockIterator) open(p piece, file *File) (piece, error) {
 	return w.read()
 }
 
-// read returns the next piece of the current block.
-func (w *blockIterator) read() (piece, error) {
+// read returns the next portion of the current block.
+func (w *blockIterator) read() (portion, error) {
 	b := w.rest
-	p := piece{attempt: b.file.attempt, partition: b.partition, file: b.file, rows: b.rows}
+	p := portion{attempt: b.file.attempt, partition: b.partition, file: b.file, rows: b.rows}
 	var err error
 	if p.frames, err = b.read(); err != nil {
-		return piece{}, w.lost(p, err)
+		return portion{}, w.lost(p, err)
 	}
 	if p.last = b.left.Done(); p.last {
 		w.rest = nil
@@ -121,6 +121,6 @@ func (w *blockIterator) read() (piece, error) {
 	return p, nil
 }
 
-func (w *blockIterator) lost(p piece, err error) error {
+func (w *blockIterator) lost(p portion, err error) error {
 	return lost([]string{p.attempt}, w.exchange, p.partition, err)
 }

@@ -14,7 +14,7 @@
 //	Remove       deletes the output
 //
 // An attempt has at most one file, whatever its exchanges and partitions, and none if the memory sufficed. Each segment of the file is
-// ordered by partition, so a Reader finds what it needs of a segment in one piece. The file has a temporary name until Commit renames it.
+// ordered by partition, so a Reader finds what it needs of a segment in one contiguous range. The file has a temporary name until Commit renames it.
 // A Writer ends with Commit or Discard. Files are not synced: if the machine crashes, the outputs in memory are lost as well, and the master
 // runs the producers again.
 //

@@ -11,9 +11,9 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// maxStepBytes is the size up to which a record is scattered in one step, unless the buffers are smaller. A larger record is cut in halves,
+// maxScatterBytes is the size up to which a record is scattered at once, unless the buffers are smaller. A larger record is cut in halves,
 // and these again. So between two checks of its size, a builder grows by no more than this, or by one larger row.
-const maxStepBytes = 4 << 20
+const maxScatterBytes = 4 << 20
 
 // Port writes rows into the partitions of one exchange.
 type Port struct {
@@ -69,7 +69,7 @@ func (p *Port) scatter(rec arrow.Record, parts []uint32) error {
 		return err
 	}
 	size := p.source.Bytes()
-	large := size > min(maxStepBytes, p.writer.bufferBytes)
+	large := size > min(maxScatterBytes, p.writer.bufferBytes)
 	switch {
 	case !large:
 	case len(parts) > 1:

@@ -11,17 +11,17 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// Reader reads blocks of one exchange, partition after partition. While its caller works on a piece of a file, the Reader already fetches
-// the next piece, and pieces from several other workers. It belongs to one coroutine.
+// Reader reads blocks of one exchange, partition after partition. While its caller works on a portion of a file, the Reader already fetches
+// the next portion, and portions from several other workers. It belongs to one coroutine.
 type Reader struct {
-	c      *coro.Coroutine
-	schema *arrow.Schema
-	iter   blockIterator       // while ahead is not nil, it may use and change what iter points to
-	ahead  *coro.Future[piece] // the pending call of iter.next
-	remote *remote             // nil if all outputs are on this machine
-	piece  piece               // its frames are those not returned yet
-	rows   int64               // read of the current block
-	err    error               // sticky
+	c       *coro.Coroutine
+	schema  *arrow.Schema
+	iter    blockIterator         // while ahead is not nil, it may use and change what iter points to
+	ahead   *coro.Future[portion] // the pending call of iter.next
+	remote  *remote               // nil if all outputs are on this machine
+	portion portion               // its frames are those not returned yet
+	rows    int64                 // read of the current block
+	err     error                 // sticky
 }
 
 // errReaderClosed is the error of a Reader after Close.
@@ -41,17 +41,17 @@ func (r *Reader) Next() (arrow.Record, error) {
 }
 
 func (r *Reader) next() (arrow.Record, error) {
-	for len(r.piece.frames) == 0 {
+	for len(r.portion.frames) == 0 {
 		if err := r.check(); err != nil {
 			return nil, err
 		}
 		var err error
-		if r.piece, err = r.fetch(); err != nil {
+		if r.portion, err = r.fetch(); err != nil {
 			return nil, err
 		}
 	}
-	f := r.piece.frames[0]
-	r.piece.frames = r.piece.frames[1:]
+	f := r.portion.frames[0]
+	r.portion.frames = r.portion.frames[1:]
 	rec, err := r.decode(f)
 	if err != nil {
 		return nil, err
@@ -60,23 +60,23 @@ func (r *Reader) next() (arrow.Record, error) {
 	return rec, nil
 }
 
-// check counts the rows of a block whose last piece has been read.
+// check counts the rows of a block whose last portion has been read.
 func (r *Reader) check() error {
-	if !r.piece.last {
+	if !r.portion.last {
 		return nil
 	}
-	if r.rows != r.piece.rows {
-		return r.iter.lost(r.piece, fmt.Errorf("its block has %d rows, %d were written", r.rows, r.piece.rows))
+	if r.rows != r.portion.rows {
+		return r.iter.lost(r.portion, fmt.Errorf("its block has %d rows, %d were written", r.rows, r.portion.rows))
 	}
 	r.rows = 0
 	return nil
 }
 
-// fetch returns the next piece and requests the one after it.
-func (r *Reader) fetch() (piece, error) {
+// fetch returns the next portion and requests the one after it.
+func (r *Reader) fetch() (portion, error) {
 	if r.remote != nil {
 		if err := r.remote.over(); err != nil {
-			return piece{}, err
+			return portion{}, err
 		}
 	}
 	if r.ahead == nil {
@@ -84,7 +84,7 @@ func (r *Reader) fetch() (piece, error) {
 			return r.fetchRemote(producer.workerEpoch())
 		} else if ok {
 			if err := r.iter.store.find(r.c, producer.Attempt); err != nil {
-				return piece{}, err
+				return portion{}, err
 			}
 		}
 		if r.remote != nil {
@@ -97,7 +97,7 @@ func (r *Reader) fetch() (piece, error) {
 	}
 	p, err := coro.Await(r.c, r.ahead)
 	if err != nil {
-		return piece{}, err
+		return portion{}, err
 	}
 	r.ahead = nil
 	if r.iter.needsIO() {
@@ -106,13 +106,13 @@ func (r *Reader) fetch() (piece, error) {
 	return p, nil
 }
 
-func (r *Reader) fetchRemote(from workerEpoch) (piece, error) {
+func (r *Reader) fetchRemote(from workerEpoch) (portion, error) {
 	p, err := r.remote.next(from)
 	if err != nil {
-		return piece{}, err
+		return portion{}, err
 	}
 	if p.last {
-		r.iter.step()
+		r.iter.advance()
 	}
 	return p, nil
 }
@@ -124,7 +124,7 @@ func (r *Reader) decode(f extent.Frame) (arrow.Record, error) {
 	if err == nil {
 		return rec, nil
 	}
-	p := r.piece
+	p := r.portion
 	switch {
 	case p.from != nil:
 		return r.remote.decodeAgain(p, f, r.schema)
@@ -154,7 +154,7 @@ func (r *Reader) Close() error {
 
 // end releases what is no longer needed.
 func (r *Reader) end() {
-	r.piece = piece{}
+	r.portion = portion{}
 	if r.remote != nil {
 		r.remote.close()
 	}

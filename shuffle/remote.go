@@ -35,8 +35,8 @@ type remote struct {
 
 // prefetch is the part of a stream that belongs to the Reader's coroutine.
 type prefetch struct {
-	pieces   []piece
-	held     int64 // of the Store's budget, for pieces
+	portions []portion
+	held     int64 // of the Store's budget, for portions
 	call     *coro.Future[outcome]
 	taken    int64 // of the Store's budget, for call
 	inFlight atomic.Bool
@@ -75,13 +75,13 @@ func newRemote(c *coro.Coroutine, s *Store, producers []Producer, exchange, lo, 
 // over returns a LostError if the Reader needs more from workers whose epoch has ended.
 func (r *remote) over() error { return context.Cause(r.ctx) }
 
-// next returns the next piece of a worker's stream.
-func (r *remote) next(from workerEpoch) (piece, error) {
+// next returns the next portion of a worker's stream.
+func (r *remote) next(from workerEpoch) (portion, error) {
 	at := r.of[from]
 	s := r.streams[at]
-	for tried := (retries{limit: r.store.config.RetryTimeout}); len(s.pieces) == 0; {
+	for tried := (retries{limit: r.store.config.RetryTimeout}); len(s.portions) == 0; {
 		if err := r.over(); err != nil {
-			return piece{}, err
+			return portion{}, err
 		}
 		if s.call == nil && !r.requestRest(s) && !r.tryPrefetch(s) {
 			r.request(s, max(minChunkBytes, s.restOfBlock()))
@@ -89,27 +89,27 @@ func (r *remote) next(from workerEpoch) (piece, error) {
 		r.ahead(at)
 		got, err := coro.Await(r.c, s.call)
 		if err != nil {
-			return piece{}, err // the coroutine is cancelled, and the call still runs
+			return portion{}, err // the coroutine is cancelled, and the call still runs
 		}
 		s.call = nil
 		switch {
 		case got.err == nil:
 			r.accept(s, got.arrival)
 		case final(got.err):
-			return piece{}, s.blame(got.err, s.partition)
+			return portion{}, s.blame(got.err, s.partition)
 		default:
 			again, err := tried.wait(r.ctx, r.c)
 			if err != nil {
-				return piece{}, err
+				return portion{}, err
 			}
 			if !again {
-				return piece{}, s.blame(tried.exhausted(got.err), s.partition)
+				return portion{}, s.blame(tried.exhausted(got.err), s.partition)
 			}
 		}
 	}
-	p := s.pieces[0]
-	s.pieces = s.pieces[1:]
-	if len(s.pieces) == 0 {
+	p := s.portions[0]
+	s.portions = s.portions[1:]
+	if len(s.portions) == 0 {
 		r.store.ahead.give(s.held)
 		s.held = 0
 		if s.call == nil && !p.last {
@@ -121,7 +121,7 @@ func (r *remote) next(from workerEpoch) (piece, error) {
 }
 
 // requestRest requests more of the block that the Reader is in, if that is more than a chunk. With many streams, chunks are small, because
-// each may wait for long. This one is read next, so it counts towards ReadBytes, as a piece of a file does.
+// each may wait for long. This one is read next, so it counts towards ReadBytes, as a portion of a file does.
 func (r *remote) requestRest(s *stream) bool {
 	rest := s.restOfBlock()
 	if rest > r.chunk {
@@ -142,7 +142,7 @@ func (r *remote) ahead(at int) {
 	for _, more := range []bool{false, true} {
 		for i := range r.streams {
 			s := r.streams[(at+i)%len(r.streams)]
-			if s.call != nil || len(s.pieces) > 0 != more || s.done() {
+			if s.call != nil || len(s.portions) > 0 != more || s.done() {
 				continue
 			}
 			if inFlight >= maxInFlight || !r.tryPrefetch(s) {
@@ -176,8 +176,8 @@ func (r *remote) request(s *stream, limit int64) {
 
 // accept takes over a chunk that has arrived. If it is charged to the budget, accept corrects the amount to the chunk's length.
 func (r *remote) accept(s *stream, got arrival) {
-	s.pieces = got.pieces
-	if s.taken > 0 && len(s.pieces) > 0 {
+	s.portions = got.portions
+	if s.taken > 0 && len(s.portions) > 0 {
 		s.held += got.bytes
 		r.store.ahead.give(s.taken - got.bytes)
 		s.taken = 0
@@ -195,7 +195,7 @@ func (r *remote) close() {
 }
 
 // decodeAgain fetches a damaged frame once more.
-func (r *remote) decodeAgain(p piece, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
+func (r *remote) decodeAgain(p portion, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
 	p.from.again.Store(true)
 	defer p.from.again.Store(false)
 	r.store.epochs.watch(r)

@@ -166,13 +166,13 @@ func acceptRoundTrip(t *testing.T, places map[string]Place) {
 	})
 }
 
-// A block that is longer than what is read at once arrives whole, with the next piece on its way.
+// A block that is longer than what is read at once arrives whole, with the next portion on its way.
 func acceptLongBlocks(t *testing.T, place Place) {
 	sched := startScheduler(t)
 	s := place(t, Config{BufferBytes: 4 << 20})
 	all := rows(6000, 2)
 	for i := range all {
-		all[i].key += strings.Repeat("x", pieceBytes/2500) // so that each block is longer than a piece
+		all[i].key += strings.Repeat("x", portionBytes/2500) // so that each block is longer than a portion
 	}
 	err := sched.run(func(c *coro.Coroutine) error {
 		var producers []Producer

@@ -93,15 +93,15 @@ func (s *stream) try(ctx context.Context, limit int64) (arrival, error) {
 	if err := s.receive(ctx, limit); err != nil {
 		return arrival{}, err
 	}
-	pieces, used, damage := s.cut()
-	got := arrival{pieces: pieces, bytes: s.length}
+	portions, used, damage := s.cut()
+	got := arrival{portions: portions, bytes: s.length}
 	s.query.Offset += used
 	s.chunk, s.length = nil, 0
 	if damage != nil {
 		s.err = s.examine(ctx, damage)
 	}
 	s.whole.Store(s.done())
-	if len(pieces) == 0 {
+	if len(portions) == 0 {
 		return got, s.err
 	}
 	return got, nil
@@ -109,8 +109,8 @@ func (s *stream) try(ctx context.Context, limit int64) (arrival, error) {
 
 // arrival is a chunk that has arrived.
 type arrival struct {
-	pieces []piece // none if its first unit was damaged
-	bytes  int64
+	portions []portion // none if its first unit was damaged
+	bytes    int64
 }
 
 // ask begins a query at the next unit. It covers as much of the rest as one query to one worker can.
@@ -190,7 +190,7 @@ func transitError(worker string, damage error) error {
 }
 
 // decodeAgain fetches a damaged frame once more if the worker's copy is intact. It doesn't touch the fields of a pending call of try.
-func (s *stream) decodeAgain(ctx context.Context, p piece, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
+func (s *stream) decodeAgain(ctx context.Context, p portion, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
 	if err := s.verify(ctx, p.holder, p.attempt, p.partition); err != nil {
 		return nil, err
 	}

@@ -7,8 +7,8 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// cut parses the chunk, and returns its pieces and their length in bytes. It stops at the first damaged unit.
-func (s *stream) cut() (pieces []piece, used int64, damage error) {
+// cut parses the chunk, and returns its portions and their length in bytes. It stops at the first damaged unit.
+func (s *stream) cut() (portions []portion, used int64, damage error) {
 	rest := s.chunk
 	for len(rest) > 0 && damage == nil {
 		if s.block == nil {
@@ -19,10 +19,10 @@ func (s *stream) cut() (pieces []piece, used int64, damage error) {
 			rest = rest[n:]
 		}
 		at := s.query.Offset + int64(len(s.chunk)-len(rest))
-		p := piece{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: s, query: s.query, holder: s.holder}
+		p := portion{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: s, query: s.query, holder: s.holder}
 		var n int
 		if n, damage = s.block.take(rest, at, &p); n > 0 || len(s.block.header.extents) == 0 {
-			pieces = append(pieces, p)
+			portions = append(portions, p)
 		}
 		rest = rest[n:]
 		s.block.cut += int64(n)
@@ -30,7 +30,7 @@ func (s *stream) cut() (pieces []piece, used int64, damage error) {
 			s.close()
 		}
 	}
-	return pieces, int64(len(s.chunk) - len(rest)), damage
+	return portions, int64(len(s.chunk) - len(rest)), damage
 }
 
 // open reads the header of the next block at the start of b, and returns its length.
@@ -62,12 +62,12 @@ func (s *stream) close() {
 	}
 }
 
-// restOfBlock returns how much of the current block has yet to arrive, up to pieceBytes. It is zero between blocks.
+// restOfBlock returns how much of the current block has yet to arrive, up to portionBytes. It is zero between blocks.
 func (s *stream) restOfBlock() int64 {
 	if s.block == nil {
 		return 0
 	}
-	return min(s.block.length-s.block.cut, pieceBytes)
+	return min(s.block.length-s.block.cut, portionBytes)
 }
 
 // inBlock is a block whose header has been read.
@@ -81,7 +81,7 @@ type inBlock struct {
 }
 
 // take moves the block's units from the start of b, which is at offset, into p. It returns their length in bytes.
-func (k *inBlock) take(b []byte, offset int64, p *piece) (used int, damage error) {
+func (k *inBlock) take(b []byte, offset int64, p *portion) (used int, damage error) {
 	for extents := k.header.extents; k.extent < len(extents); {
 		e := &extents[k.extent]
 		n := frame.EndBytes

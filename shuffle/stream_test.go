@@ -58,13 +58,13 @@ func FuzzCut(f *testing.F) {
 		for _, chunk := range [][]byte{b[:middle], b[middle:]} {
 			s.chunk = chunk
 			start := s.query.Offset
-			pieces, used, damage := s.cut()
+			portions, used, damage := s.cut()
 			if used < 0 || used > int64(len(chunk)) || damage == nil && used != int64(len(chunk)) {
 				t.Fatalf("%d of %d bytes were used, damage %v", used, len(chunk), damage)
 			}
-			for _, p := range pieces {
+			for _, p := range portions {
 				if p.attempt != "a" && p.attempt != "b" || p.partition != 0 {
-					t.Fatalf("a piece of attempt %q, partition %d", p.attempt, p.partition)
+					t.Fatalf("a portion of attempt %q, partition %d", p.attempt, p.partition)
 				}
 				for _, l := range p.frames {
 					if l.Offset < start || l.Offset+int64(len(l.Bytes)) > start+used || len(l.Bytes) < frame.HeaderBytes {

@@ -7,8 +7,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"fletch/internal/durable"
 	"fletch/internal/flock"
-	"fletch/internal/sealed"
 )
 
 // disk holds the operations of an output that may fail on a full or broken disk, or during which a process may die. Tests
@@ -43,7 +43,7 @@ var systemDisk = disk{
 	rename:          rename,
 	renameNoReplace: renameNoReplace,
 	exchange:        exchange,
-	syncDir:         sealed.SyncDir,
+	syncDir:         durable.SyncDir,
 	remove:          os.RemoveAll,
 	tryLock:         flock.Try,
 	listed:          func() { time.Sleep(listTime) },

@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/fault"
+	"fletch/internal/durable"
 	"fletch/internal/regular"
-	"fletch/internal/sealed"
 )
 
 // Folder is a directory, or a prefix in a store, whose files never change. Any number of goroutines, processes and
@@ -95,7 +95,7 @@ func (f localFolder) make() error {
 	err := os.MkdirAll(string(f), 0o777)
 	// Another process may have made any of the directories, and died before it synced them.
 	for dir := string(f); err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
-		if err = sealed.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
+		if err = durable.SyncDir(filepath.Dir(dir)); errors.Is(err, unix.EROFS) {
 			return nil
 		}
 	}
@@ -206,7 +206,7 @@ func (f localFolder) put(unfinished, name string, content []byte, ready func() e
 	if err != nil {
 		return f.explain(errors.Join(err, file.Remove()))
 	}
-	return f.explain(sealed.SyncDir(string(f)))
+	return f.explain(durable.SyncDir(string(f)))
 }
 
 func (f localFolder) Delete(_ context.Context, names ...string) error {

@@ -87,7 +87,7 @@ type waits struct {
 	files   time.Duration // for a job's files to arrive, which all workers may be fetching from one master
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
-	send    time.Duration // for the reader of a log to take a piece
+	send    time.Duration // for the reader of a log to take a portion
 	search  time.Duration // for a leader to be found before a warning is logged
 	refused time.Duration // for its own masters to return while another one refuses the worker
 	deposed time.Duration // for a leader to notice that it has a successor

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 	"time"
 
+	"fletch/internal/durable"
 	"fletch/internal/flock"
 	"fletch/internal/machine"
-	"fletch/internal/sealed"
 )
 
 // directory is a worker's data directory:
@@ -117,10 +117,10 @@ func (d *directory) file() string     { return filepath.Join(d.path, "worker.jso
 
 // readIdentity reads the identity. It stays empty in a new directory.
 func (d *directory) readIdentity() error {
-	switch err := sealed.Read(d.file(), &d.identity); {
+	switch err := durable.Read(d.file(), &d.identity); {
 	case errors.Is(err, fs.ErrNotExist):
 		return d.mustBeEmpty()
-	case errors.Is(err, sealed.ErrDamaged):
+	case errors.Is(err, durable.ErrDamaged):
 		return fmt.Errorf("%w: remove %s, and the worker starts with a new identity", err, d.path)
 	case err != nil:
 		return err
@@ -138,7 +138,7 @@ func (d *directory) mustBeEmpty() error {
 		return err
 	}
 	for _, e := range entries {
-		if e.Name() != "lock" && e.Name() != filepath.Base(d.file())+sealed.TemporarySuffix {
+		if e.Name() != "lock" && e.Name() != filepath.Base(d.file())+durable.TemporarySuffix {
 			return fmt.Errorf("%s contains %s but no worker.json, so it is not a worker's data directory: choose an empty or a new one", d.path, e.Name())
 		}
 	}
@@ -160,7 +160,7 @@ func (d *directory) claim(id, cluster string) error {
 	case want == d.identity:
 		return nil
 	}
-	if err := sealed.Write(d.file(), want); err != nil {
+	if err := durable.Write(d.file(), want); err != nil {
 		return fmt.Errorf("write %s: %w", d.file(), err)
 	}
 	d.identity = want

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"fletch/internal/disktest"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/test/loopback"
 )
 
@@ -110,7 +110,7 @@ func TestForeignDirectory(t *testing.T) {
 		want string
 	}{
 		"newer version": {func(dir string) error {
-			return sealed.Write(filepath.Join(dir, "worker.json"), identity{Format: directoryFormat + 1, ID: "w"})
+			return durable.Write(filepath.Join(dir, "worker.json"), identity{Format: directoryFormat + 1, ID: "w"})
 		}, newer},
 		"damaged": {func(dir string) error {
 			return os.WriteFile(filepath.Join(dir, "worker.json"), []byte(`{"format":1,"id":"w"}`), 0o600)

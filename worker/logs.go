@@ -225,7 +225,7 @@ func (j *jobLog) state() (size int64, ended bool, changed <-chan struct{}) {
 	return j.mu.size, j.mu.ended, j.mu.changed
 }
 
-// copyTo writes the log to w. With follow it continues with new lines until the job or ctx ends. After each piece it
+// copyTo writes the log to w. With follow it continues with new lines until the job or ctx ends. After each portion it
 // calls flush.
 func (j *jobLog) copyTo(ctx context.Context, w io.Writer, follow bool, flush func() error) error {
 	f, err := os.Open(j.path)

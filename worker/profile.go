@@ -19,8 +19,8 @@ func (a *agent) expectProfile(c *child) {
 // PutProfile implements api.ExecutorsServer. It keeps one profile of an executor that was asked for it, and never parses it.
 func (s *executorServer) PutProfile(_ context.Context, q *api.PutProfileRequest) (*api.PutProfileReply, error) {
 	if log := s.child.profile.Swap(nil); log != nil && len(q.GetData()) <= api.MaxProfileBytes {
-		for piece := range slices.Chunk(q.GetData(), base64.StdEncoding.DecodedLen(logTextBytes)) {
-			log.add(api.ProfilePiece, base64.StdEncoding.EncodeToString(piece))
+		for portion := range slices.Chunk(q.GetData(), base64.StdEncoding.DecodedLen(logTextBytes)) {
+			log.add(api.ProfileData, base64.StdEncoding.EncodeToString(portion))
 		}
 	}
 	return &api.PutProfileReply{}, nil

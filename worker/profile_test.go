@@ -51,7 +51,7 @@ func TestProfileDelaysKill(t *testing.T) {
 	}
 }
 
-// An executor may hand over one profile of limited size, which is cut into pieces that fit the lines of a log.
+// An executor may hand over one profile of limited size, which is cut into portions that fit the lines of a log.
 func TestPutProfile(t *testing.T) {
 	for size, kept := range map[int]bool{api.MaxProfileBytes: true, api.MaxProfileBytes + 1: false} {
 		profiles, err := openLogs(t.TempDir())

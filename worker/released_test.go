@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"fletch/internal/disktest"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/test/loopback"
 )
 
@@ -65,7 +65,7 @@ func TestReleasedCopy(t *testing.T) {
 func TestReleasedOutputs(t *testing.T) {
 	dir := released(t, "dd2625e")
 	file, k := restartFile(filepath.Join(dir, "work")), &restartState{}
-	if err := sealed.Read(file, k); err != nil {
+	if err := durable.Read(file, k); err != nil {
 		t.Fatal(err)
 	}
 	here, err := fingerprintOf(filepath.Dir(file))
@@ -74,7 +74,7 @@ func TestReleasedOutputs(t *testing.T) {
 	}
 	address := loopback.Address()
 	k.Fingerprint, k.Address, k.Listen = here, address, address
-	if err := sealed.Write(file, k); err != nil {
+	if err := durable.Write(file, k); err != nil {
 		t.Fatal(err)
 	}
 	b, s := continued(t, dir, "released")

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/protobuf/proto"
 
 	"fletch/api"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/shuffle"
 )
 
@@ -78,7 +78,7 @@ func restartFile(work string) string { return filepath.Join(work, "kept.json") }
 // readRestartState reads and validates the restart state in work. It returns nil if there is none.
 func readRestartState(work string) (*restartState, error) {
 	state := &restartState{}
-	if err := sealed.Read(restartFile(work), state); errors.Is(err, fs.ErrNotExist) {
+	if err := durable.Read(restartFile(work), state); errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 )
 
 // Shutdown starts a graceful shutdown, in which running attempts get the given time. After that, Run returns nil. Any goroutine may call it.
@@ -86,7 +86,7 @@ func (state *restartState) write(ctx context.Context, work string, jobs []*job) 
 		}
 		state.Jobs = append(state.Jobs, savedJob{Job: j.order.GetJob(), Dir: filepath.Base(j.dir), Outputs: outputs})
 	}
-	return sealed.Write(restartFile(work), state)
+	return durable.Write(restartFile(work), state)
 }
 
 // saved handles the result of save: it tells the leader that the outputs are saved, or that they are lost.

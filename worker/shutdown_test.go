@@ -15,7 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"fletch/api"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/shuffle"
 )
 
@@ -174,7 +174,7 @@ func TestShutdownOnADiskThatHangs(t *testing.T) {
 	s.job("words", b.plugin, "ok", "file text")
 	s.start("words", "words_0", 0)
 	succeeded(t, s.end("words_0"))
-	pipe := restartFile(b.worker.dir.work()) + sealed.TemporarySuffix
+	pipe := restartFile(b.worker.dir.work()) + durable.TemporarySuffix
 	if err := unix.Mkfifo(pipe, 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -220,7 +220,7 @@ func TestShutdownWithoutLeader(t *testing.T) {
 func TestEarlyReader(t *testing.T) {
 	b := shutDownBench(t, nil)
 	work, address, k := b.worker.dir.work(), b.worker.Address(), &restartState{}
-	if err := sealed.Read(restartFile(work), k); err != nil {
+	if err := durable.Read(restartFile(work), k); err != nil {
 		t.Fatal(err)
 	}
 	for i := range 5000 { // so that starting takes a while
@@ -230,7 +230,7 @@ func TestEarlyReader(t *testing.T) {
 		}
 		k.Jobs[0].Outputs[name] = 0
 	}
-	if err := sealed.Write(restartFile(work), k); err != nil {
+	if err := durable.Write(restartFile(work), k); err != nil {
 		t.Fatal(err)
 	}
 	answer := make(chan string, 1)

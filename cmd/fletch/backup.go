@@ -13,7 +13,7 @@ import (
 	"fletch/api"
 	"fletch/client"
 	"fletch/cmd/fletch/config"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/internal/terminal"
 	"fletch/master/replica"
 )
@@ -91,7 +91,7 @@ func replaceDurably(path string, content []byte) error {
 	if err != nil {
 		return errors.Join(err, os.Remove(f.Name()))
 	}
-	return sealed.SyncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 func masterRestoreCommand() *cli.Command {

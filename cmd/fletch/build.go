@@ -10,7 +10,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/plugins"
 	"fletch/plugins/build"
 )
@@ -96,5 +96,5 @@ func pack(job *build.Job, path string) error {
 	if err != nil {
 		return errors.Join(fmt.Errorf("write %s: %w", path, err), os.Remove(f.Name()))
 	}
-	return sealed.SyncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }

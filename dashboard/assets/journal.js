@@ -1,6 +1,6 @@
 // What a job's journal says, line by line. docs/format/journal.md has the format.
 
-const pieceBytes = 1 << 16;
+const portionBytes = 1 << 16;
 
 // bookkeeping matches the operators that only count the requests or the failures of a Call. Stages don't show them.
 const bookkeeping = /^Call(Batch)?\.(count|tally|check)$/;
@@ -27,12 +27,12 @@ export class Journal {
     this.rest = ''; // an unfinished line
   }
 
-  // read takes the next bytes of the journal from a stream, as they come. It takes them in small pieces, whose texts use the same memory again.
+  // read takes the next bytes of the journal from a stream, as they come. It takes them in small portions, whose texts use the same memory again.
   async read(stream) {
     for (const reader = stream.getReader(); ; ) {
       const { done, value } = await reader.read();
       if (done) return;
-      for (let at = 0; at < value.length; at += pieceBytes) this.feed(this.decoder.decode(value.subarray(at, at + pieceBytes), { stream: true }));
+      for (let at = 0; at < value.length; at += portionBytes) this.feed(this.decoder.decode(value.subarray(at, at + portionBytes), { stream: true }));
       this.bytes += value.length;
     }
   }

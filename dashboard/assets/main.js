@@ -144,7 +144,7 @@ function job(signal, id) {
     const hadEnd = view.journal.ended; // only then is the advice sure to be of the whole journal
     // The status waits until the leader has read the journal for its advice. The page reads it meanwhile.
     const both = [json(path, { signal }), readJournal()];
-    await Promise.allSettled(both); // after an error, the next round must not read the same lines beside this one
+    await Promise.allSettled(both); // after an error, the next poll must not read the same lines beside this one
     const [status, answer] = await Promise.all(both);
     if (answer) {
       view.journal = answer.journal;

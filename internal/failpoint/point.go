@@ -17,7 +17,7 @@ const (
 	MasterPublished  Point = "master.published"
 	// OutputLinked is after an output has all its parts and its manifest, before it gets its name.
 	OutputLinked Point = "output.linked"
-	// OutputUploading is after the upload of a part to an object store has begun, before one of its pieces is stored. OutputCompleting is
+	// OutputUploading is after the upload of a part to an object store has begun, before one of its chunks is stored. OutputCompleting is
 	// before such an upload is completed.
 	OutputUploading  Point = "output.uploading"
 	OutputCompleting Point = "output.completing"

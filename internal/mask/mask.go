@@ -21,28 +21,28 @@ const (
 	Variable = "_FLETCH_SECRETS"
 	// MinBytes is the size of the shortest secret. Shorter ones would match all over a log.
 	MinBytes = 4
-	// pieceBytes is the size of the pieces that are looked for. Text may be cut, split into lines or partly escaped before it arrives here, so
+	// fragmentBytes is the size of the fragments that are looked for. Text may be cut, split into lines or partly escaped before it arrives here, so
 	// looking for whole values would miss too much.
-	pieceBytes = 8
+	fragmentBytes = 8
 
 	replacement = "***"
 )
 
 // Mask knows the secrets of a job. It is safe for concurrent use. A nil Mask changes nothing.
 type Mask struct {
-	pieces map[uint64]bool
-	filter [1 << 16]bool // by slot: there may be such a piece; it saves most lookups
-	short  []string      // forms that are shorter than a piece
+	fragments map[uint64]bool
+	filter    [1 << 16]bool // by slot: there may be such a fragment; it saves most lookups
+	short     []string      // forms that are shorter than a fragment
 }
 
-func slot(piece uint64) uint16 { return uint16(piece * 0x9e3779b97f4a7c15 >> 48) }
+func slot(fragment uint64) uint16 { return uint16(fragment * 0x9e3779b97f4a7c15 >> 48) }
 
 // New returns a mask for secrets, each in the form NAME=value. It is nil if there are none.
 func New[T string | []byte](secrets []T) *Mask {
 	if len(secrets) == 0 {
 		return nil
 	}
-	m := &Mask{pieces: map[uint64]bool{}}
+	m := &Mask{fragments: map[uint64]bool{}}
 	for _, secret := range secrets {
 		_, value, _ := strings.Cut(string(secret), "=")
 		for _, form := range forms(value) {
@@ -76,7 +76,7 @@ func forms(value string) []string {
 	unquoted := func(s string) string { return s[1 : len(s)-1] }
 	encoded, _ := json.Marshal(value) //nolint:errcheck // a string can't fail
 	all := []string{value, url.QueryEscape(value), url.PathEscape(value), unquoted(strconv.Quote(value)), unquoted(string(encoded))}
-	for line := range strings.Lines(value) { // logs are masked line by line, and a line may be shorter than a piece
+	for line := range strings.Lines(value) { // logs are masked line by line, and a line may be shorter than a fragment
 		all = append(all, strings.TrimSpace(line))
 	}
 	for skip := range min(3, len(value)) { // in base64, such as that of basic authentication, it may begin anywhere in a group of three bytes
@@ -87,16 +87,16 @@ func forms(value string) []string {
 }
 
 func (m *Mask) add(form string) {
-	if len(form) >= MinBytes && len(form) < pieceBytes {
+	if len(form) >= MinBytes && len(form) < fragmentBytes {
 		m.short = append(m.short, form)
 	}
-	for b := []byte(form); len(b) >= pieceBytes; b = b[1:] {
-		piece := binary.BigEndian.Uint64(b)
-		m.pieces[piece], m.filter[slot(piece)] = true, true
+	for b := []byte(form); len(b) >= fragmentBytes; b = b[1:] {
+		fragment := binary.BigEndian.Uint64(b)
+		m.fragments[fragment], m.filter[slot(fragment)] = true, true
 	}
 }
 
-// Text returns s with *** in place of each secret, and of each piece of one that has at least eight bytes. Lines stay lines, and valid UTF-8 stays valid.
+// Text returns s with *** in place of each secret, and of each fragment of one that has at least eight bytes. Lines stay lines, and valid UTF-8 stays valid.
 func (m *Mask) Text(s string) string {
 	if m == nil {
 		return s
@@ -132,10 +132,10 @@ func (m *Mask) find(s string) (hidden []bool) {
 			hidden[from] = s[from] != '\n'
 		}
 	}
-	var piece uint64
+	var fragment uint64
 	for i := range len(s) {
-		if piece = piece<<8 | uint64(s[i]); i >= pieceBytes-1 && m.filter[slot(piece)] && m.pieces[piece] {
-			hide(i+1-pieceBytes, i+1)
+		if fragment = fragment<<8 | uint64(s[i]); i >= fragmentBytes-1 && m.filter[slot(fragment)] && m.fragments[fragment] {
+			hide(i+1-fragmentBytes, i+1)
 		}
 	}
 	for _, form := range m.short {

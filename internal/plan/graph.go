@@ -77,7 +77,7 @@ type Node struct {
 	// Filtered are the inputs of a Join, 0 or 1, whose records without a match are not needed. They may be dropped before the shuffle. See
 	// KeyFilter.
 	Filtered []int `json:"filtered,omitempty"`
-	// Reduces is the number of selective steps in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
+	// Reduces is the number of selective operators in the node, such as conditions or an aggregation. Estimates assume that each keeps a quarter
 	// of the records.
 	Reduces uint8  `json:"reduces,omitempty"`
 	Order   Order  `json:"order,omitempty"` // its effect on the order of records

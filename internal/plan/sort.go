@@ -64,7 +64,7 @@ func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
 }
 
 // WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
-// a sample. If a join can run in two ways, both stages belong to the same one.
+// a sample. If a join has two variants, both stages belong to the same one.
 func WriterStage(stages []Stage, s *Stage, exchange int) int {
 	return slices.IndexFunc(stages, func(w Stage) bool {
 		return w.Root == s.Root && !w.Sampled && slices.Contains(w.Outputs, exchange) && slices.Equal(w.If, s.If)

@@ -21,7 +21,7 @@ type Stage struct {
 	Partitions int   `json:"partitions"`        // of what the root reads; zero for a source
 	// OutputPartitions has, for each output, the partitions of an exchange or zero for a sink.
 	OutputPartitions []int `json:"output_partitions"`
-	// If lists the conditions under which the stage runs. A join can be computed in two ways with the same outputs, of which the job runs
+	// If lists the conditions under which the stage runs. A join can have two variants with the same outputs, of which the job runs
 	// one. The stages that decide which are among Parents, whether or not this stage reads what they write.
 	If []Condition `json:"if,omitempty"`
 	// Filter is set if the stage writes only the large input of a join, and may drop records by the keys of the small one.

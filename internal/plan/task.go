@@ -49,18 +49,18 @@ type Orders struct {
 	Turn int
 	// Saves says that the stage also writes the loop's next state as pieces.
 	Saves bool
-	// The blocks that the loop's Stages have written before the turn BlocksFrom are not needed any more, nor the pieces before PiecesFrom.
+	// The blocks that the loop's Stages have written before the stage attempt BlocksFrom are not needed any more, nor the pieces before PiecesFrom.
 	Stages                 []int
 	BlocksFrom, PiecesFrom int
 }
 
 // Expires reports whether the blocks of an attempt of the job, given by its name, are those of a round that is over.
 func (o *Orders) Expires(attempt string) bool {
-	var stage, turn int
+	var stage, stageAttempt int
 	_, numbers, _ := strings.Cut(attempt, "_")
 	numbers, _, _ = strings.Cut(numbers, "_")
-	_, err := fmt.Sscanf(numbers, "%d.%d", &stage, &turn)
-	return err == nil && turn < o.BlocksFrom && slices.Contains(o.Stages, stage)
+	_, err := fmt.Sscanf(numbers, "%d.%d", &stage, &stageAttempt)
+	return err == nil && stageAttempt < o.BlocksFrom && slices.Contains(o.Stages, stage)
 }
 
 // Result is what a finished attempt reports. Planning, the commit and the summary use it.

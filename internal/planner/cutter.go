@@ -101,7 +101,7 @@ type cutter struct {
 // branch is one output as reached from one root.
 type branch struct {
 	root, output int
-	sides        []int // the side inputs that the nodes on the way and the output need, in increasing order
+	sides        []int // the side inputs that the nodes on the path and the output need, in increasing order
 }
 
 // reading identifies a stage: its root, and which reading of the root it is.
@@ -144,7 +144,7 @@ func (c *cutter) reach(root int) error {
 		return err
 	}
 	slices.Sort(found)
-	sides := make(map[int][]int, len(found)) // by node: the side inputs on all ways to it
+	sides := make(map[int][]int, len(found)) // by node: the side inputs on all paths to it
 	for _, id := range found {
 		n := &c.graph.Nodes[id]
 		needs := union(nil, n.Sides)

@@ -8,12 +8,12 @@ import (
 )
 
 // Estimates follow Selinger et al., "Access Path Selection in a Relational Database Management System" (1979): without statistics, each
-// selective step keeps a fixed fraction of the records. They only choose which input of a join is written first. Measured sizes decide the
+// selective operator keeps a fixed fraction of the records. They only choose which input of a join is written first. Measured sizes decide the
 // rest. They are integers, so that every machine computes the same.
 
 // estimate is the assumed size of a node's records, in bytes of their sources.
 type estimate struct {
-	whole int64 // if no step dropped any record
+	whole int64 // if no operator dropped any record
 	kept  int64 // at most whole
 }
 

@@ -296,18 +296,18 @@ func (e *explainer) cut(n *plan.Node) string {
 	if note := multiline(n, splits); note != "" || len(splits) < 2 {
 		return note
 	}
-	largest, pieces := int64(0), false
+	largest, divided := int64(0), false
 	for i := range splits {
 		largest = max(largest, splits[i].Bytes)
 		for _, f := range splits[i].Files {
-			pieces = pieces || f.Length < f.Size
+			divided = divided || f.Length < f.Size
 		}
 	}
 	how := "whole files"
 	switch {
-	case pieces && n.Source.Cut == plan.CutBlocks:
+	case divided && n.Source.Cut == plan.CutBlocks:
 		how = "cut between blocks"
-	case pieces:
+	case divided:
 		how = "cut between lines"
 	}
 	return fmt.Sprintf("%s, up to %s a split", how, units.Bytes(largest))

@@ -8,20 +8,20 @@ import (
 
 // filter gives a KeyFilter to the stages that write only the large input of a join, and reports whether there are any. Small is the other
 // input, 0 or 1. Waiting for it creates no cycle: only the join reads the large input, and the join waits for the small one anyway.
-func (f *forker) filter(join *plan.Node, small int) (added bool) {
+func (f *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	if !slices.Contains(join.Filtered, 1-small) {
 		return false
 	}
 	side, large := join.Inputs[small], join.Inputs[1-small]
-	before, deciders := f.writers(large), f.writers(side)
-	if f.repeatsInvariant(join, before) || f.mostBlocks(deciders, side) > f.rules.Filter.Blocks || f.fused+len(before)*len(deciders) > f.rules.MaxFused {
+	before, smallWriters := f.writers(large), f.writers(side)
+	if f.repeatsInvariant(join, before) || f.mostBlocks(smallWriters, side) > f.rules.Filter.Blocks || f.fused+len(before)*len(smallWriters) > f.rules.MaxFused {
 		return false
 	}
 	for _, p := range before {
 		if p.alone() {
 			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: min(f.rules.Filter.Bytes, f.upstream[large]/2)}
-			p.stage.Sides, p.parents = union(p.stage.Sides, []int{side}), append(p.parents, deciders...)
-			f.fused += len(deciders)
+			p.stage.Sides, p.parents = union(p.stage.Sides, []int{side}), append(p.parents, smallWriters...)
+			f.fused += len(smallWriters)
 			added = true
 		}
 	}
@@ -29,7 +29,7 @@ func (f *forker) filter(join *plan.Node, small int) (added bool) {
 }
 
 // mostBlocks returns a bound on the blocks that stages write to an exchange. The actual number may depend on the memory: see sameBlocks.
-func (f *forker) mostBlocks(writers []*way, exchange int) (blocks int) {
+func (f *variantBuilder) mostBlocks(writers []*linkedStage, exchange int) (blocks int) {
 	for _, w := range writers {
 		s := &w.stage
 		blocks += max(f.sourceTasks[s.Root], s.Partitions) * s.OutputPartitions[slices.Index(s.Outputs, exchange)]

@@ -7,72 +7,72 @@ import (
 	"fletch/internal/plan"
 )
 
-// A join can run in two ways. In the first, both inputs are shuffled, and each task joins some partitions of the two. In the second, one
-// input turns out to be small. Then the large one is not shuffled: each task that would write it reads the whole small input instead, and
-// goes on with the join and the operators downstream of it. The plan therefore has two sets of stages with the same outputs, and the job
-// runs one of them. Which input may be looked up is decided at submission: the one that is estimated to be smaller. It is written
-// first. If the large input is shuffled after all, the keys of the small one may filter it: see KeyFilter.
+// A join has two variants. In the shuffle variant, both inputs are shuffled, and each task joins some partitions of the two. In the lookup
+// variant, one input turns out to be small. Then the large one is not shuffled: each task that would write it reads the whole small input
+// instead, and goes on with the join and the operators downstream of it. The plan therefore has two sets of stages with the same outputs,
+// and the job runs one of them. Which input may be looked up is decided at submission: the one that is estimated to be smaller. It is
+// written first. If the large input is shuffled after all, the keys of the small one may filter it: see KeyFilter.
 //
-// The choice shows in the output if a sink takes the result: the first way writes a part for each partition, and the second one for each
-// task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and on the
-// number of blocks that it consists of: see sameBlocks.
+// The choice shows in the output if a sink takes the result: the shuffle variant writes a part for each partition, and the lookup variant
+// one for each task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and
+// on the number of blocks that it consists of: see sameBlocks.
 
-// forks adds the second way and key filters to the joins that can have them. It goes in the order of the nodes, so the result of one join
+// addVariants adds the lookup variant and key filters to the joins that can have them. It goes in the order of the nodes, so the result of one join
 // can be looked up by the next. Upstream has the bytes of the sources of each exchange.
-func (r *Rules) forks(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) []plan.Stage {
-	f := r.newForker(g, stages, upstream)
-	f.oneWayToSinks = facts.Partitions > 0 || facts.OneWayToSinks
+func (r *Rules) addVariants(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) []plan.Stage {
+	f := r.newVariantBuilder(g, stages, upstream)
+	f.noLookupToSinks = facts.Partitions > 0 || facts.OneWayToSinks
 	if g.Filters() {
 		f.sizes, f.sourceTasks = r.estimates(g, facts)
 	}
-	f.forkAll()
+	f.addLookups()
 	f.seal()
 	return f.order()
 }
 
-// way is a stage with its parents.
-type way struct {
+// linkedStage is a stage with its parents.
+type linkedStage struct {
 	stage   plan.Stage
 	reads   []int // exchanges
-	parents []*way
+	parents []*linkedStage
 	ordered bool
 }
 
 // alone reports whether the stage has one output, and writes all of its records.
-func (p *way) alone() bool { return len(p.stage.Outputs) == 1 && !p.stage.Sampled }
+func (p *linkedStage) alone() bool { return len(p.stage.Outputs) == 1 && !p.stage.Sampled }
 
-type forker struct {
+type variantBuilder struct {
 	rules    *Rules
 	graph    *plan.Graph
-	forks    int
-	fused    int // nodes of all stages together; beyond Rules.MaxFused no more ways are added
-	examined int // nodes and their inputs, and stages, that were examined; beyond Rules.MaxExamined no more ways are added
-	ways     []*way
+	lookups  int
+	fused    int // nodes of all stages together; beyond Rules.MaxFused no more variants are added
+	examined int // nodes and their inputs, and stages, that were examined; beyond Rules.MaxExamined no more variants are added
+	stages   []*linkedStage
 
-	upstream      []int64    // by exchange
-	sizes         []estimate // by node; nil if no join has Node.Filtered
-	sourceTasks   []int      // by node; nil in the same case
-	heads         []int      // by node: see plan.LoopHeads
-	oneWayToSinks bool       // a join whose result a sink takes gets no second way
+	upstream        []int64    // by exchange
+	sizes           []estimate // by node; nil if no join has Node.Filtered
+	sourceTasks     []int      // by node; nil in the same case
+	heads           []int      // by node: see plan.LoopHeads
+	noLookupToSinks bool       // a join whose result a sink takes gets no lookup variant
 }
 
-func (r *Rules) newForker(g *plan.Graph, stages []plan.Stage, upstream []int64) *forker {
-	f := &forker{rules: r, graph: g, upstream: upstream, heads: plan.LoopHeads(g)}
+func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, upstream []int64) *variantBuilder {
+	f := &variantBuilder{rules: r, graph: g, upstream: upstream, heads: plan.LoopHeads(g)}
 	for i := range stages {
-		f.ways = append(f.ways, &way{stage: stages[i], reads: stages[i].Reads(g)})
+		f.stages = append(f.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
 		f.fused += len(stages[i].Nodes)
 	}
-	for i := range f.ways {
+	for i := range f.stages {
 		for _, parent := range stages[i].Parents {
-			f.ways[i].parents = append(f.ways[i].parents, f.ways[parent])
+			f.stages[i].parents = append(f.stages[i].parents, f.stages[parent])
 		}
 	}
 	return f
 }
 
-func (f *forker) forkAll() {
+func (f *variantBuilder) addLookups() {
 	for i := range f.graph.Nodes {
-		if f.forks == f.rules.MaxForks || f.fused > f.rules.MaxFused || f.examined > f.rules.MaxExamined {
+		if f.lookups == f.rules.MaxLookups || f.fused > f.rules.MaxFused || f.examined > f.rules.MaxExamined {
 			return
 		}
 		n := &f.graph.Nodes[i]
@@ -84,7 +84,7 @@ func (f *forker) forkAll() {
 			small = 0
 		}
 		if !f.reverse(n, small) {
-			f.fork(n, small)
+			f.addLookup(n, small)
 			f.filter(n, small)
 		}
 	}
@@ -92,14 +92,14 @@ func (f *forker) forkAll() {
 
 // reverse plans a join so that the input with more source bytes is written first, and reports whether it did. That input must be estimated
 // to be the smaller one, and the plan must gain from it. Usual is the other input, 0 or 1.
-func (f *forker) reverse(join *plan.Node, usual int) bool {
+func (f *variantBuilder) reverse(join *plan.Node, usual int) bool {
 	// Programs before version 1.8 set no Filtered, and keep their plans. An input with tiny sources is almost sure to be looked up.
 	if len(join.Filtered) == 0 || slices.Contains(join.Lookup, usual) && f.upstream[join.Inputs[usual]] <= f.rules.Lookup.Bytes {
 		return false
 	}
 	small := 1 - usual
 	size, other := f.sizes[join.Inputs[small]].kept, f.sizes[join.Inputs[usual]].kept
-	if size < other && f.fork(join, small) {
+	if size < other && f.addLookup(join, small) {
 		f.filter(join, small)
 		return true
 	}
@@ -107,56 +107,56 @@ func (f *forker) reverse(join *plan.Node, usual int) bool {
 	return size < other/2 && f.filter(join, small)
 }
 
-// fork adds the way of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
-func (f *forker) fork(join *plan.Node, input int) bool {
+// addLookup adds the variant of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
+func (f *variantBuilder) addLookup(join *plan.Node, input int) bool {
 	if !slices.Contains(join.Lookup, input) {
 		return false
 	}
 	small, large := join.Inputs[input], join.Inputs[1-input]
 	after := f.rootedAt(join.ID)
-	before, deciders := f.writers(large), f.writers(small)
-	if !f.forkable(before, after) || f.repeatsInvariant(join, before) || !f.partsMayDiffer(join, after, deciders) || f.shortcut(before, after) {
+	before, smallWriters := f.writers(large), f.writers(small)
+	if !f.canLookUp(before, after) || f.repeatsInvariant(join, before) || !f.partsMayDiffer(join, after, smallWriters) || f.shortcut(before, after) {
 		return false
 	}
-	f.forks++
-	second := make([][]*way, len(after)) // by stage of after: those with the same outputs
+	f.lookups++
+	lookup := make([][]*linkedStage, len(after)) // by stage of after: those with the same outputs
 	for i, a := range after {
 		for _, b := range before {
-			second[i] = append(second[i], f.through(b, a, large, small, deciders))
+			lookup[i] = append(lookup[i], f.through(b, a, large, small, smallWriters))
 		}
 	}
 	for _, p := range before {
 		p.stage.If = append(slices.Clip(p.stage.If), plan.Condition{Exchange: small})
-		p.parents = append(p.parents, deciders...)
+		p.parents = append(p.parents, smallWriters...)
 	}
 	for _, p := range after {
 		p.stage.If = append(slices.Clip(p.stage.If), plan.Condition{Exchange: small})
 	}
-	f.ways = append(f.ways, slices.Concat(second...)...)
-	f.await(after, second)
+	f.stages = append(f.stages, slices.Concat(lookup...)...)
+	f.await(after, lookup)
 	return true
 }
 
-// forkable reports whether a join may have a second way. It may not if the stages that write the large exchange have other outputs too, as
+// canLookUp reports whether a join may have a lookup variant. It may not if the stages that write the large exchange have other outputs too, as
 // those would be computed twice.
-func (f *forker) forkable(before, after []*way) bool {
-	room := len(before)*len(after) <= f.rules.MaxWays && len(f.ways)+f.rules.MaxWays <= f.rules.MaxStages
-	return room && len(after) > 0 && all(before, (*way).alone)
+func (f *variantBuilder) canLookUp(before, after []*linkedStage) bool {
+	room := len(before)*len(after) <= f.rules.MaxLookupStages && len(f.stages)+f.rules.MaxLookupStages <= f.rules.MaxStages
+	return room && len(after) > 0 && all(before, (*linkedStage).alone)
 }
 
-// partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the way is
-// the same in every run. An exchange that forwards its input counts as a sink, because the way shows in its partitions.
-func (f *forker) partsMayDiffer(join *plan.Node, after, deciders []*way) bool {
+// partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the variant is
+// the same in every run. An exchange that forwards its input counts as a sink, because the variant shows in its partitions.
+func (f *variantBuilder) partsMayDiffer(join *plan.Node, after, smallWriters []*linkedStage) bool {
 	isShuffled := func(out int) bool { return f.graph.Nodes[out].Kind == plan.Exchange && !f.graph.Nodes[out].Forwards() }
 	isAsked := func(in int) bool { return f.graph.Nodes[in].Exchange.Partitions > 0 }
-	return !f.oneWayToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && f.sameBlocks(deciders) ||
-		all(after, func(p *way) bool { return all(p.stage.Outputs, isShuffled) })
+	return !f.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && f.sameBlocks(smallWriters) ||
+		all(after, func(p *linkedStage) bool { return all(p.stage.Outputs, isShuffled) })
 }
 
 // sameBlocks reports whether the number of blocks that stages write leads to the same choice in every run. For sources, it follows from
 // their splits. Other stages group partitions by their size, and a combiner writes more if it has little memory. So these stages must have
 // too few partitions to affect the choice.
-func (f *forker) sameBlocks(writers []*way) bool {
+func (f *variantBuilder) sameBlocks(writers []*linkedStage) bool {
 	blocks, sources := 0, 0
 	for _, w := range writers {
 		if f.graph.Nodes[w.stage.Root].Kind == plan.Source {
@@ -171,8 +171,8 @@ func (f *forker) sameBlocks(writers []*way) bool {
 }
 
 // shortcut reports whether records also go from a stage before the join to one after it without passing the join. Other stages write these
-// records. They must not come twice when the second way makes the two stages one. If there is too much to examine, the answer is yes.
-func (f *forker) shortcut(before, after []*way) bool {
+// records. They must not come twice when the lookup variant makes the two stages one. If there is too much to examine, the answer is yes.
+func (f *variantBuilder) shortcut(before, after []*linkedStage) bool {
 	for _, b := range before {
 		within := make([]bool, len(f.graph.Nodes))
 		for _, id := range b.stage.Nodes {
@@ -189,7 +189,7 @@ func (f *forker) shortcut(before, after []*way) bool {
 }
 
 // enters reports whether one of the nodes has an input that is within the given set.
-func (f *forker) enters(nodes []int, within []bool) bool {
+func (f *variantBuilder) enters(nodes []int, within []bool) bool {
 	isWithin := func(in int) bool { return within[in] }
 	for _, id := range nodes {
 		inputs := f.graph.Nodes[id].Inputs
@@ -201,22 +201,22 @@ func (f *forker) enters(nodes []int, within []bool) bool {
 	return false
 }
 
-// await makes the stages that read the result of a join wait for both ways. One of the two is skipped.
-func (f *forker) await(after []*way, second [][]*way) {
-	f.examined += len(f.ways)
-	for _, p := range f.ways {
+// await makes the stages that read the result of a join wait for both variants. One of the two is skipped.
+func (f *variantBuilder) await(after []*linkedStage, lookup [][]*linkedStage) {
+	f.examined += len(f.stages)
+	for _, p := range f.stages {
 		for i, a := range after {
 			if slices.ContainsFunc(a.stage.Outputs, func(out int) bool { return slices.Contains(p.reads, out) }) {
-				p.parents = append(p.parents, second[i]...)
+				p.parents = append(p.parents, lookup[i]...)
 			}
 		}
 	}
 }
 
 // rootedAt returns the stages with a root.
-func (f *forker) rootedAt(root int) (rooted []*way) {
-	f.examined += len(f.ways)
-	for _, p := range f.ways {
+func (f *variantBuilder) rootedAt(root int) (rooted []*linkedStage) {
+	f.examined += len(f.stages)
+	for _, p := range f.stages {
 		if p.stage.Root == root {
 			rooted = append(rooted, p)
 		}
@@ -225,9 +225,9 @@ func (f *forker) rootedAt(root int) (rooted []*way) {
 }
 
 // writers returns the stages that write an exchange.
-func (f *forker) writers(exchange int) (writers []*way) {
-	f.examined += len(f.ways)
-	for _, p := range f.ways {
+func (f *variantBuilder) writers(exchange int) (writers []*linkedStage) {
+	f.examined += len(f.stages)
+	for _, p := range f.stages {
 		if slices.Contains(p.stage.Outputs, exchange) {
 			writers = append(writers, p)
 		}
@@ -240,7 +240,7 @@ func all[T any](list []T, ok func(T) bool) bool {
 }
 
 // through returns the stage that reads what before reads, joins it with the small exchange, and writes what after writes.
-func (f *forker) through(before, after *way, large, small int, deciders []*way) *way {
+func (f *variantBuilder) through(before, after *linkedStage, large, small int, smallWriters []*linkedStage) *linkedStage {
 	b, a := &before.stage, &after.stage
 	s := plan.Stage{
 		Root: b.Root, Pass: b.Pass + a.Pass, Sampled: a.Sampled, Nodes: slices.Concat(b.Nodes, a.Nodes), Outputs: a.Outputs,
@@ -250,7 +250,7 @@ func (f *forker) through(before, after *way, large, small int, deciders []*way) 
 	slices.Sort(s.Sides)
 	s.Sides = slices.Compact(s.Sides)
 	f.fused += len(s.Nodes)
-	p := &way{stage: s, reads: s.Reads(f.graph), parents: slices.Concat(before.parents, deciders)}
+	p := &linkedStage{stage: s, reads: s.Reads(f.graph), parents: slices.Concat(before.parents, smallWriters)}
 	for _, parent := range after.parents {
 		if !slices.Contains(parent.stage.Outputs, large) {
 			p.parents = append(p.parents, parent)
@@ -261,13 +261,13 @@ func (f *forker) through(before, after *way, large, small int, deciders []*way) 
 
 // order numbers the stages so that parents come before the stages that wait for them. Otherwise they are in the order that Stages gives
 // them.
-func (f *forker) order() []plan.Stage {
-	slices.SortStableFunc(f.ways, func(a, b *way) int {
+func (f *variantBuilder) order() []plan.Stage {
+	slices.SortStableFunc(f.stages, func(a, b *linkedStage) int {
 		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), sampledFirst(a.stage.Sampled, b.stage.Sampled))
 	})
-	stages := make([]plan.Stage, 0, len(f.ways))
-	var add func(p *way)
-	add = func(p *way) {
+	stages := make([]plan.Stage, 0, len(f.stages))
+	var add func(p *linkedStage)
+	add = func(p *linkedStage) {
 		if p.ordered {
 			return
 		}
@@ -283,7 +283,7 @@ func (f *forker) order() []plan.Stage {
 		p.stage.Parents = slices.Compact(p.stage.Parents)
 		stages = append(stages, p.stage)
 	}
-	for _, p := range f.ways {
+	for _, p := range f.stages {
 		add(p)
 	}
 	return stages

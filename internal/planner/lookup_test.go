@@ -13,7 +13,7 @@ import (
 // product, as each record of one input meets all of the other. Whichever joins are looked up, each output gets what the graph says. So each
 // record comes there once.
 func TestEveryWayMovesTheSame(t *testing.T) {
-	forked, filtered := 0, 0
+	lookups, filtered := 0, 0
 	rapid.Check(t, func(t *rapid.T) {
 		g := drawChains(t)
 		facts := drawFacts(t, g)
@@ -33,7 +33,7 @@ func TestEveryWayMovesTheSame(t *testing.T) {
 			}
 		}
 		if len(small) > 0 {
-			forked++
+			lookups++
 		}
 		written := make(map[int]uint64)
 		for i := range stages {
@@ -61,8 +61,8 @@ func TestEveryWayMovesTheSame(t *testing.T) {
 			}
 		}
 	})
-	if forked == 0 || filtered == 0 {
-		t.Errorf("%d plans had a join with two ways, and %d stages had a filter", forked, filtered)
+	if lookups == 0 || filtered == 0 {
+		t.Errorf("%d plans had a join with two variants, and %d stages had a filter", lookups, filtered)
 	}
 }
 
@@ -164,8 +164,8 @@ func checkParents(t *rapid.T, g *plan.Graph, stages []plan.Stage, s *plan.Stage)
 	}
 }
 
-// TestForksLookAtEachStageOnce adds the second way of a join between a union of many sources and a web of operators.
-func TestForksLookAtEachStageOnce(t *testing.T) {
+// TestLookupsLookAtEachStageOnce adds the lookup variant of a join between a union of many sources and a web of operators.
+func TestLookupsLookAtEachStageOnce(t *testing.T) {
 	g := &plan.Graph{Job: "wide"}
 	add := func(n plan.Node, inputs ...int) int {
 		n.ID, n.Op, n.Inputs = len(g.Nodes), "Op", inputs
@@ -174,7 +174,7 @@ func TestForksLookAtEachStageOnce(t *testing.T) {
 	}
 	shuffle := func(in int) int { return add(plan.Node{Kind: plan.Exchange, Exchange: &plan.Shuffle{}}, in) }
 	var sources []int
-	for range rules.MaxWays {
+	for range rules.MaxLookupStages {
 		sources = append(sources, add(plan.Node{Source: &plan.Input{Items: 10, ItemBytes: 1 << 20}}))
 	}
 	large := add(plan.Node{Kind: plan.Narrow}, sources...)
@@ -191,14 +191,14 @@ func TestForksLookAtEachStageOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := rules.newForker(g, stages, make([]int64, len(g.Nodes)))
-	f.forkAll()
-	if f.forks != 1 || f.examined > rules.MaxWays*(1000+1000*21)+1000 {
-		t.Errorf("%d joins have a second way, after %d looks", f.forks, f.examined)
+	f := rules.newVariantBuilder(g, stages, make([]int64, len(g.Nodes)))
+	f.addLookups()
+	if f.lookups != 1 || f.examined > rules.MaxLookupStages*(1000+1000*21)+1000 {
+		t.Errorf("%d joins have a lookup variant, after %d looks", f.lookups, f.examined)
 	}
-	f = rules.newForker(g, stages, make([]int64, len(g.Nodes)))
+	f = rules.newVariantBuilder(g, stages, make([]int64, len(g.Nodes)))
 	f.examined = rules.MaxExamined - 1000
-	if f.forkAll(); f.forks != 0 || f.examined > rules.MaxExamined+1000 {
-		t.Errorf("near the limit, %d joins have a second way, after %d looks", f.forks, f.examined)
+	if f.addLookups(); f.lookups != 0 || f.examined > rules.MaxExamined+1000 {
+		t.Errorf("near the limit, %d joins have a lookup variant, after %d looks", f.lookups, f.examined)
 	}
 }

@@ -15,6 +15,6 @@ func markLoops(g *plan.Graph, stages []plan.Stage) {
 }
 
 // repeatsInvariant reports whether a join in a loop would repeat, in each round, stages that write one of its inputs once.
-func (f *forker) repeatsInvariant(join *plan.Node, before []*way) bool {
-	return f.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *way) bool { return plan.HeadAmong(f.heads, p.reads) == 0 })
+func (f *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStage) bool {
+	return f.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(f.heads, p.reads) == 0 })
 }

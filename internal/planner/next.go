@@ -8,7 +8,7 @@ import (
 )
 
 // Next returns the tasks of the stages that can be planned now: those that are not planned yet and whose parents are all complete. Call it
-// at the start and whenever a stage has completed. It also returns the stages to skip, because their outputs are made in another way (see
+// at the start and whenever a stage has completed. It also returns the stages to skip, because their outputs are made by another variant (see
 // plan.Stage.If); they count as complete from then on.
 //
 // Divisions are in the order of their stages, and each has at least one task. They follow from the stages and the facts, even if other rules

@@ -34,8 +34,8 @@ type Rules struct {
 
 	// Lookup limits the small input of a lookup, and Filter an exchange whose keys filter the other input of a join.
 	Lookup, Filter plan.LookupLimits
-	// MaxWays caps the stages that one join adds for its second way, and MaxForks the joins that get one.
-	MaxWays, MaxForks int
+	// MaxLookupStages caps the stages that one join adds for its lookup variant, and MaxLookups the joins that get one.
+	MaxLookupStages, MaxLookups int
 	// MaxReduction limits what a chain of selective operators is assumed to achieve.
 	MaxReduction int64
 	// TinyBytes is the assumed size of a total, or of the first few records.

@@ -78,7 +78,7 @@ func TestSampleOfBlocks(t *testing.T) {
 }
 
 // TestWriterRunsWithItsSample checks that every sampling stage has a full stage of the same root that writes what it samples, whichever
-// ways joins take.
+// variants joins take.
 func TestWriterRunsWithItsSample(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		g, sorted := drawSort(t)

@@ -20,7 +20,7 @@ func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]
 	if g, stages, err = r.settleSorts(g, stages, upstream, &facts); err != nil {
 		return nil, err
 	}
-	stages = r.forks(g, r.settlePartitions(g, stages, facts.Partitions, upstream), upstream, &facts)
+	stages = r.addVariants(g, r.settlePartitions(g, stages, facts.Partitions, upstream), upstream, &facts)
 	if err := r.settleKept(g, stages, &facts); err != nil {
 		return nil, err
 	}

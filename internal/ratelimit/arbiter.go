@@ -21,7 +21,7 @@ type Arbiter struct {
 	requests map[Source]map[uint64]*request // those that wait, by ID; no map is empty
 	delayed  ordered[request]               // those that wait for a time, not for a bucket
 
-	// What the next Step returns.
+	// What the next Advance returns.
 	granted map[Source][]Grant // the delays are from began
 	paused  Pauses
 }
@@ -54,7 +54,7 @@ func NewArbiter(now time.Time, succeeds bool) *Arbiter {
 	}
 }
 
-// Receive handles a message, and keeps its charges. It ignores what no Gate would send. Step returns the answers.
+// Receive handles a message, and keeps its charges. It ignores what no Gate would send. Advance returns the answers.
 func (a *Arbiter) Receive(now time.Time, from Source, m Requests) {
 	a.now = max(a.now, now.Sub(a.began))
 	for _, id := range m.Withdrawn {
@@ -199,9 +199,9 @@ func (a *Arbiter) grant(r *request, start time.Duration) {
 	a.granted[r.source] = append(a.granted[r.source], Grant{r.ID, start})
 }
 
-// Step passes the new grants of each source to send. It returns the new pauses, which are for all Gates. Call it after Receive, and at
+// Advance passes the new grants of each source to send. It returns the new pauses, which are for all Gates. Call it after Receive, and at
 // the time that it returns, which is zero if no request waits.
-func (a *Arbiter) Step(now time.Time, send func(Source, Grants)) (pauses []Pause, wake time.Time) {
+func (a *Arbiter) Advance(now time.Time, send func(Source, Grants)) (pauses []Pause, wake time.Time) {
 	a.now = max(a.now, now.Sub(a.began))
 	a.advance()
 	if len(a.granted) > 0 {

@@ -13,7 +13,7 @@ var began = time.Unix(1000, 0)
 func drain(t *testing.T, a *Arbiter) map[uint64]time.Duration {
 	starts := map[uint64]time.Duration{}
 	for now := began; !now.IsZero(); {
-		_, now = a.Step(now, func(_ Source, m Grants) {
+		_, now = a.Advance(now, func(_ Source, m Grants) {
 			for _, g := range m.Calls {
 				if starts[g.ID] = m.Clock + g.Delay; g.Delay > LookAhead {
 					t.Errorf("%d is granted %v ahead", g.ID, g.Delay)

@@ -19,7 +19,7 @@ type Client struct {
 
 		// Only a local Client has these.
 		arbiter *Arbiter
-		timer   *time.Timer // for the Arbiter's next step; nil if no request waits
+		timer   *time.Timer // for the next call of Arbiter.Advance; nil if no request waits
 		wake    time.Time   // of timer
 	}
 }
@@ -170,7 +170,7 @@ func (c *Client) arbitrateLocked(now time.Time) {
 	for more := true; more; {
 		more = false
 		c.mu.arbiter.Receive(now, Source{}, c.mu.gate.Take(now))
-		_, wake = c.mu.arbiter.Step(now, func(_ Source, m Grants) {
+		_, wake = c.mu.arbiter.Advance(now, func(_ Source, m Grants) {
 			c.mu.gate.Receive(now, m)
 			more = true
 		})

@@ -136,7 +136,7 @@ func TestRemote(t *testing.T) {
 			}
 			a := NewArbiter(time.Now(), false)
 			a.Receive(time.Now(), Source{}, again)
-			a.Step(time.Now(), func(_ Source, m Grants) { c.Receive(m) })
+			a.Advance(time.Now(), func(_ Source, m Grants) { c.Receive(m) })
 		}()
 		first := sendInterval + time.Second
 		if got := startTimes(t, c, 3, Charge{1, ms}); !slices.Equal(got, []time.Duration{first, first + ms, first + 2*ms}) {

@@ -114,7 +114,7 @@ func (c *cluster) send(p *process) {
 }
 
 func (c *cluster) step() {
-	_, wake := c.arbiter.Step(c.clock(), func(to Source, m Grants) {
+	_, wake := c.arbiter.Advance(c.clock(), func(to Source, m Grants) {
 		c.messages++
 		p := c.gates[slices.IndexFunc(c.gates, func(p *process) bool { return p.source == to })]
 		c.after(p, c.travel, func() {

@@ -35,13 +35,13 @@ type Secret struct {
 
 // key is one key with what is derived from it.
 type key struct {
-	seed      []byte // seedBytes
-	state     keyState
-	authority *x509.Certificate
-	signer    ed25519.PrivateKey
-	tickets   []byte
-	sealing   []byte // encrypts the secrets of jobs
-	server    string // the name by which clients ask for a certificate of this authority
+	seed       []byte // seedBytes
+	state      keyState
+	authority  *x509.Certificate
+	signer     ed25519.PrivateKey
+	tickets    []byte
+	encryption []byte // encrypts the secrets of jobs
+	server     string // the name by which clients ask for a certificate of this authority
 }
 
 // keyState is a key's position in a rotation.
@@ -87,7 +87,7 @@ func newKey(seed []byte) (*key, error) {
 	if k.tickets, err = derive(seed, "tickets"); err != nil {
 		return nil, err
 	}
-	if k.sealing, err = derive(seed, "secrets of jobs"); err != nil {
+	if k.encryption, err = derive(seed, "secrets of jobs"); err != nil {
 		return nil, err
 	}
 	if k.authority, err = newAuthority(k.signer); err != nil {

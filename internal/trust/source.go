@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"time"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 )
 
 // Source is the file with a secret. It reloads the file when that changes.
@@ -155,5 +155,5 @@ func write(path string, secret *Secret, publish func(from, to string) error) err
 	if err != nil {
 		return err
 	}
-	return sealed.SyncDir(filepath.Dir(path))
+	return durable.SyncDir(filepath.Dir(path))
 }

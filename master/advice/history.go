@@ -66,8 +66,8 @@ func (a *attempt) counts() bool { return a != nil && a.outcome == journal.OK && 
 
 // Write takes the next bytes of the journal. It never fails: damaged lines are left out.
 func (h *History) Write(p []byte) (int, error) {
-	for piece := range bytes.Lines(p) {
-		text, whole := bytes.CutSuffix(piece, []byte("\n"))
+	for portion := range bytes.Lines(p) {
+		text, whole := bytes.CutSuffix(portion, []byte("\n"))
 		if len(h.rest)+len(text) <= journal.MaxLine {
 			h.rest = append(h.rest, text...)
 		}

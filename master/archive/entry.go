@@ -29,7 +29,7 @@ type entry struct {
 
 	mu struct {
 		sync.Mutex
-		id      string          // names what the file has: see Piece
+		id      string          // names what the file has: see Excerpt
 		writer  *journal.Writer // nil before the first command of this process
 		pending []byte          // lines that are not in the file yet
 		index   uint64          // of the latest command whose lines are in the file or in pending

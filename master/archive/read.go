@@ -8,8 +8,8 @@ import (
 	"fletch/master/journal"
 )
 
-// Piece is a part of a journal, in whole lines.
-type Piece struct {
+// Excerpt is a part of a journal, in whole lines.
+type Excerpt struct {
 	*io.SectionReader
 	io.Closer
 	ID      string // of the journal: the same job has other ones on other masters, whose lines are not at the same places
@@ -22,7 +22,7 @@ type Piece struct {
 var ErrUnknown = errors.New("there is no journal of the job")
 
 // Read returns the journal of a job.
-func (a *Archive) Read(job string) (*Piece, error) {
+func (a *Archive) Read(job string) (*Excerpt, error) {
 	e := a.entry(job)
 	if e == nil {
 		return nil, ErrUnknown
@@ -36,11 +36,11 @@ func (a *Archive) Read(job string) (*Piece, error) {
 	if err != nil {
 		return nil, err
 	}
-	return &Piece{SectionReader: io.NewSectionReader(f, 0, e.mu.size), Closer: f, ID: e.mu.id, Ended: e.mu.ended, Partial: e.mu.partial}, nil
+	return &Excerpt{SectionReader: io.NewSectionReader(f, 0, e.mu.size), Closer: f, ID: e.mu.id, Ended: e.mu.ended, Partial: e.mu.partial}, nil
 }
 
 // Skip leaves out the first bytes, which the caller has read from the journal with an ID. If that was another journal, all of this one is left.
-func (p *Piece) Skip(id string, from int64) {
+func (p *Excerpt) Skip(id string, from int64) {
 	if id == p.ID && from <= p.Size() {
 		p.From, p.SectionReader = from, io.NewSectionReader(p.SectionReader, from, p.Size()-from)
 	}

@@ -41,14 +41,14 @@ func (l *Coordinator) jobsAtOnce() int {
 func (l *Coordinator) holdBack(active []*state.Job) {
 	running, limit := 0, l.jobsAtOnce()
 	for _, s := range active {
-		if j := l.jobs[s.ID]; (j.stepRunning || s.Status != state.Waiting) && !s.Unlisted && l.whyNoWorker(j) == "" {
+		if j := l.jobs[s.ID]; (j.actionRunning || s.Status != state.Waiting) && !s.Unlisted && l.whyNoWorker(j) == "" {
 			running++
 		}
 	}
 	byPriority := func(a, b *state.Job) int { return cmp.Compare(b.Settings.Priority, a.Settings.Priority) }
 	for _, s := range slices.SortedStableFunc(slices.Values(active), byPriority) {
 		j := l.jobs[s.ID]
-		next := s.Status == state.Waiting && !j.stepRunning && !s.Unlisted
+		next := s.Status == state.Waiting && !j.actionRunning && !s.Unlisted
 		if j.heldBack = next && running >= limit; next && !j.heldBack {
 			running++
 		}

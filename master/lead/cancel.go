@@ -16,7 +16,7 @@ func (l *Coordinator) CancelCommit(c state.Cancel) bool {
 	var s *state.Job
 	l.host.Read(func(m *state.Machine) { s = m.Job(c.Job) })
 	j := l.jobs[c.Job]
-	if j == nil || s == nil || s.NextStep != state.StepPublish || !s.Graph.HasConnector(plan.Sink) {
+	if j == nil || s == nil || s.NextAction != state.ActionPublish || !s.Graph.HasConnector(plan.Sink) {
 		return false
 	}
 	j.cancel = &c

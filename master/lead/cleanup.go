@@ -86,8 +86,8 @@ func (l *Coordinator) cleanUp(now time.Time, j *job) {
 	s := &step{job: j, order: &api.Step{Kind: api.Step_CLEAN_UP}, patience: cleanupPatience, idle: forever}
 	// A worker that sees no staging directory may lack its file system, so one with other mounts is asked as well.
 	s.allows = func(w *worker) bool {
-		for asked := range s.round.asked {
-			if errors.Is(s.round.best.err, errUnseen) && asked.mounts == w.mounts {
+		for asked := range s.cycle.asked {
+			if errors.Is(s.cycle.best.err, errUnseen) && asked.mounts == w.mounts {
 				return false
 			}
 		}
@@ -104,9 +104,9 @@ func (l *Coordinator) cleanUp(now time.Time, j *job) {
 	l.perform(now, s)
 }
 
-// Cleaning reports whether the clean-up of an ended job will probably end soon: a worker is there, and no round has failed.
+// Cleaning reports whether the clean-up of an ended job will probably end soon: a worker is there, and no cycle has failed.
 func (l *Coordinator) Cleaning(id string) bool {
 	var j *state.Job
 	l.host.Read(func(s *state.Machine) { j = s.Job(id) })
-	return j != nil && j.Leftovers && l.Connected() > 0 && !slices.ContainsFunc(l.steps, func(s *step) bool { return s.job == l.cleaning[id] && s.rounds > 0 })
+	return j != nil && j.Leftovers && l.Connected() > 0 && !slices.ContainsFunc(l.steps, func(s *step) bool { return s.job == l.cleaning[id] && s.cycles > 0 })
 }

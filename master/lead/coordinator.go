@@ -4,7 +4,7 @@
 // the simulator runs the same code as a master.
 //
 //	Connect, Heartbeat, Disconnect ----> Coordinator ----> Host.Propose: commands for the replicated state
-//	Tick, Step (the time) -------------^   |  `----------> Host.Plan, Probe: slow work
+//	Tick, Advance (the time) ----------^   |  `----------> Host.Plan, Probe: slow work
 //	the functions that the Host was given -'  `----------> Stream.Send: orders
 //
 // What must survive the term is in the replicated state. A Coordinator learns the rest, which attempt runs where, from
@@ -64,7 +64,7 @@ type Config struct {
 	KeepLogs func(worker string, then func())
 	// Hidden are paths that no output may replace or extend.
 	Hidden [][]byte
-	// Secrets unseals the secrets of a job that has some, each as NAME=value. It must not block.
+	// Secrets decrypts the secrets of a job that has some, each as NAME=value. It must not block.
 	Secrets func(*state.Job) ([][]byte, error)
 }
 
@@ -145,17 +145,17 @@ func (l *Coordinator) note(job string, now time.Time, text string) {
 	l.host.Propose(state.Note{Job: job, Text: text, At: now}, func(time.Time, state.Outcome, error) {})
 }
 
-// Step does what the state asks for: it performs next steps, ends jobs, starts and stops attempts, and grants calls. Call it
+// Advance does what the state asks for: it performs next actions, ends jobs, starts and stops attempts, and grants calls. Call it
 // after each change of the state, after other calls, and at the time that it returns, unless that is zero.
-func (l *Coordinator) Step(now time.Time) time.Time {
+func (l *Coordinator) Advance(now time.Time) time.Time {
 	due := l.grant(now) // first, because grants go stale
 	active := l.activeJobs(now)
 	l.holdBack(active)
 	for _, s := range active {
 		j := l.jobs[s.ID]
 		l.sendStaging(j)
-		if !j.stepRunning && !j.heldBack && s.NextStep != state.NoStep {
-			l.runStep(now, j)
+		if !j.actionRunning && !j.heldBack && s.NextAction != state.NoAction {
+			l.runAction(now, j)
 		}
 		if j.heldBack && j.home != nil { // its executors would take memory while it waits
 			l.dismiss(j)
@@ -176,7 +176,7 @@ func (l *Coordinator) assign(now time.Time, active []*state.Job) (wake time.Time
 	if l.excluded == nil {
 		l.excluded = l.findExclusions(now, active)
 	}
-	d := l.scheduler.Assign(active, schedule.Round{Now: now, Term: l.config.Term, Next: l.number, Excluded: l.excluded})
+	d := l.scheduler.Assign(active, schedule.Args{Now: now, Term: l.config.Term, Next: l.number, Excluded: l.excluded})
 	for _, s := range d.Starts {
 		l.start(now, s)
 	}

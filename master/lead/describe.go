@@ -147,7 +147,7 @@ func (l *Coordinator) Jobs() (running, waiting int) {
 	for id, j := range l.jobs {
 		switch {
 		case j.state.Status.Ended():
-		case hasAttempts[id] || l.stepping(j):
+		case hasAttempts[id] || l.acting(j):
 			running++
 		default:
 			waiting++

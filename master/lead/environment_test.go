@@ -13,7 +13,7 @@ import (
 func TestSecretsGoToConfinedWorkers(t *testing.T) {
 	for _, able := range []*api.Hello{{Id: "w2", Slots: 1, Confined: true}, {Id: "w2", Slots: 1, UnconfinedSecrets: true}} {
 		w := newWorld(t)
-		w.environment.Sealed = [][]byte{{1}}
+		w.environment.Encrypted = [][]byte{{1}}
 		w.leader.config.Secrets = func(*state.Job) ([][]byte, error) { return [][]byte{[]byte("KEY=value")}, nil }
 		open := w.connect(&api.Hello{Id: "w1", Slots: 8})
 		w.submit("a", 4, state.Settings{})
@@ -26,15 +26,15 @@ func TestSecretsGoToConfinedWorkers(t *testing.T) {
 		if len(open.told) > 0 {
 			t.Error("a worker without a sandbox was told of the job")
 		}
-		if _, err := w.machine.Apply(state.Reseal{Job: "a", Sealed: [][]byte{{2}}}); err != nil || !w.job("a").Environment.IsZero() {
+		if _, err := w.machine.Apply(state.Reencrypt{Job: "a", Encrypted: [][]byte{{2}}}); err != nil || !w.job("a").Environment.IsZero() {
 			t.Errorf("the ended job has %+v (%v)", w.job("a").Environment, err)
 		}
 	}
 }
 
-func TestSecretsThatCannotBeUnsealed(t *testing.T) {
+func TestSecretsThatCannotBeDecrypted(t *testing.T) {
 	w := newWorld(t)
-	w.environment.Sealed = [][]byte{{1}}
+	w.environment.Encrypted = [][]byte{{1}}
 	w.leader.config.Secrets = func(*state.Job) ([][]byte, error) { return nil, errors.New("the key is gone") }
 	p := w.connect(&api.Hello{Id: "w1", Slots: 2, Confined: true})
 	w.submit("a", 4, state.Settings{})

@@ -16,7 +16,7 @@ import (
 // job is what the Coordinator knows about a job besides its replicated state.
 type job struct {
 	state         *state.Job
-	stepRunning   bool                    // its next step is under way
+	actionRunning bool                    // its next action is under way
 	heldBack      bool                    // it may not start yet, because others run
 	expiring      bool                    // its deadline has passed
 	producers     map[int]*producers      // by stage
@@ -53,7 +53,7 @@ func newJob(s *state.Job) *job {
 }
 
 // activeJobs reads the snapshots of the jobs that have not ended, in the order of submission, and forgets the others.
-// Until the next call l.jobs keeps these snapshots. So one step makes all its decisions about one state, although
+// Until the next call l.jobs keeps these snapshots. So one call of Advance makes all its decisions about one state, although
 // commands are applied meanwhile.
 func (l *Coordinator) activeJobs(now time.Time) (active []*state.Job) {
 	l.host.Read(func(s *state.Machine) {
@@ -129,25 +129,25 @@ func (l *Coordinator) releaseJob(now time.Time, id string, j *job) {
 	}
 }
 
-// beginStep marks a job's next step as under way, and returns the function that proposes its result.
-func (l *Coordinator) beginStep(j *job) (propose func(time.Time, state.Command)) {
-	j.stepRunning = true
+// beginAction marks a job's next action as under way, and returns the function that proposes its result.
+func (l *Coordinator) beginAction(j *job) (propose func(time.Time, state.Command)) {
+	j.actionRunning = true
 	snapshot := j.state
 	return func(_ time.Time, c state.Command) {
 		l.host.Propose(c, func(now time.Time, o state.Outcome, err error) { l.finishStep(now, j, snapshot, o, err) })
 	}
 }
 
-// runStep starts the next step of a job. Its result is a command.
-func (l *Coordinator) runStep(now time.Time, j *job) {
-	snapshot, propose := j.state, l.beginStep(j)
+// runAction starts the next action of a job. Its result is a command.
+func (l *Coordinator) runAction(now time.Time, j *job) {
+	snapshot, propose := j.state, l.beginAction(j)
 	next := func(p *planning.Planner, now time.Time) state.Command { return p.Next(snapshot, now) }
 	switch {
-	case snapshot.NextStep == state.StepList:
+	case snapshot.NextAction == state.ActionList:
 		l.list(now, j)
-	case snapshot.NextStep == state.StepCommit:
+	case snapshot.NextAction == state.ActionCommit:
 		propose(now, state.Publish{Job: snapshot.ID, At: now})
-	case snapshot.NextStep == state.StepPublish:
+	case snapshot.NextAction == state.ActionPublish:
 		l.commit(now, j, propose)
 	case snapshot.Status == state.Waiting:
 		g := &staging{Coordinator: l, job: j, then: func(now time.Time, err error) {
@@ -167,9 +167,9 @@ func (l *Coordinator) runStep(now time.Time, j *job) {
 // large or a broken engine made them. They end the job.
 func (l *Coordinator) finishStep(now time.Time, j *job, snapshot *state.Job, o state.Outcome, err error) {
 	if err == nil || fault.ClassOf(err) == fault.Fenced || o.Job != nil && o.Job != snapshot && !o.Job.Unlisted {
-		j.stepRunning = false
+		j.actionRunning = false
 		return
 	}
 	abort := state.Abort{Job: snapshot.ID, Class: fault.Permanent, Message: fmt.Sprintf("the job can't continue: %v", err), At: now}
-	l.host.Propose(abort, func(time.Time, state.Outcome, error) { j.stepRunning = false })
+	l.host.Propose(abort, func(time.Time, state.Outcome, error) { j.actionRunning = false })
 }

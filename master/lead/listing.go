@@ -124,7 +124,7 @@ func (l *Coordinator) dropDraft(j *job, added bool) {
 	case l.jobs[id] == j || !j.ended.IsZero():
 	case added && l.jobs[id] == nil:
 		l.jobs[id], l.excluded = j, nil
-		// Tick may come before Step, and the draft lacks the time from which the deadline counts.
+		// Tick may come before Advance, and the draft lacks the time from which the deadline counts.
 		l.host.Read(func(s *state.Machine) { j.state = cmp.Or(s.Job(id), j.state) })
 	case l.jobs[id] == nil:
 		l.dismiss(j)
@@ -144,9 +144,9 @@ func (l *Coordinator) list(now time.Time, j *job) {
 	l.perform(now, &step{job: j, order: &api.Step{Kind: api.Step_LIST}, patience: firstPatience, idle: forever, then: l.listed(j)})
 }
 
-// listed begins the next step of an unlisted job, and returns the function that ends it.
+// listed begins the next action of an unlisted job, and returns the function that ends it.
 func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
-	snapshot, propose := j.state, l.beginStep(j)
+	snapshot, propose := j.state, l.beginAction(j)
 	return func(now time.Time, o outcome) {
 		listing, err := listingOf(snapshot.Graph, o)
 		if err != nil {

@@ -18,13 +18,13 @@ import (
 
 // producers lists what a stage reads, as it is sent to workers.
 type producers struct {
-	version uint64         // starts from the term, as a worker may have the list of an earlier leader
-	parents []*state.Stage // the snapshots that the list was made from
-	turn    int            // the stage's FirstAttempt at that time
-	moves   int            // the job's Moves at that time
-	order   *api.ProducersOrder
-	bytes   int // of order
-	count   int // producers in all exchanges
+	version      uint64         // starts from the term, as a worker may have the list of an earlier leader
+	parents      []*state.Stage // the snapshots that the list was made from
+	firstAttempt int            // the stage's FirstAttempt at that time
+	moves        int            // the job's Moves at that time
+	order        *api.ProducersOrder
+	bytes        int // of order
+	count        int // producers in all exchanges
 }
 
 // start orders an attempt. It first sends what the worker has to know for it.
@@ -125,7 +125,7 @@ func (l *Coordinator) environmentFor(j *state.Job, worker *api.Hello) (m *api.En
 	for _, variable := range env.Variables {
 		m.Variables = append(m.Variables, []byte(variable))
 	}
-	if len(env.Sealed) > 0 {
+	if len(env.Encrypted) > 0 {
 		m.Secrets, err = l.config.Secrets(j)
 	}
 	return m, err
@@ -138,11 +138,11 @@ func (l *Coordinator) producersOf(j *job, stage int) *producers {
 		parents = append(parents, j.state.Stages[p])
 	}
 	known := j.producers[stage]
-	turn := j.state.Stages[stage].FirstAttempt
-	if known != nil && known.turn == turn && known.moves == j.state.Moves && slices.Equal(known.parents, parents) {
+	firstAttempt := j.state.Stages[stage].FirstAttempt
+	if known != nil && known.firstAttempt == firstAttempt && known.moves == j.state.Moves && slices.Equal(known.parents, parents) {
 		return known
 	}
-	p := &producers{parents: parents, turn: turn, moves: j.state.Moves, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
+	p := &producers{parents: parents, firstAttempt: firstAttempt, moves: j.state.Moves, order: &api.ProducersOrder{Job: j.state.ID, Stage: int32(stage)}}
 	if p.version = l.config.Term << 32; known != nil {
 		p.version = known.version
 	}

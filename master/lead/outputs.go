@@ -67,12 +67,12 @@ func (g *staging) begun(now time.Time, o outcome) {
 		return
 	}
 	verify := &step{job: g.job, order: &api.Step{Kind: api.Step_VERIFY}, allows: witness}
-	verify.review = func(_ time.Time, o outcome) outcome { return outcome{result: &api.StepResult{}, err: o.err} } // one round is enough
+	verify.review = func(_ time.Time, o outcome) outcome { return outcome{result: &api.StepResult{}, err: o.err} } // one cycle is enough
 	verify.then = func(now time.Time, o outcome) {
 		switch {
 		case !errors.Is(o.err, errUnseen):
 			g.then(now, nil)
-		case len(g.doubted) >= maxDoubted || len(verify.round.asked) < 2: // one worker against another one decides nothing
+		case len(g.doubted) >= maxDoubted || len(verify.cycle.asked) < 2: // one worker against another one decides nothing
 			g.note(g.job.state.ID, now, fmt.Sprintf("no other worker sees where %s stages the outputs: they may end up on a disk that only it has", first.id))
 			g.then(now, nil)
 		default:

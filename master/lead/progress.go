@@ -24,7 +24,7 @@ type progress struct {
 // mark changes whenever a job makes progress.
 type mark struct {
 	committed   int
-	next        state.Step
+	next        state.Action
 	rows, bytes int64           // of the running attempts
 	calls       plan.CallCounts // likewise; without InFlight
 }
@@ -41,7 +41,7 @@ func (l *Coordinator) watchJob(now time.Time, j *job) {
 	}
 	l.announce(now, j, j.outages.Tick(now))
 	l.releasePlans(j)
-	m := mark{next: s.NextStep}
+	m := mark{next: s.NextAction}
 	for _, stage := range s.Stages {
 		m.committed += stage.EarlierTasks + stage.Committed
 	}
@@ -76,15 +76,15 @@ func (a *attempt) waitsToCall() bool {
 // Waits returns what a blocked job waits for, or "" if the job is not blocked.
 func (l *Coordinator) Waits(id string) string {
 	j := l.jobs[id]
-	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && (l.stepping(j) || l.countRunning(id) > 0) {
+	if j == nil || j.state.Status.Ended() || j.outages.Waits() == "" && l.whyRolledBack(j) == "" && (l.acting(j) || l.countRunning(id) > 0) {
 		return ""
 	}
 	return l.waits(j)
 }
 
-// stepping reports whether a job is busy with its next step, and does not wait for a worker or for other jobs.
-func (l *Coordinator) stepping(j *job) bool {
-	return !j.heldBack && j.state.NextStep != state.NoStep && !slices.ContainsFunc(l.steps, func(s *step) bool {
+// acting reports whether a job is busy with its next action, and does not wait for a worker or for other jobs.
+func (l *Coordinator) acting(j *job) bool {
+	return !j.heldBack && j.state.NextAction != state.NoAction && !slices.ContainsFunc(l.steps, func(s *step) bool {
 		return s.job == j && !s.done && len(s.tries) == 0 && !l.hasConnected(func(w *worker) bool { return l.canPerform(s, w.connection.hello) })
 	})
 }
@@ -126,9 +126,9 @@ func (l *Coordinator) waits(j *job) string {
 		return j.outages.Waits()
 	case l.whyRolledBack(j) != "":
 		return l.whyRolledBack(j)
-	case j.state.Decided && l.stepping(j):
+	case j.state.Decided && l.acting(j):
 		return "its outputs are being published"
-	case l.stepping(j) || j.replanning:
+	case l.acting(j) || j.replanning:
 		return "it is being planned"
 	case l.countRunning(j.state.ID) > 0:
 		return l.describeRunning(j.state.ID)

@@ -7,7 +7,7 @@ import (
 	"fletch/internal/ratelimit"
 )
 
-// Rates handles what an executor asks about rate limits. The next Step sends the answers.
+// Rates handles what an executor asks about rate limits. The next Advance sends the answers.
 func (l *Coordinator) Rates(now time.Time, c *Connection, m *api.RateRequests) {
 	if c.worker == nil || c.worker.connection != c || l.jobs[m.GetJob()] == nil {
 		return // the executor asks again after the worker's next Welcome, unless its job has ended
@@ -21,7 +21,7 @@ func (l *Coordinator) Rates(now time.Time, c *Connection, m *api.RateRequests) {
 
 // grant sends the grants that are due, and the new pauses. It returns when more grants are due, or zero.
 func (l *Coordinator) grant(now time.Time) (wake time.Time) {
-	pauses, wake := l.arbiter.Step(now, func(to ratelimit.Source, g ratelimit.Grants) {
+	pauses, wake := l.arbiter.Advance(now, func(to ratelimit.Source, g ratelimit.Grants) {
 		if w := l.workers[to.Worker]; w != nil && w.connection != nil {
 			w.connection.send(ratesMessage(to.Job, g))
 		}

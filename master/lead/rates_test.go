@@ -35,8 +35,8 @@ func TestWithdrawnRequests(t *testing.T) {
 	if _, err := w.machine.Apply(state.Cancel{Job: "c", Reason: "enough", At: w.now}); err != nil {
 		t.Fatal(err)
 	}
-	if wake := w.leader.Step(w.now); !wake.After(w.now) || wake.Sub(w.now) >= time.Second {
-		t.Errorf("the next step is after %v", wake.Sub(w.now))
+	if wake := w.leader.Advance(w.now); !wake.After(w.now) || wake.Sub(w.now) >= time.Second {
+		t.Errorf("the next Advance is after %v", wake.Sub(w.now))
 	}
 	if w.pass(time.Second); !slices.Equal(one.granted, []uint64{1, 6}) {
 		t.Errorf("%v are granted", one.granted)

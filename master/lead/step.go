@@ -14,12 +14,12 @@ import (
 	"fletch/master/state"
 )
 
-// A step is work with a job's sources or sinks that one worker does: see docs/format/steps.md. It is tried in rounds. A round ends with the
-// first success, or when several workers have failed. If the most telling of their failures is temporary, another round follows.
+// A step is work with a job's sources or sinks that one worker does: see docs/format/steps.md. It is tried in cycles. A cycle ends with the
+// first success, or when several workers have failed. If the most telling of their failures is temporary, another cycle follows.
 const (
-	// A round asks minAsked workers, and for files more of them while it is younger than roundTime.
+	// A cycle asks minAsked workers, and for files more of them while it is younger than cycleTime.
 	minAsked  = 3
-	roundTime = 500 * time.Millisecond
+	cycleTime = 500 * time.Millisecond
 	// hedgeAfter is how long a try with files may take before one more starts elsewhere.
 	hedgeAfter = 10 * time.Second
 	// maxStarting is how many tries a worker gets within a second, unless they end. Each may need a process.
@@ -48,7 +48,7 @@ type step struct {
 	// patience is how long temporary failures are tried again, from the first try on. idle is how long the step waits if no worker can take it.
 	patience, idle time.Duration
 	allows         func(*worker) bool // nil: all that can
-	// review sees the most telling outcome of each failed round, and returns the one that counts. It may be nil.
+	// review sees the most telling outcome of each failed cycle, and returns the one that counts. It may be nil.
 	review func(now time.Time, o outcome) outcome
 	then   func(now time.Time, o outcome)
 	// slow is called once if the step takes longer than slowAfter. It may be nil.
@@ -58,16 +58,16 @@ type step struct {
 	tries          []*try
 	ordered        int // tries so far
 	crashes        int
-	rounds         int // that have failed
-	round          round
+	cycles         int // that have failed
+	cycle          cycle
 	last           outcome   // of the latest try that has failed
-	rolledBack     time.Time // when a round has last ended with a rollback
+	rolledBack     time.Time // when a cycle has last ended with a rollback
 	noted          string    // the error that the latest event names
 	notedAt        time.Time
 	done           bool
 }
 
-type round struct {
+type cycle struct {
 	begins time.Time
 	asked  map[*worker]bool
 	best   outcome // of its failures; without a worker before the first
@@ -117,11 +117,11 @@ func (o outcome) rank() int {
 
 // perform begins a step. Its function then is called once, unless the step is cancelled.
 func (l *Coordinator) perform(now time.Time, s *step) {
-	s.created, s.round = now, round{begins: now, asked: map[*worker]bool{}}
+	s.created, s.cycle = now, cycle{begins: now, asked: map[*worker]bool{}}
 	l.steps = append(l.steps, s)
 }
 
-// advanceSteps orders the tries that are due, and returns when the next round begins, or zero.
+// advanceSteps orders the tries that are due, and returns when the next cycle begins, or zero.
 func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 	slices.SortStableFunc(l.steps, func(a, b *step) int { // a clean-up is the least urgent
 		return count(a.order.GetKind() == api.Step_CLEAN_UP) - count(b.order.GetKind() == api.Step_CLEAN_UP)
@@ -138,40 +138,40 @@ func (l *Coordinator) advanceSteps(now time.Time) (wake time.Time) {
 		if !s.done && s.withdrawn(now) {
 			l.finish(now, s, s.last)
 		}
-		if !s.done && !now.Before(s.round.begins) {
-			l.advance(now, s)
+		if !s.done && !now.Before(s.cycle.begins) {
+			l.advanceStep(now, s)
 		}
-		if !s.done && s.round.begins.After(now) {
-			wake = earlier(wake, s.round.begins)
+		if !s.done && s.cycle.begins.After(now) {
+			wake = earlier(wake, s.cycle.begins)
 		}
 	}
 	l.steps = slices.DeleteFunc(l.steps, func(s *step) bool { return s.done && len(s.tries) == 0 })
 	return wake
 }
 
-// advance orders a try, or ends the round.
-func (l *Coordinator) advance(now time.Time, s *step) {
+// advanceStep orders a try, or ends the cycle.
+func (l *Coordinator) advanceStep(now time.Time, s *step) {
 	// The first worker that reports to a new leader may lack a mount, so it must not decide alone.
 	files, settled := !s.needsCode(), l.graceOver(now)
 	if !settled && s.order.GetKind() == api.Step_BEGIN || l.awaitsCleanUp(now, s) {
 		return
 	}
-	if s.round.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {
-		l.endRound(now, s)
+	if s.cycle.best.result.GetConclusive() && (len(s.tries) == 0 || s.order.GetKind() != api.Step_COMMIT) {
+		l.endCycle(now, s)
 		return
 	}
 	if n := len(s.tries); n > 0 && (!files || n >= minAsked || now.Sub(s.tries[n-1].ordered) < hedgeAfter<<(n-1)) {
 		return
 	}
-	r := &s.round
+	r := &s.cycle
 	w, busy := l.pick(now, s)
-	more := len(r.asked) < minAsked || files && now.Sub(r.begins) < roundTime
+	more := len(r.asked) < minAsked || files && now.Sub(r.begins) < cycleTime
 	switch {
 	case w != nil && (more || len(s.tries) > 0):
 		l.order(now, s, w)
 	case busy && more, !settled:
 	case r.best.worker != nil && len(s.tries) == 0:
-		l.endRound(now, s)
+		l.endCycle(now, s)
 	case r.best.worker != nil: // a try hangs, and those beside it have failed
 		if now.Sub(r.begins) > hedgeAfter<<len(s.tries) {
 			r.begins, r.asked = now, map[*worker]bool{}
@@ -181,9 +181,9 @@ func (l *Coordinator) advance(now time.Time, s *step) {
 	}
 }
 
-// endRound ends a step after a failed round, or schedules the next one.
-func (l *Coordinator) endRound(now time.Time, s *step) {
-	o, spent := s.round.best, now.Sub(s.began)
+// endCycle ends a step after a failed cycle, or schedules the next one.
+func (l *Coordinator) endCycle(now time.Time, s *step) {
+	o, spent := s.cycle.best, now.Sub(s.began)
 	if s.review != nil {
 		o = s.review(now, o)
 	}
@@ -200,12 +200,12 @@ func (l *Coordinator) endRound(now time.Time, s *step) {
 		l.finish(now, s, o)
 		return
 	}
-	s.rounds++
+	s.cycles++
 	l.noteRetry(now, s, o)
-	s.round = round{begins: now.Add(pause), asked: map[*worker]bool{}}
+	s.cycle = cycle{begins: now.Add(pause), asked: map[*worker]bool{}}
 }
 
-// noteRetry says why a step is tried again: after its first round, and if it has rolled back for another reason.
+// noteRetry says why a step is tried again: after its first cycle, and if it has rolled back for another reason.
 func (l *Coordinator) noteRetry(now time.Time, s *step, o outcome) {
 	id, text := s.job.state.ID, s.explain(o)
 	if s.noted != "" && (!o.result.GetRolledBack() || text == s.noted || now.Sub(s.notedAt) < noteEvery) {
@@ -264,7 +264,7 @@ func (s *step) needsCode() bool {
 	}
 }
 
-// pick returns the best worker that the round has not asked. busy says that one will be free soon.
+// pick returns the best worker that the cycle has not asked. busy says that one will be free soon.
 func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 	j := s.job
 	cost := func(w *worker) []int {
@@ -272,7 +272,7 @@ func (l *Coordinator) pick(now time.Time, s *step) (best *worker, busy bool) {
 		return []int{count(w.leaving), count(w != j.home), count(faulty || l.incompatibility(j, w) != ""), count(w.suspended), len(w.tries), len(w.running)}
 	}
 	for _, w := range l.workers {
-		if w.connection == nil || w.restarting || s.round.asked[w] || s.allows != nil && !s.allows(w) || !l.canPerform(s, w.connection.hello) {
+		if w.connection == nil || w.restarting || s.cycle.asked[w] || s.allows != nil && !s.allows(w) || !l.canPerform(s, w.connection.hello) {
 			continue
 		}
 		if slices.ContainsFunc(s.tries, func(t *try) bool { return t.worker == w }) {
@@ -309,7 +309,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	// The job's executor is there anyway, or will be needed. But its code may be why a try has failed, or the job itself. And not each
 	// worker that is asked should fetch a job whose input is wrong.
 	own := s.needsCode() || j.state.Graph.Steps && c.hello.GetProtocol() > api.BaseProtocol && !j.state.Status.Ended() &&
-		s.crashes+s.rounds == 0 && s.round.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == ""
+		s.crashes+s.cycles == 0 && s.cycle.best.worker == nil && !j.filesOnly && l.incompatibility(j, w) == ""
 	if _, err := l.describe(c, j, !own); err != nil {
 		l.finish(now, s, outcome{err: fault.WithClass(fault.Permanent, err)})
 		return
@@ -321,7 +321,7 @@ func (l *Coordinator) order(now time.Time, s *step, w *worker) {
 	if s.ordered++; s.ordered == 1 {
 		s.began = now
 	}
-	s.tries, w.tries, s.round.asked[w] = append(s.tries, t), append(w.tries, t), true
+	s.tries, w.tries, s.cycle.asked[w] = append(s.tries, t), append(w.tries, t), true
 	order := &api.Step{
 		Kind: s.order.GetKind(), Source: s.order.GetSource(), Parts: s.order.GetParts(), Quarantine: s.order.GetQuarantine(), Hidden: l.config.Hidden,
 		Repeated: j.mayHaveCommitted, Partitions: int32(j.state.Settings.Partitions), Succeeded: j.state.Status == state.Succeeded,
@@ -420,8 +420,8 @@ func (l *Coordinator) endTry(now time.Time, t *try, o outcome) {
 	if class := fault.ClassOf(o.err); o.result == nil && (class == fault.User || class == fault.Permanent) {
 		s.crashes++
 	}
-	if o.rank() > s.round.best.rank() {
-		s.round.best = o
+	if o.rank() > s.cycle.best.rank() {
+		s.cycle.best = o
 	}
 }
 

@@ -147,7 +147,7 @@ func TestWithdrawnSubmission(t *testing.T) {
 	}
 }
 
-// TestTickAfterSubmission checks deadlines between the answer to a submission and the next Step.
+// TestTickAfterSubmission checks deadlines between the answer to a submission and the next Advance.
 func TestTickAfterSubmission(t *testing.T) {
 	w := newWorld(t)
 	one := w.workers(performed)[0]

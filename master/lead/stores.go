@@ -47,7 +47,7 @@ func (l *Coordinator) Submitting(id string) (draft *state.Job, waits string) {
 	switch {
 	case j == nil:
 		return nil, ""
-	case !l.stepping(j):
+	case !l.acting(j):
 		return j.state, "no connected worker can list the job's inputs"
 	}
 	return j.state, cmp.Or(j.outages.Waits(), l.whyRolledBack(j), "a worker is listing the job's inputs and checking its outputs")

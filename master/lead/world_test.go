@@ -85,7 +85,7 @@ func (w *world) Probe(address string, then func(time.Time, bool)) {
 // settle finishes the slow work, and lets the Coordinator handle the changes.
 func (w *world) settle() {
 	for again := true; again; {
-		w.leader.Step(w.now)
+		w.leader.Advance(w.now)
 		work := w.work
 		w.work = nil
 		for _, f := range work {

@@ -52,9 +52,9 @@ func (p *Planner) Listed(j *state.Job, listing plan.Listing, at time.Time) state
 	return state.Listed{Job: j.ID, Listing: listing, Plan: planned}
 }
 
-// Next performs state.StepPlan: it returns the Plan for the job's next stages, or an Abort.
+// Next performs state.ActionPlan: it returns the Plan for the job's next stages, or an Abort.
 func (p *Planner) Next(j *state.Job, at time.Time) state.Command {
-	c, stages, facts := state.Plan{Job: j.ID, Turn: j.Turn(), At: at}, j.Plan().Stages, j.Facts()
+	c, stages, facts := state.Plan{Job: j.ID, FirstAttempts: j.FirstAttempts(), At: at}, j.Plan().Stages, j.Facts()
 	var err error
 	c.Divisions, c.Skip, err = current.For(j.Graph, p.Rules).Next(j.Graph, stages, facts)
 	if err == nil && j.Legacy {

@@ -56,7 +56,7 @@ func run(t *testing.T, c state.Command, planners ...*Planner) *state.Job {
 	t.Helper()
 	m := state.New()
 	j := apply(t, m, c)
-	for turn := 0; j.NextStep == state.StepPlan; turn++ {
+	for turn := 0; j.NextAction == state.ActionPlan; turn++ {
 		j = apply(t, m, planners[turn%len(planners)].Next(j, time.Time{}))
 		for _, s := range j.Stages {
 			for task := s.NextPending(0); task != nil; task = s.NextPending(task.Index + 1) {
@@ -64,7 +64,7 @@ func run(t *testing.T, c state.Command, planners ...*Planner) *state.Job {
 			}
 		}
 	}
-	if j.NextStep != state.StepCommit {
+	if j.NextAction != state.ActionCommit {
 		t.Fatalf("the job is stuck:\n%s", Explain(j))
 	}
 	return j

@@ -34,7 +34,7 @@ const voteKey = "LastVoteTerm"
 var errAbstains = errors.New("this master started with an empty directory: it votes once all others have answered and it has their entries")
 
 const (
-	abstentionPause = 50 * time.Millisecond // between two rounds of polling the other masters
+	abstentionPause = 50 * time.Millisecond // between two polls of the other masters
 	firstEntries    = 1                     // in the log of a new master: the first members
 
 	// In place of the last index of a master that does not say it.

@@ -19,7 +19,7 @@ var backupTime = time.Unix(1_700_000_000, 0).UTC()
 func busyState(t testing.TB) state.Snapshot {
 	t.Helper()
 	running, decided := submitOf("running", 2), submitOf("decided", 1)
-	running.Environment = state.Environment{Variables: []string{"A=private"}, Sealed: [][]byte{[]byte("private")}}
+	running.Environment = state.Environment{Variables: []string{"A=private"}, Encrypted: [][]byte{[]byte("private")}}
 	m := state.New()
 	for _, c := range []state.Command{
 		running, planOf(running), decided, planOf(decided), commitOf("decided", 0), state.Publish{Job: "decided"},

@@ -75,8 +75,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Move:
 		return moveMessage(&c), nil
-	case state.Reseal:
-		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Sealed}}}, nil
+	case state.Reencrypt:
+		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Encrypted}}}, nil
 	case state.Recover:
 		return recoverMessage(&c)
 	case state.Expire:
@@ -159,7 +159,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Move_:
 		return move(c.Move), nil
 	case *api.LogCommand_Reseal_:
-		return state.Reseal{Job: c.Reseal.GetJob(), Sealed: c.Reseal.GetSealed()}, nil
+		return state.Reencrypt{Job: c.Reseal.GetJob(), Encrypted: c.Reseal.GetSealed()}, nil
 	case *api.LogCommand_Recover_:
 		return recoverCommand(c.Recover, at)
 	case *api.LogCommand_Expire_:
@@ -213,11 +213,11 @@ func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {
 	if e.IsZero() {
 		return nil
 	}
-	return &api.ReplicatedEnvironment{Variables: bytesOf(e.Variables), Sealed: e.Sealed, Files: api.Text(e.Files)}
+	return &api.ReplicatedEnvironment{Variables: bytesOf(e.Variables), Sealed: e.Encrypted, Files: api.Text(e.Files)}
 }
 
 func environment(m *api.ReplicatedEnvironment) state.Environment {
-	return state.Environment{Variables: textsOf(m.GetVariables()), Sealed: m.GetSealed(), Files: m.GetFiles()}
+	return state.Environment{Variables: textsOf(m.GetVariables()), Encrypted: m.GetSealed(), Files: m.GetFiles()}
 }
 
 // codeOf reads what names a job's code, in a command or in a snapshot.

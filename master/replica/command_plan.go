@@ -54,7 +54,7 @@ func legacySubmit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.S
 }
 
 func planMessage(c *state.Plan) *api.LogCommand {
-	m := &api.LogCommand_Plan{Job: api.Text(c.Job), Turn: c.Turn}
+	m := &api.LogCommand_Plan{Job: api.Text(c.Job), Turn: c.FirstAttempts}
 	for i := range c.Divisions {
 		m.Divisions = append(m.Divisions, api.DivisionOf(&c.Divisions[i]))
 	}
@@ -68,7 +68,7 @@ func planMessage(c *state.Plan) *api.LogCommand {
 }
 
 func planCommand(m *api.LogCommand_Plan, at time.Time) (state.Plan, error) {
-	c := state.Plan{Job: m.GetJob(), Turn: m.GetTurn(), At: at}
+	c := state.Plan{Job: m.GetJob(), FirstAttempts: m.GetTurn(), At: at}
 	for _, d := range m.GetDivisions() {
 		division, err := d.Plan()
 		if err != nil {

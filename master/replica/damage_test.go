@@ -12,7 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/test/loopback"
 )
 
@@ -186,7 +186,7 @@ func TestOpenRefuses(t *testing.T) {
 
 		name := filepath.Join(dir, identityName)
 		var written identity
-		if err := sealed.Read(name, &written); err != nil {
+		if err := durable.Read(name, &written); err != nil {
 			t.Fatal(err)
 		}
 		for other, what := range map[int]string{
@@ -194,7 +194,7 @@ func TestOpenRefuses(t *testing.T) {
 			format - 1: fmt.Sprintf("has format %d, written by an older version of fletch", format-1),
 		} {
 			written.Format = other
-			if err := sealed.Write(name, written); err != nil {
+			if err := durable.Write(name, written); err != nil {
 				t.Fatal(err)
 			}
 			refused(what, config, what)

@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"fletch/internal/durable"
 	"fletch/internal/flock"
-	"fletch/internal/sealed"
 )
 
 // The contents of a replica's directory; see docs/format/raft.md.
@@ -78,7 +78,7 @@ func lockFile(name string) (*os.File, error) {
 func (d *directory) identify(want identity) error {
 	name := filepath.Join(d.path, identityName)
 	var have identity
-	switch err := sealed.Read(name, &have); {
+	switch err := durable.Read(name, &have); {
 	case errors.Is(err, fs.ErrNotExist):
 		return d.claim(name, want)
 	case errors.Is(err, errDamaged):
@@ -112,7 +112,7 @@ func (d *directory) claim(name string, want identity) error {
 			d.path, identityName)
 	}
 	// The directory may be new, so its own name must reach the disk as well.
-	if err := errors.Join(sealed.Write(name, want), sealed.SyncDir(filepath.Dir(d.path))); err != nil {
+	if err := errors.Join(durable.Write(name, want), durable.SyncDir(filepath.Dir(d.path))); err != nil {
 		return fmt.Errorf("write the replica's identity: %w", err)
 	}
 	return nil
@@ -121,7 +121,7 @@ func (d *directory) claim(name string, want identity) error {
 func (d *directory) setGeneration(number uint64) error {
 	next := d.identity
 	next.Generation = number
-	return sealed.Write(filepath.Join(d.path, identityName), next)
+	return durable.Write(filepath.Join(d.path, identityName), next)
 }
 
 func (d *directory) close() error {

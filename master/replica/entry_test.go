@@ -36,7 +36,7 @@ func commands() []state.Command {
 	looking.Lookups = true
 	calling := looking
 	calling.Code.Protocol = 2
-	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Sealed: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
+	calling.Environment = state.Environment{Variables: []string{"A=\xff"}, Encrypted: [][]byte{{1}, {2}}, Files: strings.Repeat("ef", 32)}
 	unlisted := looking
 	unlisted.Unlisted = true
 	logged := calling
@@ -65,9 +65,9 @@ func commands() []state.Command {
 		state.Raise{Version: 2},
 		state.Raise{Version: 3},
 		state.Move{Job: "j", Attempts: []state.AttemptID{{Job: "j", Task: 3, Term: 1, Number: 4}}, From: state.Holder{Worker: "w1", Epoch: 1}, To: state.Holder{Worker: "w2", Epoch: 2}},
-		state.Reseal{Job: "b", Sealed: [][]byte{{3}}},
+		state.Reencrypt{Job: "b", Encrypted: [][]byte{{3}}},
 		planOf(submit),
-		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, Turn: 3, At: at},
+		state.Plan{Job: "a", Tasks: []plan.Task{{Stage: 1, Lo: 0, Hi: 2}, {Stage: 1, Index: 1, Lo: 2, Hi: 3, Weight: 1.5}}, Skip: []int{2, 4}, FirstAttempts: 3, At: at},
 		commit,
 		state.Fail{Attempt: commit.Attempt, Worker: "w1", Epoch: 9, Class: fault.FetchFailed, Message: "it is gone", Lost: []state.AttemptID{commitOf("a", 0).Attempt}, At: at, Ordered: at},
 		state.Publish{Job: "a", At: at},

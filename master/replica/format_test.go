@@ -15,7 +15,7 @@ import (
 	"testing/synctest"
 
 	"fletch/internal/disktest"
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
@@ -33,7 +33,7 @@ func TestReleasedDirectories(t *testing.T) {
 				dir := t.TempDir()
 				disktest.Unpack(t, "testdata/"+name+".tar.gz", dir)
 				var owner identity
-				if err := sealed.Read(filepath.Join(dir, "raft", identityName), &owner); err != nil {
+				if err := durable.Read(filepath.Join(dir, "raft", identityName), &owner); err != nil {
 					t.Fatal(err)
 				}
 				address := loopback.Address()

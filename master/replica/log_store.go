@@ -88,7 +88,7 @@ func (d *disk) read(index uint64, log *raft.Log) (err error) {
 	case err != nil:
 		return fmt.Errorf("%w: %w", errDamaged, err)
 	}
-	return unseal(log)
+	return verifyChecksum(log)
 }
 
 // StoreLog implements raft.LogStore.
@@ -96,11 +96,11 @@ func (d *disk) StoreLog(log *raft.Log) error { return d.StoreLogs([]*raft.Log{lo
 
 // StoreLogs implements raft.LogStore.
 func (d *disk) StoreLogs(logs []*raft.Log) error {
-	sealed := make([]*raft.Log, len(logs))
+	checksummed := make([]*raft.Log, len(logs))
 	for i, log := range logs {
-		sealed[i] = seal(log)
+		checksummed[i] = withChecksum(log)
 	}
-	return d.try("append to the log", func() error { return d.store.StoreLogs(sealed) })
+	return d.try("append to the log", func() error { return d.store.StoreLogs(checksummed) })
 }
 
 // DeleteRange implements raft.LogStore.

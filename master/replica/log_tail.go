@@ -15,7 +15,7 @@ import (
 	"github.com/hashicorp/raft-wal/segment"
 	"github.com/hashicorp/raft-wal/types"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 )
 
 // tail describes the last file of the log, up to the end of its last complete write.
@@ -146,7 +146,7 @@ func repairTail(dir string, list types.PersistentState) (types.PersistentState, 
 		err = f.Sync()
 	}
 	if err == nil {
-		err = sealed.SyncDir(dir) // raft-wal syncs the name of a file that it creates, but not of one that it finds
+		err = durable.SyncDir(dir) // raft-wal syncs the name of a file that it creates, but not of one that it finds
 	}
 	if err != nil || t.index == 0 {
 		return list, err

@@ -11,7 +11,7 @@ import (
 
 	"github.com/hashicorp/raft-wal/types"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 )
 
 // metaName is the file beside the log's own files.
@@ -45,7 +45,7 @@ type metaValue struct {
 // Load implements types.MetaStore.
 func (m *meta) Load(dir string) (types.PersistentState, error) {
 	m.path = filepath.Join(dir, metaName)
-	err := sealed.Read(m.path, &m.metaValue)
+	err := durable.Read(m.path, &m.metaValue)
 	if errors.Is(err, fs.ErrNotExist) {
 		return m.Log, mustBeNew(dir)
 	}
@@ -63,7 +63,7 @@ func (m *meta) Load(dir string) (types.PersistentState, error) {
 func mustBeNew(dir string) error {
 	files, err := os.ReadDir(dir)
 	for _, f := range files {
-		if f.Name() != metaName+sealed.TemporarySuffix {
+		if f.Name() != metaName+durable.TemporarySuffix {
 			return fmt.Errorf("%s has %s, but %s is missing: %w", dir, f.Name(), metaName, errDamaged)
 		}
 	}
@@ -97,7 +97,7 @@ func (m *meta) change(f func(*metaValue)) error {
 	defer m.mu.Unlock()
 	next := m.metaValue
 	f(&next)
-	if err := m.reserve.spend(0, func() error { return sealed.Write(m.path, next) }); err != nil {
+	if err := m.reserve.spend(0, func() error { return durable.Write(m.path, next) }); err != nil {
 		return err
 	}
 	m.metaValue = next

@@ -13,7 +13,7 @@ import (
 	wal "github.com/hashicorp/raft-wal"
 	"github.com/hashicorp/raft-wal/segment"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/master/state"
 )
 
@@ -97,7 +97,7 @@ type recordLog struct {
 // readRecords reads the log from an index on, without raft-wal, which writes when it opens a log.
 func readRecords(dir string, first uint64) (*recordLog, error) {
 	var list metaValue
-	if err := sealed.Read(filepath.Join(dir, metaName), &list); err != nil {
+	if err := durable.Read(filepath.Join(dir, metaName), &list); err != nil {
 		return nil, err
 	}
 	log := &recordLog{first: first}

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 	"sync"
 
+	"fletch/internal/durable"
 	"fletch/internal/failpoint"
-	"fletch/internal/sealed"
 )
 
 // errCancelled is the result of checking a cancelled snapshot.
@@ -99,7 +99,7 @@ func (s *sink) finish() error {
 	if err := os.Rename(s.file.Name(), filepath.Join(s.store.dir, s.name)); err != nil {
 		return err
 	}
-	if err := sealed.SyncDir(s.store.dir); err != nil {
+	if err := durable.SyncDir(s.store.dir); err != nil {
 		return err
 	}
 	return s.store.reap()

@@ -139,11 +139,11 @@ func readExactly(from io.Reader, n int) ([]byte, error) {
 	const step = 1 << 20
 	var out []byte
 	for len(out) < n {
-		piece := make([]byte, min(step, n-len(out)))
-		if _, err := io.ReadFull(from, piece); err != nil {
+		portion := make([]byte, min(step, n-len(out)))
+		if _, err := io.ReadFull(from, portion); err != nil {
 			return nil, err
 		}
-		out = append(out, piece...)
+		out = append(out, portion...)
 	}
 	return out, nil
 }

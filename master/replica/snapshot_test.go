@@ -43,7 +43,7 @@ func fullStateOf(t testing.TB, prepare func(state.Submit) state.Submit) *state.M
 		submit := shuffleJob(id)
 		submit.User, submit.Args, submit.Settings.MaxFailedRecords = "ann", []string{"\xff"}, 2
 		if id == "running" || id == "cancelled" {
-			submit.Code.Protocol, submit.Environment = 2, state.Environment{Variables: []string{"A=b"}, Sealed: [][]byte{{1}}, Files: fmt.Sprintf("%064d", 0)}
+			submit.Code.Protocol, submit.Environment = 2, state.Environment{Variables: []string{"A=b"}, Encrypted: [][]byte{{1}}, Files: fmt.Sprintf("%064d", 0)}
 		}
 		apply(prepare(submit))
 		if id == "waiting" {

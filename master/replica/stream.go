@@ -234,8 +234,8 @@ func (c *peerConn) SetDeadline(t time.Time) error {
 	return c.Conn.SetDeadline(t)
 }
 
-// Write implements net.Conn. Raft gives every message the same time, whatever its size, and writes it in pieces. So
-// each piece adds the time that its size needs. Otherwise a message that is too large for the time would be sent again
+// Write implements net.Conn. Raft gives every message the same time, whatever its size, and writes it in portions. So
+// each portion adds the time that its size needs. Otherwise a message that is too large for the time would be sent again
 // forever, and nothing after it.
 func (c *peerConn) Write(p []byte) (int, error) {
 	if !c.deadline.IsZero() {

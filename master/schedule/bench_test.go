@@ -9,7 +9,7 @@ import (
 )
 
 // BenchmarkTurn runs a job of 100,000 tasks on 1,000 workers with 8 slots, all of them full. Attempts commit, and a
-// round fills their slots. It measures only the scheduler, not the state.
+// decision fills their slots. It measures only the scheduler, not the state.
 func BenchmarkTurn(b *testing.B) {
 	const tasks, workers, slots = 100_000, 1000, 8
 	for _, ended := range []int{1, 50, 500} {
@@ -18,8 +18,8 @@ func BenchmarkTurn(b *testing.B) {
 			var m *state.Machine
 			var scheduler *Scheduler
 			var running []state.AttemptID
-			round := func() int {
-				d := scheduler.Assign(m.Active(), Round{Term: 1, Next: uint64(len(running))})
+			assign := func() int {
+				d := scheduler.Assign(m.Active(), Args{Term: 1, Next: uint64(len(running))})
 				for _, s := range d.Starts {
 					running = append(running, s.Attempt)
 				}
@@ -34,7 +34,7 @@ func BenchmarkTurn(b *testing.B) {
 					for w := range workers {
 						scheduler.Put(Worker{ID: fmt.Sprint("w", w), Slots: slots})
 					}
-					if n := round(); n != workers*slots {
+					if n := assign(); n != workers*slots {
 						b.Fatalf("%d starts", n)
 					}
 				}
@@ -45,7 +45,7 @@ func BenchmarkTurn(b *testing.B) {
 				for _, id := range running[committed : committed+ended] {
 					scheduler.End(id)
 				}
-				if n := round(); n != ended {
+				if n := assign(); n != ended {
 					b.Fatalf("%d starts", n)
 				}
 				committed += ended
@@ -69,7 +69,7 @@ func BenchmarkAssign(b *testing.B) {
 	workers[0].Slots++
 	b.ReportAllocs()
 	for b.Loop() {
-		if d := Assign(m.Active(), workers, Round{Term: 1, Next: tasks}); len(d.Starts) != 1 {
+		if d := Assign(m.Active(), workers, Args{Term: 1, Next: tasks}); len(d.Starts) != 1 {
 			b.Fatalf("%d starts", len(d.Starts))
 		}
 	}

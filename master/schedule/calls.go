@@ -22,23 +22,23 @@ func (s *Scheduler) exemptCalls(q *queue, a *attempt) {
 }
 
 // startCalls starts all of a job's pending tasks that make calls, if a worker may run the job.
-func (s *Scheduler) startCalls(q *queue, round Round, d *Decision) {
+func (s *Scheduler) startCalls(q *queue, args Args, d *Decision) {
 	var load map[*worker]int
 	for _, stage := range q.calls {
 		if !q.startable(stage) {
 			continue
 		}
 		pending, tasks := &q.stages[stage], q.job.Stages[stage]
-		for t := pending.take(q, tasks, round.Now); t != nil; t = pending.take(q, tasks, round.Now) {
+		for t := pending.take(q, tasks, args.Now); t != nil; t = pending.take(q, tasks, args.Now) {
 			if load == nil {
-				load = s.callLoad(q, round.Excluded[q.job.ID])
+				load = s.callLoad(q, args.Excluded[q.job.ID])
 			}
 			if len(load) == 0 {
 				q.offer(t.Stage, t.Index)
 				return
 			}
 			w := leastLoaded(load, t)
-			s.start(q, t, w, round, d)
+			s.start(q, t, w, args, d)
 			load[w]++
 		}
 		d.Wake = earlier(d.Wake, pending.wake(q, tasks))

@@ -34,10 +34,10 @@ func TestCallsFillNoSlot(t *testing.T) {
 	for id, slots := range map[string]int{"w0": 0, "w1": 1, "w2": 1, "w3": 1} {
 		s.Put(Worker{ID: id, Slots: slots})
 	}
-	round := Round{Term: 1, Excluded: map[string]map[string]bool{"c": {"w3": true}}}
+	args := Args{Term: 1, Excluded: map[string]map[string]bool{"c": {"w3": true}}}
 	assign := func() Decision {
-		round.Next += 100
-		return s.Assign(m.Active(), round)
+		args.Next += 100
+		return s.Assign(m.Active(), args)
 	}
 	addCalls(t, m, "a", 4)
 	first := assign()
@@ -49,11 +49,11 @@ func TestCallsFillNoSlot(t *testing.T) {
 
 	// A task that has failed waits, and then goes elsewhere. Neither depends on a free slot, and its end frees none.
 	failed := first.Starts[1]
-	mustApply(t, m, state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: epochOf(m, "w2"), Message: "broken", At: round.Now})
+	mustApply(t, m, state.Fail{Attempt: failed.Attempt, Worker: "w2", Epoch: epochOf(m, "w2"), Message: "broken", At: args.Now})
 	s.End(failed.Attempt)
 	d := assign()
 	wantStarts(t, d, "")
-	round.Now = d.Wake
+	args.Now = d.Wake
 	wantStarts(t, assign(), "a1:w3")
 	if s.Filled() != 3 {
 		t.Errorf("%d slots are filled", s.Filled())
@@ -64,9 +64,9 @@ func TestCallsWaitForWorker(t *testing.T) {
 	m, s := state.New(), New()
 	addCalls(t, m, "a", 2)
 	s.Put(Worker{ID: "w1"})
-	wantStarts(t, s.Assign(m.Active(), Round{Term: 1, Next: 10}), "")
+	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 10}), "")
 	s.SetSlots("w1", 1)
-	wantStarts(t, s.Assign(m.Active(), Round{Term: 1, Next: 10}), "a0:w1 a1:w1")
+	wantStarts(t, s.Assign(m.Active(), Args{Term: 1, Next: 10}), "a0:w1 a1:w1")
 }
 
 // TestAdoptedCalls checks that attempts of another leader fill no slot either, and don't count in their job's share.
@@ -76,12 +76,12 @@ func TestAdoptedCalls(t *testing.T) {
 	nodes[1].Calls = &plan.Calls{Concurrency: 2}
 	submit(t, m, "a", nodes, 1, state.Settings{})
 	w := Worker{ID: "w1", Slots: 1}
-	commit(t, m, Assign(m.Active(), []Worker{{ID: "w1", Slots: 2}}, Round{Term: 1, Next: 1}).Starts[1].Attempt, time.Time{})
-	for _, s := range Assign(m.Active(), []Worker{w}, Round{Term: 1, Next: 10}).Starts[:2] {
+	commit(t, m, Assign(m.Active(), []Worker{{ID: "w1", Slots: 2}}, Args{Term: 1, Next: 1}).Starts[1].Attempt, time.Time{})
+	for _, s := range Assign(m.Active(), []Worker{w}, Args{Term: 1, Next: 10}).Starts[:2] {
 		w.Running = append(w.Running, s.Attempt)
 	}
 	addJob(t, m, "b", 1)
-	d := Assign(m.Active(), []Worker{w}, Round{Term: 2, Next: 1})
+	d := Assign(m.Active(), []Worker{w}, Args{Term: 2, Next: 1})
 	if wantStarts(t, d, "a0:w1 b0:w1"); !t.Failed() && d.Starts[0].Attempt.Stage != 2 {
 		t.Errorf("it starts %s", d.Starts[0].Attempt)
 	}

@@ -17,7 +17,7 @@ func (q *queue) shares() int { return 1 << (q.job.Settings.Priority + state.MaxP
 
 // startExtra starts tasks of jobs that have less than their fair share of the slots, on workers whose slots other jobs fill. The attempts
 // share the cores, so nothing is preempted. Such a worker has no free slot until it is back within its limit.
-func (s *Scheduler) startExtra(jobs []*state.Job, round Round, d *Decision) {
+func (s *Scheduler) startExtra(jobs []*state.Job, args Args, d *Decision) {
 	if len(jobs) < 2 {
 		return
 	}
@@ -36,13 +36,13 @@ func (s *Scheduler) startExtra(jobs []*state.Job, round Round, d *Decision) {
 	for heap.Init(&waiting); waiting.Len() > 0; {
 		q := heap.Pop(&waiting).(*queue)
 		if fair := max(s.slots*q.shares()/shares, 1); q.running < fair {
-			s.fill(q, fair, round, d)
+			s.fill(q, fair, args, d)
 		}
 	}
 }
 
 // fill starts extra attempts of a job until it has that many, on the least busy workers in turn.
-func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
+func (s *Scheduler) fill(q *queue, fair int, args Args, d *Decision) {
 	own := map[*worker]int{}
 	for _, a := range q.attempts {
 		for ; a != nil; a = a.next {
@@ -55,22 +55,22 @@ func (s *Scheduler) fill(q *queue, fair int, round Round, d *Decision) {
 	hasRoom := func(w *worker) bool { return w.free() <= 0 && w.running < Overcommit*w.slots && own[w] < w.slots }
 	var hosts []*worker
 	for _, w := range s.workers {
-		if hasRoom(w) && !w.noExtra && !round.Excluded[q.job.ID][w.id] {
+		if hasRoom(w) && !w.noExtra && !args.Excluded[q.job.ID][w.id] {
 			hosts = append(hosts, w)
 		}
 	}
 	slices.SortFunc(hosts, func(a, b *worker) int { return cmp.Or(cmp.Compare(b.free(), a.free()), cmp.Compare(a.id, b.id)) })
 	for q.stage, q.open = len(q.job.Stages), false; q.running < fair && len(hosts) > 0; {
-		t := q.take(round.Now)
+		t := q.take(args.Now)
 		if t == nil {
 			return
 		}
-		if hosts = s.suitable(hosts, t, round.Excluded[q.job.ID]); len(hosts) == 0 {
+		if hosts = s.suitable(hosts, t, args.Excluded[q.job.ID]); len(hosts) == 0 {
 			q.offer(t.Stage, t.Index)
 			return
 		}
 		w := hosts[0]
-		s.start(q, t, w, round, d)
+		s.start(q, t, w, args, d)
 		d.Starts[len(d.Starts)-1].Extra = true
 		own[w]++
 		if hosts = hosts[1:]; hasRoom(w) {

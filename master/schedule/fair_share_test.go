@@ -13,11 +13,11 @@ func TestExtraAttempts(t *testing.T) {
 	m, s := state.New(), New()
 	s.Put(Worker{ID: "w1", Slots: 2})
 	s.Put(Worker{ID: "w2", Slots: 2})
-	round := Round{Term: 1, Excluded: map[string]map[string]bool{"c": {"w1": true}}}
+	args := Args{Term: 1, Excluded: map[string]map[string]bool{"c": {"w1": true}}}
 	assign := func(want string) Decision {
 		t.Helper()
-		round.Next += 100
-		d := s.Assign(m.Active(), round)
+		args.Next += 100
+		d := s.Assign(m.Active(), args)
 		if wantStarts(t, d, want); len(d.Stops) > 0 {
 			t.Errorf("it stops %v", d.Stops)
 		}
@@ -33,7 +33,7 @@ func TestExtraAttempts(t *testing.T) {
 		t.Errorf("%d tasks run, and %d wait", running, pending)
 	}
 
-	commit(t, m, large.Starts[0].Attempt, round.Now)
+	commit(t, m, large.Starts[0].Attempt, args.Now)
 	s.End(large.Starts[0].Attempt)
 	assign("") // w1 is full, and all jobs have their share
 }
@@ -45,11 +45,11 @@ func TestExtraAfterFailure(t *testing.T) {
 		s.Put(Worker{ID: "w1", Slots: 1})
 		addJob(t, m, "a", 9)
 		addJob(t, m, "b", 9)
-		extra := s.Assign(m.Active(), Round{Now: now, Term: 1}).Starts[1].Attempt
+		extra := s.Assign(m.Active(), Args{Now: now, Term: 1}).Starts[1].Attempt
 		mustApply(t, m, state.Fail{Attempt: extra, Class: class, Worker: "w1", Epoch: epochOf(m, "w1"), At: now})
 		s.End(extra)
-		wantStarts(t, s.Assign(m.Active(), Round{Now: now.Add(time.Second), Term: 1, Next: 10}), want)
-		wantStarts(t, Assign(m.Active(), []Worker{{ID: "w2", Slots: 1, NoExtra: true}}, Round{Term: 2}), "a0:w2")
+		wantStarts(t, s.Assign(m.Active(), Args{Now: now.Add(time.Second), Term: 1, Next: 10}), want)
+		wantStarts(t, Assign(m.Active(), []Worker{{ID: "w2", Slots: 1, NoExtra: true}}, Args{Term: 2}), "a0:w2")
 	}
 }
 
@@ -59,11 +59,11 @@ func TestPriorities(t *testing.T) {
 		s.Put(Worker{ID: "w1", Slots: 10})
 		submit(t, m, "low", addChain(nil), 50, state.Settings{Priority: -1})
 		if first {
-			s.Assign(m.Active(), Round{Term: 1})
+			s.Assign(m.Active(), Args{Term: 1})
 		}
 		submit(t, m, "high", addChain(nil), 50, state.Settings{Priority: 1})
 		high := 0
-		for _, start := range s.Assign(m.Active(), Round{Term: 1, Next: 100}).Starts {
+		for _, start := range s.Assign(m.Active(), Args{Term: 1, Next: 100}).Starts {
 			if start.Attempt.Job == "high" && start.Extra == first {
 				high++
 			}

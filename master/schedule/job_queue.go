@@ -14,7 +14,7 @@ import (
 type queue struct {
 	job      *state.Job // the latest snapshot; nil before the first, and once the job has ended
 	rank     int        // in the order of submission
-	round    uint64     // the last decision in which the job had not ended
+	decision uint64     // the last decision in which the job had not ended
 	running  int        // attempts that count and fill a slot
 	attempts map[taskID]*attempt
 	stages   []stageQueue // by stage

@@ -96,8 +96,8 @@ func TestAssignProperties(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		m := drawMachine(t, now)
 		workers := drawWorkers(t, m)
-		round := Round{Now: now, Term: 7, Next: 100}
-		d := Assign(m.Active(), workers, round)
+		args := Args{Now: now, Term: 7, Next: 100}
+		d := Assign(m.Active(), workers, args)
 
 		running, perJob := checkStops(t, m, workers, d)
 		could := startable(m.Active(), running, now)
@@ -120,7 +120,7 @@ func TestAssignProperties(t *testing.T) {
 		for i := range shuffled {
 			shuffled[i].Running = rapid.Permutation(shuffled[i].Running).Draw(t, "running")
 		}
-		if retry := Assign(m.Active(), shuffled, round); show(retry) != show(all) {
+		if retry := Assign(m.Active(), shuffled, args); show(retry) != show(all) {
 			t.Fatalf("in another order of workers: %+v instead of %+v", retry, d)
 		}
 	})

@@ -18,8 +18,8 @@ type Worker struct {
 	NoExtra bool              // it would not make extra attempts give way if memory is short
 }
 
-// Round holds the time and the other arguments of a decision.
-type Round struct {
+// Args holds the time and the other arguments of a decision.
+type Args struct {
 	Now  time.Time
 	Term uint64 // of the master that decides
 	Next uint64 // the number of the next attempt: larger than any other of this term
@@ -45,7 +45,7 @@ type Stop struct {
 
 // Decision says what must happen now.
 type Decision struct {
-	Starts []Start // numbered from Round.Next
+	Starts []Start // numbered from Args.Next
 	Stops  []Stop  // each attempt once, unless its worker is Put again
 	// Wake is when a waiting task may be tried again. Decide again by then, or earlier if a job or a worker changes. It
 	// is zero if no waiting task could be started then.

@@ -22,11 +22,11 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //
 //	job ID SPLITS PARTITIONS...     a chain of a source and a shuffle for each number of partitions, planned
 //	branches ID                     stages 0 and 1 are a chain, stage 2 is separate; two tasks each
-//	commit ATTEMPT...               at the time of the last round
+//	commit ATTEMPT...               at the time of the last decision
 //	fail ATTEMPT... [on=WORKER]     likewise
 //	lose READER ATTEMPT...          the reader could not fetch these attempts' output
 //	cancel JOB
-//	assign [now=DURATION] [next=N]  a round of term 1; a line of input is a worker: ID SLOTS ATTEMPT...; with excluded=JOB:WORKER it is
+//	assign [now=DURATION] [next=N]  a decision of term 1; a line of input is a worker: ID SLOTS ATTEMPT...; with excluded=JOB:WORKER it is
 //	                                excluded for a job
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
@@ -116,7 +116,7 @@ func (s *script) assign(t *testing.T, d *datadriven.TestData) string {
 		}
 		workers = append(workers, w)
 	}
-	return show(Assign(s.m.Active(), workers, Round{
+	return show(Assign(s.m.Active(), workers, Args{
 		Now: s.now, Term: 1, Next: uint64(next), Excluded: map[string]map[string]bool{job: {worker: true}},
 	}))
 }
@@ -221,17 +221,17 @@ func commit(t fataler, m *state.Machine, id state.AttemptID, at time.Time) *stat
 		}
 	}
 	j = mustApply(t, m, state.Commit{Attempt: id, Result: r, At: at})
-	if j.NextStep == state.StepPlan {
+	if j.NextAction == state.ActionPlan {
 		j = planNext(t, m, j)
 	}
 	return j
 }
 
 // Assign decides once, without a Scheduler.
-func Assign(jobs []*state.Job, workers []Worker, round Round) Decision {
+func Assign(jobs []*state.Job, workers []Worker, args Args) Decision {
 	b := New()
 	for _, w := range workers {
 		b.Put(w)
 	}
-	return b.Assign(jobs, round)
+	return b.Assign(jobs, args)
 }

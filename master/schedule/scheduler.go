@@ -17,7 +17,7 @@ type Scheduler struct {
 	slots       int // of all workers
 	attempts    map[state.AttemptID]*attempt
 	queues      map[string]*queue // by job: those that have not ended, and those with running attempts
-	rounds      uint64            // decisions so far
+	decisions   uint64            // decisions so far
 	slow        time.Time         // when it last looked for slow tasks
 	speculative int               // running attempts that were started beside another one
 
@@ -147,21 +147,21 @@ func (s *Scheduler) queue(job string) *queue {
 //
 // The jobs are those that have not ended, in the order of their submission, in a later snapshot with each call. The
 // attempts that Assign starts count as running from then on.
-func (s *Scheduler) Assign(jobs []*state.Job, round Round) Decision {
+func (s *Scheduler) Assign(jobs []*state.Job, args Args) Decision {
 	var d Decision
-	order := s.update(jobs, round.Now, &d)
+	order := s.update(jobs, args.Now, &d)
 	for _, j := range jobs {
-		s.startCalls(s.queues[j.ID], round, &d)
+		s.startCalls(s.queues[j.ID], args, &d)
 	}
 	var retry []func() // put back tasks that avoid all workers with a free slot
 	for s.free.Len() > 0 && order.Len() > 0 {
 		q := order[0]
-		excluded := round.Excluded[q.job.ID]
+		excluded := args.Excluded[q.job.ID]
 		if !s.hasFree(excluded) {
 			heap.Pop(&order)
 			continue
 		}
-		t := q.take(round.Now)
+		t := q.take(args.Now)
 		if t == nil {
 			heap.Pop(&order)
 			continue
@@ -171,17 +171,17 @@ func (s *Scheduler) Assign(jobs []*state.Job, round Round) Decision {
 			retry = append(retry, func() { q.offer(t.Stage, t.Index) })
 			continue
 		}
-		s.start(q, t, w, round, &d)
+		s.start(q, t, w, args, &d)
 		heap.Fix(&order, 0)
 	}
 	for _, offer := range retry {
 		offer()
 	}
-	s.startExtra(jobs, round, &d)
+	s.startExtra(jobs, args, &d)
 	if s.free.Len() > 0 {
-		s.speculate(jobs, round, &d)
+		s.speculate(jobs, args, &d)
 		for _, j := range jobs {
-			if s.hasFree(round.Excluded[j.ID]) {
+			if s.hasFree(args.Excluded[j.ID]) {
 				d.Wake = earlier(d.Wake, s.queues[j.ID].wake())
 			}
 		}
@@ -217,12 +217,12 @@ func (s *Scheduler) hasUnavoided(t *state.Task, excluded map[string]bool) bool {
 }
 
 // start starts a task on a worker.
-func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *Decision) *attempt {
+func (s *Scheduler) start(q *queue, t *state.Task, w *worker, args Args, d *Decision) *attempt {
 	a := s.add(state.AttemptID{
 		Job: q.job.ID, Stage: t.Stage, StageAttempt: t.StageAttempt, Task: t.Index,
-		Term: round.Term, Number: round.Next + uint64(len(d.Starts)),
+		Term: args.Term, Number: args.Next + uint64(len(d.Starts)),
 	}, w)
-	a.started = round.Now
+	a.started = args.Now
 	d.Starts = append(d.Starts, Start{Worker: w.id, Attempt: a.id, Task: q.job.Order(t.Task)})
 	s.exemptCalls(q, a)
 	q.count(a)
@@ -233,16 +233,16 @@ func (s *Scheduler) start(q *queue, t *state.Task, w *worker, round Round, d *De
 // update updates the queues to the jobs' snapshots, stops attempts that can't win any more, and returns the queues in the
 // order in which they get slots.
 func (s *Scheduler) update(jobs []*state.Job, now time.Time, d *Decision) queues {
-	s.rounds++
+	s.decisions++
 	order := make(queues, len(jobs))
 	for i, j := range jobs {
 		q := s.queue(j.ID)
-		q.rank, q.round = i, s.rounds
+		q.rank, q.decision = i, s.decisions
 		q.update(j, d)
 		order[i] = q
 	}
 	for id, q := range s.queues {
-		if q.round != s.rounds {
+		if q.decision != s.decisions {
 			q.end(d)
 			if len(q.attempts) == 0 {
 				delete(s.queues, id)

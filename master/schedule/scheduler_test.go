@@ -139,20 +139,20 @@ func (c *cluster) decide(t *rapid.T) {
 	for id := range c.slots {
 		workers = append(workers, c.worker(id))
 	}
-	round := Round{Now: c.now, Term: 1, Next: c.next, Excluded: map[string]map[string]bool{}}
+	args := Args{Now: c.now, Term: 1, Next: c.next, Excluded: map[string]map[string]bool{}}
 	for _, j := range c.m.Active() {
 		if worker := rapid.SampledFrom([]string{"", "", "", "w0", "w1"}).Draw(t, "excluded"); worker != "" {
-			round.Excluded[j.ID] = map[string]bool{worker: true}
+			args.Excluded[j.ID] = map[string]bool{worker: true}
 		}
 	}
-	want := Assign(c.m.Active(), workers, round)
+	want := Assign(c.m.Active(), workers, args)
 	want.Stops = slices.DeleteFunc(want.Stops, func(s Stop) bool { return c.running[s.Worker][s.Attempt] })
-	have := c.b.Assign(c.m.Active(), round)
+	have := c.b.Assign(c.m.Active(), args)
 	if show(have) != show(want) {
 		t.Fatalf("the scheduler decides\n%swant\n%s", show(have), show(want))
 	}
 	for _, s := range have.Starts {
-		if round.Excluded[s.Attempt.Job][s.Worker] {
+		if args.Excluded[s.Attempt.Job][s.Worker] {
 			t.Fatalf("%s starts %s, for which it is excluded", s.Worker, s.Attempt)
 		}
 		c.running[s.Worker][s.Attempt] = false
@@ -169,14 +169,14 @@ func TestBoardWaitsForTheLatestFailure(t *testing.T) {
 	addJob(t, m, "a", 1)
 	b := New()
 	b.Put(Worker{ID: "w1", Slots: 1})
-	first := b.Assign(m.Active(), Round{Now: now, Term: 2}).Starts[0].Attempt
+	first := b.Assign(m.Active(), Args{Now: now, Term: 2}).Starts[0].Attempt
 	other := first
 	other.Term = 1
 	for i, id := range []state.AttemptID{first, other} {
 		mustApply(t, m, state.Fail{Attempt: id, At: now})
 		b.End(id)
 		want := now.Add(100 * time.Millisecond << i)
-		if d := b.Assign(m.Active(), Round{Now: now, Term: 2, Next: 1}); !d.Wake.Equal(want) || len(d.Starts) > 0 {
+		if d := b.Assign(m.Active(), Args{Now: now, Term: 2, Next: 1}); !d.Wake.Equal(want) || len(d.Starts) > 0 {
 			t.Errorf("failure %d: %+v, want to wake at %s", i, d, want)
 		}
 	}
@@ -189,16 +189,16 @@ func TestBoardForgets(t *testing.T) {
 	b := New()
 	b.Put(Worker{ID: "w1", Slots: 5})
 	b.Put(Worker{ID: "w2", Slots: 50})
-	d := b.Assign(m.Active(), Round{Term: 1})
+	d := b.Assign(m.Active(), Args{Term: 1})
 	mustApply(t, m, state.Cancel{Job: "a"})
-	if d := b.Assign(m.Active(), Round{Term: 1, Next: 100}); len(d.Stops) != 55 || len(d.Starts) > 0 {
+	if d := b.Assign(m.Active(), Args{Term: 1, Next: 100}); len(d.Stops) != 55 || len(d.Starts) > 0 {
 		t.Errorf("%d stops, %d starts", len(d.Stops), len(d.Starts))
 	}
 	b.Remove("w1")
 	for _, s := range d.Starts {
 		b.End(s.Attempt)
 	}
-	b.Assign(m.Active(), Round{Term: 1, Next: 100})
+	b.Assign(m.Active(), Args{Term: 1, Next: 100})
 	b.Remove("w2")
 	if n := len(b.attempts) + len(b.queues) + len(b.workers) + len(b.added) + len(b.removed) + b.free.Len(); n > 0 {
 		t.Errorf("%d things stay: %+v", n, b)
@@ -210,10 +210,10 @@ func TestBoardWaitsForNoWrongClock(t *testing.T) {
 	m, b, now := state.New(), New(), time.Unix(1000, 0)
 	addJob(t, m, "j", 1, 1, 1)
 	b.Put(Worker{ID: "w", Slots: 1})
-	first := b.Assign(m.Active(), Round{Now: now, Term: 1, Next: 1}).Starts[0].Attempt
+	first := b.Assign(m.Active(), Args{Now: now, Term: 1, Next: 1}).Starts[0].Attempt
 	mustApply(t, m, state.Fail{Attempt: first, Class: fault.Retryable, At: now.Add(24 * time.Hour)})
 	b.End(first)
-	if d := b.Assign(m.Active(), Round{Now: now, Term: 2, Next: 1}); len(d.Starts) != 1 {
+	if d := b.Assign(m.Active(), Args{Now: now, Term: 2, Next: 1}); len(d.Starts) != 1 {
 		t.Errorf("%+v, want the task to be tried again", d)
 	}
 }

@@ -70,15 +70,15 @@ type slowTask struct {
 }
 
 // speculate gives free slots to second attempts, the slowest task first.
-func (s *Scheduler) speculate(jobs []*state.Job, round Round, d *Decision) {
-	if round.Now.Sub(s.slow) < speculationInterval {
+func (s *Scheduler) speculate(jobs []*state.Job, args Args, d *Decision) {
+	if args.Now.Sub(s.slow) < speculationInterval {
 		return
 	}
-	s.slow = round.Now
+	s.slow = args.Now
 	var slow []slowTask
 	for _, j := range jobs {
 		if !j.Settings.SingleAttempts {
-			slow = s.queues[j.ID].slowTasks(round.Now, slow)
+			slow = s.queues[j.ID].slowTasks(args.Now, slow)
 		}
 	}
 	slices.SortFunc(slow, func(x, y slowTask) int {
@@ -88,12 +88,12 @@ func (s *Scheduler) speculate(jobs []*state.Job, round Round, d *Decision) {
 		if s.speculative >= max(s.slots/speculationShare, 1) {
 			return
 		}
-		excluded := round.Excluded[slowest.queue.job.ID]
+		excluded := args.Excluded[slowest.queue.job.ID]
 		w := s.free.first(func(w *worker) bool {
 			return w != slowest.attempt.worker && !excluded[w.id] && !slowest.task.Avoids(w.id)
 		})
 		if w != nil && !slowest.queue.atLimit(slowest.task.Stage) {
-			s.start(slowest.queue, slowest.task, w, round, d).second = true
+			s.start(slowest.queue, slowest.task, w, args, d).second = true
 			d.Starts[len(d.Starts)-1].Slow = slowest.attempt.worker.id
 			s.speculative++
 		}

@@ -37,7 +37,7 @@ func newSlowChain(t *testing.T, partitions []int, splits int, settings state.Set
 
 // assign returns the attempts that are started and stopped now.
 func (c *slowCluster) assign() Decision {
-	d := c.b.Assign(c.m.Active(), Round{Now: c.now, Term: 1, Next: c.next})
+	d := c.b.Assign(c.m.Active(), Args{Now: c.now, Term: 1, Next: c.next})
 	c.next += uint64(len(d.Starts))
 	c.running = append(c.running, d.Starts...)
 	return d

@@ -28,7 +28,7 @@ func (j *Job) begin(loops []plan.LoopSpec) {
 			j.exchanges[j.exchange(s.Root)].bytes = bytes
 		}
 	}
-	j.NextStep = j.nextStep()
+	j.NextAction = j.nextAction()
 }
 
 // storedSeal returns the seal of a stage's root if that is a checkpoint of an earlier run, and nil otherwise.

@@ -46,7 +46,7 @@ func (d *driver) job() *Job { return d.machine.Job("a") }
 // planned returns a stage, after it has planned all that can run.
 func (d *driver) planned(stage int) *Stage {
 	d.t.Helper()
-	for j := d.job(); j.NextStep == StepPlan; j = d.job() {
+	for j := d.job(); j.NextAction == ActionPlan; j = d.job() {
 		d.apply(Planner.Next(j, j.Submitted))
 	}
 	s := d.job().Stages[stage]

@@ -22,11 +22,11 @@ func (c Publish) change(j *Job) (*Job, error) {
 	if err := j.open(); err != nil {
 		return j, err
 	}
-	if j.NextStep != StepCommit {
+	if j.NextAction != ActionCommit {
 		return j, fmt.Errorf("job %s can't be committed: some tasks are not finished", j.ID)
 	}
 	after := *j
-	after.Decided, after.NextStep = true, StepPublish
+	after.Decided, after.NextAction = true, ActionPublish
 	return &after, nil
 }
 

@@ -33,23 +33,23 @@ func (s Status) MarshalText() ([]byte, error) { return []byte(s.String()), nil }
 // Ended reports whether the job has ended. Nothing changes it any more.
 func (s Status) Ended() bool { return s >= Succeeded }
 
-// Step is what the machine's owner must do for a job next, besides running the attempts of its pending tasks. It
+// Action is what the machine's owner must do for a job next, besides running the attempts of its pending tasks. It
 // follows from the state, so a new leader continues where the old one stopped.
-type Step uint8
+type Action uint8
 
-// The next steps.
+// The next actions.
 const (
-	// NoStep means that there is nothing to do: attempts have to finish first, or the job has ended.
-	NoStep Step = iota
-	// StepPlan asks the owner to plan the next stages, and to apply Plan, or Abort.
-	StepPlan
-	// StepCommit asks the owner to apply Publish: every task is committed.
-	StepCommit
-	// StepPublish asks the owner to publish Job.Parts, and to apply Published, or Abort. An earlier owner may have
+	// NoAction means that there is nothing to do: attempts have to finish first, or the job has ended.
+	NoAction Action = iota
+	// ActionPlan asks the owner to plan the next stages, and to apply Plan, or Abort.
+	ActionPlan
+	// ActionCommit asks the owner to apply Publish: every task is committed.
+	ActionCommit
+	// ActionPublish asks the owner to publish Job.Parts, and to apply Published, or Abort. An earlier owner may have
 	// published some of them.
-	StepPublish
-	// StepList asks the owner to list the job's sources, and to apply Listed, or Abort.
-	StepList
+	ActionPublish
+	// ActionList asks the owner to list the job's sources, and to apply Listed, or Abort.
+	ActionList
 )
 
 // Settings are a job's own limits. Zero means the default.
@@ -146,9 +146,9 @@ type Job struct {
 	// Failure is why the job failed or was cancelled; nil otherwise.
 	Failure *Failure
 	// Stages are in topological order; Stages[i].ID == i.
-	Stages   []*Stage
-	NextStep Step    // invariant: nextStep() of this snapshot
-	Events   []Event // the oldest first
+	Stages     []*Stage
+	NextAction Action  // invariant: nextAction() of this snapshot
+	Events     []Event // the oldest first
 	// Quarantined holds the records that the job's tasks have quarantined, in the order of their commits. Of an ended job
 	// only the number for each stage is kept.
 	Quarantined []Quarantined
@@ -314,20 +314,20 @@ func (j *Job) with(s *Stage) *Job {
 	after.Stages = slices.Clone(j.Stages)
 	after.Stages[s.ID] = s
 	if s.Len() != was.Len() || s.Complete() != was.Complete() {
-		after.NextStep = after.nextStep()
+		after.NextAction = after.nextAction()
 	}
 	return &after
 }
 
-// nextStep derives Job.NextStep.
-func (j *Job) nextStep() Step {
+// nextAction derives Job.NextAction.
+func (j *Job) nextAction() Action {
 	switch {
 	case j.Status.Ended():
-		return NoStep
+		return NoAction
 	case j.Decided:
-		return StepPublish
+		return ActionPublish
 	case j.Unlisted:
-		return StepList
+		return ActionList
 	}
 	complete := 0
 	for i, s := range j.Stages {
@@ -335,22 +335,22 @@ func (j *Job) nextStep() Step {
 		case s.Complete():
 			complete++
 		case s.Len() == 0 && j.Runnable(i):
-			return StepPlan
+			return ActionPlan
 		}
 	}
 	if complete == len(j.Stages) && j.Status == Waiting { // all are skipped, but the outputs have to begin
-		return StepPlan
+		return ActionPlan
 	}
 	if complete == len(j.Stages) {
-		return StepCommit
+		return ActionCommit
 	}
-	return NoStep
+	return NoAction
 }
 
 // end returns the job with this final status.
 func (j *Job) end(status Status, why *Failure, at time.Time) *Job {
 	after := *j
-	after.Status, after.Failure, after.Finished, after.NextStep = status, why, at, NoStep
+	after.Status, after.Failure, after.Finished, after.NextAction = status, why, at, NoAction
 	if after.Leftovers = status != Succeeded || j.writes(plan.Receipts) || j.Graph.Checkpoints != nil; !after.Leftovers {
 		after.Environment = Environment{}
 	}

@@ -6,7 +6,7 @@ import (
 	"fletch/internal/plan"
 )
 
-// Listed performs StepList: it gives an unlisted job its splits and its plan.
+// Listed performs ActionList: it gives an unlisted job its splits and its plan.
 type Listed struct {
 	Job string
 	plan.Listing

@@ -38,12 +38,12 @@ type Loop struct {
 
 // LoopState is the state of a loop between two rounds. The zero value stands for the initial records.
 type LoopState struct {
-	Round    int // the number of rounds that have made it
-	Turn     int // Stage.FirstAttempt of the last of them
-	Blocks   []Producer
-	Pieces   []plan.Part      // in the order of their partitions
-	Bytes    []int64          // by partition
-	Counters map[string]int64 // of those rounds
+	Round        int // the number of rounds that have made it
+	FirstAttempt int // Stage.FirstAttempt of the last of them
+	Blocks       []Producer
+	Pieces       []plan.Part      // in the order of their partitions
+	Bytes        []int64          // by partition
+	Counters     map[string]int64 // of those rounds
 }
 
 // LoopSpecs returns the loops as they were planned.
@@ -132,7 +132,7 @@ func (j *Job) nextRounds(ws workers, at time.Time) *Job {
 func (j *Job) stateAfter(l *Loop) LoopState {
 	state := LoopState{Round: l.Current.Round + 1, Bytes: l.Written[l.Next], Counters: maps.Clone(l.Current.Counters)}
 	for _, s := range j.writers(l.Next) {
-		state.Turn = s.FirstAttempt
+		state.FirstAttempt = s.FirstAttempt
 		for t := range s.Tasks() {
 			state.Blocks = append(state.Blocks, Producer{t.Winner, t.Holder})
 			for _, p := range t.Parts {
@@ -157,7 +157,7 @@ func (j *Job) beginRound(l *Loop, at time.Time) *Job {
 	l.Written, l.Converged = nil, false
 	after := j.withLoop(l)
 	after.unplan(func(s *Stage) bool { return s.Loop == l.Head }, at)
-	after.NextStep = after.nextStep()
+	after.NextAction = after.nextAction()
 	return after
 }
 
@@ -187,8 +187,9 @@ func (j *Job) unplan(chosen func(*Stage) bool, at time.Time) {
 	}
 }
 
-// Turn identifies the rounds that the job's loops are in. It rises whenever a stage has to be planned again.
-func (j *Job) Turn() (sum int64) {
+// FirstAttempts returns the sum of Stage.FirstAttempt, which identifies the rounds that the job's loops are in.
+// It rises whenever a stage has to be planned again.
+func (j *Job) FirstAttempts() (sum int64) {
 	for _, s := range j.Stages {
 		sum += int64(s.FirstAttempt)
 	}

@@ -158,7 +158,7 @@ func (w *world) draw(t *rapid.T) Command {
 // drawAdvance draws a command that advances the job.
 func (w *world) drawAdvance(t *rapid.T) Command {
 	j := w.m.Job("a")
-	if task := firstRunnable(j); task != nil && j.NextStep == NoStep {
+	if task := firstRunnable(j); task != nil && j.NextAction == NoAction {
 		number := rapid.Uint64Range(1, 5).Draw(t, "number")
 		return w.drawCommit(t, j, AttemptID{Job: "a", Stage: task.Stage, StageAttempt: task.StageAttempt, Task: task.Index, Term: 1, Number: number})
 	}
@@ -410,10 +410,10 @@ func (w *world) checkJob(t *rapid.T, j *Job) {
 	if have := j.Facts().Bytes; !j.Status.Ended() && !reflect.DeepEqual(have, w.bytes) {
 		t.Fatalf("the exchanges have %v bytes, want %v", have, w.bytes)
 	}
-	if !j.Status.Ended() && j.NextStep == NoStep && firstRunnable(j) == nil {
+	if !j.Status.Ended() && j.NextAction == NoAction && firstRunnable(j) == nil {
 		t.Fatalf("nothing can advance the job: %s", fullText(j))
 	}
-	if j.NextStep != j.nextStep() || j.Status.Ended() == j.Finished.IsZero() || (j.Failure != nil) != (j.Status == Failed || j.Status == Cancelled) {
+	if j.NextAction != j.nextAction() || j.Status.Ended() == j.Finished.IsZero() || (j.Failure != nil) != (j.Status == Failed || j.Status == Cancelled) {
 		t.Fatalf("job %+v", j)
 	}
 	if active := len(w.m.Active()); j.Status.Ended() && active > 1 {
@@ -421,14 +421,14 @@ func (w *world) checkJob(t *rapid.T, j *Job) {
 	}
 }
 
-// finish runs the job to its end: it performs the next steps and commits whatever can run.
+// finish runs the job to its end: it performs the next actions and commits whatever can run.
 func (w *world) finish(t *rapid.T) {
 	number := uint64(100)
 	for j := w.m.Job("a"); !j.Status.Ended(); j = w.m.Job("a") {
 		if number++; number > 1000 {
 			t.Fatalf("the job does not end: %s", fullText(j))
 		}
-		if task := firstRunnable(j); j.NextStep == NoStep && task != nil {
+		if task := firstRunnable(j); j.NextAction == NoAction && task != nil {
 			id := AttemptID{Job: "a", Stage: task.Stage, StageAttempt: task.StageAttempt, Task: task.Index, Term: 3, Number: number}
 			w.apply(t, Commit{Attempt: id, Result: fittingResult(j, id, nil), At: w.now})
 			continue
@@ -437,12 +437,12 @@ func (w *world) finish(t *rapid.T) {
 	}
 }
 
-// step returns the command that the job's next step asks for.
+// step returns the command that the job's next action asks for.
 func (w *world) step(t *rapid.T, j *Job) Command {
-	switch j.NextStep {
-	case StepCommit:
+	switch j.NextAction {
+	case ActionCommit:
 		return Publish{Job: "a", At: w.now}
-	case StepPublish:
+	case ActionPublish:
 		checkParts(t, j)
 		return Published{Job: "a", At: w.now}
 	default:
@@ -494,7 +494,7 @@ func checkParts(t *rapid.T, j *Job) {
 func fullText(j *Job) string {
 	var b strings.Builder
 	showJob(&b, j)
-	fmt.Fprintf(&b, "%d %v %v %+v %v %v %v", j.NextStep, j.Decided, j.Failure, j.Facts(), j.Parts(), j.Counters(), j.Metrics())
+	fmt.Fprintf(&b, "%d %v %v %+v %v %v %v", j.NextAction, j.Decided, j.Failure, j.Facts(), j.Parts(), j.Counters(), j.Metrics())
 	return b.String()
 }
 
@@ -528,7 +528,7 @@ func TestSnapshotsAreReadWhileCommandsApply(t *testing.T) {
 	}
 	close(snapshots)
 	<-joined
-	if o.Job.NextStep != StepPlan {
-		t.Errorf("next step %d after the last commit", o.Job.NextStep)
+	if o.Job.NextAction != ActionPlan {
+		t.Errorf("next action %d after the last commit", o.Job.NextAction)
 	}
 }

@@ -36,7 +36,7 @@ func (j *Job) Order(t plan.Task) plan.Task {
 		return t
 	}
 	l := j.loop(s.Loop)
-	o.Round, o.Turn, o.Saves, o.BlocksFrom, o.PiecesFrom = l.Current.Round, s.FirstAttempt, l.Saves, l.Current.Turn, l.Saved.Turn
+	o.Round, o.Turn, o.Saves, o.BlocksFrom, o.PiecesFrom = l.Current.Round, s.FirstAttempt, l.Saves, l.Current.FirstAttempt, l.Saved.FirstAttempt
 	if s.Root == l.Head && l.Current.Round > 0 && len(l.Current.Blocks) == 0 {
 		o.Stored, o.Pieces = true, within(l.Current.Pieces, t.Lo, t.Hi)
 	}

@@ -9,16 +9,16 @@ import (
 	"fletch/internal/plan"
 )
 
-// Plan performs StepPlan: it gives stages their tasks, and skips others.
+// Plan performs ActionPlan: it gives stages their tasks, and skips others.
 type Plan struct {
 	Job       string
 	Divisions []plan.Division
 	// Tasks take the place of Divisions for a legacy job. They are whole stages, by stage and index, and must not change any more.
 	Tasks []plan.Task
 	Skip  []int
-	// Turn is Job.Turn of the snapshot that was planned. The command is refused if the job's stages have been planned anew since.
-	Turn int64
-	At   time.Time
+	// FirstAttempts is Job.FirstAttempts of the snapshot that was planned. The command is refused if the job's stages have been planned anew since.
+	FirstAttempts int64
+	At            time.Time
 }
 
 func (c Plan) apply(m *Machine) (Outcome, error) {
@@ -29,7 +29,7 @@ func (c Plan) change(j *Job, ws workers) (*Job, error) {
 	if err := j.open(); err != nil {
 		return j, err
 	}
-	if c.Turn != j.Turn() {
+	if c.FirstAttempts != j.FirstAttempts() {
 		return j, fault.WithClass(fault.Fenced, fmt.Errorf("job %s is in another round", j.ID))
 	}
 	after := j
@@ -64,7 +64,7 @@ func (c Plan) change(j *Job, ws workers) (*Job, error) {
 	}
 	if after.Status == Waiting && !after.Unlisted && !slices.ContainsFunc(after.Stages, func(s *Stage) bool { return !s.Skipped }) {
 		idle := *after
-		idle.Status, idle.Started, idle.NextStep = Running, c.At, StepCommit
+		idle.Status, idle.Started, idle.NextAction = Running, c.At, ActionCommit
 		return &idle, nil
 	}
 	if after != j && len(c.Skip) > 0 { // a skipped stage may complete a round

@@ -32,7 +32,7 @@ func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
 //	show|facts|parts|outputs|counters|explain ID, producers ID STAGE, omit ID STAGE TASK
 //	active, jobs, workers, entries
 //
-// An epoch that is not given is the worker's own. Commands that change a job answer with its status and next step.
+// An epoch that is not given is the worker's own. Commands that change a job answer with its status and next action.
 // Each script runs with logged plans, and with legacy jobs.
 func TestScripts(t *testing.T) {
 	datadriven.Walk(t, "testdata/scripts", func(t *testing.T, file string) {
@@ -70,8 +70,8 @@ func (s *script) apply(t *testing.T, c Command) string {
 		showWorker(&b, o.Worker)
 	}
 	if j != nil {
-		steps := [...]string{"no step", "plan", "commit", "publish"}
-		fmt.Fprintf(&b, "%s, %s\n", j.Status, steps[j.NextStep])
+		actions := [...]string{"no action", "plan", "commit", "publish"}
+		fmt.Fprintf(&b, "%s, %s\n", j.Status, actions[j.NextAction])
 		if j.Err() != nil {
 			fmt.Fprintf(&b, "%s: %v\n", fault.ClassOf(j.Err()), j.Err())
 		}

@@ -26,7 +26,7 @@ func (m *Machine) Snapshot() Snapshot {
 
 // Saved is a job taken apart for storing. It leaves out what the job's methods derive, and exports the rest.
 type Saved struct {
-	Job    Job                  // its exported fields, except Stages and NextStep
+	Job    Job                  // its exported fields, except Stages and NextAction
 	Splits map[int][]plan.Split // by node of a source
 	Bytes  map[int][]int64      // what was written to each exchange, by partition; only the sum if the job has ended
 	Stages []SavedStage
@@ -45,7 +45,7 @@ type SavedStage struct {
 // Save takes a job apart. The result must not be changed.
 func (j *Job) Save() Saved {
 	s := Saved{Job: *j, Splits: j.splits, Bytes: map[int][]int64{}}
-	s.Job.Stages, s.Job.NextStep, s.Job.splits, s.Job.exchanges, s.Job.summary = nil, NoStep, nil, nil, nil
+	s.Job.Stages, s.Job.NextAction, s.Job.splits, s.Job.exchanges, s.Job.summary = nil, NoAction, nil, nil, nil
 	for _, x := range j.exchanges {
 		if len(x.bytes) > 0 {
 			s.Bytes[x.node] = x.bytes
@@ -90,7 +90,7 @@ func Load(s Saved) (*Job, error) {
 	if j.Status.Ended() {
 		j.summary = &summary{counters: s.Counters, outputs: s.Outputs}
 	}
-	j.NextStep = j.nextStep()
+	j.NextAction = j.nextAction()
 	return &j, nil
 }
 

@@ -6,7 +6,7 @@
 // The package does not plan. The owner does, with package planning, and the commands carry the results. So the state does not depend on the
 // build that applies them. Only legacy jobs are planned here, by rules that never change: see docs/format/plan.md.
 //
-// The owner applies a command, looks at the job that comes back, and performs the job's next step: it plans the next
+// The owner applies a command, looks at the job that comes back, and performs the job's next action: it plans the next
 // stages, decides the commit, or publishes the outputs. The result is again a command. Running attempts are not part of
 // the state. Workers report them, and package schedule compares the two.
 //
@@ -31,7 +31,7 @@ import (
 var ErrNoJob = errors.New("no such job")
 
 // Command asks for a change: of a job (Submit, Listed, Plan, Commit, Fail, LegacyReplan, Publish, Published, Abort, Cancel, Expire, Cleaned, Note,
-// Move, Reseal), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of the audit log (Audit), or of the cluster's version (Raise).
+// Move, Reencrypt), of a worker (Register, Lose), of a token (AddToken, RevokeToken), of the audit log (Audit), or of the cluster's version (Raise).
 type Command interface {
 	// apply changes the machine. If it returns an error, the machine is unchanged, unless the command was a malformed
 	// Commit.

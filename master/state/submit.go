@@ -103,7 +103,7 @@ func (c Submit) job() (*Job, error) {
 	}
 	j := &Job{
 		ID: c.ID, Graph: c.Graph, Settings: settings, Code: c.Code, Args: c.Args, User: c.User, Submitted: c.At,
-		Environment: c.Environment, Legacy: c.Legacy, Unlisted: true, NextStep: StepList,
+		Environment: c.Environment, Legacy: c.Legacy, Unlisted: true, NextAction: ActionList,
 	}
 	if c.Unlisted {
 		return j, nil

@@ -16,14 +16,14 @@ func TestLookups(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		ways := 0
+		variants := 0
 		for _, s := range o.Job.Stages {
 			if slices.ContainsFunc(s.Outputs, func(out int) bool { return g.Nodes[out].Kind == plan.Sink }) {
-				ways++
+				variants++
 			}
 		}
-		if want := map[bool]int{false: 1, true: 2}[lookups]; ways != want {
-			t.Errorf("lookups %v: the join has %d ways, want %d", lookups, ways, want)
+		if want := map[bool]int{false: 1, true: 2}[lookups]; variants != want {
+			t.Errorf("lookups %v: the join has %d variants, want %d", lookups, variants, want)
 		}
 	}
 }

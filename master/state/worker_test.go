@@ -115,8 +115,8 @@ func TestEndlessLossesBeforeAJoinEndTheJob(t *testing.T) {
 			}
 			return
 		}
-		for task := firstRunnable(j); j.NextStep == StepPlan || task != nil && task.Stage < 3; task = firstRunnable(j) {
-			if j.NextStep == StepPlan {
+		for task := firstRunnable(j); j.NextAction == ActionPlan || task != nil && task.Stage < 3; task = firstRunnable(j) {
+			if j.NextAction == ActionPlan {
 				j = apply(nextPlan(t, j)).Job
 				continue
 			}

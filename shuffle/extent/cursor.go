@@ -10,16 +10,16 @@ import (
 
 // Cursor is the unread rest of a list of extents.
 type Cursor struct {
-	extents    []Extent // the first one is being read
-	frame      int      // the next frame of extents[0]
-	offset     int64    // of that frame
-	pieceBytes int
+	extents      []Extent // the first one is being read
+	frame        int      // the next frame of extents[0]
+	offset       int64    // of that frame
+	portionBytes int
 }
 
-// NewCursor returns a Cursor at the start of extents, which must not change while it is in use. It reads up to pieceBytes at once, or more
+// NewCursor returns a Cursor at the start of extents, which must not change while it is in use. It reads up to portionBytes at once, or more
 // if a single frame is larger.
-func NewCursor(extents []Extent, pieceBytes int) Cursor {
-	c := Cursor{extents: extents, pieceBytes: pieceBytes}
+func NewCursor(extents []Extent, portionBytes int) Cursor {
+	c := Cursor{extents: extents, portionBytes: portionBytes}
 	if len(extents) > 0 {
 		c.offset = extents[0].Offset
 	}
@@ -43,13 +43,13 @@ type section struct {
 	end    *Extent // set if the section includes the extent's end mark
 }
 
-// take returns the sections of the next piece and moves past them.
+// take returns the sections of the next portion and moves past them.
 func (c *Cursor) take() (sections []section, length int) {
 	for len(c.extents) > 0 {
 		e := &c.extents[0]
 		s := section{offset: c.offset}
 		first := c.frame
-		for c.frame < len(e.Frames) && (length == 0 || length+int(e.Frames[c.frame]) <= c.pieceBytes) {
+		for c.frame < len(e.Frames) && (length == 0 || length+int(e.Frames[c.frame]) <= c.portionBytes) {
 			length += int(e.Frames[c.frame])
 			s.length += int(e.Frames[c.frame])
 			c.frame++
@@ -73,13 +73,13 @@ func (c *Cursor) take() (sections []section, length int) {
 	return sections, length
 }
 
-// Skip moves past the next piece and returns its length in bytes.
+// Skip moves past the next portion and returns its length in bytes.
 func (c *Cursor) Skip() int {
 	_, length := c.take()
 	return length
 }
 
-// Read reads the next piece into new memory. It returns whole frames, and checks the end marks among them.
+// Read reads the next portion into new memory. It returns whole frames, and checks the end marks among them.
 func (c *Cursor) Read(f io.ReaderAt) ([]Frame, error) {
 	sections, length := c.take()
 	buffer := make([]byte, length)

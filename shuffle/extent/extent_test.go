@@ -31,7 +31,7 @@ func TestCursor(t *testing.T) {
 			}
 			extents, all = append(extents, e), append(all, frames...)
 		}
-		size := rapid.IntRange(1, 2000).Draw(t, "piece")
+		size := rapid.IntRange(1, 2000).Draw(t, "portion")
 		c, skips := NewCursor(extents, size), NewCursor(extents, size)
 		for read := 0; !c.Done(); {
 			frames, err := c.Read(bytes.NewReader(file))
@@ -48,7 +48,7 @@ func TestCursor(t *testing.T) {
 			}
 			marks := skips.Skip() - total
 			if len(frames) > 1 && total > size || marks%frame.EndBytes != 0 || marks > len(extents)*frame.EndBytes {
-				t.Fatalf("a piece has %d bytes in %d frames, and %d of end marks; wanted were %d", total, len(frames), marks, size)
+				t.Fatalf("a portion has %d bytes in %d frames, and %d of end marks; wanted were %d", total, len(frames), marks, size)
 			}
 			if c.Done() != skips.Done() || c.Done() != (read == len(all)) {
 				t.Fatalf("done: %v, %v, with %d of %d frames", c.Done(), skips.Done(), read, len(all))

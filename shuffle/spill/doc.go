@@ -3,7 +3,7 @@
 //	Writer.Write   batch -> frame -> buffer                 (bounded: one buffer fills while another is written)
 //	   full        buffer -> an extent of the file           (on an I/O goroutine)
 //	Close          a Run: where its extents are
-//	Reader.Next    the next piece of the extents, verified   (one piece ahead of the caller)
+//	Reader.Next    the next portion of the extents, verified   (one portion ahead of the caller)
 //	Drop           the extents are free for other runs
 //
 // # Concurrency

@@ -16,12 +16,12 @@ import (
 // errReaderClosed is the error of a Reader after Close.
 var errReaderClosed = errors.New("reader of a spilled run is closed")
 
-// Reader reads a run once. While its caller works on a piece, the Reader fetches the next one.
+// Reader reads a run once. While its caller works on a portion, the Reader fetches the next one.
 type Reader struct {
 	run    *Run
 	left   extent.Cursor                // must not be used while ahead is not nil
 	ahead  *coro.Future[[]extent.Frame] // the pending read
-	frames []extent.Frame               // of the current piece, those not returned yet
+	frames []extent.Frame               // of the current portion, those not returned yet
 	rows   int64                        // read so far,
 	before int64                        // read before the last batch
 	err    error                        // sticky
@@ -72,7 +72,7 @@ func (r *Reader) end() error {
 	return io.EOF
 }
 
-// send requests the next piece, if there is one.
+// send requests the next portion, if there is one.
 func (r *Reader) send() {
 	if r.left.Done() {
 		return

@@ -8,8 +8,8 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// pieceBytes is how much of a run is read at once. It is small, because a merge reads many runs at the same time.
-const pieceBytes = 256 << 10
+// portionBytes is how much of a run is read at once. It is small, because a merge reads many runs at the same time.
+const portionBytes = 256 << 10
 
 // errDropped means that a run was dropped.
 var errDropped = errors.New("spilled run has been dropped")
@@ -27,9 +27,9 @@ type Run struct {
 
 func newRun(w *Writer) *Run {
 	r := &Run{file: w.file, schema: w.schema, extents: w.extents, rows: w.rows, bytes: w.bytes}
-	pieces := extent.NewCursor(r.extents, pieceBytes)
-	for last := 0; !pieces.Done(); {
-		next := pieces.Skip()
+	portions := extent.NewCursor(r.extents, portionBytes)
+	for last := 0; !portions.Done(); {
+		next := portions.Skip()
 		r.readBytes = max(r.readBytes, int64(last+next))
 		last = next
 	}
@@ -42,7 +42,7 @@ func (r *Run) Rows() int64 { return r.rows }
 // Bytes returns the size on disk.
 func (r *Run) Bytes() int64 { return r.bytes }
 
-// ReadBytes returns the memory that a Reader takes: the current piece and the next one.
+// ReadBytes returns the memory that a Reader takes: the current portion and the next one.
 func (r *Run) ReadBytes() int64 { return r.readBytes }
 
 // Open reads the batches from the first one on. A run may be read several times, also concurrently.
@@ -53,7 +53,7 @@ func (r *Run) Open() (*Reader, error) {
 	case r.dropped:
 		return nil, errDropped
 	}
-	reader := &Reader{run: r, left: extent.NewCursor(r.extents, pieceBytes)}
+	reader := &Reader{run: r, left: extent.NewCursor(r.extents, portionBytes)}
 	reader.send()
 	return reader, nil
 }

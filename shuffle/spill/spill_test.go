@@ -110,7 +110,7 @@ func TestSizes(t *testing.T) {
 		if n := len(b.listing()); n != 0 || f.Metrics().Spills != 0 {
 			t.Errorf("an empty run makes a file")
 		}
-		run, err := spill(f, batches("run", 20, 80_000)) // three of them fit into a piece, two frames of 120 kB do
+		run, err := spill(f, batches("run", 20, 80_000)) // three of them fit into a portion, two frames of 120 kB do
 		if err != nil {
 			return err
 		}
@@ -125,7 +125,7 @@ func TestSizes(t *testing.T) {
 		if run.Rows() != 40 || run.Bytes() > info.Size() || run.Bytes() < 20*120_000 || m.SpilledBytes != run.Bytes() || m.Spills != 1 || m.SpillWaitNanos == 0 {
 			t.Errorf("%d rows, %d bytes in a file of %d: %+v", run.Rows(), run.Bytes(), info.Size(), m)
 		}
-		if n := run.ReadBytes(); n < 480_000 || n > 2*pieceBytes+1000 {
+		if n := run.ReadBytes(); n < 480_000 || n > 2*portionBytes+1000 {
 			t.Errorf("reading takes %d bytes", n)
 		}
 		large, err := spill(f, batches("run", 2, 1_000_000))

@@ -34,12 +34,12 @@ func TestFlippedOnTheWire(t *testing.T) {
 	_, _, whole := b.get(allBlocks)
 	for at := 0; at < len(whole)+200; at += 7 {
 		flipped := false
-		p := newProxy(b, b.address, func(before int, piece []byte) int {
-			if i := at - before; !flipped && i >= 0 && i < len(piece) {
-				piece[i] ^= 1 << (at % 7)
+		p := newProxy(b, b.address, func(before int, portion []byte) int {
+			if i := at - before; !flipped && i >= 0 && i < len(portion) {
+				portion[i] ^= 1 << (at % 7)
 				flipped = true
 			}
-			return len(piece)
+			return len(portion)
 		})
 		if err := b.read(p.address()); err != nil && fault.ClassOf(err) != fault.Retryable {
 			t.Errorf("byte %d: %v", at, err)
@@ -51,11 +51,11 @@ func TestFlippedOnTheWire(t *testing.T) {
 func TestCutConnections(t *testing.T) {
 	b := newBench(t, 3000, 100, shuffle.Config{})
 	connections := 0
-	p := newProxy(b, b.address, func(before int, piece []byte) int {
+	p := newProxy(b, b.address, func(before int, portion []byte) int {
 		if before == 0 {
 			connections++
 		}
-		return min(len(piece), max(0, 150_000*connections-before))
+		return min(len(portion), max(0, 150_000*connections-before))
 	})
 	if err := b.read(p.address()); err != nil {
 		t.Error(err)
@@ -87,12 +87,12 @@ func TestServerGone(t *testing.T) {
 				}
 				return address
 			}
-			p := newProxy(b, target, func(before int, piece []byte) int {
+			p := newProxy(b, target, func(before int, portion []byte) int {
 				if before > 100_000 && refused == 0 {
 					gone = true
 					return 0
 				}
-				return len(piece)
+				return len(portion)
 			})
 			err := b.read(p.address())
 			switch {
@@ -213,13 +213,13 @@ func TestEndInTheMiddle(t *testing.T) {
 			b := newBench(t, 30_000, 200, shuffle.Config{})
 			sending, goOn := make(chan struct{}), make(chan struct{})
 			once := false
-			p := newProxy(b, b.address, func(before int, piece []byte) int {
+			p := newProxy(b, b.address, func(before int, portion []byte) int {
 				if before > 1<<20 && !once {
 					once = true
 					close(sending)
 					<-goOn
 				}
-				return len(piece)
+				return len(portion)
 			})
 			c := b.scheduler.Spawn(coro.Spec{Name: "reader"}, func(c *coro.Coroutine) error { return b.readOn(c, p.address()) })
 			<-sending

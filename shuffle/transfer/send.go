@@ -15,9 +15,9 @@ const (
 	// sendfileBytes is the length from which a section goes from the file to the socket within the kernel. Shorter sections are collected,
 	// because each such call costs several system calls.
 	sendfileBytes = 64 << 10
-	// stepBytes have to be sent within stepTime.
-	stepBytes = 8 << 20
-	stepTime  = 30 * time.Second
+	// writeBytes have to be sent within writeTimeout.
+	writeBytes   = 8 << 20
+	writeTimeout = 30 * time.Second
 )
 
 // sender sends parts of blocks as the body of one response.
@@ -76,7 +76,7 @@ func (s *sender) collect(b []byte) error {
 		}
 	}
 	if len(b) > cap(s.buffer) {
-		return s.step(func() error { _, err := s.w.Write(b); return err })
+		return s.timed(func() error { _, err := s.w.Write(b); return err })
 	}
 	s.buffer = append(s.buffer, b...)
 	return nil
@@ -110,8 +110,8 @@ func (s *sender) long(f *shuffle.File, section shuffle.Section) error {
 		return err
 	}
 	for rest := section.Length; rest > 0; {
-		n := min(rest, stepBytes)
-		if err := s.step(func() error { _, err := io.CopyN(s.w, src, n); return err }); err != nil {
+		n := min(rest, writeBytes)
+		if err := s.timed(func() error { _, err := io.CopyN(s.w, src, n); return err }); err != nil {
 			return err
 		}
 		rest -= n
@@ -123,14 +123,14 @@ func (s *sender) flush() error {
 	if len(s.buffer) == 0 {
 		return nil
 	}
-	err := s.step(func() error { _, err := s.w.Write(s.buffer); return err })
+	err := s.timed(func() error { _, err := s.w.Write(s.buffer); return err })
 	s.buffer = s.buffer[:0]
 	return err
 }
 
-// step sets the deadline of the next write.
-func (s *sender) step(write func() error) error {
-	if err := s.control.SetWriteDeadline(time.Now().Add(stepTime)); err != nil && !errors.Is(err, http.ErrNotSupported) {
+// timed sets the deadline of the next write.
+func (s *sender) timed(write func() error) error {
+	if err := s.control.SetWriteDeadline(time.Now().Add(writeTimeout)); err != nil && !errors.Is(err, http.ErrNotSupported) {
 		return err
 	}
 	return write()

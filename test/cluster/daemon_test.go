@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"fletch/internal/sealed"
+	"fletch/internal/durable"
 	"fletch/test/harness"
 	"fletch/test/loopback"
 )
@@ -31,9 +31,9 @@ func TestDaemonRefused(t *testing.T) {
 	newer := func(name, file string) string {
 		made := another("newer", name, file)
 		var identity map[string]any
-		harness.Must(t, sealed.Read(filepath.Join(made, file), &identity))
+		harness.Must(t, durable.Read(filepath.Join(made, file), &identity))
 		identity["format"] = 99
-		harness.Must(t, sealed.Write(filepath.Join(made, file), identity))
+		harness.Must(t, durable.Write(filepath.Join(made, file), identity))
 		return made
 	}
 	newCluster := another("newer", "", "cluster.json")

@@ -51,7 +51,7 @@ var table = []file{
 		{"a move to an epoch that is over", `«m.workers.fence(c.To)»`, "nil", "TestStaleMove"},
 	}},
 	{"master/state/finish.go", []safeguard{
-		{"a commit of a job that has tasks to run", `if «j.NextStep != StepCommit» {`, "false", "TestScripts/success"},
+		{"a commit of a job that has tasks to run", `if «j.NextAction != ActionCommit» {`, "false", "TestScripts/success"},
 		{"a published job that was not decided", `case «!j.Decided»:`, "false", "TestScripts/success"},
 	}},
 	{"engine/batch/frame/frame.go", []safeguard{
@@ -113,8 +113,8 @@ var table = []file{
 	}},
 	{"storage/folder.go", []safeguard{
 		{"fsync of saved results", `err = «file.Sync()»`, "nil", "worker/internal/saved.TestIsSynced"},
-		{"fsync of their name", `return f.explain(«sealed.SyncDir(string(f))»)`, "nil", "worker/internal/saved.TestIsSynced"},
-		{"fsync of their directories", `if err = «sealed.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their name", `return f.explain(«durable.SyncDir(string(f))»)`, "nil", "worker/internal/saved.TestIsSynced"},
+		{"fsync of their directories", `if err = «durable.SyncDir(filepath.Dir(dir))»; errors.Is`, "nil", "worker/internal/saved.TestIsSynced"},
 	}},
 	{"worker/internal/saved/decode.go", []safeguard{
 		{"a damaged segment", `if «crc32.Checksum(content, castagnoli) != p.sum» {`, "false", "TestEveryDamagedByteIsFound"},
@@ -194,8 +194,8 @@ var table = []file{
 		{"a living owner's directory", `if locked, err := flock.Try(lock); «!locked» {`, "false", "TestOutputSweepsTheDead"},
 		{"a directory that was half removed", `if «os.Rename(o.dir, dead) != nil» {`, "true", "TestHalfRemoved"},
 	}},
-	{"internal/sealed/sealed.go", []safeguard{
-		{"a damaged identity, term or vote", `if «sum != seal(text)» {`, "false",
+	{"internal/durable/durable.go", []safeguard{
+		{"a damaged identity, term or vote", `if «sum != checksumLine(text)» {`, "false",
 			"TestEveryFlippedBitAndCutIsFound master/replica.TestEveryFlippedByteIsFound master/replica.TestOpenRefuses worker.TestForeignDirectory"},
 		{"fsync of an identity, a term or a vote", `err = «f.Sync()»`, "nil",
 			"TestIsSynced master/replica.TestIdentityIsSynced master/replica.TestLogIsSynced worker.TestIdentityIsSynced"},
@@ -208,10 +208,10 @@ var table = []file{
 	{"master/replica/log_tail.go", []safeguard{
 		{"a damaged write with others after it", `if «isFollowed(content[t.end:])» {`, "false", "TestDamageBeforeTheEnd"},
 		{"what a write that was cut short has left", `err = «clearRest(f, content, t.end)»`, "nil", "TestCrashAtEachStep"},
-		{"fsync of the name of a file that was found", `err = «sealed.SyncDir(dir)»`, "nil", "TestLogIsSynced"},
+		{"fsync of the name of a file that was found", `err = «durable.SyncDir(dir)»`, "nil", "TestLogIsSynced"},
 	}},
 	{"master/replica/entry_checksum.go", []safeguard{
-		{"a damaged entry of the log", `if «len(log.Extensions) != crc32.Size || binary.LittleEndian.Uint32(log.Extensions) != sealOf(log)» {`, "false", "TestEveryFlippedByteIsFound"},
+		{"a damaged entry of the log", `if «len(log.Extensions) != crc32.Size || binary.LittleEndian.Uint32(log.Extensions) != checksumOf(log)» {`, "false", "TestEveryFlippedByteIsFound"},
 	}},
 	{"master/replica/entry.go", []safeguard{
 		{"an entry of a newer version", `if v := entry[0]; «v != entryVersion» {`, "false", "TestDecodeEntryRefuses"},
@@ -231,10 +231,10 @@ var table = []file{
 	{"master/replica/snapshot_file.go", []safeguard{
 		{"a snapshot that comes damaged", `if «s.found != nil» {`, "false", "TestSnapshotsAreCheckedAsTheyAreWritten"},
 		{"fsync of a snapshot", `err = «s.file.Sync()»`, "nil", "TestSnapshotIsSynced"},
-		{"fsync of a snapshot's name", `if err := «sealed.SyncDir(s.store.dir)»; err != nil {`, "nil", "TestSnapshotIsSynced"},
+		{"fsync of a snapshot's name", `if err := «durable.SyncDir(s.store.dir)»; err != nil {`, "nil", "TestSnapshotIsSynced"},
 	}},
 	{"master/replica/directory.go", []safeguard{
-		{"fsync of a new directory's name", `errors.Join(sealed.Write(name, want), «sealed.SyncDir(filepath.Dir(d.path))»)`, "nil", "TestIdentityIsSynced"},
+		{"fsync of a new directory's name", `errors.Join(durable.Write(name, want), «durable.SyncDir(filepath.Dir(d.path))»)`, "nil", "TestIdentityIsSynced"},
 		{"another cluster's directory", `case «have.Cluster != want.Cluster»:`, "false", "TestOpenRefuses"},
 		{"another process's directory", `if err == nil && «!locked» {`, "false", "TestOpenRefuses"},
 	}},
@@ -253,7 +253,7 @@ var table = []file{
 	{"plugins/store.go", []safeguard{
 		{"a damaged plugin", `if got := hex.EncodeToString(h.Sum(nil)); «got != sum» {`, "false", "TestStoreRefuses"},
 		{"fsync of a plugin", `return «f.Sync()»`, "nil", "TestStoreIsSynced"},
-		{"fsync of a plugin's name", `return «sealed.SyncDir(s.dir)»`, "nil", "TestStoreIsSynced"},
+		{"fsync of a plugin's name", `return «durable.SyncDir(s.dir)»`, "nil", "TestStoreIsSynced"},
 	}},
 	{"master/plugins.go", []safeguard{
 		{"a link to a program that may change", `api.LeavePlugin(f, path, «f.Name() != plugins.ThisFile»)`, "true", "TestProgramIsNotLinked"},

@@ -9,7 +9,7 @@ func (w *world) newPlanner() *planning.Planner {
 	if r := &p.Rules; w.chance(1, 2) {
 		r.GroupBytes, r.MaxParts = 1<<w.rand.IntN(26), 1<<w.rand.IntN(8)
 		r.Lookup.Bytes, r.Lookup.Blocks, r.Filter.Bytes = 1<<w.rand.IntN(28), 1<<w.rand.IntN(14), 1<<w.rand.IntN(28)
-		r.Sampling.Runs, r.SkewBytes, r.MaxForks = 1+w.rand.IntN(8), 1<<w.rand.IntN(26), w.rand.IntN(4)
+		r.Sampling.Runs, r.SkewBytes, r.MaxLookups = 1+w.rand.IntN(8), 1<<w.rand.IntN(26), w.rand.IntN(4)
 	}
 	return p
 }

@@ -79,7 +79,7 @@ type leaderTerm struct {
 	queue       []proposal
 	applying    bool // a batch is under way
 	stepping    bool // a step is under way
-	wakes       int  // how often the time of the next step has been set
+	wakes       int  // how often the time of the next Advance has been set
 	connections []*connection
 	told        map[*agent]bool // the workers that have said what they run
 	heard       map[*agent]bool // those of them that were welcomed, and have answered
@@ -147,7 +147,7 @@ func (r *leaderTerm) soon() {
 }
 
 func (r *leaderTerm) step() {
-	wake := r.leader.Step(r.clock())
+	wake := r.leader.Advance(r.clock())
 	r.world.attemptChecker.stepped(r)
 	r.flush()
 	r.wakes++

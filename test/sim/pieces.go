@@ -11,10 +11,10 @@ import (
 
 // piece is a stored part of a checkpoint, or of the state of a loop.
 type piece struct {
-	by      *written
-	loop    int // zero for a checkpoint
-	turn    int
-	records []record
+	by           *written
+	loop         int // zero for a checkpoint
+	firstAttempt int
+	records      []record
 }
 
 // mostDamaged is how many pieces of a job may be damaged.
@@ -42,10 +42,10 @@ func (j *job) earlier() *plan.Earlier {
 // store writes the records of a split or partition as a piece.
 func (r *run) store(node, ordinal int, records []record) {
 	name := fmt.Sprint(r.out.name, "-", node, "-", ordinal)
-	r.job.pieces[name] = &piece{by: r.out, loop: r.stage.Loop, turn: r.orders.Turn, records: records}
+	r.job.pieces[name] = &piece{by: r.out, loop: r.stage.Loop, firstAttempt: r.orders.Turn, records: records}
 	r.out.pieces = append(r.out.pieces, plan.Part{Sink: node, Partition: ordinal, Name: name, Rows: int64(len(records)), Bytes: int64(len(records)) * r.job.bytes})
 	for name, p := range r.job.pieces {
-		if p.loop != 0 && p.loop == r.stage.Loop && p.turn < r.orders.PiecesFrom {
+		if p.loop != 0 && p.loop == r.stage.Loop && p.firstAttempt < r.orders.PiecesFrom {
 			delete(r.job.pieces, name)
 		}
 	}

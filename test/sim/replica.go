@@ -73,7 +73,7 @@ func digest(o state.Outcome, err error) uint64 {
 	}
 	h = mix(hashText(h, o.Worker.ID+o.Worker.Incarnation) ^ o.Worker.Epoch)
 	if j := o.Job; j != nil {
-		h = mix(hashText(h, j.ID) ^ uint64(j.Status)<<8 ^ uint64(j.NextStep) ^ uint64(len(j.Events))<<16)
+		h = mix(hashText(h, j.ID) ^ uint64(j.Status)<<8 ^ uint64(j.NextAction) ^ uint64(len(j.Events))<<16)
 		for _, s := range j.Stages {
 			h = mix(h ^ uint64(s.Len()) ^ uint64(s.Committed)<<20 ^ uint64(s.Failed)<<40)
 		}

@@ -20,14 +20,14 @@ import (
 //	join a b | Map | write c           a join of two shuffles
 //	lookup a b | Map | write c         a join of two shuffles, unless one of them is small
 //	inner a b | write c                the same with estimates and filters; also semi, and left for a left or an anti join
-//	words | Filter | ...               a step that is assumed to keep a quarter, as is a shuffle that combines
+//	words | Filter | ...               an operator that is assumed to keep a quarter, as is a shuffle that combines
 //	cogroup a b | write c              the groups of two shuffles, by key
 //	words | Map with a b | ...         sides, which are shuffles
 //	words | checkpoint x | ...         a checkpoint named x
 //
 // A shuffle takes hash, row, range or one, combine, ordered, sample and a number of partitions; any other first word of a
-// step is a narrow operator of that name. What they do about order is what the engine's operators do that are like them;
-// rounds and folds are combiners of floats and of what is not the same in another order. What stands after " : " is the step's type; otherwise it is that of the first input.
+// operator is a narrow operator of that name. What they do about order is what the engine's operators do that are like them;
+// rounds and folds are combiners of floats and of what is not the same in another order. What stands after " : " is the operator's type; otherwise it is that of the first input.
 func Parse(text string) (*plan.Graph, error) {
 	p := &parser{graph: &plan.Graph{Job: "test"}, names: make(map[string]int)}
 	for i, l := range strings.Split(text, "\n") {
@@ -49,16 +49,16 @@ func (p *parser) line(number int, l string) error {
 		pipeline = l
 	}
 	var inputs []int
-	for i, step := range strings.Split(pipeline, "|") {
+	for i, operator := range strings.Split(pipeline, "|") {
 		n := plan.Node{ID: len(p.graph.Nodes), Site: fmt.Sprintf("jobs/job.go:%d", number), Inputs: inputs}
-		step, typ, typed := strings.Cut(strings.TrimSpace(step), " : ")
-		step, sides, _ := strings.Cut(step, " with ")
+		operator, typ, typed := strings.Cut(strings.TrimSpace(operator), " : ")
+		operator, sides, _ := strings.Cut(operator, " with ")
 		for name := range strings.FieldsSeq(sides) {
 			n.Sides = append(n.Sides, p.names[name])
 		}
-		words := strings.Fields(step)
+		words := strings.Fields(operator)
 		if len(words) == 0 {
-			return fmt.Errorf("an empty step")
+			return fmt.Errorf("an empty operator")
 		}
 		if i == 0 {
 			if id, known := p.names[words[0]]; known {
@@ -90,7 +90,7 @@ func (p *parser) line(number int, l string) error {
 	return nil
 }
 
-// describe fills in what the words of a step say.
+// describe fills in what the words of an operator say.
 func describe(n *plan.Node, words []string) (err error) {
 	switch words[0] {
 	case "read":

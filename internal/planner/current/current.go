@@ -46,9 +46,9 @@ func Rules() planner.Rules {
 		Lookup: plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
 		// These exceed the limits of a lookup, because tasks keep only a summary of the keys.
 		Filter: plan.LookupLimits{Bytes: 128 << 20, Blocks: 65_536},
-		// In a chain of joins, each join multiplies the ways to the next one.
-		MaxWays:  16,
-		MaxForks: 200,
+		// In a chain of joins, each join multiplies the variants of the next one.
+		MaxLookupStages: 16,
+		MaxLookups:      200,
 		// Jobs that clean their input have many filters, each of which drops almost nothing.
 		MaxReduction: 64,
 		TinyBytes:    4 << 10,

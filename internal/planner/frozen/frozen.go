@@ -19,9 +19,9 @@ func Rules() *planner.Rules {
 		GroupBytes: 4 << 20, MaxGroupBytes: 128 << 20, MaxParts: 128, ConnectorPatience: 3, SkewBytes: 32 << 20, SkewTimes: 4,
 		Sampling:        plan.Sampling{Runs: 8, RunBytes: 256 << 10, WholeBytes: 4 << 20},
 		AlwaysKeptBytes: 64 << 20, MaxKeptBytes: 1 << 30, KeptShare: 4,
-		Lookup:  plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
-		Filter:  plan.LookupLimits{Bytes: 128 << 20, Blocks: 65_536},
-		MaxWays: 16, MaxForks: 200, MaxReduction: 64, TinyBytes: 4 << 10,
+		Lookup:          plan.LookupLimits{Bytes: 16 << 20, Blocks: 4096},
+		Filter:          plan.LookupLimits{Bytes: 128 << 20, Blocks: 65_536},
+		MaxLookupStages: 16, MaxLookups: 200, MaxReduction: 64, TinyBytes: 4 << 10,
 		MaxStages: 10_000, MaxFused: 1_000_000, MaxExamined: 10_000_000, MaxTasks: 1_000_000,
 	}
 }

@@ -108,9 +108,9 @@ func newJob(seed uint64) *job {
 	j.source()
 	operators, n := []func(){j.source, j.narrow, j.shuffle, j.total, j.join, j.join, j.broadcast, j.sort, j.call, j.checkpoint, j.loop}, j.IntN(10)
 	switch {
-	case seed%1000 == 0: // more joins than get a second way
+	case seed%1000 == 0: // more joins than get a lookup variant
 		operators, n = []func(){j.separateJoin}, 300
-	case seed%40 == 0: // more ways than a join may add
+	case seed%40 == 0: // more stages than a join may add
 		operators, n = []func(){j.chainedJoin}, 16
 	}
 	for range n {
@@ -203,7 +203,7 @@ func (j *job) chainedJoin() {
 	large, small := j.usable[len(j.usable)-1], j.add(plan.Node{Source: &plan.Input{Items: 1, ItemBytes: j.size(14)}})
 	n := plan.Node{Kind: plan.Join, Lookup: []int{0, 1}, Filtered: []int{0, 1}}
 	j.use(j.add(n, j.exchange(plan.Shuffle{}, large), j.exchange(plan.Shuffle{}, small)))
-	if j.IntN(2) == 0 { // a union multiplies the ways
+	if j.IntN(2) == 0 { // a union multiplies the variants
 		j.source()
 		j.use(j.add(plan.Node{Kind: plan.Narrow}, slices.Clone(j.usable[len(j.usable)-2:])...))
 	}

@@ -1,9 +1,9 @@
-// Package sealed stores a small value in a file: as readable JSON, followed by a line with its checksum. It replaces
+// Package durable stores a small value in a file: as readable JSON, followed by a line with its checksum. It replaces
 // the file as a whole, and detects every changed byte.
 //
 //	{"format":1,"id":"w1"}
 //	crc32c 1f2e3d4c
-package sealed
+package durable
 
 import (
 	"encoding/json"
@@ -24,7 +24,7 @@ var ErrDamaged = errors.New("it is damaged")
 // it.
 const TemporarySuffix = ".tmp"
 
-func seal(text string) string {
+func checksumLine(text string) string {
 	return fmt.Sprintf("crc32c %08x\n", crc32.Checksum([]byte(text), crc32.MakeTable(crc32.Castagnoli)))
 }
 
@@ -35,7 +35,7 @@ func Read(path string, value any) error {
 		return err
 	}
 	text, sum, _ := strings.Cut(string(content), "\n")
-	if sum != seal(text) {
+	if sum != checksumLine(text) {
 		return fmt.Errorf("%s: %w", path, ErrDamaged)
 	}
 	if err := json.Unmarshal([]byte(text), value); err != nil {
@@ -55,7 +55,7 @@ func Write(path string, value any) error {
 	if err != nil {
 		return err
 	}
-	_, err = f.WriteString(string(text) + "\n" + seal(string(text)))
+	_, err = f.WriteString(string(text) + "\n" + checksumLine(string(text)))
 	if err == nil {
 		err = f.Sync()
 	}

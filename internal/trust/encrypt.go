@@ -11,25 +11,25 @@ import (
 var ErrOpen = errors.New("this cluster is open (insecure), so anybody who reaches it could read a job's secrets: give its masters and workers " +
 	"a secret (fletch secret create) and remove insecure, or pass values that need no protection with --env")
 
-// Seal encrypts the secrets of a job once with each of the cluster's keys, because masters get a new key at different times.
-func (c *Credentials) Seal(job string, secrets []byte) (sealed [][]byte, err error) {
+// Encrypt returns the secrets of a job encrypted with each of the cluster's keys, because masters get a new key at different times.
+func (c *Credentials) Encrypt(job string, secrets []byte) (encrypted [][]byte, err error) {
 	ciphers, err := c.ciphers()
 	for _, aead := range ciphers {
-		sealed = append(sealed, aead.Seal(nil, nil, secrets, []byte(job)))
+		encrypted = append(encrypted, aead.Seal(nil, nil, secrets, []byte(job)))
 	}
-	return sealed, err
+	return encrypted, err
 }
 
-// Unseal decrypts what Seal has returned for a job. current is false if one of the cluster's keys can't do so: then the secrets must be sealed
+// Decrypt reverses Encrypt. current is false if one of the cluster's keys can't do so: then the secrets must be encrypted
 // again, before the rotation removes the other keys.
-func (c *Credentials) Unseal(job string, sealed [][]byte) (secrets []byte, current bool, err error) {
+func (c *Credentials) Decrypt(job string, encrypted [][]byte) (secrets []byte, current bool, err error) {
 	ciphers, err := c.ciphers()
 	if err != nil {
 		return nil, false, err
 	}
 	current = true
 	for _, aead := range ciphers {
-		current = slices.ContainsFunc(sealed, func(box []byte) bool {
+		current = slices.ContainsFunc(encrypted, func(box []byte) bool {
 			opened, err := aead.Open(nil, nil, box, []byte(job))
 			if err == nil {
 				secrets = opened
@@ -38,7 +38,7 @@ func (c *Credentials) Unseal(job string, sealed [][]byte) (secrets []byte, curre
 		}) && current
 	}
 	if secrets == nil {
-		return nil, false, errors.New("the cluster no longer has a key that the job's secrets were sealed with: submit the job again")
+		return nil, false, errors.New("the cluster no longer has a key that the job's secrets were encrypted with: submit the job again")
 	}
 	return secrets, current, nil
 }
@@ -49,7 +49,7 @@ func (c *Credentials) ciphers() (all []cipher.AEAD, err error) {
 		return nil, ErrOpen
 	}
 	for _, k := range c.secret().keys {
-		block, err := aes.NewCipher(k.sealing)
+		block, err := aes.NewCipher(k.encryption)
 		if err != nil {
 			return nil, err
 		}
