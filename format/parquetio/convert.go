@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/format/internal/cast"
+	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
 	"fletch/format/internal/parquet"
 )
@@ -45,7 +46,8 @@ func storedType(n *parquet.Node) cast.Type {
 	case l.Kind == parquet.Decimal && isInteger:
 		t.Kind, t.Scale = cast.Decimal, l.Scale
 	case l.Kind == parquet.Decimal && isBytes:
-		t.Kind, t.Scale = cast.BigEndianDecimal, l.Scale
+		// Some files have a digit more than they declare, and released versions read those values.
+		t.Kind, t.Scale, t.Trusted = cast.BigEndianDecimal, l.Scale, l.Precision <= exact.Digits
 	case l.Kind == parquet.Date && n.Type == parquet.Int32:
 		t.Kind = cast.Date
 	case l.Kind == parquet.Timestamp && n.Type == parquet.Int64:

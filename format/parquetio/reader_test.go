@@ -427,12 +427,22 @@ func TestDecimals(t *testing.T) {
 			t.Errorf("scale %d: %v", scale, got)
 		}
 	}
+	// 16 bytes hold some numbers with 39 digits, although the file declares 38.
+	long := decimal128.GetScaleMultiplier(38).Add(decimal128.FromI64(1))
+	records, _, err := readSplit(t, inputtest.Ample(), schema(3), file("long", long, long.Negate()))
+	if err != nil {
+		t.Fatal(err)
+	}
+	if got := records[0].Column(0).(*array.Decimal128); got.Value(0) != long || got.Value(1) != long.Negate() {
+		t.Errorf("39 digits: %v", got)
+	}
 	for name, bad := range map[string]struct {
 		value decimal128.Num
 		scale int32
 		why   string
 	}{
 		"exact": {decimal128.FromI64(-1501), 1, "has the value -1.501, which does not fit into a decimal with 38 digits, 1 of them after the point"},
+		"long":  {long, 4, "has the value 1000"},
 		"huge":  {decimal128.FromBigInt(new(big.Int).Exp(big.NewInt(10), big.NewInt(37), nil)), 4, "has the value 1000"},
 	} {
 		r := newReader(&taskEnv{

@@ -114,14 +114,14 @@ func (t Type) unscaled(dst *big.Int, wide decimal128.Num, src *flat.Values, i in
 	return dst.Set(BigInt(reversed(nil, src.At(i))))
 }
 
-// rescale converts decimals to those of a field. It does not trust the precision that a file declares.
+// rescale converts decimals to those of a field. It checks the digits of each value, unless the type is Trusted.
 func rescale(from Type, to *arrow.Decimal128Type) Conversion {
 	// Digits whose high word is between -limit and limit fit after a multiplication. The others take the slow path.
 	more, factor, limit, allFit := to.Scale-from.Scale, decimal128.FromI64(1), int64(0), false
 	if more >= 0 && more <= exact.Digits {
 		factor, limit = decimal128.GetScaleMultiplier(int(more)), decimal128.GetScaleMultiplier(int(exact.Digits-more)).HighBits()
 		digits := math.Ceil(float64(8*from.Width-1) * math.Log10(2)) // of the largest stored number
-		if allFit = from.Width > 0 && digits <= float64(exact.Digits-more); allFit {
+		if allFit = from.Width > 0 && (digits <= float64(exact.Digits-more) || from.Trusted && more == 0 && from.Width <= 16); allFit {
 			limit = math.MaxInt64
 		}
 	}

@@ -45,6 +45,8 @@ type Type struct {
 	Bits  int   // of an Int, a Uint or a Float: so many hold all values. Parquet stores integers of 8 bits in 4 bytes.
 	Scale int32 // of a decimal: its places, which may be negative
 	Nanos int64 // of a Timestamp or a Duration: the length of its unit, at most a second
+	// Trusted says that a field with the same places takes every value of a decimal of up to 16 bytes, even one with 39 digits.
+	Trusted bool
 }
 
 // IsNumber reports whether the values are integers or floats.
