@@ -47,9 +47,17 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 // Begin makes the directory and writes the job's record. Then it removes what no later run could use. In this order, a crash leaves only files
 // that the record does not name, which a later run removes. In the other order, the old record could outlive its marks.
 //
-// A worker that was cut off may call it at any later time, or stall in it. So the write is conditional, and never replaces the record of a later
+// A worker that was cut off may call it at any later time, or stall in it. So the write is conditional, and spares the record of a later
 // run. And only marks that the list step has found are removed, because the others may be those of this run or a later one.
 func Begin(ctx context.Context, g *plan.Graph) error {
+	err := begin(ctx, g)
+	if errors.Is(err, errLaterRun) && !g.Resumable() { // jobs that have the directory only for their loops may share it
+		return nil
+	}
+	return err
+}
+
+func begin(ctx context.Context, g *plan.Graph) error {
 	r, err := recordOf(g)
 	if err != nil {
 		return err

@@ -46,7 +46,7 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 	}
 	if keep {
 		r.Runs = nil // the next run writes all outputs again
-		return put(ctx, d, recordName, &r)
+		return putIf(ctx, d, recordName, &r, func() error { return d.checkNotResumed(ctx, job) })
 	}
 	if err := d.folder.Delete(ctx, recordName); err != nil {
 		return err

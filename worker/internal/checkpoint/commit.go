@@ -86,17 +86,22 @@ func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	return nil
 }
 
-// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters. The error is not permanent, because that may be a job
-// ahead in a cluster's queue, whose clean-up is about to remove its record.
+// errLaterRun is not permanent, because the later run may have overtaken this one in a cluster's queue, and be about to remove its record.
+var errLaterRun = errors.New("only one job at a time may use it")
+
+// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters. A job that was submitted earlier does not count:
+// it was ahead in a cluster's queue, where jobs are listed before they wait.
 func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
-	if r.Replaces == nil {
+	var found record
+	switch err := d.readRecord(ctx, &found); {
+	case r.Replaces == nil || errors.Is(err, plan.ErrDamaged): // or missing
+		return nil
+	case err != nil:
+		return err
+	case found.owner() == *r.Replaces || found.owner() == r.owner() || len(found.Runs) < 2 && found.Submitted < r.Submitted:
 		return nil
 	}
-	latest, _, err := d.latestRun(ctx)
-	if err == nil && latest != "" && latest != *r.Replaces && latest != r.latest() {
-		return fmt.Errorf("job %s has begun to use %s since this job was submitted: only one job at a time may use it", latest, d.folder)
-	}
-	return err
+	return fmt.Errorf("a later run has begun to use %s: %w", d.folder, errLaterRun)
 }
 
 // marks returns the names of the marks with a prefix.

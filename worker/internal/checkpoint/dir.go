@@ -144,7 +144,7 @@ func get[T any](ctx context.Context, d Dir, name string, value *T) error {
 	return err
 }
 
-// put writes a file that is one value, durably and in one step.
+// put writes a file that is one value, durably and atomically.
 func put[T any](ctx context.Context, d Dir, name string, value *T) error {
 	return d.folder.Put(ctx, name, appendValue(nil, value))
 }

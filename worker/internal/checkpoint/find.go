@@ -22,7 +22,7 @@ type Search struct {
 	earlier   *plan.Earlier
 	was       record // zero unless the job is resumed
 	discarded []run  // the unfinished runs that it does not resume
-	owner     string // the latest run in the directory's record, if any
+	owner     owner  // of the directory's record
 	is        record
 	fresh     string // ends the IDs of checkpoints that begin with this run
 }
@@ -36,7 +36,7 @@ func Load(ctx context.Context, job string, g *plan.Graph) (*Search, error) {
 	s := &Search{dir: d, job: job, graph: g, earlier: &plan.Earlier{}, fresh: hash(rand.Text())[:12]}
 	var found record
 	err = d.readRecord(ctx, &found)
-	s.owner = found.latest()
+	s.owner = found.owner()
 	switch {
 	case errors.Is(err, storage.ErrGone) && g.Checkpoints.Resume:
 		s.note("there is nothing to resume in %s: the job starts from the beginning", d.folder)
@@ -94,10 +94,10 @@ func (s *Search) Find(ctx context.Context, splits map[int][]plan.Split, partitio
 	in := inputsOf(g, splits, partitions)
 	s.earlier.Unversioned = in.unversioned
 	s.is = record{Job: g.Job, Args: g.Args, Submitted: g.Submitted, Checkpoints: map[string]entry{}, Sizes: map[string][]int64{}}
-	if len(s.was.Runs) == 0 && g.Resumable() {
+	if len(s.was.Runs) == 0 {
 		s.is.Replaces = &s.owner
 	}
-	if len(s.was.Runs) > 0 || !g.Checkpoints.Resume && g.Resumable() {
+	if len(s.was.Runs) > 0 || !g.Checkpoints.Resume {
 		var err error
 		if s.is.Marks, err = s.dir.marks(ctx, markPrefix); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err

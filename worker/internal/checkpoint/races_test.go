@@ -122,3 +122,15 @@ func TestAppendAfterListing(t *testing.T) {
 	must(t, staged.Publish([]plan.Part{part}))
 	wantError(t, Release(t.Context(), second), "has just appended")
 }
+
+// The clean-up of a job that keeps its checkpoints stalls just before it writes the record, until a later run has committed.
+func TestRunDuringKeepingCleanup(t *testing.T) {
+	dir := t.TempDir()
+	first := listedWith(t, dir, "first", true, keeping)
+	must(t, Begin(t.Context(), first))
+	ctx := pausedAt(t, first, "Put", func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
+	wantError(t, Cleanup(ctx, first, "first", true), "another process")
+	if listed(t, dir, "last").Commits(tableSink) {
+		t.Error("the last run commits the sink again")
+	}
+}

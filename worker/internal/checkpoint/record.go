@@ -24,9 +24,17 @@ type record struct {
 	Sizes map[string][]int64 `json:"sizes,omitempty"`
 	// Marks names the marks that were there when the latest run was listed.
 	Marks []string `json:"marks,omitempty"`
-	// Replaces is the run that owned the directory when a first run was listed, or "". It is nil if the job can't be resumed, or if 1.8 has listed it.
-	Replaces *string `json:"replaces,omitempty"`
+	// Replaces is the owner of the record that a first run has found when it was listed. It is nil if 1.8 has listed it.
+	Replaces *owner `json:"replaces,omitempty"`
 }
+
+// owner tells the records of different runs apart. It is zero if there is no record.
+type owner struct {
+	Run       string `json:"run"` // empty after a success
+	Submitted int64  `json:"submitted"`
+}
+
+func (r *record) owner() owner { return owner{r.latest(), r.Submitted} }
 
 // latest returns the ID of the last run, or "".
 func (r *record) latest() string {

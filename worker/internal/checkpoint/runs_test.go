@@ -24,13 +24,16 @@ func listed(t *testing.T, dir, job string) *plan.Graph {
 	return listedWith(t, dir, job, true)
 }
 
-func listedWith(t *testing.T, dir, job string, resume bool) *plan.Graph {
+func listedWith(t *testing.T, dir, job string, resume bool, changes ...func(*plan.Graph)) *plan.Graph {
 	t.Helper()
 	g := &plan.Graph{Job: "runs", Checkpoints: &plan.Checkpoints{Dir: dir + "/c", Resume: resume}, Nodes: []plan.Node{
 		{Kind: plan.Source, Source: &plan.Input{Items: 1}},
 		{ID: fileSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: dir + "/out", Suffix: ".txt", Mode: plan.Append}},
 		{ID: tableSink, Kind: plan.Sink, Inputs: []int{0}, Sink: &plan.Location{Path: "table"}, Connector: &plan.Connector{Name: "table"}},
 	}}
+	for _, change := range changes {
+		change(g)
+	}
 	s, err := Load(t.Context(), job, g)
 	if err == nil {
 		g.Earlier, err = s.Find(t.Context(), nil, 0)
@@ -159,7 +162,7 @@ func TestLateBeginSparesALaterRun(t *testing.T) {
 		second := listedWith(t, dir, "second", resume)
 		must(t, Begin(t.Context(), second))
 		must(t, Commit(t.Context(), second, "second", tableSink, succeeds, nil))
-		wantError(t, Begin(t.Context(), first), "job second has begun")
+		wantError(t, Begin(t.Context(), first), "a later run has begun")
 		if listed(t, dir, "third").Commits(tableSink) {
 			t.Errorf("resume %t: the third run commits the sink again", resume)
 		}
@@ -181,4 +184,48 @@ func TestBeginRemovesDiscardedMarks(t *testing.T) {
 			t.Errorf("listed by 1.8 %t: the resumed run skips a sink that its first run has not committed", listedBy18)
 		}
 	}
+}
+
+func submittedAt(nanos int64) func(*plan.Graph) { return func(g *plan.Graph) { g.Submitted = nanos } }
+
+func keeping(g *plan.Graph) { g.Checkpoints.Keep = true }
+
+// wantOwner checks whose record the directory of a job has.
+func wantOwner(t *testing.T, g *plan.Graph, want owner) {
+	t.Helper()
+	d, err := Open(t.Context(), g)
+	must(t, err)
+	var r record
+	if must(t, d.readRecord(t.Context(), &r)); r.owner() != want {
+		t.Errorf("the record belongs to %+v, want %+v", r.owner(), want)
+	}
+}
+
+// A cluster lists both jobs before the first begins. That one fails, and leaves its record.
+func TestQueuedRunReplacesAnEarlierOne(t *testing.T) {
+	dir := t.TempDir()
+	first, second := listedWith(t, dir, "first", false, submittedAt(1)), listedWith(t, dir, "second", false, submittedAt(2))
+	must(t, Begin(t.Context(), first))
+	must(t, Begin(t.Context(), second))
+	wantError(t, Begin(t.Context(), first), "a later run has begun")
+	wantOwner(t, second, owner{"second", 2})
+}
+
+func TestLateBeginSparesKeptCheckpoints(t *testing.T) {
+	dir := t.TempDir()
+	first, second := listedWith(t, dir, "first", false, submittedAt(1)), listedWith(t, dir, "second", false, submittedAt(2), keeping)
+	must(t, Begin(t.Context(), second))
+	must(t, Cleanup(t.Context(), second, "second", true))
+	wantError(t, Begin(t.Context(), first), "a later run has begun")
+	wantOwner(t, second, owner{"", 2})
+}
+
+// A job that has the directory only for its loops needs no record. So it neither fails nor takes the record of a later run.
+func TestLateBeginOfALoop(t *testing.T) {
+	dir := t.TempDir()
+	besideOutput := func(g *plan.Graph) { g.Checkpoints.Dir = g.DefaultCheckpoints() }
+	first, second := listedWith(t, dir, "first", false, submittedAt(1), besideOutput), listedWith(t, dir, "second", true, submittedAt(2), besideOutput)
+	must(t, Begin(t.Context(), second))
+	must(t, Begin(t.Context(), first))
+	wantOwner(t, second, owner{"second", 2})
 }
