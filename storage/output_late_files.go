@@ -35,7 +35,7 @@ func (o *dirOutput) resumeAppend() error {
 	if o.mode != plan.Append {
 		return nil
 	}
-	current, err := openPrevious(o.path, o.mode)
+	current, _, err := openPrevious(o.path, o.mode)
 	if err != nil {
 		return err
 	}

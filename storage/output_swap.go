@@ -105,7 +105,7 @@ func probeSwap(staging, path string, mode plan.Mode, d disk) error {
 
 // probeLinks links the output's files into a scratch directory. It holds the lock, or another append could remove them meanwhile.
 func probeLinks(path, scratch string, d disk) error {
-	previous, err := openPrevious(path, plan.Append)
+	previous, _, err := openPrevious(path, plan.Append)
 	if err != nil {
 		return err
 	}
@@ -169,7 +169,7 @@ func (o *dirOutput) swap(names partNames, parts, quarantine []plan.Part) error {
 	if o.mode == plan.Replace {
 		return o.disk.exchange(ready, o.path)
 	}
-	next, err := lockDir(ready) // or another append could swap it out before the late files below are linked
+	next, _, err := lockDir(ready) // or another append could swap it out before the late files below are linked
 	if err != nil {
 		return err
 	}
@@ -189,15 +189,14 @@ func (o *dirOutput) hasSwapped() bool {
 // lockPrevious opens the existing output directory. Until it is closed, no other job exchanges it, unless the file system has no locks.
 //
 // The holder of the lock may be stopped just before its exchange. Once it continues, it would undo whatever was published meanwhile. That is
-// harmless only if it belongs to the same job or an ended one, so a cluster's commit need not wait for a worker that is frozen.
+// harmless only if it is no other job. So a commit need not wait for a frozen worker of its own job, or for a script that has locked the output.
 func (o *dirOutput) lockPrevious() (*os.File, error) {
 	for range lockPatience / lockWait {
-		previous, err := openPrevious(o.path, o.mode)
-		if err != nil || o.consumes != "" { // checkLocked is stricter
-			return previous, err
+		previous, locked, err := openPrevious(o.path, o.mode)
+		if err != nil {
+			return nil, err
 		}
-		locked, err := o.disk.tryLock(previous)
-		if (locked || err != nil || o.isOnlyJob()) && isNamed(previous, o.path) { // last, because another job may just have published and ended
+		if (locked || o.isOnlyJob()) && isNamed(previous, o.path) { // last, because another job may just have published and ended
 			return previous, nil
 		}
 		if err := previous.Close(); err != nil {
@@ -211,11 +210,10 @@ func lockedError(waited time.Duration) error {
 	return fmt.Errorf("another process has kept the output locked for %v, so this job has published nothing: run it again when that process has ended", waited)
 }
 
-// isOnlyJob reports whether no other job can publish the output before this one has ended. A publisher needs its staging directory, and a
-// reservation keeps other jobs from making one.
+// isOnlyJob reports whether no other job is staged, which a publisher has to be. One that begins later is refused by a reservation, or finds the
+// lock bypassed and this job staged.
 func (o *dirOutput) isOnlyJob() bool {
-	r, reserved := o.owner.(*reservation)
-	if !reserved {
+	if holder := reservationOf(o.path, o.jobID, o.disk).holder(); holder != "" && holder != o.jobID {
 		return false
 	}
 	parent, prefix := stagingOf(o.path)
@@ -223,38 +221,39 @@ func (o *dirOutput) isOnlyJob() bool {
 	entries, err := os.ReadDir(parent)
 	return err == nil && !slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
 		id, staged := strings.CutPrefix(e.Name(), prefix)
-		return staged && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) && !strings.HasPrefix(e.Name(), filepath.Base(r.partial))
+		return staged && nameForm.MatchString(id) && !strings.HasSuffix(id, deadSuffix) && id != o.jobID && !strings.HasPrefix(id, o.jobID+".new-")
 	})
 }
 
 // openPrevious opens the existing output directory, and locks it as lockDir does.
-func openPrevious(path string, mode plan.Mode) (*os.File, error) {
+func openPrevious(path string, mode plan.Mode) (_ *os.File, locked bool, _ error) {
 	for {
-		dir, err := lockDir(path)
+		dir, locked, err := lockDir(path)
 		if err != nil {
-			return nil, cmp.Or(checkPrevious(path, mode), err) // checkPrevious has the better message
+			return nil, false, cmp.Or(checkPrevious(path, mode), err) // checkPrevious has the better message
 		}
 		opened, failed := dir.Stat()
 		named, missing := os.Lstat(path)
-		if errors.Join(failed, missing) != nil || os.SameFile(opened, named) {
-			return dir, errors.Join(failed, missing)
+		if errors.Join(failed, missing) == nil && os.SameFile(opened, named) {
+			return dir, locked, nil
 		}
-		if err := dir.Close(); err != nil {
-			return nil, err
+		if err := errors.Join(failed, missing, dir.Close()); err != nil {
+			return nil, false, err
 		}
 	}
 }
 
-// lockDir opens a directory and locks it. It returns the directory unlocked if the file system has no locks, or after lockWait.
-func lockDir(path string) (*os.File, error) {
+// lockDir opens a directory, and waits for its lock up to lockWait. If the file system has no locks, the directory counts as locked.
+func lockDir(path string) (_ *os.File, locked bool, _ error) {
 	dir, err := regular.OpenDir(path)
-	if err == nil {
-		ctx, cancel := context.WithTimeout(context.Background(), lockWait)
-		defer cancel()
-		// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
-		withTimeout(path, lockWait+time.Second, func() (any, error) { return nil, flock.Wait(ctx, dir) }, func(any) {}) //nolint:errcheck // see lockPrevious
+	if err != nil {
+		return nil, false, err
 	}
-	return dir, err
+	ctx, cancel := context.WithTimeout(context.Background(), lockWait)
+	defer cancel()
+	// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
+	locked, err = withTimeout(path, lockWait+time.Second, func() (bool, error) { return flock.WaitOrBypass(ctx, dir) }, func(bool) {})
+	return dir, locked || isLockless(err), nil
 }
 
 // checkUnchanged returns an error if the output directory was replaced since the job began, or has gained a file that is not part

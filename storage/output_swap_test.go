@@ -309,11 +309,47 @@ func TestAppendWaitsForASlowOne(t *testing.T) {
 		publish(t, "job-0", loc, "old")
 		o, err := NewOutput("job-1", loc)
 		must(t, err)
-		slow, err := lockDir(loc.Path)
+		other, err := NewOutput("job-2", loc)
 		must(t, err)
+		slow, _, err := lockDir(loc.Path)
+		must(t, err)
+		start := time.Now()
 		time.AfterFunc(5*lockWait, func() { slow.Close() })
 		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
+		if waited := time.Since(start); waited < 5*lockWait {
+			t.Errorf("the job has published after %v", waited)
+		}
+		must(t, other.Abort())
 		wantParts(t, kinds[0], loc.Path, "old", "new")
+	})
+}
+
+// A script locks the output, as in "flock out fletch run". The job goes on. If the script's lock ends meanwhile, the next job still has to wait.
+func TestAppendBypassesAScriptsLock(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		loc := appending(filepath.Join(t.TempDir(), "out"))
+		publish(t, "job-0", loc, "old")
+		var script *os.File
+		var next func() error
+		d := systemDisk
+		d.exchange = func(a, b string) error {
+			if b == loc.Path {
+				must(t, script.Close())
+				o, err := NewOutput("job-2", loc)
+				must(t, err)
+				parts := []plan.Part{writePart(t, o, "a", 0, "next")}
+				next = func() error { return o.Publish(parts) }
+				faulttest.Want(t, next(), fault.Retryable, "locked", "published nothing")
+			}
+			return exchange(a, b)
+		}
+		script, _, err := lockDir(loc.Path)
+		must(t, err)
+		o, err := newDirOutput("job-1", loc, d)
+		must(t, err)
+		must(t, o.Publish([]plan.Part{writePart(t, o, "a", 0, "new")}))
+		must(t, next())
+		wantParts(t, kinds[0], loc.Path, "old", "new", "next")
 	})
 }
 

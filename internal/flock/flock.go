@@ -37,3 +37,22 @@ func Wait(ctx context.Context, f *os.File) error {
 		}
 	}
 }
+
+// WaitOrBypass is Wait for a caller that may go on without the lock. If ctx ends first, it returns false and marks f as bypassed until f is
+// closed. It also waits for such marks of others, so whoever gets the lock later notices a caller that has gone on. f must be open for reading.
+//
+// A mark is a shared lock of fcntl, which is independent of flock. If the file system has no such locks, there are no marks.
+func WaitOrBypass(ctx context.Context, f *os.File) (bool, error) {
+	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
+	for {
+		locked, err := Try(f)
+		mark := unix.Flock_t{Type: unix.F_WRLCK}
+		if err != nil || locked && (unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) != nil || mark.Type != unix.F_RDLCK) {
+			return locked, err
+		}
+		if pauses.Wait(ctx) != nil {
+			unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see above
+			return false, nil
+		}
+	}
+}
