@@ -16,7 +16,7 @@ type release struct {
 // lost with its connection is sent again on the next one, and an executor that ends releases its plans anyway.
 func (l *Coordinator) releasePlans(j *job) {
 	sources := j.state.Releasable()
-	if len(sources) == 0 || len(j.held) > 0 { // the order could hit the plan that is being made
+	if len(sources) == 0 || j.replanning { // the order could hit the plan that is being made
 		return
 	}
 	for _, id := range sorted(l.workers) {
