@@ -52,9 +52,10 @@ func readAs[V any](t *testing.T, f typesFile, column string) string {
 	}
 	fields := codec.Schema().Fields()
 	fields[1].Name = column
+	read, rejected := 0, 0
 	r, err := f.Open(&probe.Request{
 		Context: t.Context(), File: f.in, Schema: arrow.NewSchema(fields, nil),
-		Reject: func(string, int64, []byte, error) (bool, error) { return true, nil },
+		Reject: func(string, int64, []byte, error) (bool, error) { rejected++; return true, nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -64,6 +65,9 @@ func readAs[V any](t *testing.T, f typesFile, column string) string {
 	for {
 		rec, err := r.Next()
 		if errors.Is(err, io.EOF) {
+			if read+rejected != tableRows {
+				t.Errorf("column %s: of %d rows, %d are read and %d rejected", column, tableRows, read, rejected)
+			}
 			return strings.Join(slices.DeleteFunc(values, func(v string) bool { return v == "" }), " ")
 		}
 		if err != nil {
@@ -74,6 +78,7 @@ func readAs[V any](t *testing.T, f typesFile, column string) string {
 		}
 		records := make([]record, rec.NumRows())
 		d.Read(records, 0)
+		read += len(records)
 		for _, r := range records {
 			if values[r.Row] = ""; r.Value.Valid {
 				values[r.Row] = valueText(r.Value.Value)

@@ -32,6 +32,7 @@ func (c Commit) apply(m *Machine) (Outcome, error) {
 
 func (c Commit) change(j *Job, ws workers) (*Job, error) {
 	t := j.task(c.Attempt)
+	// A worker repeats its report to a new leader. Refusing the winner would make it discard blocks that the job counts on.
 	if t != nil && t.Committed && t.Winner == c.Attempt || j.carries(c.Attempt) {
 		return j, nil
 	}

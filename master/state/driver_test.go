@@ -97,13 +97,9 @@ func (d *driver) finish(stages ...int) {
 	}
 }
 
-// losePlan reports that the connector which stage 0 reads has lost its plan. If its task has committed, only a legacy command can say so.
+// losePlan gives a new split to the connector that stage 0 reads. It takes the legacy command, which needs no attempt that has failed.
+// TestReplanFences checks that a failure has the same effect.
 func (d *driver) losePlan(split string) *Job {
 	d.t.Helper()
-	splits := []plan.Split{{Opaque: []string{split}}}
-	if d.planned(0).Task(0).Committed {
-		return d.apply(LegacyReplan{Job: "a", Number: d.job().Replans, Splits: splits}).Job
-	}
-	id := d.attempt(0, 0)
-	return d.apply(Planner.Replan(d.job(), Fail{Attempt: id}, splits)).Job
+	return d.apply(LegacyReplan{Job: "a", Number: d.job().Replans, Splits: []plan.Split{{Opaque: []string{split}}}}).Job
 }

@@ -16,7 +16,8 @@ func (j *Job) Fence(id AttemptID) error {
 	return j.fence(t, id)
 }
 
-// fence refuses an attempt whose outcome can't count any more. t is its task.
+// fence refuses an attempt whose outcome can't count any more. t is its task. Nothing but a new stage attempt replaces a winner, so all readers
+// within one stage attempt see the same output of each task.
 func (j *Job) fence(t *Task, id AttemptID) error {
 	var why string
 	switch {

@@ -69,7 +69,7 @@ func TestHeavyGraphsAreOutlined(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if w := after.Job.weight(); w > 200_000 {
+	if w := after.Job.weight(); w != 54_212 { // as in version 1.8; masters with other weights would forget other jobs
 		t.Errorf("it weighs %d bytes", w)
 	}
 	n := after.Job.Graph.Nodes

@@ -21,7 +21,7 @@ func (c Listed) change(j *Job) (*Job, error) {
 	}
 	after := *j
 	after.Graph = c.Graph(j.Graph)
-	if err := after.adopt(c.Splits, c.Plan, j.legacyLookups()); err != nil {
+	if err := after.adopt(c.Splits, c.Plan, j.Legacy && j.legacyLookups()); err != nil {
 		return j, err
 	}
 	return &after, nil

@@ -39,13 +39,20 @@ func checkReplanFences(t *testing.T, legacy bool) {
 	}
 	j = apply(Planner.Next(j, j.Submitted), false)
 	lose := func(j *Job, splits []plan.Split) Command {
-		return Planner.Replan(j, Fail{Attempt: AttemptID{Job: "a", Task: 1, StageAttempt: j.Stages[0].Task(1).StageAttempt}}, splits)
+		return Planner.Replan(j, Fail{Attempt: AttemptID{Job: "a", Task: 1, StageAttempt: j.Stages[0].Task(1).StageAttempt, Number: uint64(j.Stages[0].Failed)}}, splits)
 	}
 
 	commit := func(task, stageAttempt int) Commit {
 		return Commit{Attempt: AttemptID{Job: "a", Task: task, StageAttempt: stageAttempt}, Result: plan.Result{Parts: []plan.Part{{Sink: 1, Partition: task}}}}
 	}
 	apply(commit(0, 0), false)
+	if !legacy {
+		fewer := lose(j, splits("two")).(Fail)
+		fewer.Replan.Splits = fewer.Replan.Splits[:1]
+		if j = apply(fewer, false); j.Replans > 0 || j.Stages[0].Failed != 1 {
+			t.Errorf("one split for two tasks: %d new plans, %d failures", j.Replans, j.Stages[0].Failed)
+		}
+	}
 	late := lose(j, splits("late"))
 	j = apply(lose(j, splits("three")[:1]), false)
 	apply(late, true)
