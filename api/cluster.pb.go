@@ -689,7 +689,7 @@ func (x *HavePluginReply) GetFile() string {
 	return ""
 }
 
-// PluginChunk is a piece of a plugin, at most 1 MiB, in order. The first one carries sha256 and size.
+// PluginChunk is a part of a plugin, at most 1 MiB, in order. The first one carries sha256 and size.
 type PluginChunk struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Sha256        string                 `protobuf:"bytes,1,opt,name=sha256,proto3" json:"sha256,omitempty"`
@@ -2154,7 +2154,7 @@ func (x *JobJournalRequest) GetLocal() bool {
 	return false
 }
 
-// JournalPiece is a piece of a journal, in order.
+// JournalPiece is a part of a journal, in order.
 type JournalPiece struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Data          []byte                 `protobuf:"bytes,1,opt,name=data,proto3" json:"data,omitempty"`

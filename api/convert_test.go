@@ -92,7 +92,7 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 		v.SetUint(rapid.Uint64Range(1, uint64(plan.Join)).Draw(t, name))
 		return
 	case plan.Order:
-		v.SetUint(rapid.Uint64Range(1, uint64(plan.Rounds)).Draw(t, name))
+		v.SetUint(rapid.Uint64Range(1, uint64(plan.Varies)).Draw(t, name))
 		return
 	case plan.Cut:
 		v.SetUint(rapid.Uint64Range(1, uint64(plan.CutNever)).Draw(t, name))

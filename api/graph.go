@@ -83,7 +83,7 @@ func (c *checker) node(m *Node) plan.Node {
 	if m.GetKind() > uint32(plan.Join) {
 		c.fail("operator %d has the unknown kind %d", m.GetId(), m.GetKind())
 	}
-	if m.GetOrder() > uint32(plan.Rounds) {
+	if m.GetOrder() > uint32(plan.Varies) {
 		c.fail("operator %d has the unknown order %d", m.GetId(), m.GetOrder())
 	}
 	n := plan.Node{

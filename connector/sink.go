@@ -40,8 +40,8 @@ type Sink[T, R any] struct {
 	Check func(ctx context.Context) (func(T) error, error)
 
 	// Commit makes the records of these receipts visible in one atomic action, and no others. Each call for an id gets the same receipts, at
-	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If what a receipt
-	// stands for is gone, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
+	// least one, in the order of the dataset. If an earlier call has committed them, Commit changes nothing and returns nil. If any receipt's
+	// staged data is missing, even an empty one's, it changes nothing and fails: the call comes from a process that was cut off, and Cleanup has run.
 	//
 	// A Permanent error says that this call has committed nothing, and fails the job. After any other error Commit is called again, and
 	// the outcome counts as unknown unless RolledBack has marked the error.

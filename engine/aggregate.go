@@ -14,7 +14,7 @@ import (
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/aggregate"
 	"fletch/engine/internal/operator/check"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Aggregator folds the values of a key into an accumulator of type A, and the accumulator into a result. The zero value of A is the empty
@@ -75,7 +75,7 @@ func (a *aggregation) order() plan.Order {
 	case a.exact:
 		return plan.MakesOrder
 	case err == nil && holdsFloats(codec.Schema().Fields()):
-		return plan.Rounds
+		return plan.Varies
 	default:
 		return plan.UsesOrder
 	}

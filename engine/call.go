@@ -12,7 +12,7 @@ import (
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/call"
 	"fletch/engine/internal/operator/sorting"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Call applies a function that waits for a service to each record, many records at once. It returns the results in the order of the input,
@@ -113,8 +113,8 @@ func callOf[T, U any](f call.Func, batch int, opts *CallOptions[T]) *call.Operat
 func (in dataset) call(name string, c *call.Operator, opts CallOptions[struct{}], isGiven bool) (results, failures dataset) {
 	opts.setDefaults()
 	_, wrongResult := exec.TypeOf(c.Result)
-	// The service may answer a task that runs again differently. With plan.Rounds, everything that has read the earlier answers starts over.
-	requests := in.exchange(name, call.RequestType(c.Request), plan.Rounds, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
+	// The service may answer a task that runs again differently. With plan.Varies, everything that has read the earlier answers starts over.
+	requests := in.exchange(name, call.RequestType(c.Request), plan.Varies, plan.Shuffle{Partitioning: plan.ByHash, Partitions: opts.Tasks}, nil)
 	count := in.gather(name+".count", reflect.TypeFor[call.Count](), plan.KeepsOrder)
 	requests.require(isGiven, "the function is nil")
 	opts.check(requests, c)

@@ -15,16 +15,15 @@ type Convergence struct {
 	Converged bool // false if the loop has ended only because it reached its maximum
 }
 
-// Iterate applies step to a dataset again and again, inside one job. Each round gets the dataset next of the round before; the first one
-// gets initial. The loop ends after a round in which done has no false record, or after maxRounds. Iterate returns the last next, and a
+// Iterate applies body to a dataset repeatedly, inside one job. The first round gets initial, and each later one the dataset next of the
+// round before. The loop ends when all values of done are true or there are none, or after maxRounds. Iterate returns the last next, and a
 // dataset with one Convergence. See docs/guide/resume.md#iterate-until-done.
 //
-// step is the body of the loop. It is called once, to declare the operators of a round. It may use other datasets of the job, which are
-// computed and shuffled only once. What it computes from state can leave it only through next and done. A record that fails in a round is
-// never quarantined.
-func Iterate[T any](initial Dataset[T], maxRounds int, step func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {
-	result, outcome := initial.d.iterate(reflect.TypeFor[T](), maxRounds, step != nil, func(state dataset) (dataset, dataset) {
-		next, done := step(Dataset[T]{d: state})
+// body is called once, to declare the operators of a round. It may use other datasets of the job, which are computed and shuffled only
+// once. What it computes from state can leave it only through next and done. A record that fails in a round is never quarantined.
+func Iterate[T any](initial Dataset[T], maxRounds int, body func(state Dataset[T]) (next Dataset[T], done Dataset[bool])) (Dataset[T], Dataset[Convergence]) {
+	result, outcome := initial.d.iterate(reflect.TypeFor[T](), maxRounds, body != nil, func(state dataset) (dataset, dataset) {
+		next, done := body(Dataset[T]{d: state})
 		return next.d, done.d
 	})
 	return Dataset[T]{d: result}, Dataset[Convergence]{d: outcome}

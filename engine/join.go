@@ -125,7 +125,7 @@ func pairs[K, V, W any](left Dataset[KV[K, V]], right Dataset[KV[K, W]]) inputs 
 
 // join adds a join. For result, see join.Operator.
 func (in inputs) join(name string, kind joinKind, typ reflect.Type, result func(out, left, right unsafe.Pointer)) dataset {
-	out, sides := in.meet(name, typ, plan.LosesOrder, []Option{Unordered()})
+	out, sides := in.addJoin(name, typ, plan.LosesOrder, []Option{Unordered()})
 	if sides[0] == nil || sides[1] == nil || in.sides[1].job != out.job {
 		return out // the job has an error
 	}
@@ -150,8 +150,8 @@ func (in dataset) fromSource() bool {
 	return op.Kind == plan.Source
 }
 
-// meet adds the two exchanges that bring the records of a key together, and the node that reads both. A side is nil if it has a mistake.
-func (in inputs) meet(name string, typ reflect.Type, order plan.Order, opts []Option) (out dataset, sides [2]*keyed.Side) {
+// addJoin adds the two exchanges that bring the records of a key together, and the node that reads both. A side is nil if it has a mistake.
+func (in inputs) addJoin(name string, typ reflect.Type, order plan.Order, opts []Option) (out dataset, sides [2]*keyed.Side) {
 	op := &exec.Operator{Node: plan.Node{Kind: plan.Join, Op: name, Order: order}}
 	for i, s := range in.sides {
 		var err error

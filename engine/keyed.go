@@ -133,7 +133,7 @@ func CoGroup[K, V, W, U any](
 }
 
 func (in inputs) coGroup(typ reflect.Type, f group.Grouper, isGiven bool, opts []Option) dataset {
-	out, sides := in.meet("CoGroup", typ, plan.UsesOrder, opts)
+	out, sides := in.addJoin("CoGroup", typ, plan.UsesOrder, opts)
 	out.require(isGiven, "the function is nil")
 	g := &group.Operator{Node: out.node, In: sides[:], Out: out.typ, Call: f, Ordered: out.job.ops[out.op().Inputs[0]].Exchange.Ordered}
 	out.op().Join = func(t *exec.Task, left, right exec.Source, to exec.Stream) error { return g.Run(t, to, left, right) }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"fletch/engine/agg"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // TestOrderOfOperators checks what each operator says about order.
@@ -36,7 +36,7 @@ func TestOrderOfOperators(t *testing.T) {
 		MapWith(ints, ints, func(a, _ pair) pair { return a }).d.node:       plan.KeepsOrder,
 		FilterWith(ints, ints, func(_, _ pair) bool { return true }).d.node: plan.KeepsOrder,
 
-		Limit(ints, 2).d.node: plan.UsesOrder, Pipe(FromSlice(job, []string{"a"}), "cat").d.node: plan.Rounds,
+		Limit(ints, 2).d.node: plan.UsesOrder, Pipe(FromSlice(job, []string{"a"}), "cat").d.node: plan.Varies,
 		GroupSorted(ints, values, Asc(func(v int64) int64 { return v })).d.node: plan.UsesOrder,
 
 		JoinOn(ints, ints, on, func(pair, pair) int { return 0 }).d.node:               plan.LosesOrder,
@@ -46,7 +46,7 @@ func TestOrderOfOperators(t *testing.T) {
 
 		total(agg.Key): plan.MakesOrder, total(agg.Sum): plan.MakesOrder,
 		total(agg.CountDistinct): plan.MakesOrder, statistic(agg.Min): plan.MakesOrder, statistic(agg.Median): plan.MakesOrder,
-		statistic(agg.Sum): plan.Rounds, statistic(agg.Mean): plan.Rounds, statistic(agg.Variance): plan.Rounds,
+		statistic(agg.Sum): plan.Varies, statistic(agg.Mean): plan.Varies, statistic(agg.Variance): plan.Varies,
 		total(func(into, of *int64) agg.Column { return agg.MinBy(into, of, of) }):                                            plan.UsesOrder,
 		Summarize(ints, func(p *pair, r *[]int64) agg.Columns { return agg.Columns{agg.Top(r, &p.Key, &p.Value, 2)} }).d.node: plan.UsesOrder,
 
@@ -65,10 +65,10 @@ func TestOrderOfOperators(t *testing.T) {
 		Distinct(floats).d.node:                                  plan.MakesOrder,
 		Max(floats).d.node:                                       plan.MakesOrder,
 		Sum(ints).d.node:                                         plan.MakesOrder,
-		Sum(floats).d.node:                                       plan.Rounds,
-		Mean(ints).d.node:                                        plan.Rounds,
+		Sum(floats).d.node:                                       plan.Varies,
+		Mean(ints).d.node:                                        plan.Varies,
 		Reduce(ints, func(a, _ int64) int64 { return a }).d.node: plan.UsesOrder,
-		Reduce(points, func(a, b []point) []point { return append(a, b...) }).d.node: plan.Rounds,
+		Reduce(points, func(a, b []point) []point { return append(a, b...) }).d.node: plan.Varies,
 		CoGroup(ints, ints, func(int64, iter.Seq[int64], iter.Seq[int64]) iter.Seq[int64] {
 			return slices.Values([]int64(nil))
 		}).d.node: plan.UsesOrder,
@@ -79,7 +79,7 @@ func TestOrderOfOperators(t *testing.T) {
 		}
 	}
 	for _, op := range job.ops {
-		if op.Op == "SortBy.sample" && op.Order != plan.UsesOrder || op.Op == "Call" && op.Order != plan.Rounds {
+		if op.Op == "SortBy.sample" && op.Order != plan.UsesOrder || op.Op == "Call" && op.Order != plan.Varies {
 			t.Errorf("%s has order %d", op.Op, op.Order)
 		}
 	}

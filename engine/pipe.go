@@ -7,7 +7,7 @@ import (
 
 	"fletch/engine/exec"
 	"fletch/engine/internal/operator/pipe"
-	"fletch/engine/plan"
+	"fletch/internal/plan"
 )
 
 // Pipe writes each record as a line to the standard input of a program, and returns the lines of its standard output, as Hadoop Streaming
@@ -27,7 +27,7 @@ import (
 func Pipe(lines Dataset[string], command string, args ...string) Dataset[string] {
 	args = slices.Clone(args)
 	// Another attempt may get other output for the same input: Python, for one, iterates over a set in another order in each process.
-	out := lines.d.narrow("Pipe", reflect.TypeFor[string](), plan.Rounds, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
+	out := lines.d.narrow("Pipe", reflect.TypeFor[string](), plan.Varies, nil, func(t *exec.Task, out dataset, to exec.Stream) exec.Stream {
 		return pipe.Stream(t, out.node, command, args, to)
 	})
 	out.require(command != "", "the command is empty")

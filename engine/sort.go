@@ -21,10 +21,10 @@ func SortBy[T any](in Dataset[T], orders ...Order[T]) Dataset[T] {
 
 func (in dataset) sortBy(typ reflect.Type, by criteria) dataset {
 	in = in.beside(in)
-	// Masters before version 1.9 recognise a sort by these four exchanges, in this order.
+	// In a legacy job, masters recognise a sort by these four exchanges, in this order.
 	kept := in.exchange("SortBy.keep", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Optional: true}, nil)
-	thin := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
-	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, thin, nil)
+	sampled := plan.Shuffle{Partitioning: plan.ByNothing, Partitions: 1, Thin: true}
+	samples := in.exchange("SortBy.sample", reflect.TypeFor[sorting.Sampled](), plan.UsesOrder, sampled, nil)
 	bounds := samples.gather("SortBy.bounds", reflect.TypeFor[sorting.Bound](), plan.KeepsOrder)
 	sorted := in.exchange("SortBy", typ, plan.KeepsOrder, plan.Shuffle{Partitioning: plan.ByRange, Ordered: true}, nil, by.check())
 

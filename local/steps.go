@@ -137,6 +137,9 @@ func (l *loop) replan(ctx context.Context, f state.Fail) state.Command {
 }
 
 // commit commits the outputs, and returns the command that ends the job. The end of ctx interrupts no try, whose outcome would be unknown.
+//
+// The state has decided the commit before the first try, so all tries get the same parts. l.tries tells each whether an earlier one may have
+// committed. Published follows only a try that found all outputs complete, and Cancel only one that has rolled back.
 func (l *loop) commit(ctx context.Context, job *state.Job) state.Command {
 	if slices.ContainsFunc(job.Graph.Nodes, func(n plan.Node) bool { return n.WritesStdout() }) {
 		l.show()

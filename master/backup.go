@@ -51,6 +51,9 @@ func (s *clusterServer) Restore(ctx context.Context, r *api.RestoreRequest) (*ap
 	return reply, nil
 }
 
+// restore loads a backup into an empty cluster. Every member has the new generation on its disk before Recover is proposed, so none
+// presents the old cluster's generation with the restored state. If Renew fails, nothing is loaded. A repeated ID changes nothing, so a client
+// may ask again after an unknown outcome.
 func (l *leader) restore(ctx context.Context, c state.Recover) (err error) {
 	var applied bool
 	l.Read(func(m *state.Machine) { applied, err = c.Check(m) })

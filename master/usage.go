@@ -118,8 +118,8 @@ func (h *usageHistory) describe(now time.Time) []usageResponse {
 // samples divides the readings into at most limit periods, and returns the mean rates and the peak memory of each.
 func (w *workerUsage) samples(limit int) []sampleResponse {
 	samples, last := []sampleResponse{}, len(w.readings)-1
-	for i, step := 0, (last+limit-1)/limit; i < last; i += step {
-		period := w.readings[i+1 : min(i+step, last)+1]
+	for i, stride := 0, (last+limit-1)/limit; i < last; i += stride {
+		period := w.readings[i+1 : min(i+stride, last)+1]
 		from, to := w.readings[i], period[len(period)-1]
 		seconds := (to.uptime - from.uptime).Seconds()
 		samples = append(samples, sampleResponse{

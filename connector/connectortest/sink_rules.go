@@ -74,7 +74,7 @@ func sinkRules[T, R any]() []rule[*sinkJob[T, R]] {
 }
 
 const staleRule = "A process that was cut off may make any call after Cleanup, which must not change the visible records. Let Commit " +
-	"check that what each receipt stands for is still staged, also if that has no records, and fail otherwise."
+	"fail if any receipt's staged data is missing, even an empty one's."
 
 func (j *sinkJob[T, R]) losers() {
 	j.do("Begin", j.begin)

@@ -105,7 +105,7 @@ const (
 	LosesOrder = plan.LosesOrder
 	MakesOrder = plan.MakesOrder
 	UsesOrder  = plan.UsesOrder
-	Rounds     = plan.Rounds
+	Rounds     = plan.Varies
 )
 
 // The ways to divide files.

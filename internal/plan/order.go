@@ -14,7 +14,7 @@ const (
 	// UsesOrder means that the emitted records, or the partitions they go to, depend on the order of the input. Examples are a sample,
 	// round-robin partitioning, the first of several equal records, and all values of a key one after another.
 	UsesOrder
-	// Rounds is UsesOrder, with values that may differ in their last bits between attempts even for the same order: sums of floats are
-	// added in groups that depend on free memory.
-	Rounds
+	// Varies is UsesOrder, with values that may differ between attempts even for the same order: the answers of a Call, the output of a Pipe,
+	// and sums of floats, which are added in groups that depend on free memory.
+	Varies
 )

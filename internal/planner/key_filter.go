@@ -8,20 +8,20 @@ import (
 
 // filter gives a KeyFilter to the stages that write only the large input of a join, and reports whether there are any. Small is the other
 // input, 0 or 1. Waiting for it creates no cycle: only the join reads the large input, and the join waits for the small one anyway.
-func (f *variantBuilder) filter(join *plan.Node, small int) (added bool) {
+func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	if !slices.Contains(join.Filtered, 1-small) {
 		return false
 	}
 	side, large := join.Inputs[small], join.Inputs[1-small]
-	before, smallWriters := f.writers(large), f.writers(side)
-	if f.repeatsInvariant(join, before) || f.mostBlocks(smallWriters, side) > f.rules.Filter.Blocks || f.fused+len(before)*len(smallWriters) > f.rules.MaxFused {
+	before, smallWriters := vb.writers(large), vb.writers(side)
+	if vb.repeatsInvariant(join, before) || vb.mostBlocks(smallWriters, side) > vb.rules.Filter.Blocks || vb.fused+len(before)*len(smallWriters) > vb.rules.MaxFused {
 		return false
 	}
 	for _, p := range before {
 		if p.alone() {
-			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: min(f.rules.Filter.Bytes, f.upstream[large]/2)}
+			p.stage.Filter = &plan.KeyFilter{Exchange: side, MaxBytes: min(vb.rules.Filter.Bytes, vb.upstream[large]/2)}
 			p.stage.Sides, p.parents = union(p.stage.Sides, []int{side}), append(p.parents, smallWriters...)
-			f.fused += len(smallWriters)
+			vb.fused += len(smallWriters)
 			added = true
 		}
 	}
@@ -29,10 +29,10 @@ func (f *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 }
 
 // mostBlocks returns a bound on the blocks that stages write to an exchange. The actual number may depend on the memory: see sameBlocks.
-func (f *variantBuilder) mostBlocks(writers []*linkedStage, exchange int) (blocks int) {
+func (vb *variantBuilder) mostBlocks(writers []*linkedStage, exchange int) (blocks int) {
 	for _, w := range writers {
 		s := &w.stage
-		blocks += max(f.sourceTasks[s.Root], s.Partitions) * s.OutputPartitions[slices.Index(s.Outputs, exchange)]
+		blocks += max(vb.sourceTasks[s.Root], s.Partitions) * s.OutputPartitions[slices.Index(s.Outputs, exchange)]
 	}
 	return blocks
 }

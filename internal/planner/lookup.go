@@ -57,72 +57,72 @@ type variantBuilder struct {
 }
 
 func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, upstream []int64) *variantBuilder {
-	f := &variantBuilder{rules: r, graph: g, upstream: upstream, heads: plan.LoopHeads(g)}
+	vb := &variantBuilder{rules: r, graph: g, upstream: upstream, heads: plan.LoopHeads(g)}
 	for i := range stages {
-		f.stages = append(f.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
-		f.fused += len(stages[i].Nodes)
+		vb.stages = append(vb.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
+		vb.fused += len(stages[i].Nodes)
 	}
-	for i := range f.stages {
+	for i := range vb.stages {
 		for _, parent := range stages[i].Parents {
-			f.stages[i].parents = append(f.stages[i].parents, f.stages[parent])
+			vb.stages[i].parents = append(vb.stages[i].parents, vb.stages[parent])
 		}
 	}
-	return f
+	return vb
 }
 
-func (f *variantBuilder) addLookups() {
-	for i := range f.graph.Nodes {
-		if f.lookups == f.rules.MaxLookups || f.fused > f.rules.MaxFused || f.examined > f.rules.MaxExamined {
+func (vb *variantBuilder) addLookups() {
+	for i := range vb.graph.Nodes {
+		if vb.lookups == vb.rules.MaxLookups || vb.fused > vb.rules.MaxFused || vb.examined > vb.rules.MaxExamined {
 			return
 		}
-		n := &f.graph.Nodes[i]
+		n := &vb.graph.Nodes[i]
 		if n.Kind != plan.Join {
 			continue
 		}
 		small := 1
-		if f.upstream[n.Inputs[0]] < f.upstream[n.Inputs[1]] {
+		if vb.upstream[n.Inputs[0]] < vb.upstream[n.Inputs[1]] {
 			small = 0
 		}
-		if !f.reverse(n, small) {
-			f.addLookup(n, small)
-			f.filter(n, small)
+		if !vb.reverse(n, small) {
+			vb.addLookup(n, small)
+			vb.filter(n, small)
 		}
 	}
 }
 
 // reverse plans a join so that the input with more source bytes is written first, and reports whether it did. That input must be estimated
 // to be the smaller one, and the plan must gain from it. Usual is the other input, 0 or 1.
-func (f *variantBuilder) reverse(join *plan.Node, usual int) bool {
+func (vb *variantBuilder) reverse(join *plan.Node, usual int) bool {
 	// Programs before version 1.8 set no Filtered, and keep their plans. An input with tiny sources is almost sure to be looked up.
-	if len(join.Filtered) == 0 || slices.Contains(join.Lookup, usual) && f.upstream[join.Inputs[usual]] <= f.rules.Lookup.Bytes {
+	if len(join.Filtered) == 0 || slices.Contains(join.Lookup, usual) && vb.upstream[join.Inputs[usual]] <= vb.rules.Lookup.Bytes {
 		return false
 	}
 	small := 1 - usual
-	size, other := f.sizes[join.Inputs[small]].kept, f.sizes[join.Inputs[usual]].kept
-	if size < other && f.addLookup(join, small) {
-		f.filter(join, small)
+	size, other := vb.sizes[join.Inputs[small]].kept, vb.sizes[join.Inputs[usual]].kept
+	if size < other && vb.addLookup(join, small) {
+		vb.filter(join, small)
 		return true
 	}
 	// A filter alone saves less than the lookup that it may displace, so it needs a clear difference.
-	return size < other/2 && f.filter(join, small)
+	return size < other/2 && vb.filter(join, small)
 }
 
 // addLookup adds the variant of a join that looks up an input, 0 or 1. It returns false if the join or the stages around it rule that out.
-func (f *variantBuilder) addLookup(join *plan.Node, input int) bool {
+func (vb *variantBuilder) addLookup(join *plan.Node, input int) bool {
 	if !slices.Contains(join.Lookup, input) {
 		return false
 	}
 	small, large := join.Inputs[input], join.Inputs[1-input]
-	after := f.rootedAt(join.ID)
-	before, smallWriters := f.writers(large), f.writers(small)
-	if !f.canLookUp(before, after) || f.repeatsInvariant(join, before) || !f.partsMayDiffer(join, after, smallWriters) || f.shortcut(before, after) {
+	after := vb.rootedAt(join.ID)
+	before, smallWriters := vb.writers(large), vb.writers(small)
+	if !vb.canLookUp(before, after) || vb.repeatsInvariant(join, before) || !vb.partsMayDiffer(join, after, smallWriters) || vb.shortcut(before, after) {
 		return false
 	}
-	f.lookups++
+	vb.lookups++
 	lookup := make([][]*linkedStage, len(after)) // by stage of after: those with the same outputs
 	for i, a := range after {
 		for _, b := range before {
-			lookup[i] = append(lookup[i], f.through(b, a, large, small, smallWriters))
+			lookup[i] = append(lookup[i], vb.through(b, a, large, small, smallWriters))
 		}
 	}
 	for _, p := range before {
@@ -132,34 +132,36 @@ func (f *variantBuilder) addLookup(join *plan.Node, input int) bool {
 	for _, p := range after {
 		p.stage.If = append(slices.Clip(p.stage.If), plan.Condition{Exchange: small})
 	}
-	f.stages = append(f.stages, slices.Concat(lookup...)...)
-	f.await(after, lookup)
+	vb.stages = append(vb.stages, slices.Concat(lookup...)...)
+	vb.await(after, lookup)
 	return true
 }
 
 // canLookUp reports whether a join may have a lookup variant. It may not if the stages that write the large exchange have other outputs too, as
 // those would be computed twice.
-func (f *variantBuilder) canLookUp(before, after []*linkedStage) bool {
-	room := len(before)*len(after) <= f.rules.MaxLookupStages && len(f.stages)+f.rules.MaxLookupStages <= f.rules.MaxStages
+func (vb *variantBuilder) canLookUp(before, after []*linkedStage) bool {
+	room := len(before)*len(after) <= vb.rules.MaxLookupStages && len(vb.stages)+vb.rules.MaxLookupStages <= vb.rules.MaxStages
 	return room && len(after) > 0 && all(before, (*linkedStage).alone)
 }
 
 // partsMayDiffer reports whether no sink takes the result of a join, or whether the number of parts was not set explicitly and the variant is
 // the same in every run. An exchange that forwards its input counts as a sink, because the variant shows in its partitions.
-func (f *variantBuilder) partsMayDiffer(join *plan.Node, after, smallWriters []*linkedStage) bool {
-	isShuffled := func(out int) bool { return f.graph.Nodes[out].Kind == plan.Exchange && !f.graph.Nodes[out].Forwards() }
-	isAsked := func(in int) bool { return f.graph.Nodes[in].Exchange.Partitions > 0 }
-	return !f.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && f.sameBlocks(smallWriters) ||
+func (vb *variantBuilder) partsMayDiffer(join *plan.Node, after, smallWriters []*linkedStage) bool {
+	isShuffled := func(out int) bool {
+		return vb.graph.Nodes[out].Kind == plan.Exchange && !vb.graph.Nodes[out].Forwards()
+	}
+	isAsked := func(in int) bool { return vb.graph.Nodes[in].Exchange.Partitions > 0 }
+	return !vb.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && vb.sameBlocks(smallWriters) ||
 		all(after, func(p *linkedStage) bool { return all(p.stage.Outputs, isShuffled) })
 }
 
 // sameBlocks reports whether the number of blocks that stages write leads to the same choice in every run. For sources, it follows from
 // their splits. Other stages group partitions by their size, and a combiner writes more if it has little memory. So these stages must have
 // too few partitions to affect the choice.
-func (f *variantBuilder) sameBlocks(writers []*linkedStage) bool {
+func (vb *variantBuilder) sameBlocks(writers []*linkedStage) bool {
 	blocks, sources := 0, 0
 	for _, w := range writers {
-		if f.graph.Nodes[w.stage.Root].Kind == plan.Source {
+		if vb.graph.Nodes[w.stage.Root].Kind == plan.Source {
 			sources++
 			continue
 		}
@@ -167,20 +169,20 @@ func (f *variantBuilder) sameBlocks(writers []*linkedStage) bool {
 			blocks += w.stage.Partitions * partitions
 		}
 	}
-	return sources == len(writers) || sources == 0 && blocks <= f.rules.Lookup.Blocks
+	return sources == len(writers) || sources == 0 && blocks <= vb.rules.Lookup.Blocks
 }
 
 // shortcut reports whether records also go from a stage before the join to one after it without passing the join. Other stages write these
 // records. They must not come twice when the lookup variant makes the two stages one. If there is too much to examine, the answer is yes.
-func (f *variantBuilder) shortcut(before, after []*linkedStage) bool {
+func (vb *variantBuilder) shortcut(before, after []*linkedStage) bool {
 	for _, b := range before {
-		within := make([]bool, len(f.graph.Nodes))
+		within := make([]bool, len(vb.graph.Nodes))
 		for _, id := range b.stage.Nodes {
 			within[id] = true
 		}
-		f.examined += len(b.stage.Nodes)
+		vb.examined += len(b.stage.Nodes)
 		for _, a := range after {
-			if f.enters(a.stage.Nodes[1:], within) {
+			if vb.enters(a.stage.Nodes[1:], within) {
 				return true
 			}
 		}
@@ -189,12 +191,12 @@ func (f *variantBuilder) shortcut(before, after []*linkedStage) bool {
 }
 
 // enters reports whether one of the nodes has an input that is within the given set.
-func (f *variantBuilder) enters(nodes []int, within []bool) bool {
+func (vb *variantBuilder) enters(nodes []int, within []bool) bool {
 	isWithin := func(in int) bool { return within[in] }
 	for _, id := range nodes {
-		inputs := f.graph.Nodes[id].Inputs
-		f.examined += 1 + len(inputs)
-		if f.examined > f.rules.MaxExamined || slices.ContainsFunc(inputs, isWithin) {
+		inputs := vb.graph.Nodes[id].Inputs
+		vb.examined += 1 + len(inputs)
+		if vb.examined > vb.rules.MaxExamined || slices.ContainsFunc(inputs, isWithin) {
 			return true
 		}
 	}
@@ -202,9 +204,9 @@ func (f *variantBuilder) enters(nodes []int, within []bool) bool {
 }
 
 // await makes the stages that read the result of a join wait for both variants. One of the two is skipped.
-func (f *variantBuilder) await(after []*linkedStage, lookup [][]*linkedStage) {
-	f.examined += len(f.stages)
-	for _, p := range f.stages {
+func (vb *variantBuilder) await(after []*linkedStage, lookup [][]*linkedStage) {
+	vb.examined += len(vb.stages)
+	for _, p := range vb.stages {
 		for i, a := range after {
 			if slices.ContainsFunc(a.stage.Outputs, func(out int) bool { return slices.Contains(p.reads, out) }) {
 				p.parents = append(p.parents, lookup[i]...)
@@ -214,9 +216,9 @@ func (f *variantBuilder) await(after []*linkedStage, lookup [][]*linkedStage) {
 }
 
 // rootedAt returns the stages with a root.
-func (f *variantBuilder) rootedAt(root int) (rooted []*linkedStage) {
-	f.examined += len(f.stages)
-	for _, p := range f.stages {
+func (vb *variantBuilder) rootedAt(root int) (rooted []*linkedStage) {
+	vb.examined += len(vb.stages)
+	for _, p := range vb.stages {
 		if p.stage.Root == root {
 			rooted = append(rooted, p)
 		}
@@ -225,9 +227,9 @@ func (f *variantBuilder) rootedAt(root int) (rooted []*linkedStage) {
 }
 
 // writers returns the stages that write an exchange.
-func (f *variantBuilder) writers(exchange int) (writers []*linkedStage) {
-	f.examined += len(f.stages)
-	for _, p := range f.stages {
+func (vb *variantBuilder) writers(exchange int) (writers []*linkedStage) {
+	vb.examined += len(vb.stages)
+	for _, p := range vb.stages {
 		if slices.Contains(p.stage.Outputs, exchange) {
 			writers = append(writers, p)
 		}
@@ -240,7 +242,7 @@ func all[T any](list []T, ok func(T) bool) bool {
 }
 
 // through returns the stage that reads what before reads, joins it with the small exchange, and writes what after writes.
-func (f *variantBuilder) through(before, after *linkedStage, large, small int, smallWriters []*linkedStage) *linkedStage {
+func (vb *variantBuilder) through(before, after *linkedStage, large, small int, smallWriters []*linkedStage) *linkedStage {
 	b, a := &before.stage, &after.stage
 	s := plan.Stage{
 		Root: b.Root, Pass: b.Pass + a.Pass, Sampled: a.Sampled, Nodes: slices.Concat(b.Nodes, a.Nodes), Outputs: a.Outputs,
@@ -249,8 +251,8 @@ func (f *variantBuilder) through(before, after *linkedStage, large, small int, s
 	}
 	slices.Sort(s.Sides)
 	s.Sides = slices.Compact(s.Sides)
-	f.fused += len(s.Nodes)
-	p := &linkedStage{stage: s, reads: s.Reads(f.graph), parents: slices.Concat(before.parents, smallWriters)}
+	vb.fused += len(s.Nodes)
+	p := &linkedStage{stage: s, reads: s.Reads(vb.graph), parents: slices.Concat(before.parents, smallWriters)}
 	for _, parent := range after.parents {
 		if !slices.Contains(parent.stage.Outputs, large) {
 			p.parents = append(p.parents, parent)
@@ -261,11 +263,11 @@ func (f *variantBuilder) through(before, after *linkedStage, large, small int, s
 
 // order numbers the stages so that parents come before the stages that wait for them. Otherwise they are in the order that Stages gives
 // them.
-func (f *variantBuilder) order() []plan.Stage {
-	slices.SortStableFunc(f.stages, func(a, b *linkedStage) int {
+func (vb *variantBuilder) order() []plan.Stage {
+	slices.SortStableFunc(vb.stages, func(a, b *linkedStage) int {
 		return cmp.Or(cmp.Compare(a.stage.Root, b.stage.Root), cmp.Compare(a.stage.Pass, b.stage.Pass), sampledFirst(a.stage.Sampled, b.stage.Sampled))
 	})
-	stages := make([]plan.Stage, 0, len(f.stages))
+	stages := make([]plan.Stage, 0, len(vb.stages))
 	var add func(p *linkedStage)
 	add = func(p *linkedStage) {
 		if p.ordered {
@@ -283,7 +285,7 @@ func (f *variantBuilder) order() []plan.Stage {
 		p.stage.Parents = slices.Compact(p.stage.Parents)
 		stages = append(stages, p.stage)
 	}
-	for _, p := range f.stages {
+	for _, p := range vb.stages {
 		add(p)
 	}
 	return stages

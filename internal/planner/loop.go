@@ -15,6 +15,6 @@ func markLoops(g *plan.Graph, stages []plan.Stage) {
 }
 
 // repeatsInvariant reports whether a join in a loop would repeat, in each round, stages that write one of its inputs once.
-func (f *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStage) bool {
-	return f.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(f.heads, p.reads) == 0 })
+func (vb *variantBuilder) repeatsInvariant(join *plan.Node, before []*linkedStage) bool {
+	return vb.heads[join.ID] != 0 && slices.ContainsFunc(before, func(p *linkedStage) bool { return plan.HeadAmong(vb.heads, p.reads) == 0 })
 }

@@ -75,7 +75,7 @@ func (w *orderWalk) pass(n *plan.Node) {
 	case plan.UsesOrder:
 		w.uses = w.uses || in
 		w.at[n.ID] = in
-	case plan.Rounds:
+	case plan.Varies:
 		w.uses = true
 		w.at[n.ID] = in
 	}

@@ -57,7 +57,7 @@ func Find(names []string) (List, error) {
 }
 
 func (l List) add(name string) error {
-	info, err := os.Stat(name) // a loop of links ends here, after forty rounds
+	info, err := os.Stat(name) // a loop of links ends here, after forty links
 	switch {
 	case err != nil:
 		return err

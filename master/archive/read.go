@@ -40,9 +40,9 @@ func (a *Archive) Read(job string) (*Excerpt, error) {
 }
 
 // Skip leaves out the first bytes, which the caller has read from the journal with an ID. If that was another journal, all of this one is left.
-func (p *Excerpt) Skip(id string, from int64) {
-	if id == p.ID && from <= p.Size() {
-		p.From, p.SectionReader = from, io.NewSectionReader(p.SectionReader, from, p.Size()-from)
+func (x *Excerpt) Skip(id string, from int64) {
+	if id == x.ID && from <= x.Size() {
+		x.From, x.SectionReader = from, io.NewSectionReader(x.SectionReader, from, x.Size()-from)
 	}
 }
 

@@ -12,7 +12,8 @@ import (
 
 // Invariants of the clean-up:
 //
-//  1. It is ordered only after the state has the job's end. No leader orders a commit after that, so it removes nothing that one still needs.
+//  1. Except for unstage, which precedes all attempts, it is ordered only after the state has the job's end.
+//     No leader orders a commit after that, so it removes nothing that one still needs.
 //  2. The state marks the job as having leftovers until state.Cleaned, which is proposed after the step has succeeded or was given up. So a
 //     new leader repeats an unfinished clean-up. Only job.untidy is not replicated: what repeated commits have left may then stay.
 //  3. It waits for the job's begin step and attempts only so that they leave nothing behind, and only for stopTimeout. What they stage later

@@ -21,7 +21,7 @@ import (
 //   - All others have answered, and none of them has a longer log.
 //
 // The first rule lets a cluster start before all its masters run. So if most masters are empty and all others are unreachable, it starts a new
-// cluster: no answer can tell that from a first start. The rule delays no first election, because no log grows before most masters vote.
+// cluster: no answer can tell that from a first start. A first election waits only for masters that are still reading their logs.
 //
 // abstainsKey is stored beside the vote meanwhile, because a restart does not change any of this. It is set before the first entry is written:
 // after a crash in between, the log would no longer be empty, and the master would vote. It is cleared on the disk first, and then in memory.

@@ -162,8 +162,8 @@ func (r *reserve) spend(bytes int, write func() error) error {
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for step, waits := max(int64(bytes), smallWrite), 0; isFull(err) && waits < fullWaits; err = write() {
-		if !r.release(step) && !r.free(step) {
+	for needed, waits := max(int64(bytes), smallWrite), 0; isFull(err) && waits < fullWaits; err = write() {
+		if !r.release(needed) && !r.free(needed) {
 			waits++
 			time.Sleep(fullPause)
 		}

@@ -136,10 +136,10 @@ func (r *frameReader) checkEnd(end *api.SnapshotRecord_End) error {
 // readExactly reads n bytes. It allocates memory as they arrive, so a damaged length costs no more memory than there
 // are bytes.
 func readExactly(from io.Reader, n int) ([]byte, error) {
-	const step = 1 << 20
+	const portionBytes = 1 << 20
 	var out []byte
 	for len(out) < n {
-		portion := make([]byte, min(step, n-len(out)))
+		portion := make([]byte, min(portionBytes, n-len(out)))
 		if _, err := io.ReadFull(from, portion); err != nil {
 			return nil, err
 		}

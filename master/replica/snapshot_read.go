@@ -16,7 +16,8 @@ import (
 // errOrder means that a record follows a record that it can't belong to.
 var errOrder = errors.New("a record is out of order")
 
-// loader rebuilds a snapshot from its records.
+// loader rebuilds a snapshot from its records. Splits, stages and tasks belong to the last job before them. Nothing is used before the last
+// frame is verified and state.Restore has checked the whole, so a damaged snapshot never becomes a partial state.
 type loader struct {
 	snapshot state.Snapshot
 	saved    *state.Saved // the job that the records belong to

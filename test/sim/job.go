@@ -169,7 +169,7 @@ func (d *graphGenerator) shuffle() {
 func (d *graphGenerator) deal() {
 	order := plan.UsesOrder
 	if d.world.chance(1, 4) {
-		order = plan.Rounds
+		order = plan.Varies
 	}
 	d.add(plan.Node{Kind: plan.Exchange, Order: order, Inputs: d.inputs(), Exchange: &plan.Shuffle{Partitioning: plan.ByRow}}, true)
 }
@@ -218,7 +218,7 @@ func (d *graphGenerator) call() {
 	}
 	o, tasks := newCallOperator(d.world), 1+d.world.rand.IntN(8)
 	requests := d.add(plan.Node{
-		Kind: plan.Exchange, Order: plan.Rounds, Inputs: d.inputs(), Exchange: &plan.Shuffle{Partitions: tasks},
+		Kind: plan.Exchange, Order: plan.Varies, Inputs: d.inputs(), Exchange: &plan.Shuffle{Partitions: tasks},
 		Calls: &plan.Calls{Concurrency: tasks * o.concurrency},
 	}, false)
 	d.calls[requests] = o

@@ -171,7 +171,7 @@ func (r *run) write(n *plan.Node, ordinal int, in []record) {
 		}
 		var at uint64
 		switch {
-		case n.Order == plan.Rounds && n.Calls == nil:
+		case n.Order == plan.Varies && n.Calls == nil:
 			at = r.rand.Uint64()
 		case n.Exchange.Partitioning == plan.ByHash:
 			at = mix(uint64(rec))

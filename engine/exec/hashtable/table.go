@@ -1,6 +1,6 @@
 // Package hashtable has the hash table of all keyed operators. It maps keys to accumulators. The keys are normalised: package
 // batch encodes them as bytes. A table takes its memory from a share of package budget. It can be sorted in place,
-// so that an operator can spill it. When to do that, and what becomes of the records, is up to package exec. This package is not an API.
+// so that an operator can spill it. When to do that, and what becomes of the records, is up to the operator. This package is not an API.
 package hashtable
 
 import (

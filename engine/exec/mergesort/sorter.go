@@ -1,6 +1,6 @@
 // Package mergesort has the algorithms of an external merge sort. A Sorter sorts rows in memory by the bytes of their keys,
 // Lists merges sorted lists of rows, and a Merger merges sorted runs of records. The package does not know where records are,
-// or how much memory there is: package exec spills runs and decides how many of them are merged at a time. This package is not an API.
+// or how much memory there is: package spill writes runs and decides how many of them are merged at a time. This package is not an API.
 package mergesort
 
 import (

@@ -126,7 +126,7 @@ func describe(n *plan.Node, words []string) (err error) {
 			case "folds":
 				n.Order, n.Exchange.Combine = plan.UsesOrder, true
 			case "rounds":
-				n.Order, n.Exchange.Combine = plan.Rounds, true
+				n.Order, n.Exchange.Combine = plan.Varies, true
 			case "keep":
 				n.Order = plan.KeepsOrder
 			case "ordered":

@@ -25,7 +25,7 @@ type backlog struct {
 
 func newBacklog(t *exec.Task, node int, typ *exec.Type) *backlog {
 	b := &backlog{task: t, typ: typ, room: t.Share.Sure() / 4}
-	b.encoder = exec.NewInnerEncoder(t, node, typ, spill.BatchBytes, b.write)
+	b.encoder = exec.NewInnerEncoder(t, node, typ, spill.RunBatchBytes, b.write)
 	return b
 }
 

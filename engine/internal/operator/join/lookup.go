@@ -84,7 +84,7 @@ func (l *lookupJoin) begin() {
 	t.AtEnd(s.held.Clear)
 	// The task's allocator takes the memory of the batches. They get little, as a stage may have several such joins.
 	room := t.Share.Sure() / 8
-	l.splitter, l.spiller = s, exec.NewInnerEncoder(t, node, in.Type, spill.BatchBytes, func(rec arrow.Record) error { return s.add(rec, room) })
+	l.splitter, l.spiller = s, exec.NewInnerEncoder(t, node, in.Type, spill.RunBatchBytes, func(rec arrow.Record) error { return s.add(rec, room) })
 }
 
 // getTable returns a *joinTable, or nil if there is no memory for it.

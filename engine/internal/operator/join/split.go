@@ -80,7 +80,7 @@ type joinSplitter struct {
 
 func newJoinSplitter(t *exec.Task, in *keyed.Side, by bucketing, to *joinBucketSet) (*joinSplitter, error) {
 	typ := in.Type
-	held, err := spill.NewBuckets(t, typ.Codec().Schema(), spill.BatchBytes)
+	held, err := spill.NewBuckets(t, typ.Codec().Schema(), spill.RunBatchBytes)
 	return &joinSplitter{task: t, to: to, by: by, held: held, keyer: in.NewKeyer(), decoder: typ.Codec().NewDecoder(), recs: typ.Make(exec.VectorRows)}, err
 }
 

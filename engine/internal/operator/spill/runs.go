@@ -7,8 +7,8 @@ import (
 	"fletch/engine/exec/mergesort"
 )
 
-// BatchBytes is the size of the batches of a run. They are small, as a merge holds some batches of each run.
-const BatchBytes = 128 << 10
+// RunBatchBytes is the size of the batches of a run. They are small, as a merge holds some batches of each run.
+const RunBatchBytes = 128 << 10
 
 // Runs are the sorted runs that an operator has spilled, in the order in which their records came. Of records with equal keys,
 // those of an earlier run come first.
@@ -42,7 +42,7 @@ func (r *Runs) Spill(records func(add func(rec unsafe.Pointer))) error {
 
 func (r *Runs) write(records func(add func(rec unsafe.Pointer))) (exec.Run, error) {
 	if r.out == nil {
-		r.out = exec.NewInnerEncoder(r.task, r.node, r.Type, BatchBytes, r.writeBatch)
+		r.out = exec.NewInnerEncoder(r.task, r.node, r.Type, RunBatchBytes, r.writeBatch)
 	}
 	if err := r.begin(); err != nil {
 		return nil, err
