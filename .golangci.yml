@@ -332,7 +332,7 @@ linters:
       forbid:
         - pattern: ^time\.(Now|Since|Until|Sleep|After|AfterFunc|Tick|NewTimer|NewTicker)$
           msg: time arrives as an argument
-        - pattern: ^(plan\.(Graph\.\w+|Node\b.*|Stage\.Inputs)|(plan\.Stage|plan\.Spec|state\.Stage)\.(Reads|MakesCalls|Without))$
+        - pattern: ^(plan\.(Graph\.\w+|Node\b.*|Stage\.(Inputs|Reads))|(plan\.Stage|plan\.Spec|state\.Stage)\.(MakesCalls|Without))$
           msg: the plan describes the stages
 
     gocritic:
