@@ -76,6 +76,7 @@ var table = []file{
 	}},
 	{"worker/internal/checkpoint/commit.go", []safeguard{
 		{"a resumed job that begins during a commit", `if err = «d.checkNotResumed(ctx, job)»; err == nil {`, "nil", "TestBeginDuringCommit"},
+		{"a late begin after a later run", `case «found.owner() == *r.Replaces» ||`, "true", "TestLateBeginSparesALaterRun"},
 		{"a commit that has failed in doubt", `} else if «refused(err)» {`, "true", "worker/steps.TestResumeAfterAFailedCommit"},
 	}},
 	{"worker/internal/checkpoint/cleanup.go", []safeguard{
@@ -144,6 +145,10 @@ var table = []file{
 		{"parts that another process has added", `o.mode == plan.Append && «o.isIn(m)» {`, "false", "TestAppendAfterAnotherMaster"},
 		{"parts of another format", `if err = «checkCompatible(path, loc)»; err == nil {`, "nil", "TestAppendOtherParts"},
 		{"a file system that can't exchange directories", `err = «probeSwap(staging, path, loc.Mode, d)»`, "nil", "TestSwapOnSimpleFileSystem"},
+		{"a job that stalls with the lock", `(locked || «o.isOnlyJob()»)`, "true", "TestStalledJobKeepsTheLock"},
+	}},
+	{"internal/flock/flock.go", []safeguard{
+		{"a job that has gone on without the lock", `«mark.Type != unix.F_RDLCK»`, "true", "storage.TestAppendBypassesAScriptsLock"},
 	}},
 	{"storage/internal/consumed/change.go", []safeguard{
 		{"a list that another job has changed", `case «BaseOf(m) != c.Base» || `, "false", "storage.TestConsumeLosesTheRename"},
@@ -152,6 +157,7 @@ var table = []file{
 		{"files that others add meanwhile", `err := errors.Join(«linkDirectory(old, o.path, o.disk)», o.disk.syncDir(o.path))`, "nil", "TestAppendKeepsWhatOthersAdd"},
 	}},
 	{"storage/directory_parts.go", []safeguard{
+		{"the list of an empty result", `if «p.CRC32C == 0» {`, "true", "TestStalePublisherOfNothing"},
 		{"a damaged list", `if is := crc32.Checksum(text, castagnoli); «is != sum» {`, "false", "TestDirectoriesAreChecked"},
 		{"a directory outside of the output", `if !nameForm.MatchString(p.Part.Name) || «!filepath.IsLocal(p.Directory)» {`, "false", "TestDirectoriesAreChecked"},
 	}},
@@ -208,6 +214,7 @@ var table = []file{
 	{"master/replica/log_tail.go", []safeguard{
 		{"a damaged write with others after it", `if «isFollowed(content[t.end:])» {`, "false", "TestDamageBeforeTheEnd"},
 		{"what a write that was cut short has left", `err = «clearRest(f, content, t.end)»`, "nil", "TestCrashAtEachStep"},
+		{"fsync of the last file that was found", `err = «f.Sync()»`, "nil", "TestLogIsSynced"},
 		{"fsync of the name of a file that was found", `err = «durable.SyncDir(dir)»`, "nil", "TestLogIsSynced"},
 	}},
 	{"master/replica/entry_checksum.go", []safeguard{
@@ -237,6 +244,9 @@ var table = []file{
 		{"fsync of a new directory's name", `errors.Join(durable.Write(name, want), «durable.SyncDir(filepath.Dir(d.path))»)`, "nil", "TestIdentityIsSynced"},
 		{"another cluster's directory", `case «have.Cluster != want.Cluster»:`, "false", "TestOpenRefuses"},
 		{"another process's directory", `if err == nil && «!locked» {`, "false", "TestOpenRefuses"},
+	}},
+	{"master/replica/abstain.go", []safeguard{
+		{"an empty majority beside a master with entries", `«slices.Max(last) <= firstEntries»`, "true", "TestEmptyMajority"},
 	}},
 	{"master/replica/node.go", []safeguard{
 		{"a log whose snapshot is gone", `if «first > covered+1» {`, "false", "TestMissingSnapshot"},
