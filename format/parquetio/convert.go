@@ -1,11 +1,8 @@
 package parquetio
 
 import (
-	"time"
-
 	"github.com/apache/arrow/go/v15/arrow"
 
-	"fletch/engine/batch"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/exact"
 	"fletch/format/internal/flat"
@@ -83,17 +80,3 @@ func convertValues(c cast.Conversion, stored *flat.Values, bad func(i int, why s
 	c.Convert(out, stored, bad)
 	return out
 }
-
-// timeType is the type of a column of times.
-var timeType = func() arrow.DataType {
-	codec, err := batch.CodecOf[time.Time]()
-	if err != nil {
-		panic(err) // it is a type that package batch lists
-	}
-	return codec.Schema().Field(0).Type
-}()
-
-// isTime tells a time from a struct of the records.
-func isTime(t arrow.DataType) bool { return arrow.TypeEqual(t, timeType) }
-
-const daySeconds = 24 * 60 * 60

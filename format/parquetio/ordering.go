@@ -52,7 +52,7 @@ func orderingOf(n *parquet.Node, field arrow.Type, raw bool) *ordering {
 			return decimal128.FromI64(t.Sec).Mul(decimal128.FromI64(1e9)).Add(decimal128.FromI64(int64(t.Nano)))
 		})
 	case s.Kind == cast.Date:
-		o.kind, o.unit = where.Time, big.NewRat(daySeconds, 1)
+		o.kind, o.unit = where.Time, big.NewRat(cast.DaySeconds, 1)
 	case s.Kind == cast.Timestamp:
 		o.kind, o.unit = where.Time, big.NewRat(s.Nanos, 1e9)
 	case s.Kind == cast.Float && field != arrow.BINARY:

@@ -542,7 +542,7 @@ func anyField(name string) arrow.Field {
 	case "half":
 		return optional(arrow.PrimitiveTypes.Float32)
 	case "at":
-		return optional(timeType)
+		return optional(arrow.StructOf(arrow.Field{Name: "sec", Type: arrow.FixedWidthTypes.Timestamp_s}, arrow.Field{Name: "nano", Type: arrow.PrimitiveTypes.Int32}))
 	case "raw":
 		return optional(arrow.BinaryTypes.Binary)
 	case "list", "List":

@@ -267,7 +267,7 @@ func mixedRecord(random *rand.Rand, row int) mixed {
 		Unsigned: oneOf(random, uint64(small()+10), uint64(small()), math.MaxInt64), Ratio: oneOf(random, float64(small())/4, float64(small()), math.NaN()),
 		Price: sometimes(random, engine.DecimalOf[cents](small()).Div(engine.DecimalOf[cents](4))),
 		Fine:  engine.DecimalOf[engine.Decimal[places18]](small()),
-		Day:   engine.Date(row/30 - 12), Due: sometimes(random, engine.Date(small())), At: time.Unix(small()*daySeconds, 1000*random.Int64N(2)).UTC(),
+		Day:   engine.Date(row/30 - 12), Due: sometimes(random, engine.Date(small())), At: time.Unix(small()*cast.DaySeconds, 1000*random.Int64N(2)).UTC(),
 		Word: word(), Note: sometimes(random, word()+strconv.Itoa(row/50)), Long: strings.Repeat(word(), oneOf(random, 1, 1, 1, 1, 100)),
 		Flag: sometimes(random, small() > 0),
 	}

@@ -131,7 +131,7 @@ func appendVariantTime(dst []byte, kind primitive, n int64) []byte {
 	}
 	switch kind {
 	case variantDate:
-		t, layout = time.Unix(n*daySeconds, 0), time.DateOnly
+		t, layout = time.Unix(n*cast.DaySeconds, 0), time.DateOnly
 	case variantTime:
 		layout = clock
 	case variantLocalMicros, variantLocalNanos:

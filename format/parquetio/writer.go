@@ -11,6 +11,7 @@ import (
 	"fletch/fault"
 	"fletch/format/internal/cast"
 	"fletch/format/internal/flat"
+	"fletch/format/internal/jsontext"
 	"fletch/format/internal/parquet"
 )
 
@@ -97,7 +98,7 @@ func leafTypes(types []arrow.DataType, fields []arrow.Field) []arrow.DataType {
 		switch {
 		case isList && !isBytes:
 			types = leafTypes(types, []arrow.Field{element})
-		case isStruct && !isTime(f.Type):
+		case isStruct && !jsontext.IsTime(group):
 			types = leafTypes(types, group.Fields())
 		default:
 			types = append(types, f.Type)

@@ -25,12 +25,13 @@ func InstantOf(t time.Time) Instant { return Instant{Sec: t.Unix(), Nano: int32(
 // Time returns the instant in UTC.
 func (v Instant) Time() time.Time { return time.Unix(v.Sec, int64(v.Nano)).UTC() }
 
-const daySeconds = 24 * 60 * 60
+// DaySeconds is the length of the unit of a Date.
+const DaySeconds = 24 * 60 * 60
 
 func toTimes(from Type) (Conversion, bool) {
 	switch from.Kind {
 	case Date:
-		return Each(InstantBytes, func(v int32) Instant { return Instant{Sec: int64(v) * daySeconds} }), true
+		return Each(InstantBytes, func(v int32) Instant { return Instant{Sec: int64(v) * DaySeconds} }), true
 	case Timestamp:
 		nanos, units := from.Nanos, int64(time.Second)/from.Nanos
 		return Conversion{Width: InstantBytes, Convert: func(dst, src *flat.Values, _ func(int, string)) {
