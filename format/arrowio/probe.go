@@ -1,6 +1,7 @@
 package arrowio
 
 import (
+	"cmp"
 	"errors"
 	"io"
 
@@ -84,7 +85,8 @@ func (c *column) described(hasNulls func(*column) bool) *probe.Column {
 		d.Stored, d.Optional = "dictionary of "+d.Stored, d.Optional || hasNulls(c)
 		return d
 	}
-	d := &probe.Column{Name: c.Name, Type: goTypes[c.Type.ID()], Optional: hasNulls(c), Stored: c.Type.Name()}
+	natural := probe.Type(arrowconv.StoredType(c.Type).Natural())
+	d := &probe.Column{Name: c.Name, Type: cmp.Or(goTypes[c.Type.ID()], natural), Optional: hasNulls(c), Stored: c.Type.Name()}
 	if _, ok := c.Type.(*arrowconv.Unsupported); ok {
 		d.Type = ""
 	}
@@ -106,13 +108,8 @@ func (c *column) described(hasNulls func(*column) bool) *probe.Column {
 	return d
 }
 
+// goTypes has the types that package cast does not know, and DATE64, which it takes for a timestamp.
 var goTypes = map[arrow.Type]probe.Type{
-	arrow.NULL: probe.Null, arrow.BOOL: probe.Bool, arrow.FLOAT16: "float32", arrow.FLOAT32: "float32", arrow.FLOAT64: "float64",
-	arrow.INT8: "int8", arrow.INT16: "int16", arrow.INT32: "int32", arrow.INT64: "int64",
-	arrow.UINT8: "uint8", arrow.UINT16: "uint16", arrow.UINT32: "uint32", arrow.UINT64: "uint64",
-	arrow.STRING: probe.String, arrow.LARGE_STRING: probe.String, arrow.STRING_VIEW: probe.String,
-	arrow.BINARY: probe.Bytes, arrow.LARGE_BINARY: probe.Bytes, arrow.BINARY_VIEW: probe.Bytes, arrow.FIXED_SIZE_BINARY: probe.Bytes,
-	arrow.DATE32: probe.Date, arrow.DATE64: probe.Date, arrow.TIMESTAMP: probe.Time,
-	arrow.DURATION: probe.Duration, arrow.TIME32: probe.Duration, arrow.TIME64: probe.Duration,
+	arrow.NULL: probe.Null, arrow.DATE64: probe.Date,
 	arrow.STRUCT: probe.Struct, arrow.MAP: probe.Map, arrow.LIST: probe.List, arrow.LARGE_LIST: probe.List, arrow.FIXED_SIZE_LIST: probe.List,
 }

@@ -1,13 +1,10 @@
 package parquetio
 
 import (
-	"fmt"
-	"math/bits"
 	"slices"
 
 	"fletch/engine"
 	"fletch/engine/plan"
-	"fletch/format/internal/cast"
 	"fletch/format/internal/parquet"
 	"fletch/format/probe"
 )
@@ -68,8 +65,10 @@ func (d *describer) element(n *parquet.Node) *probe.Column {
 	switch kind := n.Logical.Kind; {
 	case !n.IsGroup() && kind == parquet.Decimal:
 		c.SetDecimal(n.Logical.Precision, n.Logical.Scale)
+	case !n.IsGroup() && kind == parquet.Null:
+		c.Type = probe.Null
 	case !n.IsGroup():
-		c.Type = naturalType(n)
+		c.Type = probe.Type(storedType(n).Natural())
 	case kind == parquet.Variant:
 		c.Type = probe.Any
 	case kind != parquet.List && kind != parquet.Map:
@@ -100,32 +99,4 @@ func (d *describer) noNulls(n *parquet.Node) bool {
 		}
 	}
 	return rows && d.Trust(n).Nulls
-}
-
-// naturalType returns the type that holds all values of a column.
-func naturalType(n *parquet.Node) probe.Type {
-	switch t := storedType(n); t.Kind {
-	case cast.Bool:
-		return probe.Bool
-	case cast.Int:
-		return probe.Type(fmt.Sprint("int", 1<<bits.Len(uint(t.Bits-1))))
-	case cast.Uint:
-		return probe.Type(fmt.Sprint("uint", 1<<bits.Len(uint(t.Bits-1))))
-	case cast.Float:
-		return probe.Type(fmt.Sprint("float", max(t.Bits, 32)))
-	case cast.Text, cast.UUID:
-		return probe.String
-	case cast.Binary, cast.Opaque:
-		return probe.Bytes
-	case cast.Date:
-		return probe.Date
-	case cast.Timestamp, cast.Time:
-		return probe.Time
-	case cast.Duration:
-		return probe.Duration
-	}
-	if n.Logical.Kind == parquet.Null {
-		return probe.Null
-	}
-	return ""
 }

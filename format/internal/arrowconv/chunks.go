@@ -23,7 +23,7 @@ const (
 func (c *converter) chunks(a arrow.Array, conversion cast.Conversion, name string, absent func(int) bool) iter.Seq2[[]int, *flat.Values] {
 	return func(yield func([]int, *flat.Values) bool) {
 		dictionary, coded := a.(*array.Dictionary)
-		stored, converted := flat.NewValues(storedType(a.DataType()).Width), flat.NewValues(conversion.Width)
+		stored, converted := flat.NewValues(StoredType(a.DataType()).Width), flat.NewValues(conversion.Width)
 		rows, entries := make([]int, 0, min(a.Len(), chunkValues)), []int(nil)
 		bad := func(i int, why string) { c.reportBad(name, rows[i], "it "+why) }
 		for next, n := 0, a.Len(); next < n; {
@@ -85,7 +85,7 @@ func load(dst *flat.Values, a arrow.Array, at []int) {
 func loadTimes(dst *flat.Values, a *array.Struct, at []int) {
 	seconds, nanos := flat.NewValues(8), a.Field(1).(*array.Int32)
 	load(seconds, a.Field(0), at)
-	times, _ := cast.Find(storedType(a.Field(0).DataType()), a.DataType())
+	times, _ := cast.Find(StoredType(a.Field(0).DataType()), a.DataType())
 	times.Convert(dst, seconds, nil)
 	instants := flat.View[cast.Instant](dst.Fixed)
 	for i, v := range instants {

@@ -6,8 +6,8 @@ import (
 	"fletch/format/internal/cast"
 )
 
-// storedType describes the values of a column, or of its dictionary, as load returns them.
-func storedType(t arrow.DataType) cast.Type {
+// StoredType describes the values of a column, or of its dictionary, as load returns them.
+func StoredType(t arrow.DataType) cast.Type {
 	var s cast.Type
 	if fixed, ok := t.(arrow.FixedWidthDataType); ok {
 		s.Width, s.Bits = fixed.Bytes(), fixed.BitWidth()
@@ -15,7 +15,7 @@ func storedType(t arrow.DataType) cast.Type {
 	switch t := t.(type) {
 	case *arrow.DictionaryType:
 		if _, nested := t.ValueType.(*arrow.DictionaryType); !nested {
-			return storedType(t.ValueType)
+			return StoredType(t.ValueType)
 		}
 	case *arrow.BooleanType:
 		s.Kind = cast.Bool
@@ -73,5 +73,5 @@ func typeHint(t arrow.DataType) string {
 			return "make the field a struct"
 		}
 	}
-	return storedType(t).Advice()
+	return StoredType(t).Advice()
 }

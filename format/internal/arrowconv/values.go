@@ -28,7 +28,7 @@ func (c *converter) values(a arrow.Array, t arrow.DataType, name string, absent 
 			return nil, children, err
 		}
 	}
-	from := storedType(a.DataType())
+	from := StoredType(a.DataType())
 	conversion, ok := cast.Find(from, t)
 	switch _, coded := a.(*array.Dictionary); {
 	case !ok:

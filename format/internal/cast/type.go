@@ -7,6 +7,7 @@ package cast
 
 import (
 	"fmt"
+	"math/bits"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -52,36 +53,45 @@ type Type struct {
 // IsNumber reports whether the values are integers or floats.
 func (t Type) IsNumber() bool { return t.Kind == Int || t.Kind == Uint || t.Kind == Float }
 
-// Advice says which Go type takes every value of the column.
+// Natural returns the name of the Go type that takes every value of the column. It is empty if there is none, and for a decimal, whose
+// type depends on its digits.
+func (t Type) Natural() string {
+	switch t.Kind {
+	case Int, Uint:
+		return fmt.Sprint(goNames[t.Kind], 1<<bits.Len(uint(t.Bits-1)))
+	case Float:
+		return fmt.Sprint(goNames[t.Kind], max(t.Bits, 32))
+	}
+	return goNames[t.Kind]
+}
+
+// goNames has the Go type of each kind. That of a number lacks its size.
+var goNames = map[Kind]string{
+	Bool: "bool", Int: "int", Uint: "uint", Float: "float",
+	Text: "string", UUID: "string", Binary: "[]byte", Opaque: "[]byte",
+	Date: "engine.Date", Timestamp: "time.Time", Time: "time.Time", Duration: "time.Duration",
+}
+
+// Advice says which Go types take every value of the column.
 func (t Type) Advice() string {
-	var field string
+	field := "a " + t.Natural()
 	switch t.Kind {
 	case None:
 		return "Fletch can't read this type, so write the file with another one"
-	case Bool:
-		field = "a bool"
 	case Int:
 		field = fmt.Sprint("an int", t.Bits)
 	case Uint:
 		field = fmt.Sprint("a uint", t.Bits)
 	case Float:
-		if field = "a float64"; t.Bits < 64 {
-			field = "a float32 or a float64"
+		if t.Bits < 64 {
+			field += " or a float64"
 		}
 	case Decimal, BigEndianDecimal:
 		field = fmt.Sprintf("an engine.Decimal with %d places or more, or a string", max(t.Scale, 0))
-	case Text:
-		field = "a string"
-	case Binary, Opaque:
-		field = "a []byte"
 	case UUID:
-		field = "a string or a [16]byte"
+		field += " or a [16]byte"
 	case Date:
 		field = "an engine.Date or a time.Time"
-	case Timestamp, Time:
-		field = "a time.Time"
-	case Duration:
-		field = "a time.Duration"
 	}
 	return "make the field " + field
 }
