@@ -13,31 +13,19 @@ import (
 // toNumbers converts integers, floats and decimals to one of these types. The values decide: one that does not fit is bad.
 func toNumbers(from Type, to arrow.DataType) (Conversion, bool) {
 	var c Conversion
-	switch to := to.(type) {
-	case *arrow.Int8Type:
-		c = into[int8](from, to)
-	case *arrow.Int16Type:
-		c = into[int16](from, to)
-	case *arrow.Int32Type:
-		c = into[int32](from, to)
-	case *arrow.Int64Type:
-		c = into[int64](from, to)
-	case *arrow.Uint8Type:
-		c = into[uint8](from, to)
-	case *arrow.Uint16Type:
-		c = into[uint16](from, to)
-	case *arrow.Uint32Type:
-		c = into[uint32](from, to)
-	case *arrow.Uint64Type:
-		c = into[uint64](from, to)
-	case *arrow.Float32Type:
-		c = into[float32](from, to)
-	case *arrow.Float64Type:
-		c = into[float64](from, to)
-	case *arrow.Decimal128Type:
-		c = intoDecimals(from, to)
+	if decimals, ok := to.(*arrow.Decimal128Type); ok {
+		c = intoDecimals(from, decimals)
+	} else if find, ok := intoNumbers[to.ID()]; ok {
+		c = find(from, to.(arrow.FixedWidthDataType))
 	}
 	return c, c.Width > 0
+}
+
+// intoNumbers has the function into for each type of integer and float.
+var intoNumbers = map[arrow.Type]func(Type, arrow.FixedWidthDataType) Conversion{
+	arrow.INT8: into[int8], arrow.INT16: into[int16], arrow.INT32: into[int32], arrow.INT64: into[int64],
+	arrow.UINT8: into[uint8], arrow.UINT16: into[uint16], arrow.UINT32: into[uint32], arrow.UINT64: into[uint64],
+	arrow.FLOAT32: into[float32], arrow.FLOAT64: into[float64],
 }
 
 // widened returns the conversion of numbers with fewer than 4 bytes to those with 4, and the type of its results. Such columns are rare, and
