@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"encoding/binary"
 	"fmt"
-	"math"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -66,8 +66,7 @@ func (a *assembler) build(f *field, s slots) arrow.ArrayData {
 		panic("parquetio: a field without a column needs a length") // built by its struct
 	case ofBox:
 		inner := a.build(f.inner[0], s)
-		box := array.NewData(f.Type, inner.Len(), []*memory.Buffer{inner.Buffers()[0]}, []arrow.ArrayData{inner}, inner.NullN(), 0)
-		return box
+		return array.NewData(f.Type, inner.Len(), []*memory.Buffer{inner.Buffers()[0]}, []arrow.ArrayData{inner}, inner.NullN(), 0)
 	case ofStruct:
 		return a.structure(f, s)
 	case ofList, ofArray:
@@ -231,10 +230,9 @@ func (a *assembler) array(f *field, elements slots, offsets []int32, rows []int,
 			a.report(row, f, fmt.Sprintf("has %d elements instead of %d: make the field a slice", n, length))
 		}
 	}
-	if regular {
-		return array.NewData(f.Type, len(rows), []*memory.Buffer{valid}, []arrow.ArrayData{child}, nulls, 0)
+	if !regular {
+		child = padded(child, offsets, length) // nulls and bad rows take room here, too
 	}
-	child = padded(child, offsets, length) // nulls and bad rows take room here, too
 	return array.NewData(f.Type, len(rows), []*memory.Buffer{valid}, []arrow.ArrayData{child}, nulls, 0)
 }
 
@@ -368,19 +366,6 @@ func dataOf(t arrow.DataType, v *flat.Values, n int, valid *memory.Buffer, nulls
 
 // firstPerRow returns the first error of each bad row, in row order.
 func (a *assembler) firstPerRow() []badRow {
-	byRow := map[int]badRow{}
-	lowest := math.MaxInt
-	for _, w := range a.wrong {
-		if known, ok := byRow[w.row]; !ok || cmp.Compare(w.path, known.path) < 0 {
-			byRow[w.row] = w
-		}
-		lowest = min(lowest, w.row)
-	}
-	out := make([]badRow, 0, len(byRow))
-	for row := lowest; len(out) < len(byRow); row++ {
-		if w, ok := byRow[row]; ok {
-			out = append(out, w)
-		}
-	}
-	return out
+	slices.SortStableFunc(a.wrong, func(x, y badRow) int { return cmp.Or(cmp.Compare(x.row, y.row), cmp.Compare(x.path, y.path)) })
+	return slices.CompactFunc(a.wrong, func(x, y badRow) bool { return x.row == y.row })
 }
