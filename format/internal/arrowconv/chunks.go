@@ -2,6 +2,7 @@ package arrowconv
 
 import (
 	"iter"
+	"slices"
 	"time"
 	"unsafe"
 
@@ -23,6 +24,7 @@ const (
 func (c *converter) chunks(a arrow.Array, conversion cast.Conversion, name string, absent func(int) bool) iter.Seq2[[]int, *flat.Values] {
 	return func(yield func([]int, *flat.Values) bool) {
 		dictionary, coded := a.(*array.Dictionary)
+		texts, plain := a.(*array.String)
 		stored, converted := flat.NewValues(StoredType(a.DataType()).Width), flat.NewValues(conversion.Width)
 		rows, entries := make([]int, 0, min(a.Len(), chunkValues)), []int(nil)
 		bad := func(i int, why string) { c.reportBad(name, rows[i], "it "+why) }
@@ -45,6 +47,8 @@ func (c *converter) chunks(a arrow.Array, conversion cast.Conversion, name strin
 				load(stored, dictionary.Dictionary(), entries)
 			case stored.Width > 0 && a.DataType().ID() != arrow.STRUCT && consecutive(rows):
 				chunk = &flat.Values{Width: stored.Width, Fixed: shared(a, stored.Width)[0].Bytes()[rows[0]*stored.Width:][:len(rows)*stored.Width]}
+			case plain && a.Data().Buffers()[2] != nil && consecutive(rows): // clipped, so that a damaged offset causes a panic
+				chunk = &flat.Values{Offsets: texts.ValueOffsets()[rows[0]:][:len(rows)+1], Bytes: slices.Clip(a.Data().Buffers()[2].Bytes())}
 			default:
 				load(stored, a, rows)
 			}
