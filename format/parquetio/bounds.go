@@ -2,8 +2,6 @@ package parquetio
 
 import (
 	"bytes"
-	"encoding/binary"
-	"math"
 	"unicode/utf8"
 
 	"fletch/format/internal/exact"
@@ -67,33 +65,13 @@ func numberBounds[E exact.Number](v *flat.Values, used []bool) (lo, hi []byte) {
 }
 
 func storedNumber[E exact.Number](v E, least bool) []byte {
-	zero := uint64(0)
-	if least {
-		zero = 1 << 63
+	if v == 0 {
+		v = 0 // without its sign
 	}
-	switch v := any(v).(type) {
-	case float32:
-		if v == 0 {
-			return binary.LittleEndian.AppendUint32(nil, uint32(zero>>32))
-		}
-		return binary.LittleEndian.AppendUint32(nil, math.Float32bits(v))
-	case float64:
-		if v == 0 {
-			return binary.LittleEndian.AppendUint64(nil, zero)
-		}
-		return binary.LittleEndian.AppendUint64(nil, math.Float64bits(v))
-	case uint8:
-		return []byte{v}
-	case int32:
-		return binary.LittleEndian.AppendUint32(nil, uint32(v))
-	case uint32:
-		return binary.LittleEndian.AppendUint32(nil, v)
-	case int64:
-		return binary.LittleEndian.AppendUint64(nil, uint64(v))
-	case uint64:
-		return binary.LittleEndian.AppendUint64(nil, v)
+	if v == 0 && least {
+		v = -v
 	}
-	return nil
+	return flat.Bytes([]E{v})
 }
 
 func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {
@@ -101,12 +79,7 @@ func textBounds(v *flat.Values, used []bool) (lo, hi []byte) {
 		if used != nil && !used[i] {
 			continue
 		}
-		var s []byte
-		if v.Width == 0 {
-			s = v.String(i)
-		} else {
-			s = v.Fixed[i*v.Width : (i+1)*v.Width]
-		}
+		s := v.At(i)
 		if lo == nil || bytes.Compare(s, lo) < 0 {
 			lo = s
 		}

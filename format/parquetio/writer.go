@@ -37,8 +37,7 @@ type tryHolder interface {
 
 // writer writes the records of one part.
 type writer struct {
-	out       io.Writer
-	at        int64
+	out       *counter
 	memory    tryHolder
 	held      int64
 	root      *parquet.Node
@@ -65,7 +64,7 @@ func newWriter(schema *arrow.Schema, timeNanos int64, out io.Writer, m tryHolder
 	if err != nil {
 		return nil, fault.WithClass(fault.Permanent, err)
 	}
-	w := &writer{out: out, memory: m, root: root, pageBytes: pageBytes, check: func(arrow.Record) {}}
+	w := &writer{out: &counter{out: out}, memory: m, root: root, pageBytes: pageBytes, check: func(arrow.Record) {}}
 	w.zstd, err = zstd.NewWriter(nil, zstd.WithEncoderConcurrency(1), zstd.WithEncoderLevel(zstd.SpeedFastest), zstd.WithWindowSize(pageBytes), zstd.WithEncoderCRC(false))
 	if err != nil {
 		return nil, err
@@ -108,8 +107,7 @@ func leafTypes(types []arrow.DataType, fields []arrow.Field) []arrow.DataType {
 }
 
 func (w *writer) write(p []byte) error {
-	n, err := w.out.Write(p)
-	w.at += int64(n)
+	_, err := w.out.Write(p)
 	return err
 }
 
@@ -177,9 +175,7 @@ func (w *writer) endGroup() error {
 	g := parquet.GroupPages{Rows: w.rows}
 	for i, c := range w.shred.columns {
 		c.endPage(w.rows)
-		out := &counter{out: w.out}
-		pages, err := c.write(out, w.at)
-		w.at += out.n
+		pages, err := c.write(w.out, w.out.n)
 		if err != nil {
 			return err
 		}
@@ -216,13 +212,13 @@ func (w *writer) Close() error {
 		pages := &w.groups[x.group].Columns[x.column]
 		if x.stats != nil {
 			index := parquet.AppendColumnIndex(nil, x.stats)
-			pages.ColumnIndex = parquet.Span{Start: w.at, Bytes: int64(len(index))}
+			pages.ColumnIndex = parquet.Span{Start: w.out.n, Bytes: int64(len(index))}
 			if err := w.write(index); err != nil {
 				return err
 			}
 		}
 		index := parquet.AppendOffsetIndex(nil, x.places)
-		pages.OffsetIndex = parquet.Span{Start: w.at, Bytes: int64(len(index))}
+		pages.OffsetIndex = parquet.Span{Start: w.out.n, Bytes: int64(len(index))}
 		if err := w.write(index); err != nil {
 			return err
 		}
