@@ -34,23 +34,20 @@ func Decompress(name string, r io.Reader, reserve func(bytes int) error) (io.Rea
 			return nil, err
 		}
 	}
-	plain, _, err := packed.open(bufio.NewReaderSize(r, bufferBytes)) // no decoder has goroutines, so the collector releases it
+	plain, err := packed.open(bufio.NewReaderSize(r, bufferBytes))
 	if err != nil {
-		return nil, packed.explain(err)
+		return nil, explainPacked(err)
 	}
-	return explained{plain, packed}, nil
+	return explained{plain}, nil
 }
 
 // explained is a decoder whose errors say what is wrong with the file.
-type explained struct {
-	plain  io.Reader
-	packed decompression
-}
+type explained struct{ plain io.Reader }
 
 func (e explained) Read(p []byte) (int, error) {
 	n, err := e.plain.Read(p)
 	if err != nil && err != io.EOF { //nolint:errorlint // a wrapped io.EOF means damage
-		err = e.packed.explain(err)
+		err = explainPacked(err)
 	}
 	return n, err
 }

@@ -23,8 +23,8 @@ const (
 
 // decompression says how files of one format are decompressed. Successive members, frames or streams are one text.
 type decompression struct {
-	open   func(*bufio.Reader) (plain io.Reader, release func(), err error)
-	window func(head []byte) int // the memory that decompressing needs; nil: little
+	open   func(*bufio.Reader) (plain io.Reader, err error) // no decoder has goroutines, so the collector releases it
+	window func(head []byte) int                            // the memory that decompressing needs; nil: little
 }
 
 var decompressions = map[content.Compression]decompression{
@@ -35,15 +35,11 @@ var decompressions = map[content.Compression]decompression{
 	content.Zlib:  {open: openZlib},
 }
 
-func openZstd(r *bufio.Reader) (io.Reader, func(), error) {
-	z, err := zstd.NewReader(r,
+func openZstd(r *bufio.Reader) (io.Reader, error) {
+	return zstd.NewReader(r,
 		zstd.WithDecoderConcurrency(1), // no additional goroutines, because the caller is already an I/O goroutine
 		zstd.WithDecoderLowmem(true),
 		zstd.WithDecoderMaxWindow(maxWindowBytes))
-	if err != nil {
-		return nil, nil, err
-	}
-	return z, z.Close, nil
 }
 
 // zstdWindow returns the window that a file's first frame names. Usually the other frames have the same. If there is no
@@ -63,9 +59,8 @@ func zstdWindow(head []byte) int {
 	return int(n)
 }
 
-func openXZ(r *bufio.Reader) (io.Reader, func(), error) {
-	z, err := xz.NewReader(r, maxWindowBytes)
-	return z, func() {}, err
+func openXZ(r *bufio.Reader) (io.Reader, error) {
+	return xz.NewReader(r, maxWindowBytes)
 }
 
 // xzWindow returns the dictionary size that a file's first block names. It supports the usual blocks, whose only filter
@@ -92,8 +87,8 @@ func xzWindow(head []byte) int {
 	return (2 | int(bits&1)) << (bits/2 + 11)
 }
 
-func openBzip2(r *bufio.Reader) (io.Reader, func(), error) {
-	return &members{buf: r, plain: bzip2.NewReader(&padded{Reader: r}), begins: content.IsBzip2}, func() {}, nil
+func openBzip2(r *bufio.Reader) (io.Reader, error) {
+	return &members{buf: r, plain: bzip2.NewReader(&padded{Reader: r}), begins: content.IsBzip2}, nil
 }
 
 // padded adds two zero bytes to the end, which bzip2 does not mistake for a member. Without them, bzip2 reports a file
@@ -112,8 +107,8 @@ func (p *padded) ReadByte() (byte, error) {
 	return b, err
 }
 
-// explain says what is wrong with a compressed file, and what to do.
-func (decompression) explain(err error) error {
+// explainPacked says what is wrong with a compressed file, and what to do.
+func explainPacked(err error) error {
 	switch {
 	case errors.Is(err, io.ErrUnexpectedEOF), errors.Is(err, xz.ErrBuf):
 		return errors.New("the compressed file is truncated: write it again")

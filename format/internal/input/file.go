@@ -183,12 +183,7 @@ func (f *File) explain(err error) error {
 }
 
 // Close releases everything that is open. It must not be called while the file is read.
-func (f *File) Close() error {
-	if f.text != nil {
-		f.text.close()
-	}
-	return f.file.Close()
-}
+func (f *File) Close() error { return f.file.Close() }
 
 // Position returns the name of a place in a file, for messages.
 func Position(path string, offset int64) string { return fmt.Sprintf("%s byte %d", path, offset) }

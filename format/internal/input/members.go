@@ -26,13 +26,13 @@ type members struct {
 // memberHeadBytes is how many bytes it takes to recognise a member.
 const memberHeadBytes = 10
 
-func openGzip(r *bufio.Reader) (io.Reader, func(), error) {
+func openGzip(r *bufio.Reader) (io.Reader, error) {
 	z, err := gzip.NewReader(r)
 	if errors.Is(err, io.EOF) {
 		err = io.ErrUnexpectedEOF
 	}
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	z.Multistream(false)
 	m := &members{buf: r, plain: z, begins: content.IsGzip}
@@ -41,16 +41,16 @@ func openGzip(r *bufio.Reader) (io.Reader, func(), error) {
 		z.Multistream(false)
 		return err
 	}
-	return m, func() {}, nil
+	return m, nil
 }
 
-func openZlib(r *bufio.Reader) (io.Reader, func(), error) {
+func openZlib(r *bufio.Reader) (io.Reader, error) {
 	z, err := zlib.NewReader(r)
 	if err != nil {
-		return nil, nil, err
+		return nil, err
 	}
 	next := func() error { return z.(zlib.Resetter).Reset(r, nil) } //nolint:forcetypeassert // as the package says
-	return &members{buf: r, plain: z, begins: content.BeginsZlib, next: next}, func() {}, nil
+	return &members{buf: r, plain: z, begins: content.BeginsZlib, next: next}, nil
 }
 
 func (m *members) Read(p []byte) (n int, err error) {

@@ -17,8 +17,7 @@ type stream struct {
 	buf     *bufio.Reader // of file
 	packed  decompression // the zero value: the file is not compressed
 	text    io.Reader     // nil before the first read
-	release func()
-	refused error // the compressed content is not text
+	refused error         // the compressed content is not text
 	// converted: see File.Converted
 	converted bool
 }
@@ -37,7 +36,7 @@ func newStream(path string, head []byte, rest io.Reader) (*stream, error) {
 		}
 		return nil, fault.WithClass(fault.User, fmt.Errorf("%s: the compressed file is truncated, or its beginning is damaged: write it again", Position(path, 0)))
 	}
-	s := &stream{path: path, packed: decompressions[content.CompressionOf(head)], release: func() {}}
+	s := &stream{path: path, packed: decompressions[content.CompressionOf(head)]}
 	s.file.r = io.MultiReader(bytes.NewReader(head), rest)
 	s.buf = bufio.NewReaderSize(&s.file, bufferBytes)
 	return s, nil
@@ -71,11 +70,10 @@ func (s *stream) open() error {
 		s.text, s.converted = decoded(s.buf)
 		return nil
 	}
-	plain, release, err := s.packed.open(s.buf)
+	plain, err := s.packed.open(s.buf)
 	if err != nil {
 		return err
 	}
-	s.release = release
 	buf := bufio.NewReaderSize(plain, content.HeadBytes)
 	head, _ := buf.Peek(content.HeadBytes) //nolint:errcheck // the reader returns the error after the bytes before it
 	is := content.NotText(head)
@@ -90,8 +88,6 @@ func (s *stream) open() error {
 	return nil
 }
 
-func (s *stream) close() { s.release() }
-
 // explain says what is wrong with the file near a position of its text.
 func (s *stream) explain(err error, where string) error {
 	if s.refused != nil {
@@ -101,7 +97,7 @@ func (s *stream) explain(err error, where string) error {
 	if s.file.err != nil {
 		return fmt.Errorf("%s: %w", where, s.file.err)
 	}
-	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", where, s.packed.explain(err)))
+	return fault.WithClass(fault.User, fmt.Errorf("%s: %w", where, explainPacked(err)))
 }
 
 // countingReader remembers how far it has read, and the error below decompression.
