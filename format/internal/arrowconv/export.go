@@ -100,18 +100,15 @@ func write(a arrow.Array, f arrow.Field, name string, below func(int) bool) (arr
 	}
 	t := exportField(f).Type
 	switch a := a.(type) {
-	case *array.List:
-		child, err := write(a.ListValues(), f.Type.(*arrow.ListType).ElemField(), name+"[]", never)
-		if err != nil {
-			return nil, err
+	case array.ListLike:
+		inAbsent := never
+		if fixed, ok := f.Type.(*arrow.FixedSizeListType); ok {
+			inAbsent = func(i int) bool {
+				row := i/int(fixed.Len()) - a.Data().Offset()
+				return row < 0 || row >= a.Len() || absent(row)
+			}
 		}
-		return array.NewData(t, a.Len(), a.Data().Buffers(), []arrow.ArrayData{child}, a.NullN(), a.Data().Offset()), nil
-	case *array.FixedSizeList:
-		fixed := f.Type.(*arrow.FixedSizeListType)
-		child, err := write(a.ListValues(), fixed.ElemField(), name+"[]", func(i int) bool {
-			row := i/int(fixed.Len()) - a.Offset()
-			return row < 0 || row >= a.Len() || absent(row)
-		})
+		child, err := write(a.ListValues(), f.Type.(arrow.ListLikeType).ElemField(), name+"[]", inAbsent)
 		if err != nil {
 			return nil, err
 		}

@@ -108,7 +108,7 @@ func Record(columns []arrow.Array, n int, schema *arrow.Schema, mem memory.Alloc
 	c := &converter{mem: mem, row: func(i int) int { return i }}
 	arrays := make([]arrow.Array, len(columns))
 	for i, f := range schema.Fields() {
-		arrays[i] = array.MakeFromData(c.field(columns[i], n, f, f.Name, func(int) bool { return false }))
+		arrays[i] = array.MakeFromData(c.field(columns[i], n, f, f.Name, never))
 	}
 	if c.err != nil {
 		return nil, nil, c.err

@@ -37,7 +37,7 @@ func (c *converter) lists(a arrow.Array, t arrow.ListLikeType, name string, abse
 	if wasFixed {
 		listOf = func(i int) int { return i / int(size.Len()) }
 	}
-	below := func(int) bool { return false }
+	below := never
 	for list := range a.Len() { // an absent list may have elements, too
 		if start, end := from.ValueOffsets(list); end > start && absent(list) {
 			below = func(i int) bool { return absent(listOf(i)) }
