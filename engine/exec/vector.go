@@ -89,7 +89,9 @@ type Wanted struct {
 	Keys   *keyset.Set
 }
 
-// Each returns the consumer that calls f with one record at a time.
+// Each returns the consumer that calls f with one record at a time. If it were inlined, nothing would be inlined in its result.
+//
+//go:noinline
 func (t *Task) Each(typ *Type, f func(one Vector) bool) func(Vector) bool {
 	return func(v Vector) bool {
 		for i, row := range v.Rows {

@@ -19,17 +19,15 @@ func AwaitReserve(t *exec.Task, table *hashtable.Table, keys *batch.Vector) erro
 }
 
 // Order orders records that begin with their key as the table of a node does: by key, or by the key's rank and then by key.
+// If it were inlined, nothing would be inlined in its result.
+//
+//go:noinline
 func Order(node int, keyer *batch.RowKeyer, ordered bool) exec.SortKey {
 	if ordered {
 		return keyer.Append
 	}
-	return rankOrder(hashtable.Of(node), keyer)
-}
-
-// rankBytes is the size of the rank at the beginning of the keys of rankOrder.
-const rankBytes = 8
-
-func rankOrder(use hashtable.Use, keyer *batch.RowKeyer) exec.SortKey {
+	const rankBytes = 8 // at the beginning of each sort key
+	use := hashtable.Of(node)
 	return func(dst []byte, rec unsafe.Pointer) []byte {
 		start := len(dst)
 		dst = keyer.Append(append(dst, make([]byte, rankBytes)...), rec)

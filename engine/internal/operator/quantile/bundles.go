@@ -17,7 +17,9 @@ import (
 type Bundle [8]uint64
 
 // Bundling returns the fold that puts a field of records into Bundles. It skips records in which one of the flags at the offsets valid is
-// not set, but their keys remain.
+// not set, but their keys remain. If it were inlined, nothing would be inlined in its result.
+//
+//go:noinline
 func Bundling(floats func(dst []float64, values layout.Values), of uintptr, valid []uintptr) aggregate.Fold {
 	return aggregate.Fold{Sends: true, Add: func(f aggregate.Folding) {
 		values := make([]float64, len(f.Fresh))
