@@ -51,7 +51,7 @@ func (in dataset) iterate(typ reflect.Type, rounds int, isGiven bool, body func(
 		return exec.AnyFalse(exec.RoundRobin(t, outcome.node, port, outcome.typ, 1), unsafe.Pointer(&Convergence{}))
 	}
 	op.Pull = func(t *exec.Task, _ exec.Source, to exec.Stream) error {
-		exec.One(to, unsafe.Pointer(&Convergence{t.Rounds, t.Converged}))
+		to.Consume(exec.NewVector(unsafe.Pointer(&Convergence{t.Rounds, t.Converged}), 1))
 		return nil
 	}
 	head.op().Loop = &plan.Loop{Rounds: rounds, Next: result.node, Done: outcome.node}

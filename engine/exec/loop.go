@@ -11,11 +11,8 @@ func AnyFalse(to Stream, record unsafe.Pointer) Stream {
 	return Stream{Finish: to.Finish, Consume: func(v Vector) bool {
 		if !found && slices.Contains(unsafe.Slice((*bool)(v.First), len(v.Rows)), false) {
 			found = true
-			One(to, record)
+			to.Consume(NewVector(record, 1))
 		}
 		return true // the operators upstream may count records
 	}}
 }
-
-// One passes on a record that comes from no row.
-func One(to Stream, record unsafe.Pointer) { to.Consume(Vector{record, noRows[:1]}) }

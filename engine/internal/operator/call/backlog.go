@@ -29,8 +29,6 @@ func newBacklog(t *exec.Task, node int, typ *exec.Type) *backlog {
 	return b
 }
 
-func (b *backlog) add(rec unsafe.Pointer) { b.encoder.Add(rec) }
-
 func (b *backlog) write(rec arrow.Record) (err error) {
 	if b.room -= batch.SizeOf(rec); b.room >= 0 {
 		rec.Retain()

@@ -107,7 +107,7 @@ func (x *callTask) reuser(todo *backlog) func(key unsafe.Pointer, requests, save
 			default:
 				x.Requests.Copy(request, recordOf(value))
 				*(*requestHead)(request) = requestHead{Key: key, Row: number}
-				todo.add(request)
+				todo.encoder.Add(request)
 			}
 			return true
 		})

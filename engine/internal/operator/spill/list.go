@@ -1,30 +1,19 @@
 package spill
 
 import (
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"fletch/engine/batch"
 	"fletch/engine/exec"
 )
 
 // List is the part of runs that works on whole runs.
 type List struct {
-	task   *exec.Task
-	rows   *batch.RowCodec
-	All    []exec.Run
-	writer exec.SpillWriter // of the run that is being written
+	task *exec.Task
+	rows *batch.RowCodec
+	All  []exec.Run
 }
 
 // NewList returns an empty list for runs of the given rows.
 func NewList(t *exec.Task, rows *batch.RowCodec) List { return List{task: t, rows: rows} }
-
-// begin begins a run.
-func (l *List) begin() (err error) {
-	l.writer, err = l.task.Spill.Create(l.rows.Schema())
-	return err
-}
-
-func (l *List) writeBatch(rec arrow.Record) error { return l.writer.Write(rec) }
 
 // MergeTo merges runs until all can be read at the same time with the memory that has been taken. The function merge makes one run
 // of several.

@@ -3,6 +3,8 @@ package spill
 import (
 	"unsafe"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine/exec"
 	"fletch/engine/exec/mergesort"
 )
@@ -22,8 +24,9 @@ type Runs struct {
 	Type *exec.Type
 	Key  exec.SortKey
 	// fold adds rec to an earlier record with an equal key. It is nil if such records stay separate.
-	fold func(into, rec unsafe.Pointer)
-	out  *exec.Encoder // for all runs
+	fold   func(into, rec unsafe.Pointer)
+	out    *exec.Encoder    // for all runs
+	writer exec.SpillWriter // of the run that is being written
 }
 
 // NewRuns returns an empty list of runs that are sorted by key. Fold may be nil: see the field.
@@ -40,11 +43,11 @@ func (r *Runs) Spill(records func(add func(rec unsafe.Pointer))) error {
 	return err
 }
 
-func (r *Runs) write(records func(add func(rec unsafe.Pointer))) (exec.Run, error) {
+func (r *Runs) write(records func(add func(rec unsafe.Pointer))) (_ exec.Run, err error) {
 	if r.out == nil {
-		r.out = exec.NewInnerEncoder(r.task, r.node, r.Type, RunBatchBytes, r.writeBatch)
+		r.out = exec.NewInnerEncoder(r.task, r.node, r.Type, RunBatchBytes, func(rec arrow.Record) error { return r.writer.Write(rec) })
 	}
-	if err := r.begin(); err != nil {
+	if r.writer, err = r.task.Spill.Create(r.rows.Schema()); err != nil {
 		return nil, err
 	}
 	records(func(rec unsafe.Pointer) {
