@@ -43,22 +43,15 @@ func (t *Task) restrict(typ *Type, to Stream) {
 
 // PullBatches calls out with each batch of src, without decoding it. The batch is released after the call.
 func PullBatches(t *Task, src Source, out func(arrow.Record) error) error {
-	for {
-		rec, err := t.NextBatch(src)
-		if err == io.EOF { //nolint:errorlint // see Vectors
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+	return t.EachBatch(src, func(rec arrow.Record) error {
 		t.CountRows(int(rec.NumRows()))
-		err = out(rec)
+		err := out(rec)
 		rec.Release()
-		if err != nil {
-			return err
+		if err == nil {
+			t.MaybeYield()
 		}
-		t.MaybeYield()
-	}
+		return err
+	})
 }
 
 // Vectors decodes the batches of src and calls f with a vector of rows at a time, until the end of src or until f returns false.
@@ -74,6 +67,22 @@ func Vectors(t *Task, src Source, typ *Type, f func(first unsafe.Pointer, from, 
 			return err
 		}
 		if more, err := BatchVectors(t, typ, d, rec, rows, f); err != nil || !more {
+			return err
+		}
+	}
+}
+
+// EachBatch calls f with each batch of src, up to the first error. The batch belongs to f.
+func (t *Task) EachBatch(src Source, f func(arrow.Record) error) error {
+	for {
+		rec, err := t.NextBatch(src)
+		if err == io.EOF { //nolint:errorlint // see Vectors
+			return nil
+		}
+		if err == nil {
+			err = f(rec)
+		}
+		if err != nil {
 			return err
 		}
 	}

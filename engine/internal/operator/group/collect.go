@@ -1,7 +1,6 @@
 package group
 
 import (
-	"io"
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -22,7 +21,7 @@ type groupCollector struct {
 	ordered bool             // by key; otherwise by the key's hash and then by key
 	earlier *groupCollector  // the other input of a CoGroup, if it was collected before
 	batches int64            // taken for the batches in memory and their rows
-	last    int64            // the part of it for the last batch
+	last    int64            // the part of it for the batch that is being added
 	read    spill.Reading    // reserved
 	records mergesort.Cursor // all records, after open
 }
@@ -35,25 +34,15 @@ func newGroupCollector(t *exec.Task, node int, in *keyed.Side, ordered bool) *gr
 
 // collect adds all records of src.
 func (g *groupCollector) collect(src exec.Source) error {
-	for {
-		rec, err := g.task.NextBatch(src)
-		g.last = 0
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
-			return nil
-		}
-		if err != nil {
-			return err
-		}
-		reserve := func(from int) {
+	return g.task.EachBatch(src, func(rec arrow.Record) error {
+		defer func() { g.last = 0 }()
+		return g.groups.add(rec, func(from int) {
 			if from == 0 {
 				g.task.AbortOn(g.takeBatch(rec))
 			}
 			g.task.AbortOn(g.takeKeys(from))
-		}
-		if err := g.groups.add(rec, reserve); err != nil {
-			return err
-		}
-	}
+		})
+	})
 }
 
 // takeBatch takes the memory of the batch that is being added, and of its rows without their keys.

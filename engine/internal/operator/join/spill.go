@@ -3,6 +3,8 @@ package join
 import (
 	"io"
 
+	"github.com/apache/arrow/go/v15/arrow"
+
 	"fletch/engine/exec"
 )
 
@@ -59,22 +61,14 @@ func (g *graceJoin) split(sets *[2]joinBucketSet, side int, src exec.Source, by 
 		return err
 	}
 	defer s.held.Clear()
-	for {
-		rec, err := g.task.NextBatch(src)
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
-			return s.spill()
-		}
-		if err != nil {
-			return err
-		}
-		err = func() error {
-			defer rec.Release() // deferred, as a cancelled run is unwound
-			return s.add(rec, room)
-		}()
-		if err != nil {
-			return err
-		}
+	err = g.task.EachBatch(src, func(rec arrow.Record) error {
+		defer rec.Release() // deferred, as a cancelled run is unwound
+		return s.add(rec, room)
+	})
+	if err != nil {
+		return err
 	}
+	return s.spill()
 }
 
 // reserve makes the memory of the join at least n bytes.

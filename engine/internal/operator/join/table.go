@@ -1,7 +1,6 @@
 package join
 
 import (
-	"io"
 	"math"
 	"reflect"
 	"unsafe"
@@ -140,22 +139,14 @@ func (b *tableBuilder) newHashTable() {
 func (b *tableBuilder) read(src exec.Source) error {
 	typ := b.in.Type
 	d, scratch := typ.Codec().NewDecoder(), typ.Make(exec.VectorRows).First
-	for {
-		rec, err := b.task.NextBatch(src)
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+	return b.task.EachBatch(src, func(rec arrow.Record) error {
 		if b.places != nil {
 			rec.Retain()
 			b.batches = append(b.batches, rec)
 		}
-		if _, err := exec.BatchVectors(b.task, typ, d, rec, scratch, b.add); err != nil {
-			return err
-		}
-	}
+		_, err := exec.BatchVectors(b.task, typ, d, rec, scratch, b.add)
+		return err
+	})
 }
 
 // add adds n records, which begin at a row of the last batch.

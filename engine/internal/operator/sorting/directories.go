@@ -3,6 +3,7 @@ package sorting
 import (
 	"fmt"
 	"io"
+	"maps"
 	"slices"
 	"strings"
 
@@ -26,18 +27,12 @@ func GroupByDirectory(t *exec.Task, src exec.Source, schema *arrow.Schema, rows 
 	}
 	s := &directorySorter{task: t, buckets: buckets, numbers: map[string]uint32{}, runs: spill.NewList(t, rows)}
 	defer s.release()
-	for {
-		rec, err := t.NextBatch(src)
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
-			break
-		}
-		if err == nil {
-			t.CountRows(int(rec.NumRows()))
-			err = s.add(rec)
-		}
-		if err != nil {
-			return err
-		}
+	err = t.EachBatch(src, func(rec arrow.Record) error {
+		t.CountRows(int(rec.NumRows()))
+		return s.add(rec)
+	})
+	if err != nil {
+		return err
 	}
 	if len(s.runs.All) == 0 {
 		return s.each(out)
@@ -106,12 +101,7 @@ func (s *directorySorter) number(names *array.String) ([]uint32, error) {
 
 // each calls out with the rows in memory, and releases them.
 func (s *directorySorter) each(out func(arrow.Record) error) error {
-	names := make([]string, 0, len(s.numbers))
-	for name := range s.numbers {
-		names = append(names, name)
-	}
-	slices.Sort(names)
-	for _, name := range names {
+	for _, name := range slices.Sorted(maps.Keys(s.numbers)) {
 		if err := s.buckets.Each(int(s.numbers[name]), out); err != nil {
 			return err
 		}

@@ -1,7 +1,6 @@
 package sorting
 
 import (
-	"io"
 	"slices"
 	"unsafe"
 
@@ -45,20 +44,10 @@ const chunkRows = 1 << 16
 
 // collect adds all records of src.
 func (s *sorter) collect(src exec.Source) error {
-	for {
-		rec, err := s.task.NextBatch(src)
-		if err == io.EOF { //nolint:errorlint // a wrapped io.EOF is damage, not the end of the input
-			s.task.SetRow(-1)
-			return nil
-		}
-		if err != nil {
-			return err
-		}
+	return s.task.EachBatch(src, func(rec arrow.Record) error {
 		s.task.CountRows(int(rec.NumRows()))
-		if err := s.add(rec); err != nil {
-			return err
-		}
-	}
+		return s.add(rec)
+	})
 }
 
 // add adds a batch, and owns it afterwards. If memory is short, it spills the earlier batches.
