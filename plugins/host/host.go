@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"fletch/engine"
+	"fletch/fault"
 	"fletch/internal/failpoint"
 	"fletch/local"
 	"fletch/plugins"
@@ -38,13 +39,13 @@ func Main(ctx context.Context, args []string) error {
 	return fmt.Errorf("the executor has no command %q: it is from another version of fletch", args[0])
 }
 
-// plugin says how plugins are checked and opened.
-var plugin = executor.Plugin{
-	Check: func(path, sha256 string) error {
-		_, err := plugins.Preflight(path, sha256)
-		return err
-	},
-	Open: open.Open,
+// load checks and opens a plugin. Errors have class fault.Permanent, because another try would use the same file.
+func load(path, sha256 string, args []string) (func(args []string) (*engine.Job, error), error) {
+	if _, err := plugins.Preflight(path, sha256); err != nil {
+		return nil, fault.WithClass(fault.Permanent, err)
+	}
+	declare, err := open.Open(path, args)
+	return declare, fault.WithClass(fault.Permanent, err)
 }
 
 // pluginJob is a plugin with the job's arguments. Its form on a command line is [--sha256 DIGEST] FILE -- ARGUMENTS.
@@ -113,7 +114,7 @@ func answer(args []string) error {
 	if err != nil {
 		return err
 	}
-	return describe.Answer(inherited(3, "answer"), plugin.Load, j.file, j.sha256, j.args)
+	return describe.Answer(inherited(3, "answer"), load, j.file, j.sha256, j.args)
 }
 
 // run runs a plugin in the same way as fletch run runs a program.
@@ -123,7 +124,7 @@ func run(args []string) error {
 		return err
 	}
 	local.MainWith(func(args []string) (*engine.Job, error) {
-		declare, err := plugin.Load(j.file, j.sha256, args)
+		declare, err := load(j.file, j.sha256, args)
 		if err != nil {
 			return nil, err
 		}
