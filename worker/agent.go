@@ -5,7 +5,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"path/filepath"
+	"slices"
 	"strconv"
 	"time"
 
@@ -173,13 +175,8 @@ func (a *agent) hello() *api.Hello {
 		Leaving: a.leaving.begun(), Build: plugins.ThisProgram(), Protocol: api.Protocol, Confined: a.hidden != nil, Unconfined: a.unconfinedReason, Limited: a.groups != nil,
 		UnconfinedSecrets: a.config.UnconfinedSecrets, Mounts: mountNamespace(), Landlock: uint32(a.landlock),
 	}
-	for name := range a.attempts {
-		h.Running = append(h.Running, name)
-	}
-	h.Running = append(h.Running, a.outcomes.names(a.epoch)...)
-	for id := range a.jobs {
-		h.Jobs = append(h.Jobs, id)
-	}
+	h.Running = append(slices.Collect(maps.Keys(a.attempts)), a.outcomes.names(a.epoch)...)
+	h.Jobs = slices.Collect(maps.Keys(a.jobs))
 	return h
 }
 

@@ -3,6 +3,7 @@ package worker
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"fletch/api"
@@ -185,12 +186,7 @@ func (a *agent) fail(t *attempt, err error) {
 func (a *agent) finish(t *attempt, m *api.AttemptEnded) {
 	delete(a.attempts, t.name)
 	delete(t.job.attempts, t.name)
-	for i, w := range t.job.waiting {
-		if w == t {
-			t.job.waiting = append(t.job.waiting[:i:i], t.job.waiting[i+1:]...)
-			break
-		}
-	}
+	t.job.waiting = slices.DeleteFunc(slices.Clone(t.job.waiting), func(w *attempt) bool { return w == t }) // a copy, as failWaiting ranges over it
 	a.warn("free the memory of an attempt", t.job.outputs.release(t.name))
 	if !t.isStep() {
 		a.metrics.conclude(m)

@@ -152,11 +152,6 @@ func (c *child) run(ctx context.Context, w *Worker, host executorHost) (x exit) 
 		return exit{err: err}
 	}
 	if err := c.process.start(w.spawner, w.executable(c.program), c.dir, w.prepareCommand(c, limits, masker), socks.theirs, &c.printed); err != nil {
-		c.process.kill()
-		if c.process.cmd != nil {
-			_, e := c.process.wait(w.config.waits.drain)
-			err = errors.Join(err, e)
-		}
 		return exit{err: errors.Join(err, socks.close())}
 	}
 	if err := socks.started(); err != nil {

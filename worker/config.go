@@ -1,9 +1,9 @@
 package worker
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"log/slog"
 	"os"
 	"runtime"
@@ -142,35 +142,23 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.Parallelism >= 0, "the parallelism is %d: use at least 1", c.Parallelism)
 	require(c.MemoryBytes == 0 || c.MemoryBytes >= machine.LeastMemory, "the worker has %d bytes of memory: give it at least %d MiB", c.MemoryBytes, machine.LeastMemory>>20)
 	require(c.StuckAfter >= 0, "attempts are stuck after %v: use a positive duration", c.StuckAfter)
-	if c.Listen == "" {
-		c.Listen = defaultListen
-	}
-	if c.Parallelism == 0 {
-		c.Parallelism = runtime.GOMAXPROCS(0)
-	}
-	if c.Slots == 0 {
-		c.Slots = slotsPerCore * c.Parallelism
-	}
+	c.Listen = cmp.Or(c.Listen, defaultListen)
+	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
+	c.Slots = cmp.Or(c.Slots, slotsPerCore*c.Parallelism)
+	c.StuckAfter = cmp.Or(c.StuckAfter, 10*time.Minute)
+	c.Executable = cmp.Or(c.Executable, plugins.ThisFile)
+	c.waits = cmp.Or(c.waits, defaultWaits)
 	if c.MemoryBytes == 0 {
 		c.MemoryBytes = machine.DefaultMemory()
 	}
-	if c.StuckAfter == 0 {
-		c.StuckAfter = 10 * time.Minute
-	}
-	if c.Executable == "" {
-		c.Executable = plugins.ThisFile
-	}
 	if c.Log == nil {
-		c.Log = slog.New(slog.NewTextHandler(io.Discard, nil))
+		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.check == nil {
 		c.check = checkPlugin
 	}
 	if c.remove == nil {
 		c.remove = os.RemoveAll
-	}
-	if c.waits == (waits{}) {
-		c.waits = defaultWaits
 	}
 	return c, errors.Join(errs...)
 }

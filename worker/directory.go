@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"fletch/internal/durable"
@@ -206,11 +207,5 @@ func (d *directory) close() error {
 
 // lowerText returns unique random text of lower-case letters and digits.
 func lowerText() string {
-	b := []byte(rand.Text()[:13]) // 65 bits
-	for i, c := range b {
-		if 'A' <= c && c <= 'Z' {
-			b[i] = c + 'a' - 'A'
-		}
-	}
-	return string(b)
+	return strings.ToLower(rand.Text()[:13]) // 65 bits
 }

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"google.golang.org/grpc"
@@ -45,7 +46,7 @@ type executorServer struct {
 	server    *grpc.Server
 	listener  *oneConn
 	receivers sync.WaitGroup
-	connected sync.Once
+	connected atomic.Bool
 }
 
 func newExecutorServer(c *child, socks *sockets, host executorHost) *executorServer {
@@ -76,9 +77,7 @@ func (s *executorServer) stop() {
 
 // Connect serves the executor's single stream. It returns after the executor was told to end.
 func (s *executorServer) Connect(stream grpc.BidiStreamingServer[api.ExecutorMessage, api.AgentMessage]) error {
-	first := false
-	s.connected.Do(func() { first = true })
-	if !first {
+	if s.connected.Swap(true) {
 		return errors.New("an executor may have only one stream")
 	}
 	defer close(s.child.hungUp)

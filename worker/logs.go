@@ -92,25 +92,23 @@ func (l *logs) get(job string) *jobLog {
 
 // pruneLocked deletes the oldest logs beyond logJobs. It keeps those of running jobs.
 func (l *logs) pruneLocked() error {
-	var ended []*jobLog
-	byLog := map[*jobLog]string{}
+	var ended []string
 	for job, j := range l.mu.jobs {
 		if j.hasEnded() {
-			ended = append(ended, j)
-			byLog[j] = job
+			ended = append(ended, job)
 		}
 	}
 	surplus := min(len(l.mu.jobs)-logJobs, len(ended))
 	if surplus <= 0 {
 		return nil
 	}
-	slices.SortFunc(ended, func(a, b *jobLog) int { return a.number - b.number })
+	slices.SortFunc(ended, func(a, b string) int { return l.mu.jobs[a].number - l.mu.jobs[b].number })
 	var errs []error
-	for _, j := range ended[:surplus] {
-		delete(l.mu.jobs, byLog[j])
-		if err := os.Remove(j.path); !errors.Is(err, os.ErrNotExist) { // somebody may have deleted it to free space
+	for _, job := range ended[:surplus] {
+		if err := os.Remove(l.mu.jobs[job].path); !errors.Is(err, os.ErrNotExist) { // somebody may have deleted it to free space
 			errs = append(errs, err)
 		}
+		delete(l.mu.jobs, job)
 	}
 	return errors.Join(errs...)
 }

@@ -35,10 +35,7 @@ func newMetrics(a *agent) *metrics {
 			func() float64 { return float64(a.blocks.SentBytes()) }),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{Name: "fletch_worker_cpu_seconds_total", Help: "CPU time of the worker, its executors and the programs that they start."},
 			func() float64 { return a.usage.cpuTime().Seconds() }),
-		gauge("fletch_worker_jobs_waiting_for_store", "Jobs on this worker whose requests to an object store have failed or been unanswered for 4 s.", func() float64 {
-			n, _ := ask(a, a.waitingForStores)
-			return float64(n)
-		}),
+		gauge("fletch_worker_jobs_waiting_for_store", "Jobs on this worker whose requests to an object store have failed or been unanswered for 4 s.", fromLoop(a, a.waitingForStores)),
 		gauge("fletch_worker_connected", "1 while the worker is connected to a leader.", func() float64 {
 			if a.link.leader.Load() == nil {
 				return 0
@@ -49,24 +46,20 @@ func newMetrics(a *agent) *metrics {
 			bytes, _ := a.outputs.used()
 			return float64(bytes)
 		}),
-		gauge("fletch_worker_outputs", "Shuffle outputs of finished tasks that the worker holds.", func() float64 {
-			n, _ := ask(a, func() int { return len(a.held) })
-			return float64(n)
-		}),
-		gauge("fletch_worker_resident_bytes", "Memory of the executors and of blocks.", func() float64 {
-			n, _ := ask(a, a.residentBytes)
-			return float64(n)
-		}),
-		gauge("fletch_worker_calls_in_flight", "Calls that are under way.", func() float64 {
-			n, _ := ask(a, a.callsInFlight)
-			return float64(n)
-		}),
-		gauge("fletch_worker_attempts_running", "Attempts that were ordered and have not ended.", func() float64 {
-			n, _ := ask(a, func() int { return len(a.attempts) })
-			return float64(n)
-		}),
+		gauge("fletch_worker_outputs", "Shuffle outputs of finished tasks that the worker holds.", fromLoop(a, func() int { return len(a.held) })),
+		gauge("fletch_worker_resident_bytes", "Memory of the executors and of blocks.", fromLoop(a, a.residentBytes)),
+		gauge("fletch_worker_calls_in_flight", "Calls that are under way.", fromLoop(a, a.callsInFlight)),
+		gauge("fletch_worker_attempts_running", "Attempts that were ordered and have not ended.", fromLoop(a, func() int { return len(a.attempts) })),
 	)
 	return m
+}
+
+// fromLoop returns the function of a gauge whose value the loop owns. The value is zero once the loop has ended.
+func fromLoop[N int | int64](a *agent, value func() N) func() float64 {
+	return func() float64 {
+		n, _ := ask(a, value)
+		return float64(n)
+	}
 }
 
 // conclude counts the end of an attempt.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"regexp"
+	"slices"
 	"strconv"
 	"strings"
 	"sync"
@@ -48,13 +49,8 @@ func (ps *process) command(executable, dir string, inherited []*os.File) *exec.C
 		Env:         []string{"TMPDIR=" + dir, "GOTRACEBACK=crash"},
 		SysProcAttr: &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL},
 	}
-	for _, name := range environment {
-		if value, ok := os.LookupEnv(name); ok {
-			cmd.Env = append(cmd.Env, name+"="+value)
-		}
-	}
 	for _, variable := range os.Environ() {
-		if name, _, _ := strings.Cut(variable, "="); storeEnvironment.MatchString(name) {
+		if name, _, _ := strings.Cut(variable, "="); slices.Contains(environment, name) || storeEnvironment.MatchString(name) {
 			cmd.Env = append(cmd.Env, variable)
 		}
 	}
@@ -82,7 +78,6 @@ func (ps *process) start(s *spawner, executable, dir string, prepare func(*exec.
 		return s.start(ps.cmd)
 	})
 	if err != nil {
-		ps.cmd = nil
 		return errors.Join(fmt.Errorf("start an executor: %w", err), ps.pipes[0].Close(), ps.pipes[1].Close())
 	}
 	ps.begin()

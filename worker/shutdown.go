@@ -3,7 +3,9 @@ package worker
 import (
 	"context"
 	"errors"
+	"maps"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"fletch/internal/durable"
@@ -59,10 +61,7 @@ func (a *agent) save() {
 		t.job.waiting = nil
 	}
 	state, err := a.restartState()
-	var jobs []*job
-	for _, j := range a.jobs {
-		jobs = append(jobs, j)
-	}
+	jobs := slices.Collect(maps.Values(a.jobs))
 	late := a.leaving.by.Add(a.config.waits.save)
 	a.group.Go(func() error {
 		ctx, cancel := context.WithDeadlineCause(a.ctx, late, errSaveTimeout)

@@ -81,8 +81,7 @@ func (p *printed) line(line []byte, level string) {
 	noThread := p.kill != nil && bytes.HasPrefix(line, []byte(threadMarker))
 	p.mu.noThread = p.mu.noThread || noThread
 	if p.beginsDumpLocked(line) {
-		p.mu.dump = p.mu.dump[:0]
-		p.mu.dump = append(p.mu.dump, line...)
+		p.mu.dump = append(p.mu.dump[:0], line...)
 	} else if n := len(p.mu.dump); n > 0 {
 		p.mu.dump = append(p.mu.dump, line[:min(len(line), dumpBytes-n)]...)
 		if n > dumpLogBytes {
