@@ -6,6 +6,7 @@ import (
 	"reflect"
 	"runtime"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"golang.org/x/sys/unix"
@@ -45,10 +46,8 @@ func ThisBuild() (*Build, error) {
 func buildOf(info *debug.BuildInfo) *Build {
 	b := &Build{Go: info.GoVersion, Settings: map[string]string{}, Modules: map[string]string{}}
 	for _, s := range info.Settings {
-		for _, key := range compared {
-			if s.Key == key {
-				b.Settings[key] = s.Value
-			}
+		if slices.Contains(compared, s.Key) {
+			b.Settings[s.Key] = s.Value
 		}
 	}
 	for _, m := range info.Deps {

@@ -1,6 +1,7 @@
 package report
 
 import (
+	"cmp"
 	"os"
 	"strings"
 
@@ -34,13 +35,7 @@ func DisplayOf(f *os.File) Display {
 }
 
 func environment(get func(string) string) Display {
-	locale := get("LC_ALL")
-	for _, name := range []string{"LC_CTYPE", "LANG"} {
-		if locale == "" {
-			locale = get(name)
-		}
-	}
-	locale = strings.ToLower(locale)
+	locale := strings.ToLower(cmp.Or(get("LC_ALL"), get("LC_CTYPE"), get("LANG")))
 	return Display{
 		Color:   get("NO_COLOR") == "",
 		Unicode: strings.Contains(locale, "utf-8") || strings.Contains(locale, "utf8"),

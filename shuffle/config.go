@@ -55,15 +55,9 @@ const (
 )
 
 func (c *Config) setDefaults() {
-	if c.AheadBytes == 0 {
-		c.AheadBytes = defaultAheadBytes
-	}
-	if c.TryTimeout == 0 {
-		c.TryTimeout = defaultTryTimeout
-	}
-	if c.RetryTimeout == 0 {
-		c.RetryTimeout = defaultRetryTimeout
-	}
+	c.AheadBytes = cmp.Or(c.AheadBytes, defaultAheadBytes)
+	c.TryTimeout = cmp.Or(c.TryTimeout, defaultTryTimeout)
+	c.RetryTimeout = cmp.Or(c.RetryTimeout, defaultRetryTimeout)
 }
 
 func (c *Config) validate() error {

@@ -145,26 +145,19 @@ func (c *checker) reaches(call, code ast.Node) bool {
 	for before := -1; before < len(tainted); {
 		before = len(tainted)
 		ast.Inspect(code, func(n ast.Node) bool {
-			var to, from []ast.Node
+			var to, from []ast.Expr
 			switch n := n.(type) {
 			case *ast.FuncLit:
 				return false
 			case *ast.ReturnStmt:
 				returned = returned || uses(n)
 			case *ast.AssignStmt:
-				for _, e := range n.Lhs {
-					to = append(to, e)
-				}
-				for _, e := range n.Rhs {
-					from = append(from, e)
-				}
+				to, from = n.Lhs, n.Rhs
 			case *ast.ValueSpec:
 				for _, e := range n.Names {
 					to = append(to, e)
 				}
-				for _, e := range n.Values {
-					from = append(from, e)
-				}
+				from = n.Values
 			}
 			for _, e := range from {
 				if uses(e) {
