@@ -16,7 +16,7 @@ import (
 )
 
 func buildCommand() *cli.Command {
-	return &cli.Command{
+	return withHelp(&cli.Command{
 		Name:      "build",
 		Usage:     "build a job as a plugin",
 		ArgsUsage: "JOB -o FILE.so",
@@ -26,15 +26,12 @@ runs it on this machine, fletch submit FILE.so on a cluster, also with another v
 
 Example:
   fletch build ./examples/wordcount -o wordcount.so`,
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true,
-		OnUsageError:       usageError,
 		Flags: []cli.Flag{
 			&cli.StringFlag{Name: "output", Aliases: []string{"o"}, Usage: "write the plugin to `FILE.so`"},
 			&cli.BoolFlag{Name: "json", Usage: "print the plugin's size and SHA-256 as JSON", DisableDefaultText: true},
 		},
 		Action: buildJob,
-	}
+	})
 }
 
 func buildJob(c *cli.Context) error {

@@ -191,14 +191,7 @@ func clusterStatusCommand() *cli.Command {
 					return err
 				}
 			}
-			cl, err := to.connect()
-			if err != nil {
-				return err
-			}
-			defer func() { err = errors.Join(err, cl.Close()) }()
-			ctx, stop := interruptible(c)
-			defer stop()
-			return showStatus(ctx, c, cl, out)
+			return to.withClient(c, func(ctx context.Context, cl *client.Client) error { return showStatus(ctx, c, cl, out) })
 		}, config.Section{Name: "cluster", Settings: []config.Setting{s.dirSetting()}}, to.section(), out.section())
 }
 

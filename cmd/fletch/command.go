@@ -43,9 +43,6 @@ func command(c *cli.Command, do func(c *cli.Context) error, from ...config.Secti
 		c.Flags = append(c.Flags, s.Flags()...)
 	}
 	c.Flags = append(c.Flags, &cli.StringFlag{Name: config.FileFlag, Usage: "read settings from `FILE`, a .toml or .yaml file (default: ~/.config/fletch/config.toml) [$FLETCH_CONFIG]"})
-	c.CustomHelpTemplate = commandHelp
-	c.HideHelpCommand = true // an argument may be named help
-	c.OnUsageError = usageError
 	takes := strings.Fields(c.ArgsUsage)
 	c.ArgsUsage = strings.TrimSpace("[flags] " + c.ArgsUsage)
 	c.Action = func(ctx *cli.Context) error {
@@ -65,6 +62,14 @@ func command(c *cli.Command, do func(c *cli.Context) error, from ...config.Secti
 		}
 		return do(ctx)
 	}
+	return withHelp(c)
+}
+
+// withHelp gives a command its help, and the error for wrong flags.
+func withHelp(c *cli.Command) *cli.Command {
+	c.CustomHelpTemplate = commandHelp
+	c.HideHelpCommand = true // an argument may be named help
+	c.OnUsageError = usageError
 	return c
 }
 

@@ -40,16 +40,13 @@ fi
 }
 
 func completionCommand() *cli.Command {
-	return &cli.Command{
+	return withHelp(&cli.Command{
 		Name:      "completion",
 		Usage:     "print a script for the completion of commands and flags in a shell",
 		ArgsUsage: "bash|zsh|fish",
 		Description: `For bash:  source <(fletch completion bash)
 For zsh:   source <(fletch completion zsh)
 For fish:  fletch completion fish | source`,
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true,
-		OnUsageError:       usageError,
 		BashComplete: func(c *cli.Context) {
 			fmt.Fprintln(c.App.Writer, "bash\nzsh\nfish")
 		},
@@ -72,7 +69,7 @@ For fish:  fletch completion fish | source`,
 			_, err := fmt.Fprint(c.App.Writer, script)
 			return err
 		},
-	}
+	})
 }
 
 // completeTimeout is how long the cluster may take to list its jobs. It is short, because the user waits at a prompt.

@@ -54,6 +54,18 @@ func (s *clientSettings) connect() (*client.Client, error) {
 	return client.New(client.Config{Masters: masters, Secret: s.secret, Timeout: s.timeout})
 }
 
+// withClient calls do with a client of the cluster, and with a context that Ctrl-C ends.
+func (s *clientSettings) withClient(c *cli.Context, do func(context.Context, *client.Client) error) (err error) {
+	cluster, err := s.connect()
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, cluster.Close()) }()
+	ctx, stop := interruptible(c)
+	defer stop()
+	return do(ctx, cluster)
+}
+
 // clientCommand returns a command that talks to a cluster. Ctrl-C stops it. A flag in from replaces the
 // client's flag of the same name.
 func clientCommand(c *cli.Command, do func(ctx context.Context, c *cli.Context, cluster *client.Client) error, from ...config.Section) *cli.Command {
@@ -61,15 +73,8 @@ func clientCommand(c *cli.Command, do func(ctx context.Context, c *cli.Context, 
 	if c.ArgsUsage == "ID" {
 		c.BashComplete = completeJobs
 	}
-	return command(c, func(c *cli.Context) (err error) {
-		cluster, err := s.connect()
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, cluster.Close()) }()
-		ctx, stop := interruptible(c)
-		defer stop()
-		return do(ctx, c, cluster)
+	return command(c, func(c *cli.Context) error {
+		return s.withClient(c, func(ctx context.Context, cluster *client.Client) error { return do(ctx, c, cluster) })
 	}, append(from, s.section().WithoutFlagsOf(from))...)
 }
 

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -54,9 +55,7 @@ const diagnoseTimeout = 3 * time.Second
 
 // diagnose checks the cluster. It is fine if there is none, because jobs also run without one.
 func (s *clientSettings) diagnose(ctx context.Context) (level doctor.Level, text string) {
-	if s.timeout == 0 {
-		s.timeout = diagnoseTimeout
-	}
+	s.timeout = cmp.Or(s.timeout, diagnoseTimeout)
 	cl, err := s.connect()
 	if errors.Is(err, errNoCluster) {
 		return doctor.OK, "none is named and none is running here; to start one, run fletch cluster up"

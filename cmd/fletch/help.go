@@ -58,13 +58,10 @@ On a cluster of processes on this machine:
 )
 
 func helpCommand() *cli.Command {
-	return &cli.Command{
-		Name:               "help",
-		Usage:              "list the commands, or describe one",
-		ArgsUsage:          "[COMMAND...]",
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true,
-		OnUsageError:       usageError,
+	return withHelp(&cli.Command{
+		Name:      "help",
+		Usage:     "list the commands, or describe one",
+		ArgsUsage: "[COMMAND...]",
 		Action: func(c *cli.Context) error {
 			if !c.Args().Present() {
 				return cli.ShowAppHelp(c)
@@ -79,5 +76,5 @@ func helpCommand() *cli.Command {
 			}
 			return c.App.RunContext(c.Context, append(words, "--help"))
 		},
-	}
+	})
 }

@@ -13,7 +13,7 @@ import (
 
 func initCommand() *cli.Command {
 	how := lookSettings{Config: inspect.Config{OtherFiles: true}} // the job has --input
-	return &cli.Command{
+	return withHelp(&cli.Command{
 		Name:      "init",
 		Usage:     "make a directory with a new job",
 		ArgsUsage: "[flags] DIR",
@@ -27,15 +27,12 @@ Examples:
   fletch init traffic
   cd traffic && go test ./... && fletch run . --input data --output /tmp/traffic
   fletch init orders --from 's3://shop/orders/*.parquet'`,
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true,
-		OnUsageError:       usageError,
 		Flags: append([]cli.Flag{
 			&cli.StringFlag{Name: "module", Usage: "name the module `NAME` (default: the directory's name)"},
 			&cli.StringFlag{Name: "from", Usage: "make a job that reads the file, directory or glob `PATH`"},
 		}, how.section().Flags()...),
 		Action: func(c *cli.Context) error { return initJob(c, &how) },
-	}
+	})
 }
 
 func initJob(c *cli.Context, how *lookSettings) error {

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -115,11 +116,7 @@ func jobLogsCommand() *cli.Command {
 				if out.json {
 					return json.NewEncoder(terminal.JSON(c.App.Writer)).Encode(l)
 				}
-				attempt := l.Attempt
-				if attempt == "" {
-					attempt = l.Worker
-				}
-				_, err := fmt.Fprintf(c.App.Writer, "%s %s %s\n", terminal.Line(attempt), terminal.Line(l.Level), terminal.Line(l.Text))
+				_, err := fmt.Fprintf(c.App.Writer, "%s %s %s\n", terminal.Line(cmp.Or(l.Attempt, l.Worker)), terminal.Line(l.Level), terminal.Line(l.Text))
 				return err
 			})
 		}, out.section(), config.Section{Settings: []config.Setting{

@@ -70,16 +70,12 @@ func run(args []string, stdout, stderr io.Writer) int {
 
 // codeOf returns the exit code for an error.
 func codeOf(err error) int {
-	var usage *launch.UsageError
-	var setting *config.Error
-	var noLeader *client.NoLeaderError
-	var mistake *source.Mistake
 	switch {
 	case errors.Is(err, launch.ErrInterrupted), errors.Is(err, errInterrupted):
 		return local.ExitInterrupted
-	case errors.As(err, &usage), errors.As(err, &setting), errors.As(err, &mistake):
+	case errors.As(err, new(*launch.UsageError)), errors.As(err, new(*config.Error)), errors.As(err, new(*source.Mistake)):
 		return local.ExitUsage
-	case errors.As(err, &noLeader), errors.Is(err, errNoCluster):
+	case errors.As(err, new(*client.NoLeaderError)), errors.Is(err, errNoCluster):
 		return exitNoLeader
 	case errors.Is(err, errTimeout):
 		return exitTimeout

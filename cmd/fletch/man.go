@@ -15,9 +15,8 @@ import (
 
 // manCommand writes the manual pages that are installed with fletch. It is hidden, because only make install calls it.
 func manCommand() *cli.Command {
-	return &cli.Command{
+	return withHelp(&cli.Command{
 		Name: "man", Usage: "write the manual pages to a directory", ArgsUsage: "DIR", Hidden: true,
-		CustomHelpTemplate: commandHelp, HideHelpCommand: true, OnUsageError: usageError,
 		Action: func(c *cli.Context) error {
 			if c.NArg() != 1 {
 				return usagef("fletch man: name the directory of the manual pages")
@@ -25,7 +24,7 @@ func manCommand() *cli.Command {
 			all := &cli.Command{Name: c.App.Name, Usage: c.App.Usage, ArgsUsage: "COMMAND [flags]", Description: c.App.Description, Subcommands: c.App.Commands}
 			return writeManuals(c.Args().First(), nil, all)
 		},
-	}
+	})
 }
 
 // manual is the page of a command. It says what the command's help says.
@@ -44,7 +43,7 @@ func writeManuals(dir string, parents []string, c *cli.Command) error {
 	if err := os.WriteFile(filepath.Join(dir, page.Title()+".1"), text.Bytes(), 0o644); err != nil {
 		return err
 	}
-	for _, sub := range page.Commands() {
+	for _, sub := range c.VisibleCommands() {
 		if err := writeManuals(dir, page.words, sub); err != nil {
 			return err
 		}
@@ -69,16 +68,6 @@ func (m manual) Arguments() string {
 	return m.ArgsUsage
 }
 
-// Commands returns the subcommands that users call.
-func (m manual) Commands() (visible []*cli.Command) {
-	for _, c := range m.Subcommands {
-		if !c.Hidden {
-			visible = append(visible, c)
-		}
-	}
-	return visible
-}
-
 // Options returns the flags, each with its description.
 func (m manual) Options() (options [][2]string) {
 	for _, f := range append(m.Flags[:len(m.Flags):len(m.Flags)], cli.HelpFlag) {
@@ -98,7 +87,7 @@ var manualTemplate = template.Must(template.New("manual").Funcs(template.FuncMap
 {{text .Arguments}}
 {{with .Description}}.SH DESCRIPTION
 {{paragraphs .}}{{end -}}
-{{$title := .Title}}{{with .Commands}}.SH COMMANDS
+{{$title := .Title}}{{with .VisibleCommands}}.SH COMMANDS
 {{range .}}.TP
 .BR {{text $title}}\-{{text .Name}} (1)
 {{text .Usage}}

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,6 +15,7 @@ import (
 
 	"github.com/urfave/cli/v2"
 
+	"fletch/client"
 	"fletch/cmd/fletch/config"
 	"fletch/dashboard"
 )
@@ -26,7 +28,7 @@ func jobReportCommand() *cli.Command {
 		Description: `The file needs no network. It contains the names of the job's files and workers, its frequent keys,
 and its logs. ID may also be a journal file (FLETCH_JOURNAL), which needs no cluster.
 ` + abbreviated,
-	}, func(c *cli.Context) (err error) {
+	}, func(c *cli.Context) error {
 		id := c.Args().First()
 		if info, missing := os.Stat(id); missing == nil && !info.IsDir() { // a directory may have the name of a job
 			f, err := os.Open(id)
@@ -40,22 +42,17 @@ and its logs. ID may also be a journal file (FLETCH_JOURNAL), which needs no clu
 			}
 			return writeReport(c, cmp.Or(out, strings.TrimSuffix(id, filepath.Ext(id))+".html"), journal)
 		}
-		cluster, err := to.connect()
-		if err != nil {
-			return err
-		}
-		defer func() { err = errors.Join(err, cluster.Close()) }()
-		ctx, stop := interruptible(c)
-		defer stop()
-		j, err := findJob(ctx, cluster, id)
-		if err != nil {
-			return err
-		}
-		journal, err := cluster.Journal(ctx, j.ID)
-		if err != nil {
-			return err
-		}
-		return writeReport(c, cmp.Or(out, j.ID+".html"), bytes.NewReader(journal))
+		return to.withClient(c, func(ctx context.Context, cluster *client.Client) error {
+			j, err := findJob(ctx, cluster, id)
+			if err != nil {
+				return err
+			}
+			journal, err := cluster.Journal(ctx, j.ID)
+			if err != nil {
+				return err
+			}
+			return writeReport(c, cmp.Or(out, j.ID+".html"), bytes.NewReader(journal))
+		})
 	}, config.Section{Settings: []config.Setting{
 		{Name: "output", Short: "o", Usage: "write to `FILE`, or to standard output if it is - (default: ID.html)", Value: config.Text(&out), FlagOnly: true},
 	}}, to.section())

@@ -16,10 +16,11 @@ import (
 
 	"fletch/cmd/fletch/launch"
 	"fletch/local"
+	"fletch/plugins/describe"
 )
 
 func runCommand() *cli.Command {
-	c := &cli.Command{
+	c := withHelp(&cli.Command{
 		Name:      "run",
 		Usage:     "run a job on this machine",
 		ArgsUsage: "[flags] JOB [job flags]",
@@ -34,11 +35,8 @@ that the reader closed. As an input or output of the job, - is standard input or
 
 Example:
   fletch run ./examples/wordcount --input 'books/*.txt' --output counts`,
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true, // JOB may be named help
-		OnUsageError:       usageError,
-		Action:             runJob,
-	}
+		Action: runJob,
+	})
 	for _, s := range local.Settings {
 		if s.Switch {
 			c.Flags = append(c.Flags, &cli.BoolFlag{Name: s.Flag, Usage: s.Usage, DisableDefaultText: true})
@@ -66,7 +64,7 @@ func runJob(c *cli.Context) error {
 		return err
 	}
 	checkWritten := func() {}
-	if path := config.Local.Profile; path != "" && !config.Local.Explain && !slices.ContainsFunc(config.Args, help.MatchString) {
+	if path := config.Local.Profile; path != "" && !config.Local.Explain && !describe.AsksHelp(config.Args) {
 		if err := checkProfile(path); err != nil {
 			return err
 		}
@@ -100,13 +98,10 @@ func runJob(c *cli.Context) error {
 	return err
 }
 
-// help matches the flags with which a job lists its flags and runs nothing.
-var help = regexp.MustCompile("^--?(h|help)$")
-
 // runWithReport runs the job, and writes a page about it if --report is set.
 func runWithReport(c *cli.Context, config launch.Config) (code int, err error) {
 	path := cmp.Or(c.String("report"), os.Getenv(reportEnv))
-	if path == "" || config.Local.Explain || slices.ContainsFunc(config.Args, help.MatchString) {
+	if path == "" || config.Local.Explain || describe.AsksHelp(config.Args) {
 		return launch.Run(c.Context, config)
 	}
 	if err := checkReport(path); err != nil {

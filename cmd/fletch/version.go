@@ -22,14 +22,11 @@ type version struct {
 }
 
 func versionCommand() *cli.Command {
-	return &cli.Command{
-		Name:               "version",
-		Usage:              "print the version",
-		ArgsUsage:          "[flags]",
-		CustomHelpTemplate: commandHelp,
-		HideHelpCommand:    true,
-		OnUsageError:       usageError,
-		Flags:              []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print the version as JSON", DisableDefaultText: true}},
+	return withHelp(&cli.Command{
+		Name:      "version",
+		Usage:     "print the version",
+		ArgsUsage: "[flags]",
+		Flags:     []cli.Flag{&cli.BoolFlag{Name: "json", Usage: "print the version as JSON", DisableDefaultText: true}},
 		Action: func(c *cli.Context) error {
 			if err := arguments(c, 0); err != nil {
 				return err
@@ -42,7 +39,7 @@ func versionCommand() *cli.Command {
 			_, err := fmt.Fprintln(c.App.Writer, v)
 			return err
 		},
-	}
+	})
 }
 
 func thisVersion() version {

@@ -240,10 +240,7 @@ func (s *state) hidden(config Config) string {
 
 // share returns the memory of each worker.
 func (s *state) share(workers int) int64 {
-	memory := s.MemoryBytes
-	if memory == 0 {
-		memory = machine.Memory() / 2
-	}
+	memory := cmp.Or(s.MemoryBytes, machine.Memory()/2)
 	return max(machine.LeastMemory, memory/int64(workers))
 }
 

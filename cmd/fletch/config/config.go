@@ -15,6 +15,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
@@ -162,10 +163,10 @@ func defaultFile() string {
 // check refuses unknown sections and keys.
 func (f file) check(known []Section) error {
 	var errs []error
-	for _, name := range f.sections() {
+	for _, name := range slices.Sorted(maps.Keys(f)) {
 		i := slices.IndexFunc(known, func(s Section) bool { return s.Name == name && name != "" })
-		for key, e := range f.keys(name) {
-			switch {
+		for _, key := range slices.Sorted(maps.Keys(f[name])) {
+			switch e := f[name][key]; {
 			case name == "":
 				errs = append(errs, fmt.Errorf("%s: the setting is not in a section; the sections are %s", e.where, names(known)))
 			case i < 0:

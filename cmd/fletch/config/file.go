@@ -4,11 +4,8 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
-	"iter"
-	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"strconv"
 	"strings"
 
@@ -23,19 +20,6 @@ type file map[string]map[string]entry
 type entry struct {
 	text  string
 	where string // the file, the line if known, and the key
-}
-
-func (f file) sections() []string { return slices.Sorted(maps.Keys(f)) }
-
-// keys returns a section's entries in order.
-func (f file) keys(section string) iter.Seq2[string, entry] {
-	return func(yield func(string, entry) bool) {
-		for _, key := range slices.Sorted(maps.Keys(f[section])) {
-			if !yield(key, f[section][key]) {
-				return
-			}
-		}
-	}
 }
 
 func (f file) add(section, key string, e entry) {
