@@ -56,7 +56,8 @@ func toDates(from Type) (Conversion, bool) {
 	case Text:
 		return Conversion{Width: 4, Convert: parseDates}, true
 	case Timestamp, Time:
-		return midnights(from), true
+		times, _ := toTimes(from)
+		return times.Then(Conversion{Width: 4, Convert: midnights}), true
 	}
 	return Conversion{}, false
 }
@@ -71,24 +72,14 @@ func parseDates(dst, src *flat.Values, bad func(int, string)) {
 	}
 }
 
-func midnights(from Type) Conversion {
-	timeAt := func(src *flat.Values, i int) time.Time { return flat.View[Instant](src.Fixed)[i].Time() }
-	if from.Kind == Timestamp {
-		nanos, units := from.Nanos, int64(time.Second)/from.Nanos
-		timeAt = func(src *flat.Values, i int) time.Time {
-			v := flat.View[int64](src.Fixed)[i]
-			return time.Unix(v/units, v%units*nanos).UTC()
+func midnights(dst, src *flat.Values, bad func(int, string)) {
+	out := flat.Extend[int32](dst, src.Len())
+	var err error
+	for i, v := range flat.View[Instant](src.Fixed) {
+		if out[i], err = timetext.DateOf(v.Time()); err != nil {
+			bad(i, fmt.Sprintf("has the value %s, which is not a valid date: %v", v.Time().Format(time.RFC3339Nano), err))
 		}
 	}
-	return Conversion{Width: 4, Convert: func(dst, src *flat.Values, bad func(int, string)) {
-		out := flat.Extend[int32](dst, src.Len())
-		var err error
-		for i := range out {
-			if out[i], err = timetext.DateOf(timeAt(src, i)); err != nil {
-				bad(i, fmt.Sprintf("has the value %s, which is not a valid date: %v", timeAt(src, i).Format(time.RFC3339Nano), err))
-			}
-		}
-	}}
 }
 
 func toDurations(from Type) (Conversion, bool) {
