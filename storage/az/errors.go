@@ -69,14 +69,14 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	code := bloberror.Code(answer.ErrorCode)
 	switch code {
 	case bloberror.ContainerNotFound:
-		return permanentf("%s: this container does not exist: check both names, or create it: az storage container create --account-name %s --name %s",
+		return retry.Permanentf("%s: this container does not exist: check both names, or create it: az storage container create --account-name %s --name %s",
 			where, c.account.name, c.name)
 	case bloberror.BlobNotFound:
 		return notFound(where)
 	case bloberror.ConditionNotMet, bloberror.BlobAlreadyExists, bloberror.UnauthorizedBlobOverwrite:
 		return fmt.Errorf("%s: %w", where, object.ErrChanged)
 	case bloberror.BlobArchived, bloberror.BlobBeingRehydrated:
-		return permanentf("%s: it is archived: move it to the access tier Hot or Cool first, which takes some hours", where)
+		return retry.Permanentf("%s: it is archived: move it to the access tier Hot or Cool first, which takes some hours", where)
 	}
 	status := answer.StatusCode
 	switch {
@@ -85,7 +85,7 @@ func (c *client) answered(where string, need right, answer *azcore.ResponseError
 	case retry.IsTransientStatus(status):
 		return retry.Transient(fmt.Errorf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode), retry.After(answer.RawResponse.Header))
 	}
-	return permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
+	return retry.Permanentf("%s: Azure answers %s (%s)", where, answer.RawResponse.Status, answer.ErrorCode)
 }
 
 // clockSkew is how far a machine's clock may be off for Azure.
@@ -129,8 +129,3 @@ func expiry(sas string) (time.Time, bool) {
 }
 
 func notFound(what string) error { return fmt.Errorf("%s: %w", what, object.ErrNotFound) }
-
-// permanentf returns an error that a retry would not fix.
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
-}

@@ -89,23 +89,23 @@ func (c *client) explain(r request, err error) error {
 	}
 	switch {
 	case e.status == http.StatusNotFound && (r.absent == nil || e.code == "NoSuchBucket"):
-		return permanentf("gs://%s: there is no such bucket: check its name", c.bucket)
+		return retry.Permanentf("gs://%s: there is no such bucket: check its name", c.bucket)
 	case e.status == http.StatusNotFound:
 		return fmt.Errorf("%s: %w", name, r.absent)
 	case e.status == http.StatusPreconditionFailed:
 		return fmt.Errorf("%s: %w", name, object.ErrChanged)
 	case e.status == http.StatusBadRequest && strings.Contains(strings.ToLower(e.message), "requester pays"): // the JSON API has no code for it
-		return permanentf("%s: the bucket charges those who use it (%w): name the project that pays, as in gs://%s/dir?billing_project=ID", name, e, c.bucket)
+		return retry.Permanentf("%s: the bucket charges those who use it (%w): name the project that pays, as in gs://%s/dir?billing_project=ID", name, e, c.bucket)
 	case e.status == http.StatusUnauthorized && c.credentials == nil:
-		return permanentf("%s: not everybody may do this (%w): leave out anonymous=true, so that Fletch uses your credentials", name, e)
+		return retry.Permanentf("%s: not everybody may do this (%w): leave out anonymous=true, so that Fletch uses your credentials", name, e)
 	case e.status == http.StatusUnauthorized:
-		return fault.OfMachine(permanentf("%s: the store does not accept the credentials (%w): %s", name, e, logIn))
+		return fault.OfMachine(retry.Permanentf("%s: the store does not accept the credentials (%w): %s", name, e, logIn))
 	case e.status == http.StatusForbidden && c.billingProject != "":
-		return permanentf("%s: refused (%w): this needs %s on the bucket, and serviceusage.services.use on the project %s", name, e, r.right, c.billingProject)
+		return retry.Permanentf("%s: refused (%w): this needs %s on the bucket, and serviceusage.services.use on the project %s", name, e, r.right, c.billingProject)
 	case e.status == http.StatusForbidden:
-		return permanentf("%s: refused (%w): this needs %s on the bucket", name, e, r.right)
+		return retry.Permanentf("%s: refused (%w): this needs %s on the bucket", name, e, r.right)
 	}
-	return permanentf("%s: the store answers %d: %w", name, e.status, e)
+	return retry.Permanentf("%s: the store answers %d: %w", name, e.status, e)
 }
 
 // What requests need, in messages.
@@ -128,9 +128,4 @@ func ignore(err, unless error) error {
 		return nil
 	}
 	return err
-}
-
-// permanentf returns an error that a retry would not fix.
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

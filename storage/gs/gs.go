@@ -13,7 +13,6 @@ package gs
 
 import (
 	"context"
-	"fmt"
 	"net/http"
 	"net/url"
 	"os"
@@ -21,8 +20,8 @@ import (
 	"strconv"
 	"strings"
 
-	"fletch/fault"
 	"fletch/storage/object"
+	"fletch/storage/object/retry"
 	"fletch/storage/object/transport"
 )
 
@@ -48,13 +47,13 @@ func open(_ context.Context, bucket string, options url.Values) (object.Client, 
 	c := &client{bucket: bucket, endpoint: defaultEndpoint, http: &http.Client{Transport: transport.New("gs", nil)}}
 	c.billingProject = options.Get("billing_project")
 	if !projectForm.MatchString(c.billingProject) {
-		return nil, permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
+		return nil, retry.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
 	}
 	anonymous := false
 	if text := options.Get("anonymous"); text != "" {
 		var err error
 		if anonymous, err = strconv.ParseBool(text); err != nil {
-			return nil, fault.WithClass(fault.Permanent, fmt.Errorf("anonymous=%s: write anonymous=true, or leave it out", text))
+			return nil, retry.Permanentf("anonymous=%s: write anonymous=true, or leave it out", text)
 		}
 	}
 	if host := os.Getenv("STORAGE_EMULATOR_HOST"); host != "" {

@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"fletch/engine/plan"
-	"fletch/fault"
 	"fletch/storage"
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
@@ -57,14 +56,14 @@ func check(name string) error {
 		if invalid, ok := errors.AsType[*url.Error](err); ok {
 			err = invalid.Err
 		}
-		return permanentf("input %s is not a valid URL: %w", name, err)
+		return retry.Permanentf("input %s is not a valid URL: %w", name, err)
 	case u.Host == "":
-		return permanentf("input %s: the URL has no host", name)
+		return retry.Permanentf("input %s: the URL has no host", name)
 	case strings.ContainsAny(path, "*[]{}"):
-		return permanentf("input %s: a web server can't list its files, so name each one instead of a glob. If the file's name has these characters, "+
+		return retry.Permanentf("input %s: a web server can't list its files, so name each one instead of a glob. If the file's name has these characters, "+
 			"write %%2A for *, %%5B and %%5D for [ and ], and %%7B and %%7D for { and }", name)
 	case u.RawQuery == "" && (u.Path == "" || strings.HasSuffix(u.Path, "/")):
-		return permanentf("input %s is a directory, and a web server can't list its files: name each one", name)
+		return retry.Permanentf("input %s is a directory, and a web server can't list its files: name each one", name)
 	}
 	return nil
 }
@@ -99,9 +98,4 @@ func (parts) Get(ctx context.Context, name, version string, offset, length int64
 		return err
 	})
 	return body, err
-}
-
-// permanentf returns an error that a retry would not fix.
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // A cluster or a resumed run may abort a job while a stale process still publishes it. The manifest decides who was first:
@@ -80,7 +81,7 @@ func (o *output) retractManifest(ctx context.Context) error {
 	}
 	for _, name := range written {
 		if _, err := o.client.Stat(ctx, o.key(name)); errors.Is(err, ErrNotFound) {
-			return errors.Join(permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
+			return errors.Join(retry.Permanentf("%w: it was aborted", errEnded), o.client.DeleteVersion(ctx, o.key(manifestName), version))
 		} else if err != nil {
 			return err
 		}

@@ -10,6 +10,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // contents is what lies below the name of an output.
@@ -90,7 +91,7 @@ func (o *output) Vacant() error {
 // vacant returns the version of the manifest that is there, or an error if the job may not change what is below the output's name.
 func (o *output) vacant(ctx context.Context) (version string, err error) {
 	if _, err := o.client.Stat(ctx, o.name.key); err == nil {
-		return "", permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
+		return "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
 	} else if !errors.Is(err, ErrNotFound) {
 		return "", o.wrap(err)
 	}
@@ -121,11 +122,11 @@ func (o *output) check(c contents, named map[string]bool) error {
 		case o.loc.Mode == plan.Create:
 			return manifest.Exists(o.name.String())
 		case !inColumns(path.Dir(name)), o.loc.Mode == plan.Replace && !manifest.IsWritten(path.Base(name)):
-			return permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
+			return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], o.name.with(o.key(name)).String()+" is not part of an output: move it away or choose another output")
 		}
 	}
 	if _, complete := c.files[manifestName]; there && !complete && o.loc.Mode == plan.Replace {
-		return permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
+		return retry.Permanentf(verb, o.name, verbs[o.loc.Mode], "it has no file "+manifestName+", so it is not the output of a job: remove it or choose another output")
 	}
 	return nil
 }

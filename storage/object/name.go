@@ -1,12 +1,11 @@
 package object
 
 import (
-	"fmt"
 	"net/url"
 	"slices"
 	"strings"
 
-	"fletch/fault"
+	"fletch/storage/object/retry"
 )
 
 // name is the name of an object, of all objects below a prefix, or a glob: scheme://bucket/key?option=value. The key is written as it is, not
@@ -25,16 +24,16 @@ func parse(text string, options []string) (name, error) {
 		if err == nil && only(values, options) {
 			rest, n.options = rest[:i], values.Encode()
 		} else if wrong := misspelt(values, options); wrong != "" {
-			return name{}, permanentf("%s://%s has no option %s: its options are %s", scheme, rest[:i], wrong, strings.Join(options, ", "))
+			return name{}, retry.Permanentf("%s://%s has no option %s: its options are %s", scheme, rest[:i], wrong, strings.Join(options, ", "))
 		}
 	}
 	n.bucket, n.key, _ = strings.Cut(rest, "/")
 	if strings.Contains(n.bucket, "@") {
-		return name{}, permanentf("a name that begins with %s:// may not contain credentials, because it is stored with the job and shown to others: "+
+		return name{}, retry.Permanentf("a name that begins with %s:// may not contain credentials, because it is stored with the job and shown to others: "+
 			"put them where the store's own tools find them, such as variables of the environment", scheme)
 	}
 	if n.bucket == "" || strings.ContainsAny(n.bucket, `*?[]{}\ `) {
-		return name{}, permanentf("%s: name a bucket, as in %s://bucket/dir", text, scheme)
+		return name{}, retry.Permanentf("%s: name a bucket, as in %s://bucket/dir", text, scheme)
 	}
 	return n, nil
 }
@@ -96,9 +95,4 @@ func listed(path, stamp string) (n name, version string, err error) {
 	n, err = parse(path, nil)
 	n.options, version, _ = strings.Cut(stamp, " ")
 	return n, version, err
-}
-
-// permanentf returns an error that a retry would not fix.
-func permanentf(format string, args ...any) error {
-	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
 }

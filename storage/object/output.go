@@ -14,6 +14,7 @@ import (
 	"fletch/engine/plan"
 	"fletch/storage"
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // output is an output in a store. docs/format/output.md has its layout and the order of requests. Each of them may find its work already done: by an
@@ -40,7 +41,7 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	}
 	n.key = strings.TrimRight(n.key, "/")
 	if n.key == "" {
-		return nil, permanentf("output %s: name a directory in the bucket, as in %s://%s/counts", loc.Path, n.scheme, n.bucket)
+		return nil, retry.Permanentf("output %s: name a directory in the bucket, as in %s://%s/counts", loc.Path, n.scheme, n.bucket)
 	}
 	client, err := s.client(context.Background(), n)
 	if err != nil {
@@ -78,11 +79,11 @@ const maxKey = 1024
 
 func (o *output) create(f *file, partition int) (*storage.PartWriter, error) {
 	if !wrote(o.jobID, f.part) || !fs.ValidPath(f.part) {
-		return nil, permanentf("output %s: job %s can't write a part with the name %s", o.name, o.jobID, f.part)
+		return nil, retry.Permanentf("output %s: job %s can't write a part with the name %s", o.name, o.jobID, f.part)
 	}
 	f.output, f.key = o, o.key(f.part)
 	if len(f.key) > maxKey {
-		return nil, permanentf("output %s: the name %s would be longer than the %d bytes that stores allow: choose a shorter output, or fewer columns",
+		return nil, retry.Permanentf("output %s: the name %s would be longer than the %d bytes that stores allow: choose a shorter output, or fewer columns",
 			o.name, o.name.with(f.key), maxKey)
 	}
 	return storage.NewPartWriter(f, f.name, partition), nil

@@ -11,6 +11,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
+	"fletch/storage/object/retry"
 )
 
 // expandLists replaces each list among the parts by its files.
@@ -48,7 +49,7 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 		return "", fmt.Errorf("part %s is missing in %s", p.Name, o.name.with(o.staged("")))
 	}
 	if record.Size > maxRecord {
-		return "", permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(record.Key), record.Size)
+		return "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(record.Key), record.Size)
 	}
 	text, err := o.bytes(ctx, record, 0, record.Size)
 	if err != nil {
@@ -56,10 +57,10 @@ func (o *output) completePart(ctx context.Context, record Object, p plan.Part) (
 	}
 	var c committed
 	if err := json.Unmarshal(text, &c); err != nil || !wrote(o.jobID, c.Part) || !fs.ValidPath(c.Part) {
-		return "", permanentf("%s is not the record of a part", o.name.with(record.Key))
+		return "", retry.Permanentf("%s is not the record of a part", o.name.with(record.Key))
 	}
 	if c.Bytes != p.Bytes {
-		return "", permanentf("part %s has %d bytes, but %d were committed", p.Name, c.Bytes, p.Bytes)
+		return "", retry.Permanentf("part %s has %d bytes, but %d were committed", p.Name, c.Bytes, p.Bytes)
 	}
 	if c.Upload == "" {
 		if err := o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli)); err != nil {

@@ -13,6 +13,7 @@ import (
 	"fletch/internal/failpoint"
 	"fletch/storage"
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // Any number of processes may publish and abort a job at once. Each may stall or die at any request, also until later jobs have ended.
@@ -36,7 +37,7 @@ const parallel = 32
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	if len(parts) == 0 && o.loc.Consumes == "" {
-		return permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
+		return retry.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
 	m, found, err := o.commit(ctx, parts, quarantine)
@@ -187,11 +188,11 @@ var errEnded = errors.New("this job has ended")
 func (o *output) held(ctx context.Context) (reserved, string, error) {
 	holder, version, err := o.holder(ctx)
 	if err == nil && holder.Job == "" {
-		err = permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
+		err = retry.Permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
 	} else if err == nil && holder.Job != o.jobID {
-		err = permanentf("%w, and job %s writes there now", errEnded, holder.Job)
+		err = retry.Permanentf("%w, and job %s writes there now", errEnded, holder.Job)
 	} else if err == nil && holder.Aborted {
-		err = permanentf("%w: it was aborted", errEnded)
+		err = retry.Permanentf("%w: it was aborted", errEnded)
 	}
 	return holder, version, err
 }

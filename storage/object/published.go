@@ -13,6 +13,7 @@ import (
 	"fletch/engine/plan/where"
 	"fletch/fault"
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // suspect is a directory in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the
@@ -110,7 +111,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 		}
 		var r reservation
 		if err := json.Unmarshal(text, &r); err != nil {
-			return nil, false, permanentf("input %v: the reservation %v is damaged: remove it if no job writes there (%w)", l.name, l.name.with(dir+reservedName), err)
+			return nil, false, retry.Permanentf("input %v: the reservation %v is damaged: remove it if no job writes there (%w)", l.name, l.name.with(dir+reservedName), err)
 		}
 		counts, err := l.published(ctx, dir, r)
 		if err != nil {
@@ -140,7 +141,7 @@ func (l *listing) published(ctx context.Context, dir string, r reservation) (vis
 	}
 	if text == nil && r.Mode != plan.Append {
 		if strings.HasPrefix(l.fixedDirectory(), dir) {
-			return visibleFiles{}, permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
+			return visibleFiles{}, retry.Permanentf("input %v is the output of job %s, which has not published it yet: wait until the job has ended", l.name, r.Job)
 		}
 		l.leaveOut(dir)
 		return visibleFiles{}, nil
@@ -186,7 +187,7 @@ func (l *listing) content(ctx context.Context, key string) (text []byte, version
 			return nil, "", err
 		}
 		if is.Size > manifest.MaxBytes {
-			return nil, "", permanentf("%v has %d bytes, which is too much for what its name says: remove it", l.name.with(key), is.Size)
+			return nil, "", retry.Permanentf("%v has %d bytes, which is too much for what its name says: remove it", l.name.with(key), is.Size)
 		}
 		text := make([]byte, is.Size)
 		s := newSource(ctx, l.client, key, is.Version, plan.FileRange{Path: l.name.with(key).String(), Length: is.Size, Size: is.Size})

@@ -9,6 +9,7 @@ import (
 
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
+	"fletch/storage/object/retry"
 )
 
 // maxReads is how often bytes are asked for until all of them arrive.
@@ -31,7 +32,7 @@ func (o *output) read(ctx context.Context, key string) (text []byte, version str
 			return nil, "", err
 		}
 		if is.Size > manifest.MaxBytes {
-			return nil, "", permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(key), is.Size)
+			return nil, "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(key), is.Size)
 		}
 		if last, ok := o.seen.Load(key); ok && last.(content).version == is.Version {
 			return last.(content).text, is.Version, nil
@@ -85,7 +86,7 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 		return 0, err
 	}
 	if is.Size < length {
-		return 0, permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, length)
+		return 0, retry.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, length)
 	}
 	for offset := int64(0); offset < length; offset += firstChunk {
 		text, err := o.bytes(ctx, is, offset, min(firstChunk, length-offset))
@@ -103,7 +104,7 @@ func (o *output) copy(ctx context.Context, w io.Writer, key string, length int64
 // checkSum compares the checksum of what an attempt has staged with what it has committed.
 func (o *output) checkSum(name string, p plan.Part, sum uint32) error {
 	if sum != p.CRC32C {
-		return permanentf("%s has the checksum %08x, but was committed with %08x", o.name.with(o.staged(name)), sum, p.CRC32C)
+		return retry.Permanentf("%s has the checksum %08x, but was committed with %08x", o.name.with(o.staged(name)), sum, p.CRC32C)
 	}
 	return nil
 }

@@ -12,6 +12,7 @@ import (
 
 	"fletch/fault"
 	"fletch/storage"
+	"fletch/storage/object/retry"
 )
 
 // reserved is the content of reservedName, with what only the job itself needs.
@@ -77,7 +78,7 @@ func (o *output) checkKeyPreserved(ctx context.Context) error {
 		return nil
 	}
 	if err == nil {
-		err = permanentf("this store changes names that have //, /./ or /../ in them: write the name without")
+		err = retry.Permanentf("this store changes names that have //, /./ or /../ in them: write the name without")
 	}
 	return errors.Join(err, o.client.Delete(ctx, o.key(reservedName)))
 }
@@ -116,7 +117,7 @@ func (o *output) holder(ctx context.Context) (r reserved, version string, err er
 		return r, "", nil
 	}
 	if err == nil && (json.Unmarshal(text, &r) != nil || r.Job == "") {
-		err = permanentf("%s is not a reservation that this version of Fletch knows: remove it if no job writes there", o.name.with(o.key(reservedName)))
+		err = retry.Permanentf("%s is not a reservation that this version of Fletch knows: remove it if no job writes there", o.name.with(o.key(reservedName)))
 	}
 	return r, version, err
 }

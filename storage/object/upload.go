@@ -79,7 +79,7 @@ func (f *file) Write(p []byte) (n int, err error) {
 func (f *file) nextChunk() (err error) {
 	size := cmp.Or(f.output.client.Limits().ChunkBytes, chunkBytes(f.sent))
 	if len(f.tags) == MaxChunks {
-		return permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
+		return retry.Permanentf("%s would have more than the %d chunks of %d MiB that the store allows: write smaller files with the option FileSize, or "+
 			"larger chunks, as with s3://bucket/dir?piece_mib=128", f.output.name.with(f.key), MaxChunks, size>>20)
 	}
 	if f.filled, err = chunkMemory.take(size); err != nil {
@@ -223,10 +223,10 @@ func (o *output) complete(ctx context.Context, key string, c committed, when Con
 	}
 	is, err := o.client.Stat(ctx, key)
 	if errors.Is(err, ErrNotFound) {
-		err = permanentf("%w: its upload was removed, perhaps by a rule of the bucket: run the job again", err)
+		err = retry.Permanentf("%w: its upload was removed, perhaps by a rule of the bucket: run the job again", err)
 	}
 	if err == nil && is.Size != c.Bytes {
-		err = permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, c.Bytes)
+		err = retry.Permanentf("%s has %d bytes, but %d were committed", o.name.with(key), is.Size, c.Bytes)
 	}
 	return err
 }

@@ -17,8 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
-	"fletch/fault"
 	"fletch/storage/object"
+	"fletch/storage/object/retry"
 )
 
 // client is an object.Client for a bucket. Its versions are ETags without their quotes, as stores don't agree where these belong.
@@ -77,8 +77,8 @@ func (c *client) listPage(ctx context.Context, request *s3.ListObjectsV2Input) (
 	}
 	page.Next = aws.ToString(found.NextContinuationToken)
 	if aws.ToBool(found.IsTruncated) && page.Next == "" { // some old stores know only the first version of this request
-		return page, nil, c.fail(prefix, fault.WithClass(fault.Permanent, errors.New("the store lists only some of its objects, and does not say how to go on: "+
-			"it has to know ListObjectsV2")))
+		return page, nil, c.fail(prefix, retry.Permanentf("the store lists only some of its objects, and does not say how to go on: "+
+			"it has to know ListObjectsV2"))
 	}
 	for _, o := range found.Contents {
 		key, err := decoded(o.Key, found.EncodingType)
@@ -191,8 +191,8 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 		return "", c.fail(key, object.ErrChanged)
 	}
 	if when != (object.Condition{}) && status(err) == http.StatusNotImplemented {
-		return "", c.fail(key, fault.WithClass(fault.Permanent, fmt.Errorf("%s has no conditional writes (If-None-Match and If-Match), which outputs need: "+
-			"upgrade it, or write the output elsewhere", c.store())))
+		return "", c.fail(key, retry.Permanentf("%s has no conditional writes (If-None-Match and If-Match), which outputs need: "+
+			"upgrade it, or write the output elsewhere", c.store()))
 	}
 	if err != nil {
 		return "", err

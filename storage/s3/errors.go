@@ -14,6 +14,7 @@ import (
 
 	"fletch/fault"
 	"fletch/storage/object"
+	"fletch/storage/object/retry"
 )
 
 // The error codes for expired and for invalid credentials.
@@ -95,8 +96,8 @@ func (c *client) explain(ctx context.Context, action, key string, err error) err
 
 // notAStore is the error for an endpoint that answers a listing with something else, as the console beside a store does.
 func (c *client) notAStore(prefix, answer string) error {
-	return c.fail(prefix, fault.WithClass(fault.Permanent, fmt.Errorf("%s answers with %s instead of a list of objects: check that the endpoint is "+
-		"that of its S3 API, with the right port and without a path", c.store(), answer)))
+	return c.fail(prefix, retry.Permanentf("%s answers with %s instead of a list of objects: check that the endpoint is "+
+		"that of its S3 API, with the right port and without a path", c.store(), answer))
 }
 
 // store names the store in messages.

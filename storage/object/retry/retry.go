@@ -12,6 +12,7 @@ import (
 	"strconv"
 	"time"
 
+	"fletch/fault"
 	"fletch/internal/backoff"
 	"fletch/internal/outage"
 )
@@ -37,6 +38,11 @@ func (e *transientError) Unwrap() error { return e.error }
 
 // Transient marks err as retryable. Do waits for at least pause before it retries.
 func Transient(err error, pause time.Duration) error { return &transientError{err, pause} }
+
+// Permanentf returns an error that no retry would fix, of the request or of its task.
+func Permanentf(format string, args ...any) error {
+	return fault.WithClass(fault.Permanent, fmt.Errorf(format, args...))
+}
 
 // neverReachedError is an error of a request to a host that has never answered.
 type neverReachedError struct{ error }
