@@ -13,7 +13,6 @@ import (
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/bloberror"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/blockblob"
 	"github.com/Azure/azure-sdk-for-go/sdk/storage/azblob/container"
-	"golang.org/x/sync/errgroup"
 
 	"fletch/storage/object"
 )
@@ -139,12 +138,7 @@ const deletions = 16
 
 // Delete implements object.Client.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(deletions)
-	for _, key := range keys {
-		g.Go(func() error { return c.delete(ctx, key, nil) })
-	}
-	return g.Wait()
+	return object.ForEach(ctx, keys, deletions, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
 }
 
 // DeleteVersion implements object.Client.

@@ -8,11 +8,11 @@ import (
 	"io"
 	"net/http"
 	"net/url"
-	"strconv"
 	"strings"
 
 	"fletch/storage/object"
 	"fletch/storage/object/retry"
+	"fletch/storage/object/transport"
 )
 
 // Get implements object.Client.
@@ -46,23 +46,10 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 	if answer.StatusCode != http.StatusPartialContent && (offset > 0 || answer.ContentLength < 0 || answer.ContentLength > length) {
 		return nil, errors.Join(fmt.Errorf("gs://%s/%s: the store sends other bytes than the range that it was asked for", c.bucket, key), answer.Body.Close())
 	}
-	if sum := checksum(answer.Header); sum != "" && offset == 0 && answer.ContentLength == size(answer) {
+	if sum := checksum(answer.Header); sum != "" && offset == 0 && answer.ContentLength == transport.FileSize(answer) {
 		return &whole{answer.Body, sum, 0}, nil
 	}
 	return answer.Body, nil
-}
-
-// size returns how large the whole object is of which an answer has a range, or -1.
-func size(r *http.Response) int64 {
-	if r.StatusCode != http.StatusPartialContent {
-		return r.ContentLength
-	}
-	_, total, _ := strings.Cut(r.Header.Get("Content-Range"), "/")
-	n, err := strconv.ParseInt(total, 10, 64)
-	if err != nil {
-		return -1
-	}
-	return n
 }
 
 // checksum returns the checksum of an object as its header has it, if it does.

@@ -13,8 +13,6 @@ import (
 	"net/textproto"
 	"net/url"
 
-	"golang.org/x/sync/errgroup"
-
 	"fletch/storage/object"
 )
 
@@ -142,12 +140,7 @@ const deletions = 32
 
 // Delete implements object.Client.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	all, ctx := errgroup.WithContext(ctx)
-	all.SetLimit(deletions)
-	for _, key := range keys {
-		all.Go(func() error { return c.delete(ctx, key, nil) })
-	}
-	return all.Wait()
+	return object.ForEach(ctx, keys, deletions, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
 }
 
 // DeleteVersion implements object.Client.

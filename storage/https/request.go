@@ -9,7 +9,6 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
-	"strconv"
 	"strings"
 
 	"fletch/fault"
@@ -101,25 +100,13 @@ func find(ctx context.Context, name string) (v version, err error) {
 			return err
 		}
 		defer answer.Body.Close()
-		v = versionOf(answer.Header, answer.StatusCode == http.StatusOK, sizeOf(answer))
+		v = versionOf(answer.Header, answer.StatusCode == http.StatusOK, transport.FileSize(answer))
 		if v.size < 0 {
 			return retry.Permanentf("the server does not say how large the file is, so it can't be split into tasks: download it first, as with curl -o")
 		}
 		return nil
 	})
 	return v, err
-}
-
-// sizeOf returns the size of the file of which an answer has all or a part, or -1.
-func sizeOf(answer *http.Response) int64 {
-	if answer.StatusCode == http.StatusOK {
-		return answer.ContentLength
-	}
-	_, total, _ := strings.Cut(answer.Header.Get("Content-Range"), "/")
-	if size, err := strconv.ParseInt(total, 10, 64); err == nil && size >= 0 {
-		return size
-	}
-	return -1
 }
 
 // get returns the bytes of a file from an offset on, and at least the next length ones. It does not try again, and the reader may end too early.
@@ -135,7 +122,7 @@ func get(ctx context.Context, name string, v version, offset, length int64) (io.
 	}
 	begin := fmt.Sprintf("bytes %d-", offset)
 	switch {
-	case !v.matches(answer.Header, sizeOf(answer)):
+	case !v.matches(answer.Header, transport.FileSize(answer)):
 		return nil, errors.Join(object.ErrChanged, answer.Body.Close())
 	case answer.StatusCode == http.StatusOK: // some servers send the whole file, for example until their cache has it
 		if _, err := io.CopyN(io.Discard, answer.Body, offset); err != nil {

@@ -6,8 +6,6 @@ import (
 	"path"
 	"strings"
 
-	"golang.org/x/sync/errgroup"
-
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
@@ -144,10 +142,5 @@ func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool
 }
 
 func (o *output) abandon(ctx context.Context, uploads []Upload) error {
-	g, ctx := errgroup.WithContext(ctx)
-	g.SetLimit(parallel)
-	for _, u := range uploads {
-		g.Go(func() error { return o.client.Abandon(ctx, u.Key, u.ID) })
-	}
-	return g.Wait()
+	return ForEach(ctx, uploads, parallel, func(ctx context.Context, u Upload) error { return o.client.Abandon(ctx, u.Key, u.ID) })
 }

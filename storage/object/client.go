@@ -6,6 +6,8 @@ import (
 	"context"
 	"errors"
 	"io"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // Client talks to one bucket. All its methods may be called by several goroutines at once.
@@ -45,6 +47,16 @@ type Client interface {
 	Abandon(ctx context.Context, key, upload string) error
 	// Unfinished returns uploads below a prefix that were neither completed nor abandoned. A store that removes them by itself may return none.
 	Unfinished(ctx context.Context, prefix string) ([]Upload, error)
+}
+
+// ForEach calls request for each item, for at most limit of them at once. It returns the first error, which also ends the context of the others.
+func ForEach[T any](ctx context.Context, items []T, limit int, request func(context.Context, T) error) error {
+	g, ctx := errgroup.WithContext(ctx)
+	g.SetLimit(limit)
+	for _, item := range items {
+		g.Go(func() error { return request(ctx, item) })
+	}
+	return g.Wait()
 }
 
 // Limits are the differences of a bucket from most others.

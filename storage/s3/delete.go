@@ -11,7 +11,6 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
-	"golang.org/x/sync/errgroup"
 
 	"fletch/storage/object"
 )
@@ -69,17 +68,12 @@ func invalidInXML(key string) bool {
 }
 
 func (c *client) deleteEach(ctx context.Context, keys []string) error {
-	all, ctx := errgroup.WithContext(ctx)
-	all.SetLimit(parallel)
-	for _, key := range keys {
-		all.Go(func() error {
-			return c.call(ctx, "s3:DeleteObject", key, func(ctx context.Context) error {
-				_, err := c.s3.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key})
-				return err
-			})
+	return object.ForEach(ctx, keys, parallel, func(ctx context.Context, key string) error {
+		return c.call(ctx, "s3:DeleteObject", key, func(ctx context.Context) error {
+			_, err := c.s3.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key})
+			return err
 		})
-	}
-	return all.Wait()
+	})
 }
 
 // DeleteVersion implements object.Client. A store that does not know the condition removes what is there.

@@ -4,6 +4,9 @@ import (
 	"errors"
 	"io"
 	"net"
+	"net/http"
+	"strconv"
+	"strings"
 	"syscall"
 
 	"fletch/internal/outage"
@@ -24,4 +27,16 @@ func answerOf(err error) string {
 		return "connection closed"
 	}
 	return "connection failed"
+}
+
+// FileSize returns the size of the file of which an answer has all or a range, or -1.
+func FileSize(answer *http.Response) int64 {
+	if answer.StatusCode != http.StatusPartialContent && answer.StatusCode != http.StatusRequestedRangeNotSatisfiable {
+		return answer.ContentLength
+	}
+	_, total, _ := strings.Cut(answer.Header.Get("Content-Range"), "/")
+	if size, err := strconv.ParseInt(total, 10, 64); err == nil && size >= 0 {
+		return size
+	}
+	return -1
 }
