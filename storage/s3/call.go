@@ -5,6 +5,7 @@ import (
 	"errors"
 	"net/http"
 
+	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 
@@ -31,6 +32,15 @@ func (c *client) call(ctx context.Context, action, key string, try func(context.
 		return markTransient(err)
 	})
 	return c.explain(ctx, action, key, err)
+}
+
+// send is call for a single operation of the SDK.
+func send[In, Out any](ctx context.Context, c *client, action, key string, operation func(context.Context, In, ...func(*s3.Options)) (Out, error), in In) (out Out, err error) {
+	err = c.call(ctx, action, key, func(ctx context.Context) (err error) {
+		out, err = operation(ctx, in)
+		return err
+	})
+	return out, err
 }
 
 // moved reports whether an answer says that the bucket is in another region, and remembers which.

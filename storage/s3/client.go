@@ -60,11 +60,7 @@ func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (o
 func (c *client) listPage(ctx context.Context, request *s3.ListObjectsV2Input) (page object.Page, directories []string, err error) {
 	request.Bucket, request.EncodingType = &c.bucket, types.EncodingTypeUrl
 	prefix := *request.Prefix
-	var found *s3.ListObjectsV2Output
-	err = c.call(ctx, "s3:ListBucket", prefix, func(ctx context.Context) (err error) {
-		found, err = c.s3.ListObjectsV2(ctx, request)
-		return err
-	})
+	found, err := send(ctx, c, "s3:ListBucket", prefix, c.s3.ListObjectsV2, request)
 	if errors.Is(err, object.ErrNotFound) && code(err) != "NoSuchKey" { // a store says NoSuchBucket, and a prefix can't be missing
 		return page, nil, c.notAStore(prefix, "404 Not Found")
 	}
@@ -119,12 +115,8 @@ func (c *client) Get(ctx context.Context, key, version string, offset, length in
 	if length <= 0 {
 		return http.NoBody, nil
 	}
-	var found *s3.GetObjectOutput
-	err := c.call(ctx, "s3:GetObject", key, func(ctx context.Context) (err error) {
-		found, err = c.s3.GetObject(ctx, &s3.GetObjectInput{
-			Bucket: &c.bucket, Key: &key, IfMatch: etag(version), Range: aws.String(fmt.Sprintf("bytes=%d-%d", offset, offset+length-1)),
-		})
-		return err
+	found, err := send(ctx, c, "s3:GetObject", key, c.s3.GetObject, &s3.GetObjectInput{
+		Bucket: &c.bucket, Key: &key, IfMatch: etag(version), Range: aws.String(fmt.Sprintf("bytes=%d-%d", offset, offset+length-1)),
 	})
 	if status(err) == http.StatusRequestedRangeNotSatisfiable {
 		return http.NoBody, nil // it ends before the range

@@ -69,19 +69,14 @@ func invalidInXML(key string) bool {
 
 func (c *client) deleteEach(ctx context.Context, keys []string) error {
 	return object.ForEach(ctx, keys, parallel, func(ctx context.Context, key string) error {
-		return c.call(ctx, "s3:DeleteObject", key, func(ctx context.Context) error {
-			_, err := c.s3.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key})
-			return err
-		})
+		_, err := send(ctx, c, "s3:DeleteObject", key, c.s3.DeleteObject, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key})
+		return err
 	})
 }
 
 // DeleteVersion implements object.Client. A store that does not know the condition removes what is there.
 func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
-	err := c.call(ctx, "s3:DeleteObject", key, func(ctx context.Context) error {
-		_, err := c.s3.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key, IfMatch: etag(version)})
-		return err
-	})
+	_, err := send(ctx, c, "s3:DeleteObject", key, c.s3.DeleteObject, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key, IfMatch: etag(version)})
 	if errors.Is(err, object.ErrChanged) || errors.Is(err, object.ErrNotFound) {
 		return nil
 	}

@@ -18,11 +18,7 @@ import (
 
 // Begin implements object.Client.
 func (c *client) Begin(ctx context.Context, key string) (string, error) {
-	var begun *s3.CreateMultipartUploadOutput
-	err := c.call(ctx, "s3:PutObject", key, func(ctx context.Context) (err error) {
-		begun, err = c.s3.CreateMultipartUpload(ctx, &s3.CreateMultipartUploadInput{Bucket: &c.bucket, Key: &key})
-		return err
-	})
+	begun, err := send(ctx, c, "s3:PutObject", key, c.s3.CreateMultipartUpload, &s3.CreateMultipartUploadInput{Bucket: &c.bucket, Key: &key})
 	if err != nil {
 		return "", err
 	}
@@ -53,10 +49,8 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 	for i, tag := range tags {
 		chunks.Parts = append(chunks.Parts, types.CompletedPart{PartNumber: numbered(i), ETag: etag(tag)})
 	}
-	err := c.call(retry.Slow(ctx), "s3:PutObject", key, func(ctx context.Context) error {
-		_, err := c.s3.CompleteMultipartUpload(ctx, &s3.CompleteMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload, MultipartUpload: chunks})
-		return err
-	})
+	request := &s3.CompleteMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload, MultipartUpload: chunks}
+	_, err := send(retry.Slow(ctx), c, "s3:PutObject", key, c.s3.CompleteMultipartUpload, request)
 	if code(err) != "InvalidPart" {
 		return err
 	}
@@ -68,10 +62,8 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 
 // Abandon implements object.Client.
 func (c *client) Abandon(ctx context.Context, key, upload string) error {
-	err := c.call(ctx, "s3:AbortMultipartUpload", key, func(ctx context.Context) error {
-		_, err := c.s3.AbortMultipartUpload(ctx, &s3.AbortMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload})
-		return err
-	})
+	request := &s3.AbortMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload}
+	_, err := send(ctx, c, "s3:AbortMultipartUpload", key, c.s3.AbortMultipartUpload, request)
 	if errors.Is(err, object.ErrNotFound) {
 		return nil
 	}
@@ -85,11 +77,7 @@ func (c *client) Unfinished(ctx context.Context, prefix string) (uploads []objec
 		request.Prefix, request.EncodingType = aws.String(directoryOf(prefix)), ""
 	}
 	for {
-		var found *s3.ListMultipartUploadsOutput
-		err := c.call(ctx, "s3:ListBucketMultipartUploads", prefix, func(ctx context.Context) (err error) {
-			found, err = c.s3.ListMultipartUploads(ctx, request)
-			return err
-		})
+		found, err := send(ctx, c, "s3:ListBucketMultipartUploads", prefix, c.s3.ListMultipartUploads, request)
 		if err != nil {
 			return nil, err
 		}
