@@ -1,6 +1,7 @@
 package gs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -99,10 +100,7 @@ func (c *credentials) find() error {
 
 // loginFile is what gcloud auth application-default login writes.
 func loginFile() string {
-	dir := os.Getenv("CLOUDSDK_CONFIG")
-	if dir == "" {
-		dir = filepath.Join(os.Getenv("HOME"), ".config", "gcloud")
-	}
+	dir := cmp.Or(os.Getenv("CLOUDSDK_CONFIG"), filepath.Join(os.Getenv("HOME"), ".config", "gcloud"))
 	return filepath.Join(dir, "application_default_credentials.json")
 }
 
@@ -122,9 +120,7 @@ func (c *credentials) read(path string, text []byte) error {
 		return retry.Permanentf("%s: %w", path, errors.New(redact(err.Error())))
 	}
 	c.tokens = found.TokenSource
-	if c.project = os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"); c.project == "" {
-		c.project = file.Project
-	}
+	c.project = cmp.Or(os.Getenv("GOOGLE_CLOUD_QUOTA_PROJECT"), file.Project)
 	return nil
 }
 

@@ -1,6 +1,7 @@
 package gs
 
 import (
+	"cmp"
 	"encoding/json"
 	"encoding/xml"
 	"errors"
@@ -52,10 +53,7 @@ func readAPIError(r *http.Response) *apiError {
 			e.message += " " + inXML.Details
 		}
 	}
-	if e.message == "" {
-		e.message = r.Status
-	}
-	e.message = redact(e.message)
+	e.message = redact(cmp.Or(e.message, r.Status))
 	return e
 }
 

@@ -12,6 +12,7 @@
 package gs
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"net/url"
@@ -49,12 +50,9 @@ func open(_ context.Context, bucket string, options url.Values) (object.Client, 
 	if !projectForm.MatchString(c.billingProject) {
 		return nil, retry.Permanentf("billing_project=%q: give the ID or the number of a project", c.billingProject)
 	}
-	anonymous := false
-	if text := options.Get("anonymous"); text != "" {
-		var err error
-		if anonymous, err = strconv.ParseBool(text); err != nil {
-			return nil, retry.Permanentf("anonymous=%s: write anonymous=true, or leave it out", text)
-		}
+	anonymous, err := strconv.ParseBool(cmp.Or(options.Get("anonymous"), "false"))
+	if err != nil {
+		return nil, retry.Permanentf("anonymous=%s: write anonymous=true, or leave it out", options.Get("anonymous"))
 	}
 	if host := os.Getenv("STORAGE_EMULATOR_HOST"); host != "" {
 		if !strings.Contains(host, "://") {

@@ -1,6 +1,7 @@
 package gs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"fmt"
@@ -36,11 +37,7 @@ func (m *metadataSource) Token() (*oauth2.Token, error) {
 	if os.Getenv("NO_GCE_CHECK") == "true" {
 		return nil, &noAccount{fmt.Errorf("NO_GCE_CHECK forbids to look for the machine's service account")}
 	}
-	host := os.Getenv("GCE_METADATA_HOST")
-	if host == "" {
-		host = "169.254.169.254"
-	}
-	token, err := m.ask(host)
+	token, err := m.ask(cmp.Or(os.Getenv("GCE_METADATA_HOST"), "169.254.169.254"))
 	if err != nil {
 		m.credentials.transient = m.credentials.transient || m.found
 		return nil, &noAccount{fmt.Errorf("this machine has no service account: %w", err)}

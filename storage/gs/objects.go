@@ -6,7 +6,6 @@ import (
 	"encoding/base64"
 	"encoding/binary"
 	"encoding/json"
-	"fmt"
 	"hash/crc32"
 	"mime/multipart"
 	"net/http"
@@ -31,18 +30,6 @@ const fields = "name,size,generation"
 
 func (c *client) objects() string { return "/storage/v1/b/" + escape(c.bucket) + "/o" }
 
-// get reads a resource of the JSON API.
-func (c *client) get(ctx context.Context, r request, into any) error {
-	body, _, err := c.call(ctx, r)
-	if err != nil {
-		return err
-	}
-	if err := json.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("gs://%s/%s: the store's answer can't be read: %w", c.bucket, r.key, err)
-	}
-	return nil
-}
-
 // Limits implements object.Client.
 func (*client) Limits() object.Limits { return object.Limits{} }
 
@@ -59,7 +46,7 @@ func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (o
 		Next  string `json:"nextPageToken"`
 	}
 	r := request{method: http.MethodGet, path: c.objects(), query: query, key: prefix, right: mayList}
-	if err := c.get(ctx, r, &listed); err != nil {
+	if err := c.get(ctx, r, json.Unmarshal, &listed); err != nil {
 		return object.Page{}, err
 	}
 	page := object.Page{Next: listed.Next}
@@ -76,7 +63,7 @@ func (c *client) Stat(ctx context.Context, key string) (object.Object, error) {
 	var found resource
 	r := request{method: http.MethodGet, path: c.objects() + "/" + escape(key), query: url.Values{"fields": {fields}},
 		key: key, right: mayRead, absent: object.ErrNotFound}
-	err := c.get(ctx, r, &found)
+	err := c.get(ctx, r, json.Unmarshal, &found)
 	return found.object(), err
 }
 
@@ -95,7 +82,7 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 	var stored resource
 	r := request{method: http.MethodPost, path: "/upload" + c.objects(), query: query, header: map[string]string{"Content-Type": kind}, body: body,
 		key: key, right: mayWrite}
-	err = c.get(ctx, r, &stored)
+	err = c.get(ctx, r, json.Unmarshal, &stored)
 	return stored.Generation, err
 }
 

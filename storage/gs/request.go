@@ -70,6 +70,18 @@ func (c *client) call(ctx context.Context, r request) (body []byte, header http.
 	return body, header, c.explain(r, err)
 }
 
+// get is call for an answer that is decoded: by json.Unmarshal in the JSON API, and by xml.Unmarshal in the XML API.
+func (c *client) get(ctx context.Context, r request, unmarshal func([]byte, any) error, into any) error {
+	body, _, err := c.call(ctx, r)
+	if err != nil {
+		return err
+	}
+	if err := unmarshal(body, into); err != nil {
+		return fmt.Errorf("gs://%s/%s: the store's answer can't be read: %w", c.bucket, r.key, err)
+	}
+	return nil
+}
+
 // send sends a request once. An error response becomes an apiError.
 func (c *client) send(ctx context.Context, r request) (*http.Response, error) {
 	address, query := c.endpoint+r.path, url.Values{}

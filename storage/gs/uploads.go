@@ -16,26 +16,14 @@ import (
 
 func (c *client) xmlPath(key string) string { return "/" + escape(c.bucket) + "/" + escape(key) }
 
-// getXML reads an answer of the XML API.
-func (c *client) getXML(ctx context.Context, r request, into any) error {
-	body, _, err := c.call(ctx, r)
-	if err != nil {
-		return err
-	}
-	if err := xml.Unmarshal(body, into); err != nil {
-		return fmt.Errorf("gs://%s/%s: the store's answer can't be read: %w", c.bucket, r.key, err)
-	}
-	return nil
-}
-
 // Begin implements object.Client.
 func (c *client) Begin(ctx context.Context, key string) (string, error) {
 	var begun struct {
 		XMLName xml.Name `xml:"InitiateMultipartUploadResult"`
 		ID      string   `xml:"UploadId"`
 	}
-	err := c.getXML(ctx, request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploads": {""}},
-		header: map[string]string{"Content-Type": binaryType}, key: key, right: mayUpload}, &begun)
+	err := c.get(ctx, request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploads": {""}},
+		header: map[string]string{"Content-Type": binaryType}, key: key, right: mayUpload}, xml.Unmarshal, &begun)
 	return begun.ID, err
 }
 
@@ -72,9 +60,9 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 	var made struct {
 		XMLName xml.Name `xml:"CompleteMultipartUploadResult"`
 	}
-	return c.getXML(retry.Slow(ctx), request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
+	return c.get(retry.Slow(ctx), request{method: http.MethodPost, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
 		header: map[string]string{"Content-Type": "application/xml"}, body: []byte("<CompleteMultipartUpload>" + list.String() + "</CompleteMultipartUpload>"),
-		key: key, right: mayUpload, absent: object.ErrNotFound}, &made)
+		key: key, right: mayUpload, absent: object.ErrNotFound}, xml.Unmarshal, &made)
 }
 
 // completeEmpty makes an object without bytes, as the store refuses an upload without chunks.
@@ -114,7 +102,7 @@ func (c *client) Unfinished(ctx context.Context, prefix string) (all []object.Up
 			} `xml:"Upload"`
 		}
 		r := request{method: http.MethodGet, path: "/" + escape(c.bucket), query: query, key: prefix, right: "storage.multipartUploads.list" + writer}
-		if err := c.getXML(ctx, r, &page); err != nil {
+		if err := c.get(ctx, r, xml.Unmarshal, &page); err != nil {
 			return nil, err
 		}
 		for _, u := range page.Uploads {
