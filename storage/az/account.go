@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net/url"
 	"os"
+	"slices"
 	"strings"
 
 	"github.com/Azure/azure-sdk-for-go/sdk/azcore"
@@ -107,12 +108,8 @@ func firstLabel(u *url.URL) string {
 
 // isAzure reports whether a URL leads to one of Azure's clouds.
 func isAzure(u *url.URL) bool {
-	for _, domain := range []string{".core.windows.net", ".storage.azure.net", ".core.usgovcloudapi.net", ".core.chinacloudapi.cn"} {
-		if u.Scheme == "https" && strings.HasSuffix(u.Hostname(), domain) {
-			return true
-		}
-	}
-	return false
+	domains := []string{".core.windows.net", ".storage.azure.net", ".core.usgovcloudapi.net", ".core.chinacloudapi.cn"}
+	return u.Scheme == "https" && slices.ContainsFunc(domains, func(domain string) bool { return strings.HasSuffix(u.Hostname(), domain) })
 }
 
 // open returns a client for one of the account's containers.

@@ -70,14 +70,12 @@ func version(tag *azcore.ETag) string { return strings.Trim(string(value(tag)), 
 
 // has is the condition that a blob has a version.
 func has(version string) *blob.AccessConditions {
-	tag := azcore.ETag(`"` + version + `"`)
-	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfMatch: &tag}}
+	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfMatch: new(azcore.ETag(`"` + version + `"`))}}
 }
 
 // isAbsent is the condition that there is no blob.
 func isAbsent() *blob.AccessConditions {
-	anything := azcore.ETagAny
-	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: &anything}}
+	return &blob.AccessConditions{ModifiedAccessConditions: &blob.ModifiedAccessConditions{IfNoneMatch: new(azcore.ETagAny)}}
 }
 
 // Get implements object.Client.
