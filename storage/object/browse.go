@@ -24,12 +24,11 @@ func (s *store) Resolve(pattern string) (bare, options string, err error) {
 func (s *store) FindObserved(ctx context.Context, pattern string, skip func(directory string) bool, observe func(name string),
 	drop func(storage.Object) bool,
 ) (found []storage.Object, left []string, err error) {
-	n, c, err := s.bucket(ctx, pattern)
+	n, c, err := s.locate(ctx, pattern)
 	if err != nil {
 		return nil, nil, err
 	}
-	observed := &store{scheme: s.scheme, options: s.options, clients: map[name]*opened{n: {client: observer{c, n.String(), observe}}}}
-	return observed.find(ctx, pattern, skip, drop)
+	return find(ctx, observer{c, n.with("").String(), observe}, n, skip, drop)
 }
 
 // observer is a Client that reports what it lists.
@@ -54,12 +53,12 @@ func (o observer) List(ctx context.Context, prefix string, from Cursor) (Page, e
 // Browse returns the objects whose names begin with a prefix, in the bucket and with the options of a pattern. It stops after the page that
 // gives it enough objects, and sets more if that is not the last one.
 func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) (found []storage.Object, more bool, err error) {
-	n, c, err := s.bucket(ctx, pattern)
+	n, c, err := s.locate(ctx, pattern)
 	if err != nil {
 		return nil, false, err
 	}
 	for from := (Cursor{Enough: enough}); ; {
-		page, err := c.List(ctx, prefix[len(n.String()):], from)
+		page, err := c.List(ctx, prefix[len(n.with("").String()):], from)
 		if err != nil {
 			return nil, false, err
 		}
@@ -71,14 +70,4 @@ func (s *store) Browse(ctx context.Context, pattern, prefix string, enough int) 
 		}
 		from = Cursor{Token: page.Next}
 	}
-}
-
-// bucket returns the name of a pattern's bucket, and its client.
-func (s *store) bucket(ctx context.Context, pattern string) (name, Client, error) {
-	n, err := parse(pattern, s.options)
-	if err != nil {
-		return name{}, nil, err
-	}
-	c, err := s.client(ctx, n)
-	return n.with(""), c, err
 }

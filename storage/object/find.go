@@ -31,18 +31,14 @@ const maxListings = 10
 
 // Find implements storage.Versioned. A pattern names an object, all objects below a prefix, or the matches of a glob.
 func (s *store) Find(ctx context.Context, pattern string, skip func(directory string) bool) (found []storage.Object, left []string, err error) {
-	return s.find(ctx, pattern, skip, nil)
+	n, c, err := s.locate(ctx, pattern)
+	if err != nil {
+		return nil, nil, err
+	}
+	return find(ctx, c, n, skip, nil)
 }
 
-func (s *store) find(ctx context.Context, pattern string, skip func(string) bool, drop func(storage.Object) bool) (found []storage.Object, left []string, err error) {
-	n, err := parse(pattern, s.options)
-	if err != nil {
-		return nil, nil, err
-	}
-	c, err := s.client(ctx, n)
-	if err != nil {
-		return nil, nil, err
-	}
+func find(ctx context.Context, c Client, n name, skip func(string) bool, drop func(storage.Object) bool) (found []storage.Object, left []string, err error) {
 	before := versions{map[string]string{}, map[string]string{}}
 	for range maxListings {
 		l := newListing(c, n, skip)

@@ -18,12 +18,11 @@ type folder struct {
 
 // Folder implements storage.FolderProvider.
 func (s *store) Folder(ctx context.Context, root, below string) (storage.Folder, error) {
-	n, err := parse(root, s.options)
+	n, client, err := s.locate(ctx, root)
 	if err != nil {
 		return nil, err
 	}
-	client, err := s.client(ctx, n)
-	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + strings.TrimPrefix(below+"/", "/")), client}, err
+	return folder{n.with(strings.TrimPrefix(strings.TrimRight(n.key, "/")+"/", "/") + strings.TrimPrefix(below+"/", "/")), client}, nil
 }
 
 func (f folder) String() string { return strings.TrimSuffix(f.name.String(), "/") }

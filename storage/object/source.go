@@ -15,11 +15,7 @@ import (
 
 // Open implements storage.Provider.
 func (s *store) Open(ctx context.Context, name string) (storage.File, error) {
-	n, err := parse(name, s.options)
-	if err != nil {
-		return nil, err
-	}
-	c, err := s.client(ctx, n)
+	n, c, err := s.locate(ctx, name)
 	if err != nil {
 		return nil, err
 	}

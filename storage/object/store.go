@@ -35,6 +35,16 @@ type opened struct {
 	client Client
 }
 
+// locate parses a name or a pattern, and returns the client for its bucket.
+func (s *store) locate(ctx context.Context, text string) (name, Client, error) {
+	n, err := parse(text, s.options)
+	if err != nil {
+		return name{}, nil, err
+	}
+	c, err := s.client(ctx, n)
+	return n, c, err
+}
+
 // client returns the client for the bucket of a name.
 func (s *store) client(ctx context.Context, n name) (Client, error) {
 	bucket := n.with("")
