@@ -84,8 +84,8 @@ type listing struct {
 	matches   []Object // of the glob
 	left      []string
 	markers   markers
-	suspects  map[string]*suspect // by directory
-	manifests map[string]string   // the versions of those that were listed, by directory
+	suspects  suspects
+	manifests map[string]string // the versions of those that were listed, by directory
 
 	last struct { // the directory that was looked at last
 		name string
@@ -94,7 +94,7 @@ type listing struct {
 }
 
 func newListing(c Client, n name, skip func(string) bool) *listing {
-	l := &listing{client: c, name: n, skip: skip, markers: markers{}, suspects: map[string]*suspect{}, manifests: map[string]string{}}
+	l := &listing{client: c, name: n, skip: skip, markers: markers{}, suspects: suspects{}, manifests: map[string]string{}}
 	if glob.Is(n.key) {
 		l.base = n.key[:strings.LastIndexByte(l.fixed(), '/')+1]
 		if rest := strings.TrimSuffix(n.key[len(l.base):], "/"); doublestar.ValidatePattern(rest) {

@@ -16,12 +16,10 @@ import (
 	"fletch/storage/object/retry"
 )
 
-// suspect is a directory in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the
-// files, so that a job may have published something in between.
-type suspect struct {
-	// unseen is false if the listing has seen, before any part, that there was no reservation.
-	unseen bool
-}
+// suspects are the directories in a listing that may contain unpublished files: there is a reservation, or its name was not in the same page as the
+// files, so that a job may have published something in between. The value is false if the listing has seen, before any part, that there was no
+// reservation.
+type suspects map[string]bool
 
 // versions are those of manifests before a listing, by the directories of their outputs.
 type versions struct {
@@ -33,29 +31,19 @@ type versions struct {
 func (l *listing) noteOutput(o Object, covers func(key string) bool) {
 	end := strings.LastIndexByte(o.Key, '/') + 1
 	if dir, ok := strings.CutSuffix(o.Key, reservedName); ok && (dir == "" || strings.HasSuffix(dir, "/")) {
-		l.suspect(dir).unseen = true
+		l.suspects[dir] = true
 	} else if o.Key[end:] == manifestName {
 		l.manifests[o.Key[:end]] = o.Version
 		if l.client.Limits().Unordered { // the listing may have missed both the old parts and the new ones
-			l.suspect(o.Key[:end]).unseen = true
+			l.suspects[o.Key[:end]] = true
 		}
 	} else if strings.HasPrefix(o.Key[end:], "part-") {
 		if dir := outputOf(o.Key); l.client.Limits().Unordered {
-			l.suspect(dir).unseen = true
+			l.suspects[dir] = true
 		} else if !covers(dir + reservedName) {
-			s := l.suspect(dir)
-			s.unseen = s.unseen || !strings.HasPrefix(dir, l.fixed()) || o.Key < dir+reservedName
+			l.suspects[dir] = l.suspects[dir] || !strings.HasPrefix(dir, l.fixed()) || o.Key < dir+reservedName
 		}
 	}
-}
-
-func (l *listing) suspect(dir string) *suspect {
-	o := l.suspects[dir]
-	if o == nil {
-		o = new(suspect)
-		l.suspects[dir] = o
-	}
-	return o
 }
 
 // outputOf returns the directory of the output that has a part. Directories such as country=DE belong to an output.
@@ -79,7 +67,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 	if len(objects) == 1 && objects[0].Key == l.name.key {
 		return objects, false, nil
 	}
-	for dir, o := range l.suspects {
+	for dir, unseen := range l.suspects {
 		if !strings.HasPrefix(l.fixedDirectory(), dir) && !l.enters(dir) {
 			continue
 		}
@@ -93,7 +81,7 @@ func (l *listing) dropUnpublished(ctx context.Context, objects []Object, before 
 				return nil, false, err
 			}
 			was, ok := before.free[dir]
-			if !o.unseen {
+			if !unseen {
 				was, ok = l.manifests[dir], true
 			}
 			delete(before.free, dir)
@@ -170,7 +158,7 @@ func (c *visibleFiles) complete(l *listing, objects []Object) bool {
 
 // means reports whether the listing would contain an object of that name.
 func (l *listing) means(key string) bool {
-	one := &listing{client: l.client, name: l.name, skip: l.skip, base: l.base, glob: l.glob, suspects: map[string]*suspect{}}
+	one := &listing{client: l.client, name: l.name, skip: l.skip, base: l.base, glob: l.glob, suspects: suspects{}}
 	one.add(Object{Key: key}, func(string) bool { return true })
 	dir := key[:strings.LastIndexByte(key, '/')+1]
 	return len(one.below)+len(one.matches) > 0 && !l.skip(l.name.with(dir).String())
