@@ -64,13 +64,6 @@ func (f localFolderFile) Discard() error {
 	return nil
 }
 
-type sizedFile struct {
-	*os.File
-	size int64
-}
-
-func (f sizedFile) Size() int64 { return f.size }
-
 func (f localFolder) Open(_ context.Context, name string) (File, error) {
 	file, err := regular.Open(f.path(name))
 	if isGone(err) {
@@ -82,7 +75,7 @@ func (f localFolder) Open(_ context.Context, name string) (File, error) {
 	if err != nil {
 		return nil, f.explain(errors.Join(err, file.Close()))
 	}
-	return sizedFile{file, info.Size()}, nil
+	return &openFile{File: file, opened: info}, nil
 }
 
 func (f localFolder) Remove(ctx context.Context, _ string) error {

@@ -184,7 +184,7 @@ func (o *dirOutput) Create(attempt string, partition int) (*PartWriter, error) {
 	if err != nil {
 		return nil, fmt.Errorf("output %s: begin a part: %w", o.path, err)
 	}
-	return newPartWriter(file, name, partition), nil
+	return NewPartWriter(file, name, partition), nil
 }
 
 func (o *dirOutput) Publish(parts []plan.Part, quarantine ...plan.Part) error {

@@ -62,7 +62,7 @@ func (o *memOutput) Create(attempt string, partition int) (*PartWriter, error) {
 		return nil, fmt.Errorf("output %s: begin part %s: it exists, or the output was published or aborted", o.path, f.name)
 	}
 	o.mu.staged[f.name] = f
-	return newPartWriter(f, f.name, partition), nil
+	return NewPartWriter(f, f.name, partition), nil
 }
 
 func (o *memOutput) Publish(parts []plan.Part, _ ...plan.Part) error {

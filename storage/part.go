@@ -39,10 +39,6 @@ type PartWriter struct {
 
 // NewPartWriter returns a writer for a part of a StoreOutput. Name is the part's name, and partition its partition, as in plan.Part.
 func NewPartWriter(file PartFile, name string, partition int) *PartWriter {
-	return newPartWriter(file, name, partition)
-}
-
-func newPartWriter(file PartFile, name string, partition int) *PartWriter {
 	w := &PartWriter{file: file, part: plan.Part{Name: name, Partition: partition}}
 	w.buf = bufio.NewWriterSize((*checksumWriter)(w), partBufferBytes)
 	return w

@@ -92,30 +92,19 @@ var otherNames = map[string]string{
 	"az": azureForm, "azure": azureForm, "abfs": azureForm, "abfss": azureForm, "wasb": azureForm, "wasbs": azureForm,
 }
 
-// storeOf returns the store that an output's path names. ok is false for a path in the file system.
-func storeOf(path string) (s Store, ok bool, err error) {
-	scheme := schemeOf(path)
-	if scheme == "" || scheme == "file" {
-		return nil, false, nil
-	}
-	p, err := providerOf("output", path)
-	if err != nil {
-		return nil, true, err
-	}
-	if s, ok = p.(Store); !ok {
-		return nil, true, permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store", path, scheme+"://")
-	}
-	return s, true, nil
-}
-
 // storeOutput returns an output in a store. It returns nil for a path in the file system.
 func storeOutput(jobID string, loc plan.Location) (StoreOutput, error) {
-	if strings.HasPrefix(loc.Path, memScheme) {
+	scheme := schemeOf(loc.Path)
+	if scheme == "" || scheme == "file" || strings.HasPrefix(loc.Path, memScheme) {
 		return nil, nil
 	}
-	s, ok, err := storeOf(loc.Path)
-	if !ok || err != nil {
+	p, err := providerOf("output", loc.Path)
+	if err != nil {
 		return nil, err
+	}
+	s, ok := p.(Store)
+	if !ok {
+		return nil, permanentf("output %s: Fletch can't write to %s: give a path, or the URL of an object store", loc.Path, scheme+"://")
 	}
 	return s.Output(jobID, loc)
 }
