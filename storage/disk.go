@@ -3,6 +3,7 @@ package storage
 import (
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -97,10 +98,6 @@ func exchange(a, b string) error {
 // isLinkless reports whether err says that the file system has no hard links, has none between directories, or allows
 // too few of them.
 func isLinkless(err error) bool {
-	for _, e := range []error{unix.EPERM, unix.EACCES, unix.EINVAL, unix.EXDEV, unix.EMLINK, errors.ErrUnsupported} {
-		if errors.Is(err, e) {
-			return true
-		}
-	}
-	return false
+	causes := []error{unix.EPERM, unix.EACCES, unix.EINVAL, unix.EXDEV, unix.EMLINK, errors.ErrUnsupported}
+	return slices.ContainsFunc(causes, func(cause error) bool { return errors.Is(err, cause) })
 }

@@ -156,9 +156,8 @@ func TestSweepsWithoutRenames(t *testing.T) {
 // heldIn returns the lock that this process holds in a directory.
 func heldIn(t *testing.T, dir string) *os.File {
 	t.Helper()
-	locks.Lock()
-	defer locks.Unlock()
-	for lock := range locks.held {
+	for key := range locks.Range {
+		lock := key.(*os.File)
 		if filepath.Dir(lock.Name()) == dir {
 			return lock
 		}

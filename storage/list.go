@@ -7,6 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -239,10 +240,8 @@ func (w *walk) dir(d directory, parents []fs.FileInfo) error {
 	if err != nil {
 		return err
 	}
-	for _, p := range parents {
-		if os.SameFile(p, self) {
-			return nil
-		}
+	if slices.ContainsFunc(parents, func(p fs.FileInfo) bool { return os.SameFile(p, self) }) {
+		return nil
 	}
 	parents = append(parents, self)
 	if w.filter != nil {

@@ -39,25 +39,7 @@ type lockedDir struct {
 
 // locks holds the lock files of this process. Without it, the garbage collector would close the file of an owner that
 // nothing refers to any more, and so release the lock.
-var locks struct {
-	sync.Mutex
-	held map[*os.File]struct{}
-}
-
-func hold(lock *os.File) {
-	locks.Lock()
-	defer locks.Unlock()
-	if locks.held == nil {
-		locks.held = map[*os.File]struct{}{}
-	}
-	locks.held[lock] = struct{}{}
-}
-
-func release(lock *os.File) {
-	locks.Lock()
-	defer locks.Unlock()
-	delete(locks.held, lock)
-}
+var locks sync.Map // the keys are *os.File
 
 // maxClaims is how often claim tries. Even among eight processes that only claim and sweep, just one try in a few
 // fails.
@@ -110,7 +92,7 @@ func lockNewDir(dir string) (*lockedDir, error) {
 	if !taken {
 		return nil, errors.Join(fmt.Errorf("directory %s: %w", dir, errSwept), lock.Close())
 	}
-	hold(lock)
+	locks.Store(lock, nil)
 	return &lockedDir{dir: dir, lock: lock}, nil
 }
 
@@ -151,7 +133,7 @@ func (o *lockedDir) remove() error {
 	if o.lock == nil {
 		return nil
 	}
-	release(o.lock)
+	locks.Delete(o.lock)
 	err := o.lock.Close()
 	o.lock = nil
 	dead := o.dir + deadSuffix

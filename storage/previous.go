@@ -55,8 +55,8 @@ func whyNotSwappable(path string, info fs.FileInfo) (reason string) {
 	if isMounted(path) {
 		return "it is the root of a file system: name a directory below it"
 	}
-	for _, lockNewDir := range []func() (string, error){os.Getwd, os.UserHomeDir} {
-		dir, err := lockNewDir()
+	for _, find := range []func() (string, error){os.Getwd, os.UserHomeDir} {
+		dir, err := find()
 		if err != nil {
 			continue
 		}

@@ -1,6 +1,9 @@
 package storage
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // checkSecrets rejects a URL that contains credentials. The error omits the secret.
 func checkSecrets(what, name string) error {
@@ -56,10 +59,6 @@ func checkOptions(what, name string) error {
 // isSecret reports whether a parameter of a URL is a signature, as in presigned URLs, or a password or similar.
 func isSecret(parameter string) bool {
 	parameter = strings.NewReplacer("-", "", "_", "").Replace(strings.ToLower(parameter))
-	for _, end := range []string{"signature", "token", "secret", "password", "apikey"} {
-		if strings.HasSuffix(parameter, end) {
-			return true
-		}
-	}
-	return parameter == "sig"
+	ends := []string{"signature", "token", "secret", "password", "apikey"}
+	return parameter == "sig" || slices.ContainsFunc(ends, func(end string) bool { return strings.HasSuffix(parameter, end) })
 }

@@ -23,12 +23,10 @@ func withTimeout[T any](path string, within time.Duration, f func() (T, error), 
 		value, err := f()
 		answers <- answer{value, err}
 	}()
-	timer := time.NewTimer(within)
-	defer timer.Stop()
 	select {
 	case a := <-answers:
 		return a.value, a.err
-	case <-timer.C:
+	case <-time.After(within):
 		go func() {
 			if a := <-answers; a.err == nil {
 				late(a.value)

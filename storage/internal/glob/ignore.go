@@ -27,15 +27,7 @@ var ignoredNames = []string{
 
 // isIgnored reports whether the name of a file or directory says that it is not data.
 func isIgnored(name string) bool {
-	if strings.HasPrefix(name, ".") {
-		return true
-	}
-	for _, pattern := range ignoredNames {
-		if doublestar.MatchUnvalidated(pattern, name) {
-			return true
-		}
-	}
-	return false
+	return strings.HasPrefix(name, ".") || slices.ContainsFunc(ignoredNames, func(pattern string) bool { return doublestar.MatchUnvalidated(pattern, name) })
 }
 
 // Ignores reports whether a file or directory is left out, with everything below it. As in a shell, a part of the
