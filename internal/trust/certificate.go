@@ -89,12 +89,8 @@ func (k *key) certificate(who Identity, now time.Time) (*tls.Certificate, error)
 	if err != nil {
 		return nil, err
 	}
-	serial, err := rand.Int(rand.Reader, new(big.Int).Lsh(big.NewInt(1), 120))
-	if err != nil {
-		return nil, err
-	}
-	template := &x509.Certificate{
-		SerialNumber: serial, Subject: pkix.Name{CommonName: string(who.Role)}, DNSNames: []string{k.server},
+	template := &x509.Certificate{ // CreateCertificate chooses a random serial number
+		Subject: pkix.Name{CommonName: string(who.Role)}, DNSNames: []string{k.server},
 		URIs:      []*url.URL{{Scheme: "fletch", Host: string(who.Role), Path: "/" + who.Name}},
 		NotBefore: now.Add(-validBefore), NotAfter: now.Add(validAfter), KeyUsage: x509.KeyUsageDigitalSignature,
 		ExtKeyUsage: []x509.ExtKeyUsage{x509.ExtKeyUsageServerAuth, x509.ExtKeyUsageClientAuth},

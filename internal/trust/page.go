@@ -2,7 +2,6 @@ package trust
 
 import (
 	"crypto/hmac"
-	"crypto/sha256"
 	"encoding/base64"
 	"fmt"
 	"slices"
@@ -20,13 +19,7 @@ func (c *Credentials) PageKey(who Identity, until time.Time) string {
 		return ""
 	}
 	text := fmt.Sprintf("%d.%s.%s", until.Unix(), who.Role, base64.RawURLEncoding.EncodeToString([]byte(who.Name)))
-	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(c.secret().keys[0].page(text))
-}
-
-func (k *key) page(text string) []byte {
-	mac := hmac.New(sha256.New, k.tickets)
-	mac.Write([]byte("page " + text)) // it never fails
-	return mac.Sum(nil)
+	return pagePrefix + text + "." + base64.RawURLEncoding.EncodeToString(c.secret().keys[0].mac("page", text))
 }
 
 // VerifyPageKey returns the identity in a key from PageKey, if the key is valid.
@@ -43,7 +36,7 @@ func (c *Credentials) VerifyPageKey(pageKey string, now time.Time) (who Identity
 		return who, false
 	}
 	signed := strings.Join(parts[:3], ".")
-	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool { return hmac.Equal(sum, k.page(signed)) }) {
+	if !slices.ContainsFunc(c.secret().keys, func(k *key) bool { return hmac.Equal(sum, k.mac("page", signed)) }) {
 		return who, false
 	}
 	return Identity{Role: Role(parts[1]), Name: string(name)}, true

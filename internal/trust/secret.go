@@ -67,9 +67,7 @@ func New() (*Secret, error) {
 
 func randomKey() (*key, error) {
 	seed := make([]byte, seedBytes)
-	if _, err := rand.Read(seed); err != nil {
-		return nil, err
-	}
+	rand.Read(seed) // never fails
 	return newKey(seed)
 }
 
