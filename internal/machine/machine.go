@@ -72,16 +72,12 @@ func PeakMemory() int64 {
 	if err != nil {
 		return 0
 	}
-	for line := range strings.Lines(string(status)) {
-		if rest, ok := strings.CutPrefix(line, "VmHWM:"); ok {
-			var kib int64
-			if _, err := fmt.Sscan(rest, &kib); err != nil {
-				return 0
-			}
-			return kib << 10
-		}
+	_, rest, _ := strings.Cut(string(status), "\nVmHWM:")
+	var kib int64
+	if _, err := fmt.Sscan(rest, &kib); err != nil {
+		return 0
 	}
-	return 0
+	return kib << 10
 }
 
 // Resident returns the resident memory of a process in bytes, or zero if the process has ended.
@@ -90,12 +86,8 @@ func Resident(pid int) int64 {
 	if err != nil {
 		return 0
 	}
-	fields := strings.Fields(string(b))
-	if len(fields) < 2 {
-		return 0
-	}
-	pages, err := strconv.ParseInt(fields[1], 10, 64)
-	if err != nil {
+	var size, pages int64
+	if _, err := fmt.Sscan(string(b), &size, &pages); err != nil {
 		return 0
 	}
 	return pages * int64(os.Getpagesize())
