@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,9 +38,7 @@ func appendFields(fields []field, t reflect.Type, path []int) []field {
 				continue
 			}
 		}
-		if name == "" {
-			name = f.Name
-		}
+		name = cmp.Or(name, f.Name)
 		if name != "-" && f.IsExported() {
 			fields = append(fields, field{name, index, f.Type})
 		}
