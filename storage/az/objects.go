@@ -3,7 +3,6 @@ package az
 import (
 	"bytes"
 	"context"
-	"errors"
 	"io"
 	"strings"
 
@@ -147,10 +146,7 @@ func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
 // deleteIf does nothing if the condition does not hold.
 func (c *client) deleteIf(ctx context.Context, key string, when *blob.AccessConditions) error {
 	err := c.delete(ctx, key, &blob.DeleteOptions{AccessConditions: when})
-	if errors.Is(err, object.ErrChanged) {
-		return nil
-	}
-	return err
+	return object.Ignore(err, object.ErrChanged)
 }
 
 func (c *client) delete(ctx context.Context, key string, options *blob.DeleteOptions) error {
@@ -158,8 +154,5 @@ func (c *client) delete(ctx context.Context, key string, options *blob.DeleteOpt
 		_, err := c.container.NewBlobClient(key).Delete(ctx, options)
 		return err
 	})
-	if errors.Is(err, object.ErrNotFound) {
-		return nil
-	}
-	return err
+	return object.Ignore(err, object.ErrNotFound)
 }

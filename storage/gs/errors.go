@@ -119,11 +119,3 @@ const (
 
 // errGone means that there is nothing to remove.
 var errGone = errors.New("it is gone")
-
-// ignore returns err, unless it is equivalent to success.
-func ignore(err, unless error) error {
-	if errors.Is(err, unless) {
-		return nil
-	}
-	return err
-}

@@ -138,5 +138,5 @@ func (c *client) DeleteVersion(ctx context.Context, key, version string) error {
 func (c *client) delete(ctx context.Context, key string, which url.Values) error {
 	r := request{method: http.MethodDelete, path: c.objects() + "/" + escape(key), query: which, key: key, right: mayDelete, absent: errGone}
 	_, _, err := c.call(ctx, r)
-	return ignore(err, errGone)
+	return object.Ignore(err, errGone)
 }

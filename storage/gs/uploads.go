@@ -84,7 +84,7 @@ func (c *client) completeEmpty(ctx context.Context, key, upload string) error {
 func (c *client) Abandon(ctx context.Context, key, upload string) error {
 	_, _, err := c.call(ctx, request{method: http.MethodDelete, path: c.xmlPath(key), query: url.Values{"uploadId": {upload}},
 		key: key, right: "storage.multipartUploads.abort" + writer, absent: errGone})
-	return ignore(err, errGone)
+	return object.Ignore(err, errGone)
 }
 
 // Unfinished implements object.Client.

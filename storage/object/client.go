@@ -117,3 +117,11 @@ var (
 	// ErrDamaged is returned by a reader whose checksum does not match at the end.
 	ErrDamaged = errors.New("the bytes were damaged on their way")
 )
+
+// Ignore returns err, unless it is the one that is equivalent to success.
+func Ignore(err, harmless error) error {
+	if errors.Is(err, harmless) {
+		return nil
+	}
+	return err
+}

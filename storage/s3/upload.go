@@ -3,7 +3,6 @@ package s3
 import (
 	"bytes"
 	"context"
-	"errors"
 	"fmt"
 	"strings"
 
@@ -64,10 +63,7 @@ func (c *client) Complete(ctx context.Context, key, upload string, tags []string
 func (c *client) Abandon(ctx context.Context, key, upload string) error {
 	request := &s3.AbortMultipartUploadInput{Bucket: &c.bucket, Key: &key, UploadId: &upload}
 	_, err := send(ctx, c, "s3:AbortMultipartUpload", key, c.s3.AbortMultipartUpload, request)
-	if errors.Is(err, object.ErrNotFound) {
-		return nil
-	}
-	return err
+	return object.Ignore(err, object.ErrNotFound)
 }
 
 // Unfinished implements object.Client.
