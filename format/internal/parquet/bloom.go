@@ -17,21 +17,17 @@ const bloomBlock = 32
 func ReadBloomHeader(data []byte) (head, filter int, err error) {
 	d := &decoder{data: data, typ: thriftStruct}
 	known := 0
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 1:
 			filter = int(int32(d.count()))
-			return true
 		case 2, 3, 4: // the algorithm, the hash and the compression, of each of which there is one
-			d.structure(func(id int) bool {
+			d.structure(func(id int) {
 				if id == 1 {
 					known++
 				}
-				return false
 			})
-			return true
 		}
-		return false
 	})
 	if d.err != nil || known != 3 || filter < bloomBlock || filter%bloomBlock != 0 {
 		return 0, 0, errors.New("the header of a Bloom filter is damaged or of an unknown kind")

@@ -119,8 +119,8 @@ func (d *decoder) binary() []byte {
 	return d.data[d.at-int(n) : d.at : d.at]
 }
 
-// structure calls field for each field of a struct. If field returns false, the value is skipped.
-func (d *decoder) structure(field func(id int) bool) {
+// structure calls field for each field of a struct, and skips the values that field does not read.
+func (d *decoder) structure(field func(id int)) {
 	if !d.want(d.typ == thriftStruct) || !d.enter() {
 		return
 	}
@@ -137,7 +137,9 @@ func (d *decoder) structure(field func(id int) bool) {
 			v := d.uvarint()
 			id = int(int16(v>>1) ^ -int16(v&1))
 		}
-		if !field(id) {
+		start := d.at
+		field(id)
+		if d.at == start { // a bool has no bytes of its own, but skipping it again does nothing
 			d.skip()
 		}
 	}
@@ -193,7 +195,7 @@ func (d *decoder) skip() {
 	case thriftMap:
 		d.skipMap()
 	case thriftStruct:
-		d.structure(func(int) bool { return false })
+		d.structure(func(int) {})
 	default:
 		d.fail(fmt.Errorf("a value has the unknown type %d", d.typ))
 	}

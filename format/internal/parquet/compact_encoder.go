@@ -21,9 +21,7 @@ func (e *encoder) field(id int, typ byte) {
 	*last = id
 }
 
-func (e *encoder) varint(v int64) {
-	e.data = binary.AppendUvarint(e.data, uint64(v)<<1^uint64(v>>63))
-}
+func (e *encoder) varint(v int64) { e.data = binary.AppendVarint(e.data, v) }
 
 func (e *encoder) i32(id int, v int32) { e.field(id, thriftI32); e.varint(int64(v)) }
 func (e *encoder) i64(id int, v int64) { e.field(id, thriftI64); e.varint(v) }

@@ -20,7 +20,7 @@ type element struct {
 func (d *decoder) schemaElement() (e element) {
 	e.node.Column = -1
 	converted := int32(-1)
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 1:
 			e.node.Type, e.typed = Type(d.int32()), true
@@ -44,10 +44,7 @@ func (d *decoder) schemaElement() (e element) {
 			if e.node.Logical.Kind == Plain {
 				e.node.Logical = Logical{Kind: Unknown, Scale: scale, Precision: precision}
 			}
-		default:
-			return false
 		}
-		return true
 	})
 	if l := &e.node.Logical; l.Kind == Plain || l.Kind == Unknown && converted >= 0 {
 		l.convert(converted)
@@ -72,13 +69,13 @@ func (l *Logical) convert(converted int32) {
 
 // logical reads the LogicalType union. The ID of its only field is the kind.
 func (d *decoder) logical() (l Logical) {
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		kinds := [...]LogicalKind{1: String, Map, List, Enum, Decimal, Date, Time, Timestamp, 10: Integer, Null, JSON, BSON, UUID, Float16, Variant}
 		l.Kind = Unknown
 		if id > 0 && id < len(kinds) && kinds[id] != Plain {
 			l.Kind = kinds[id]
 		}
-		d.structure(func(id int) bool {
+		d.structure(func(id int) {
 			switch {
 			case l.Kind == Decimal && id == 1:
 				l.Scale = d.int32()
@@ -92,12 +89,8 @@ func (d *decoder) logical() (l Logical) {
 				l.Bits = int8(d.int32())
 			case l.Kind == Integer && id == 2:
 				l.Signed = d.bool()
-			default:
-				return false
 			}
-			return true
 		})
-		return true
 	})
 	if (l.Kind == Time || l.Kind == Timestamp) && l.Nanos == 0 {
 		d.fail(errors.New("a time has no known unit"))
@@ -106,11 +99,10 @@ func (d *decoder) logical() (l Logical) {
 }
 
 func (d *decoder) unit() (nanos int64) {
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		if id >= 1 && id <= 3 {
 			nanos = [...]int64{1e6, 1e3, 1}[id-1]
 		}
-		return false
 	})
 	return nanos
 }

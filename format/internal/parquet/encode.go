@@ -5,9 +5,6 @@ import (
 	"math/bits"
 )
 
-// Magic begins and ends a file.
-const Magic = magic
-
 // ChunkPages describes a column of a row group that was written.
 type ChunkPages struct {
 	Codec      Codec
@@ -29,25 +26,19 @@ type GroupPages struct {
 
 // AppendFooter adds the end of a file: its footer, the length and the magic number.
 func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy string) []byte {
-	var all []*Node
+	var all, leaves []*Node
 	var paths [][]string
 	var walk func(n *Node, path []string)
 	walk = func(n *Node, path []string) {
 		all = append(all, n)
 		if !n.IsGroup() {
-			paths = append(paths, path)
+			leaves, paths = append(leaves, n), append(paths, path)
 		}
 		for _, c := range n.Children {
 			walk(c, append(path[:len(path):len(path)], c.Name))
 		}
 	}
 	walk(root, nil)
-	leaves := make([]*Node, 0, len(paths))
-	for _, n := range all {
-		if !n.IsGroup() {
-			leaves = append(leaves, n)
-		}
-	}
 	rows := int64(0)
 	for i := range groups {
 		rows += groups[i].Rows
@@ -64,7 +55,7 @@ func AppendFooter(dst []byte, root *Node, groups []GroupPages, createdBy string)
 			e.fields(func() { e.structure(1, nil) })
 		})
 	})
-	return append(binary.LittleEndian.AppendUint32(e.data, uint32(len(e.data)-start)), magic...)
+	return append(binary.LittleEndian.AppendUint32(e.data, uint32(len(e.data)-start)), Magic...)
 }
 
 func (e *encoder) schemaElement(n *Node, isRoot bool) {

@@ -9,12 +9,13 @@ import (
 )
 
 const (
-	magic          = "PAR1"
+	// Magic begins and ends a file.
+	Magic          = "PAR1"
 	magicEncrypted = "PARE"
 	// TailBytes is the end of a file: the length of the footer and the magic number.
 	TailBytes = 8
 	// MinBytes is the size of the smallest file.
-	MinBytes = int64(len(magic) + TailBytes)
+	MinBytes = int64(len(Magic) + TailBytes)
 )
 
 // FooterBytes returns the length of the footer that is before the tail of a file of the given size.
@@ -24,7 +25,7 @@ func FooterBytes(tail []byte, size int64) (int64, error) {
 		return 0, errors.New("the file is too short to be a Parquet file")
 	case string(tail[4:]) == magicEncrypted:
 		return 0, errors.New("the file is encrypted, which Fletch can't read: write it without encryption")
-	case string(tail[4:]) != magic:
+	case string(tail[4:]) != Magic:
 		return 0, errors.New("the file does not end like a Parquet file: it is another one, or it was not written to its end")
 	}
 	n := int64(binary.LittleEndian.Uint32(tail))
@@ -89,24 +90,20 @@ func ReadFooter(data []byte, size int64, want func(*Footer) []int, hold func(byt
 		}
 		return nil
 	}
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 2:
 			f.Root, f.Columns = d.schema(take)
 		case 4:
 			copied := *d
 			groups = &copied
-			return false
 		case 5:
 			d.list(func() { d.keyValue(&meta) })
 		case 6:
 			f.CreatedBy = string(d.binary())
 		case 7:
 			d.list(func() { f.Orders = append(f.Orders, d.order()) })
-		default:
-			return false
 		}
-		return true
 	})
 	if f.Root == nil || groups == nil {
 		d.fail(errors.New("it has no schema or no row groups"))
@@ -145,11 +142,10 @@ func footerError(place string, err error) error {
 
 // order reads the ColumnOrder union.
 func (d *decoder) order() (o Order) {
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		if id == int(TypeOrder) || id == int(TotalOrder) {
 			o = Order(id)
 		}
-		return false
 	})
 	return o
 }
@@ -166,7 +162,7 @@ func (r *groupReader) group() (g Group) {
 	g.Columns = make([]Chunk, r.wanted)
 	column, start, end := 0, int64(math.MaxInt64), int64(0)
 	g.Rows = -1
-	r.structure(func(id int) bool {
+	r.structure(func(id int) {
 		switch id {
 		case 1:
 			r.list(func() {
@@ -180,10 +176,7 @@ func (r *groupReader) group() (g Group) {
 			})
 		case 3:
 			g.Rows = r.count()
-		default:
-			return false
 		}
-		return true
 	})
 	if r.err == nil && (g.Rows < 0 || column != r.columns) {
 		r.fail(fmt.Errorf("it has %d columns instead of %d, or no number of rows", column, r.columns))
@@ -197,7 +190,7 @@ func (r *groupReader) group() (g Group) {
 // chunk reads the metadata of a chunk; the statistics only if it is wanted.
 func (r *groupReader) chunk(wanted bool) (c Chunk) {
 	known, elsewhere, encrypted := false, false, false
-	r.structure(func(id int) bool {
+	r.structure(func(id int) {
 		switch id {
 		case 1:
 			elsewhere = len(r.binary()) > 0
@@ -214,11 +207,7 @@ func (r *groupReader) chunk(wanted bool) (c Chunk) {
 			c.ColumnIndex.Bytes = r.count()
 		case 8:
 			encrypted = true
-			return false
-		default:
-			return false
 		}
-		return true
 	})
 	switch {
 	case r.err != nil:
@@ -240,7 +229,7 @@ func (r *groupReader) chunk(wanted bool) (c Chunk) {
 func (r *groupReader) columnData(c *Chunk, wanted bool) {
 	var dictionary, data int64
 	c.Stats.Nulls = -1
-	r.structure(func(id int) bool {
+	r.structure(func(id int) {
 		switch id {
 		case 4:
 			c.Codec = Codec(r.int32())
@@ -253,18 +242,14 @@ func (r *groupReader) columnData(c *Chunk, wanted bool) {
 		case 11:
 			dictionary = r.int64()
 		case 12:
-			if !wanted {
-				return false
+			if wanted {
+				c.Stats = r.statistics()
 			}
-			c.Stats = r.statistics()
 		case 14:
 			c.Bloom.Start = r.count()
 		case 15:
 			c.Bloom.Bytes = r.count()
-		default:
-			return false
 		}
-		return true
 	})
 	c.Start = data
 	if dictionary > 0 && dictionary < data { // some writers say zero although there is a dictionary
@@ -275,7 +260,7 @@ func (r *groupReader) columnData(c *Chunk, wanted bool) {
 func (d *decoder) statistics() Statistics {
 	var lo, hi, oldLo, oldHi []byte
 	s := Statistics{Nulls: -1}
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 1:
 			oldHi = d.binary()
@@ -287,10 +272,7 @@ func (d *decoder) statistics() Statistics {
 			hi = d.binary()
 		case 6:
 			lo = d.binary()
-		default:
-			return false
 		}
-		return true
 	})
 	s.Min, s.Max = lo, hi
 	if lo == nil && hi == nil {

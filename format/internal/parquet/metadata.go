@@ -19,16 +19,13 @@ type metadata struct {
 
 func (d *decoder) keyValue(m *metadata) {
 	var key, value []byte
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 1:
 			key = d.binary()
 		case 2:
 			value = d.binary()
-		default:
-			return false
 		}
-		return true
 	})
 	switch string(key) {
 	case "ARROW:schema":

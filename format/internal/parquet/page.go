@@ -56,7 +56,7 @@ var ErrMore = errors.New("the header of a page is incomplete")
 func ReadPageHeader(data []byte) (h PageHeader, n int, err error) {
 	d := &decoder{data: data, typ: thriftStruct}
 	h = PageHeader{Kind: -1, Values: -1, Rows: -1, IsCompressed: true}
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		switch id {
 		case 1:
 			h.Kind = PageKind(d.int32())
@@ -67,11 +67,8 @@ func ReadPageHeader(data []byte) (h PageHeader, n int, err error) {
 		case 4:
 			h.CRC, h.HasCRC = uint32(d.int32()), true
 		case 5, 7, 8:
-			d.structure(func(field int) bool { return d.pageDetail(&h, id, field) })
-		default:
-			return false
+			d.structure(func(field int) { d.pageDetail(&h, id, field) })
 		}
-		return true
 	})
 	switch {
 	case errors.Is(d.err, errShort):
@@ -85,7 +82,7 @@ func ReadPageHeader(data []byte) (h PageHeader, n int, err error) {
 }
 
 // pageDetail reads a field of the part of a header that belongs to one kind of pages.
-func (d *decoder) pageDetail(h *PageHeader, kind, field int) bool {
+func (d *decoder) pageDetail(h *PageHeader, kind, field int) {
 	switch {
 	case field == 1:
 		h.Values = int(int32(d.count()))
@@ -105,8 +102,5 @@ func (d *decoder) pageDetail(h *PageHeader, kind, field int) bool {
 		h.RepBytes = int(int32(d.count()))
 	case field == 7 && kind == 8:
 		h.IsCompressed = d.bool()
-	default:
-		return false
 	}
-	return true
 }

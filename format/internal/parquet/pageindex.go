@@ -12,18 +12,16 @@ type PagePlace struct{ Start, Bytes, Row int64 }
 func ReadOffsetIndex(data []byte, c *Chunk, rows int64) ([]PagePlace, error) {
 	d := &decoder{data: data, typ: thriftStruct}
 	var places []PagePlace
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		if id != 1 {
-			return false
+			return
 		}
 		d.list(func() {
 			var p PagePlace
-			d.structure(func(id int) bool {
-				if id < 1 || id > 3 {
-					return false
+			d.structure(func(id int) {
+				if id >= 1 && id <= 3 {
+					*[...]*int64{&p.Start, &p.Bytes, &p.Row}[id-1] = d.count()
 				}
-				*[...]*int64{&p.Start, &p.Bytes, &p.Row}[id-1] = d.count()
-				return true
 			})
 			last := PagePlace{Start: c.Start, Row: -1}
 			if len(places) > 0 {
@@ -34,7 +32,6 @@ func ReadOffsetIndex(data []byte, c *Chunk, rows int64) ([]PagePlace, error) {
 			}
 			places = append(places, p)
 		})
-		return true
 	})
 	if d.err == nil && (len(places) == 0 || places[0].Row != 0) {
 		d.err = errors.New("it lacks the first page")
@@ -53,9 +50,9 @@ func ReadColumnIndex(data []byte, pages int) ([]Statistics, error) {
 		stats[i].Nulls = -1
 	}
 	lists := 0
-	d.structure(func(id int) bool {
+	d.structure(func(id int) {
 		if id < 1 || id > 3 && id != 5 {
-			return false
+			return
 		}
 		i := 0
 		d.list(func() {
@@ -78,7 +75,6 @@ func ReadColumnIndex(data []byte, pages int) ([]Statistics, error) {
 		if i == pages && id != 5 {
 			lists++
 		}
-		return true
 	})
 	if d.err == nil && lists != 3 {
 		d.err = errors.New("it does not have all pages")

@@ -25,24 +25,6 @@ func (t Type) String() string {
 	return names[t]
 }
 
-// width returns the bytes of a decoded value. It is zero for a ByteArray.
-func (t Type) width(length int32) int {
-	switch t {
-	case Boolean:
-		return 1
-	case Int32, Float:
-		return 4
-	case Int64, Double:
-		return 8
-	case Int96:
-		return 12
-	case FixedLenByteArray:
-		return int(length)
-	default:
-		return 0
-	}
-}
-
 // Repetition says how often a field occurs in its group.
 type Repetition int32
 
@@ -105,7 +87,22 @@ type Node struct {
 }
 
 // Width returns the bytes of a decoded value. It is zero for a ByteArray.
-func (n *Node) Width() int { return n.Type.width(n.Length) }
+func (n *Node) Width() int {
+	switch n.Type {
+	case Boolean:
+		return 1
+	case Int32, Float:
+		return 4
+	case Int64, Double:
+		return 8
+	case Int96:
+		return 12
+	case FixedLenByteArray:
+		return int(n.Length)
+	default:
+		return 0
+	}
+}
 
 // IsGroup reports whether the node is a group rather than a column.
 func (n *Node) IsGroup() bool { return n.Column < 0 }
