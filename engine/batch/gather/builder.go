@@ -12,7 +12,7 @@ import (
 // overflow.
 type Builder struct {
 	schema  *arrow.Schema
-	columns []column
+	columns columns
 	rows    int
 }
 
@@ -30,9 +30,7 @@ func NewBuilder(schema *arrow.Schema) (*Builder, error) {
 
 // Append appends rows of src, whose schema is that of the Builder.
 func (b *Builder) Append(src *Source, rows []uint32) {
-	for i, c := range b.columns {
-		c.append(&src.columns[i], rows)
-	}
+	b.columns.append(src.columns, rows)
 	b.rows += len(rows)
 }
 
@@ -40,34 +38,13 @@ func (b *Builder) Append(src *Source, rows []uint32) {
 func (b *Builder) Rows() int { return b.rows }
 
 // Bytes returns the exact number of bytes in the buffers of the Builder's record.
-func (b *Builder) Bytes() int64 {
-	var n int64
-	for _, c := range b.columns {
-		n += c.bytes()
-	}
-	return n
-}
+func (b *Builder) Bytes() int64 { return b.columns.bytes() }
 
 // Size returns the bytes of the Builder itself, without rows.
-func (b *Builder) Size() int64 {
-	n := int64(unsafe.Sizeof(*b))
-	for _, c := range b.columns {
-		n += referenceBytes + c.size()
-	}
-	return n
-}
-
-// referenceBytes is the memory for the reference to a column.
-const referenceBytes = int64(unsafe.Sizeof(column(nil)))
+func (b *Builder) Size() int64 { return int64(unsafe.Sizeof(*b)) + b.columns.size() }
 
 // Capacity returns how many bytes of memory the Builder holds for rows, used or not.
-func (b *Builder) Capacity() int64 {
-	var n int64
-	for _, c := range b.columns {
-		n += c.capacity()
-	}
-	return n
-}
+func (b *Builder) Capacity() int64 { return b.columns.capacity() }
 
 // Record returns the rows as a record over the Builder's buffers. It is valid until the next Append, Reset or Free.
 func (b *Builder) Record() arrow.Record {
@@ -80,17 +57,13 @@ func (b *Builder) Record() arrow.Record {
 
 // Reset drops the rows and keeps the memory.
 func (b *Builder) Reset() {
-	for _, c := range b.columns {
-		c.reset()
-	}
+	b.columns.reset()
 	b.rows = 0
 }
 
 // Free drops the rows and the memory.
 func (b *Builder) Free() {
-	for _, c := range b.columns {
-		c.free()
-	}
+	b.columns.free()
 	b.rows = 0
 }
 
@@ -103,6 +76,48 @@ type column interface {
 	data() arrow.ArrayData
 	reset()
 	free()
+}
+
+// columns are those of a record, or the fields of a struct.
+type columns []column
+
+func (all columns) append(src []view, rows []uint32) {
+	for i, c := range all {
+		c.append(&src[i], rows)
+	}
+}
+
+func (all columns) size() (n int64) {
+	for _, c := range all {
+		n += int64(unsafe.Sizeof(c)) + c.size() // with the reference to it
+	}
+	return n
+}
+
+func (all columns) bytes() (n int64) {
+	for _, c := range all {
+		n += c.bytes()
+	}
+	return n
+}
+
+func (all columns) capacity() (n int64) {
+	for _, c := range all {
+		n += c.capacity()
+	}
+	return n
+}
+
+func (all columns) reset() {
+	for _, c := range all {
+		c.reset()
+	}
+}
+
+func (all columns) free() {
+	for _, c := range all {
+		c.free()
+	}
 }
 
 // newColumn returns a column of a supported type.

@@ -108,39 +108,17 @@ func (c *fixedList) free() {
 type structure struct {
 	dt       arrow.DataType
 	valid    validity
-	children []column
+	children columns
 }
 
 func (c *structure) append(src *view, rows []uint32) {
 	c.valid.append(src, rows)
-	for i, child := range c.children {
-		child.append(&src.children[i], rows)
-	}
+	c.children.append(src.children, rows)
 }
 
-func (c *structure) size() int64 {
-	n := int64(unsafe.Sizeof(*c))
-	for _, child := range c.children {
-		n += referenceBytes + child.size()
-	}
-	return n
-}
-
-func (c *structure) bytes() int64 {
-	n := c.valid.bytes()
-	for _, child := range c.children {
-		n += child.bytes()
-	}
-	return n
-}
-
-func (c *structure) capacity() int64 {
-	n := c.valid.capacity()
-	for _, child := range c.children {
-		n += child.capacity()
-	}
-	return n
-}
+func (c *structure) size() int64     { return int64(unsafe.Sizeof(*c)) + c.children.size() }
+func (c *structure) bytes() int64    { return c.valid.bytes() + c.children.bytes() }
+func (c *structure) capacity() int64 { return c.valid.capacity() + c.children.capacity() }
 
 func (c *structure) data() arrow.ArrayData {
 	children := make([]arrow.ArrayData, len(c.children))
@@ -152,14 +130,10 @@ func (c *structure) data() arrow.ArrayData {
 
 func (c *structure) reset() {
 	c.valid.reset()
-	for _, child := range c.children {
-		child.reset()
-	}
+	c.children.reset()
 }
 
 func (c *structure) free() {
 	c.valid.free()
-	for _, child := range c.children {
-		child.free()
-	}
+	c.children.free()
 }
