@@ -80,6 +80,11 @@ func (b *bitmap) append(v bool) {
 	b.n++
 }
 
+func (b *bitmap) release() {
+	b.n, b.set = 0, 0
+	b.buf.release()
+}
+
 func (b *bitmap) take() *memory.Buffer {
 	b.n, b.set = 0, 0
 	return b.buf.take()

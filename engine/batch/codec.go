@@ -131,7 +131,7 @@ type Builder[T any] struct{ rows *RowBuilder }
 // RowBuilder is a Builder for records of any type: see RowCodec.
 type RowBuilder struct {
 	codec  *RowCodec
-	fields []appender
+	fields fieldAppenders
 	whole  converter // see RowCodec.whole
 	rows   int
 }
@@ -143,12 +143,9 @@ func (c *Codec[T]) NewBuilder(mem memory.Allocator) *Builder[T] {
 
 // NewBuilder is like Codec.NewBuilder.
 func (c *RowCodec) NewBuilder(mem memory.Allocator) *RowBuilder {
-	b := &RowBuilder{codec: c}
+	b := &RowBuilder{codec: c, fields: newFieldAppenders(c.fields, mem)}
 	if c.whole != nil {
 		b.whole.conversion = *c.whole
-	}
-	for _, f := range c.fields {
-		b.fields = append(b.fields, f.column.appender(mem))
 	}
 	return b
 }
@@ -170,10 +167,8 @@ func (b *RowBuilder) Append(first unsafe.Pointer, n int) error {
 }
 
 func (b *RowBuilder) appendFields(first unsafe.Pointer, stride uintptr, n int) error {
-	for i, f := range b.codec.fields {
-		if err := b.fields[i].append(unsafe.Add(first, f.offset), stride, n); err != nil {
-			return err
-		}
+	if err := b.fields.append(first, stride, n); err != nil {
+		return err
 	}
 	b.rows += n
 	return nil
@@ -189,20 +184,15 @@ func (b *RowBuilder) Len() int { return b.rows }
 func (b *Builder[T]) Bytes() int { return b.rows.Bytes() }
 
 // Bytes is like Builder.Bytes.
-func (b *RowBuilder) Bytes() (n int) {
-	for _, f := range b.fields {
-		n += f.bytes()
-	}
-	return n
-}
+func (b *RowBuilder) Bytes() (n int) { return b.fields.bytes() }
 
 // Record returns the collected rows as a record, which the caller must release, and resets the builder.
 func (b *Builder[T]) Record() arrow.Record { return b.rows.Record() }
 
 // Record is like Builder.Record.
 func (b *RowBuilder) Record() arrow.Record {
-	columns := make([]arrow.Array, len(b.fields))
-	for i, f := range b.fields {
+	columns := make([]arrow.Array, len(b.fields.appenders))
+	for i, f := range b.fields.appenders {
 		data := f.take(b.rows)
 		columns[i] = array.MakeFromData(data)
 		data.Release()
@@ -220,9 +210,7 @@ func (b *Builder[T]) Release() { b.rows.Release() }
 
 // Release is like Builder.Release.
 func (b *RowBuilder) Release() {
-	for _, f := range b.fields {
-		f.release()
-	}
+	b.fields.release()
 	b.rows = 0
 }
 
@@ -232,7 +220,7 @@ type Decoder[T any] struct{ rows *RowDecoder }
 // RowDecoder is a Decoder for records of any type: see RowCodec.
 type RowDecoder struct {
 	codec  *RowCodec
-	fields []reader
+	fields structReader
 	whole  converter // see RowCodec.whole
 	rows   int
 }
@@ -242,12 +230,9 @@ func (c *Codec[T]) NewDecoder() *Decoder[T] { return &Decoder[T]{c.rows.NewDecod
 
 // NewDecoder is like Codec.NewDecoder.
 func (c *RowCodec) NewDecoder() *RowDecoder {
-	d := &RowDecoder{codec: c}
+	d := &RowDecoder{codec: c, fields: newStructReader(c.fields)}
 	if c.whole != nil {
 		d.whole.conversion = *c.whole
-	}
-	for _, f := range c.fields {
-		d.fields = append(d.fields, f.column.reader())
 	}
 	return d
 }
@@ -260,7 +245,7 @@ func (d *RowDecoder) Reset(rec arrow.Record) error {
 	if err := d.codec.check(rec); err != nil {
 		return err
 	}
-	for i, f := range d.fields {
+	for i, f := range d.fields.readers {
 		f.reset(rec.Column(i))
 	}
 	d.rows = int(rec.NumRows())
@@ -324,15 +309,9 @@ func (d *RowDecoder) Read(first unsafe.Pointer, from, n int) {
 		return
 	}
 	if d.codec.whole != nil {
-		d.whole.decode(first, d.codec.size, from, n, d.readFields)
+		d.whole.decode(first, d.codec.size, from, n, d.fields.read)
 	} else {
-		d.readFields(first, d.codec.size, from, n)
-	}
-}
-
-func (d *RowDecoder) readFields(first unsafe.Pointer, stride uintptr, from, n int) {
-	for i, f := range d.codec.fields {
-		d.fields[i].read(unsafe.Add(first, f.offset), stride, from, n)
+		d.fields.read(first, d.codec.size, from, n)
 	}
 }
 
@@ -348,5 +327,5 @@ func (d *RowDecoder) ReadField(field int, row unsafe.Pointer, from int) {
 		d.Read(row, from, 1)
 		return
 	}
-	d.fields[field].read(unsafe.Add(row, d.codec.fields[field].offset), d.codec.size, from, 1)
+	d.fields.readers[field].read(unsafe.Add(row, d.codec.fields[field].offset), d.codec.size, from, 1)
 }

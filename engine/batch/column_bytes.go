@@ -207,8 +207,7 @@ func (a *binaryAppender) bytes() int { return a.varlen.bytes() + a.valid.buf.byt
 
 func (a *binaryAppender) release() {
 	a.varlen.release()
-	a.valid.n, a.valid.set = 0, 0
-	a.valid.buf.release()
+	a.valid.release()
 }
 
 func (a *binaryAppender) take(n int) *array.Data {

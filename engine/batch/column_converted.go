@@ -5,8 +5,6 @@ import (
 	"reflect"
 	"unsafe"
 
-	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 
 	"fletch/internal/convert"
@@ -131,41 +129,33 @@ func (c *converter) clear(n int) {
 // convertedColumn holds values as those of another type.
 type convertedColumn struct {
 	conversion
-	value column
+	column
 }
 
-func (c convertedColumn) dataType() arrow.DataType { return c.value.dataType() }
-func (c convertedColumn) nullable() bool           { return c.value.nullable() }
 func (c convertedColumn) reader() reader {
-	return &convertedReader{converter{conversion: c.conversion}, c.value.reader()}
+	return &convertedReader{converter{conversion: c.conversion}, c.column.reader()}
 }
 
 func (c convertedColumn) appender(mem memory.Allocator) appender {
-	return &convertedAppender{converter{conversion: c.conversion}, c.value.appender(mem)}
+	return &convertedAppender{converter{conversion: c.conversion}, c.column.appender(mem)}
 }
 
 type convertedAppender struct {
 	converter
-	value appender
+	appender
 }
 
 func (a *convertedAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
-	return a.encode(base, stride, n, a.value.append)
+	return a.encode(base, stride, n, a.appender.append)
 }
-
-func (a *convertedAppender) bytes() int             { return a.value.bytes() }
-func (a *convertedAppender) release()               { a.value.release() }
-func (a *convertedAppender) take(n int) *array.Data { return a.value.take(n) }
 
 type convertedReader struct {
 	converter
-	value reader
+	reader
 }
 
-func (r *convertedReader) reset(arr arrow.Array) { r.value.reset(arr) }
-
 func (r *convertedReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
-	r.decode(base, stride, from, n, r.value.read)
+	r.decode(base, stride, from, n, r.reader.read)
 }
 
 // convertedCode holds a key as one of another type.

@@ -74,13 +74,7 @@ func valuesOf[E any](data arrow.ArrayData, i int) []E {
 
 // newData builds array data over buffers whose ownership it takes; nil buffers are absent.
 func newData(typ arrow.DataType, n, nulls int, buffers ...*memory.Buffer) *array.Data {
-	data := array.NewData(typ, n, buffers, nil, nulls, 0)
-	for _, b := range buffers {
-		if b != nil {
-			b.Release()
-		}
-	}
-	return data
+	return nest(typ, n, nulls, buffers)
 }
 
 // boolColumn holds booleans, a bit each in Arrow.
@@ -103,7 +97,7 @@ func (a *boolAppender) append(base unsafe.Pointer, stride uintptr, n int) error 
 }
 
 func (a *boolAppender) bytes() int { return a.values.buf.bytes() }
-func (a *boolAppender) release()   { a.values.n, a.values.set = 0, 0; a.values.buf.release() }
+func (a *boolAppender) release()   { a.values.release() }
 
 func (a *boolAppender) take(n int) *array.Data {
 	return newData(arrow.FixedWidthTypes.Boolean, n, 0, nil, a.values.take())

@@ -6,7 +6,6 @@ import (
 	"unsafe"
 
 	"github.com/apache/arrow/go/v15/arrow"
-	"github.com/apache/arrow/go/v15/arrow/array"
 	"github.com/apache/arrow/go/v15/arrow/memory"
 )
 
@@ -58,12 +57,12 @@ func (shortKeyColumn) dataType() arrow.DataType { return arrow.PrimitiveTypes.Ui
 func (shortKeyColumn) nullable() bool           { return false }
 func (c shortKeyColumn) reader() reader         { return &shortKeyReader{size: c.size} }
 func (c shortKeyColumn) appender(mem memory.Allocator) appender {
-	return &shortKeyAppender{size: c.size, values: buffer[uint64]{mem: mem}}
+	return &shortKeyAppender{fixedAppender[uint64]{c.dataType(), buffer[uint64]{mem: mem}}, c.size}
 }
 
 type shortKeyAppender struct {
-	size   int
-	values buffer[uint64]
+	fixedAppender[uint64]
+	size int
 }
 
 func (a *shortKeyAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
@@ -81,23 +80,14 @@ func (a *shortKeyAppender) append(base unsafe.Pointer, stride uintptr, n int) er
 	return nil
 }
 
-func (a *shortKeyAppender) bytes() int { return a.values.bytes() }
-func (a *shortKeyAppender) release()   { a.values.release() }
-
-func (a *shortKeyAppender) take(n int) *array.Data {
-	return newData(arrow.PrimitiveTypes.Uint64, n, 0, nil, a.values.take())
-}
-
 // shortKeyReader makes keys that are views of the batch.
 type shortKeyReader struct {
-	size   int
-	values fixedReader[uint64]
+	fixedReader[uint64]
+	size int
 }
 
-func (r *shortKeyReader) reset(arr arrow.Array) { r.values.reset(arr) }
-
 func (r *shortKeyReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
-	values := r.values.values[from:][:n]
+	values := r.values[from:][:n]
 	for i := range values {
 		*(*string)(unsafe.Add(base, uintptr(i)*stride)) = unsafe.String((*byte)(unsafe.Pointer(&values[i])), r.size)
 	}

@@ -12,7 +12,7 @@ import (
 	"fletch/engine/internal/layout"
 )
 
-// nest builds array data with children. It takes ownership of valid and of the children.
+// nest builds array data with children. It takes ownership of the buffers and of the children.
 func nest(typ arrow.DataType, n, nulls int, buffers []*memory.Buffer, children ...*array.Data) *array.Data {
 	kids := make([]arrow.ArrayData, len(children))
 	for i, c := range children {
@@ -40,73 +40,84 @@ func (c structColumn) dataType() arrow.DataType { return arrow.StructOf(describe
 func (c structColumn) nullable() bool           { return false }
 
 func (c structColumn) appender(mem memory.Allocator) appender {
-	a := &structAppender{column: c, typ: c.dataType()}
-	for _, f := range c.fields {
-		a.fields = append(a.fields, f.column.appender(mem))
+	return &structAppender{newFieldAppenders(c.fields, mem), c.dataType()}
+}
+
+func (c structColumn) reader() reader { return new(newStructReader(c.fields)) }
+
+// fieldAppenders collects the fields of a struct or a record.
+type fieldAppenders struct {
+	fields    []field
+	appenders []appender
+}
+
+func newFieldAppenders(fields []field, mem memory.Allocator) fieldAppenders {
+	a := fieldAppenders{fields: fields}
+	for _, f := range fields {
+		a.appenders = append(a.appenders, f.column.appender(mem))
 	}
 	return a
 }
 
-func (c structColumn) reader() reader {
-	r := &structReader{column: c}
-	for _, f := range c.fields {
-		r.fields = append(r.fields, f.column.reader())
-	}
-	return r
-}
-
-type structAppender struct {
-	column structColumn
-	typ    arrow.DataType
-	fields []appender
-}
-
-func (a *structAppender) append(base unsafe.Pointer, stride uintptr, n int) error {
-	for i, f := range a.column.fields {
-		if err := a.fields[i].append(unsafe.Add(base, f.offset), stride, n); err != nil {
+func (a *fieldAppenders) append(base unsafe.Pointer, stride uintptr, n int) error {
+	for i, f := range a.fields {
+		if err := a.appenders[i].append(unsafe.Add(base, f.offset), stride, n); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (a *structAppender) bytes() int {
-	n := 0
-	for _, f := range a.fields {
+func (a *fieldAppenders) bytes() (n int) {
+	for _, f := range a.appenders {
 		n += f.bytes()
 	}
 	return n
 }
 
-func (a *structAppender) release() {
-	for _, f := range a.fields {
+func (a *fieldAppenders) release() {
+	for _, f := range a.appenders {
 		f.release()
 	}
 }
 
+type structAppender struct {
+	fieldAppenders
+	typ arrow.DataType
+}
+
 func (a *structAppender) take(n int) *array.Data {
-	children := make([]*array.Data, len(a.fields))
-	for i, f := range a.fields {
+	children := make([]*array.Data, len(a.appenders))
+	for i, f := range a.appenders {
 		children[i] = f.take(n)
 	}
 	return nest(a.typ, n, 0, nil, children...)
 }
 
+// structReader decodes the fields of a struct or a record.
 type structReader struct {
-	column structColumn
-	fields []reader
+	fields  []field
+	readers []reader
+}
+
+func newStructReader(fields []field) structReader {
+	r := structReader{fields: fields}
+	for _, f := range fields {
+		r.readers = append(r.readers, f.column.reader())
+	}
+	return r
 }
 
 func (r *structReader) reset(arr arrow.Array) {
 	s := arr.(*array.Struct)
-	for i, f := range r.fields {
+	for i, f := range r.readers {
 		f.reset(s.Field(i)) // sliced to the struct's own rows
 	}
 }
 
 func (r *structReader) read(base unsafe.Pointer, stride uintptr, from, n int) {
-	for i, f := range r.column.fields {
-		r.fields[i].read(unsafe.Add(base, f.offset), stride, from, n)
+	for i, f := range r.fields {
+		r.readers[i].read(unsafe.Add(base, f.offset), stride, from, n)
 	}
 }
 
@@ -144,8 +155,7 @@ func (a *optionalAppender) append(base unsafe.Pointer, stride uintptr, n int) er
 func (a *optionalAppender) bytes() int { return a.value.bytes() + a.valid.buf.bytes() }
 
 func (a *optionalAppender) release() {
-	a.valid.n, a.valid.set = 0, 0
-	a.valid.buf.release()
+	a.valid.release()
 	a.value.release()
 }
 
@@ -300,10 +310,10 @@ func (a *listAppender) bytes() int {
 }
 
 func (a *listAppender) release() {
-	a.elements, a.valid.n, a.valid.set = 0, 0, 0
+	a.elements = 0
 	a.element.release()
 	a.offsets.release()
-	a.valid.buf.release()
+	a.valid.release()
 }
 
 func (a *listAppender) take(n int) *array.Data {

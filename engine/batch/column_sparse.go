@@ -94,7 +94,7 @@ func pad(to appender, n int) error {
 	}
 	switch a := to.(type) {
 	case *structAppender:
-		for _, f := range a.fields {
+		for _, f := range a.appenders {
 			if err := pad(f, n); err != nil {
 				return err
 			}
@@ -103,7 +103,7 @@ func pad(to appender, n int) error {
 	case *arrayAppender:
 		return pad(a.element, n*a.column.n)
 	case *convertedAppender:
-		return pad(a.value, n)
+		return pad(a.appender, n)
 	case *sparseAppender:
 		return pad(&a.optionalAppender, n)
 	case *optionalAppender:

@@ -168,12 +168,10 @@ func (e *RowKeyer) DecodeAll(encoded []string, first unsafe.Pointer, stride uint
 	}
 }
 
-// decode decodes a key to the zero value at p.
+// decode decodes a key that is not a string to the zero value at p.
 func (e *RowKeyer) decode(encoded string, p unsafe.Pointer) {
 	from := unsafe.Pointer(unsafe.StringData(encoded))
 	switch e.kind {
-	case kindString:
-		*(*string)(p) = encoded
 	case kindInt64:
 		*(*uint64)(p) = bits.ReverseBytes64(load64(from)) ^ 1<<63
 	case kindUint64:

@@ -15,8 +15,8 @@ type structCode []fieldCode
 type fieldCode struct {
 	kind   fieldKind
 	offset uintptr
-	flip   uint64  // the sign bit of a signed integer
-	code   keyCode // of fieldOther
+	flip   uint64 // the sign bit of a signed integer
+	code   keyCode
 }
 
 // fieldKind selects the code of a field.
@@ -73,16 +73,8 @@ func (c structCode) with(code keyCode, offset uintptr) structCode {
 }
 
 func (c structCode) size() (bytes int) {
-	for i := range c {
-		n := 0
-		switch f := &c[i]; f.kind {
-		case fieldOther:
-			n = f.code.size()
-		case field4:
-			n = 4
-		case field8:
-			n = 8
-		}
+	for _, f := range c {
+		n := f.code.size()
 		if n == 0 {
 			return 0
 		}

@@ -58,7 +58,7 @@ func isEncoded(of column) bool {
 func isRaw(of column) bool {
 	switch c := of.(type) {
 	case convertedColumn:
-		return isRaw(c.value)
+		return isRaw(c.column)
 	case optionalColumn:
 		return isRaw(c.value)
 	case sparseColumn:
