@@ -40,7 +40,7 @@ type lineReader struct {
 // Next returns lines of one block.
 func (r *lineReader) Next() (arrow.Record, error) {
 	if r.rec == nil || r.next == int(r.rec.NumRows()) {
-		r.release()
+		r.rec = nil // so that its block can be collected during the read
 		rec, err := r.reader.Next()
 		if err != nil {
 			return nil, err
@@ -59,15 +59,10 @@ func (r *lineReader) Next() (arrow.Record, error) {
 	data := array.NewData(arrow.PrimitiveTypes.Int64, rows, []*memory.Buffer{
 		nil, memory.NewBufferBytes(arrow.Int64Traits.CastToBytes(offsets)),
 	}, nil, 0, 0)
-	defer data.Release()
 	columns := []arrow.Array{
 		array.NewSlice(r.names, 0, int64(rows)), array.NewInt64Data(data), array.NewSlice(r.rec.Column(0), int64(r.first), int64(r.next)),
 	}
-	rec := array.NewRecord(lineSchema, columns, int64(rows))
-	for _, c := range columns {
-		c.Release()
-	}
-	return rec, nil
+	return array.NewRecord(lineSchema, columns, int64(rows)), nil
 }
 
 // repeat makes names hold the name of the last block's file at least rows times.
@@ -83,14 +78,7 @@ func (r *lineReader) repeat(rows int) error {
 	for i := range offsets {
 		offsets[i] = int32(i * len(name))
 	}
-	data := array.NewData(arrow.BinaryTypes.String, rows, []*memory.Buffer{
-		nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(bytes.Repeat([]byte(name), rows)),
-	}, nil, 0, 0)
-	defer data.Release()
-	if r.names != nil {
-		r.names.Release()
-	}
-	r.file, r.names = r.last.In.Path, array.NewStringData(data)
+	r.file, r.names = r.last.In.Path, stringColumn(offsets, bytes.Repeat([]byte(name), rows))
 	return nil
 }
 
@@ -100,21 +88,4 @@ func (r *lineReader) Position(row int) string { return r.reader.Position(r.first
 // Place is like Position, but returns the file and the offset separately.
 func (r *lineReader) Place(row int) (file string, offset int64) {
 	return r.reader.Place(r.first + row)
-}
-
-// Close waits for a read in progress.
-func (r *lineReader) Close() error {
-	r.release()
-	if r.names != nil {
-		r.names.Release()
-		r.names = nil
-	}
-	return r.reader.Close()
-}
-
-func (r *lineReader) release() {
-	if r.rec != nil {
-		r.rec.Release()
-		r.rec = nil
-	}
 }

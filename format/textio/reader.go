@@ -80,13 +80,13 @@ func (r *reader) batch(buf []byte) (arrow.Record, error) {
 		offsets[row+1] = int32(to)
 	}
 	r.bytes += int64(len(buf))
-	data := array.NewData(arrow.BinaryTypes.String, rows, []*memory.Buffer{
-		nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(buf[:to:to]),
-	}, nil, 0, 0)
-	defer data.Release()
-	column := array.NewStringData(data)
-	defer column.Release()
-	return array.NewRecord(schema, []arrow.Array{column}, int64(rows)), nil
+	return array.NewRecord(schema, []arrow.Array{stringColumn(offsets, buf[:to:to])}, int64(rows)), nil
+}
+
+// stringColumn returns a column over memory of the Go heap, so it need not be released.
+func stringColumn(offsets []int32, data []byte) *array.String {
+	buffers := []*memory.Buffer{nil, memory.NewBufferBytes(arrow.Int32Traits.CastToBytes(offsets)), memory.NewBufferBytes(data)}
+	return array.NewStringData(array.NewData(arrow.BinaryTypes.String, len(offsets)-1, buffers, nil, 0, 0))
 }
 
 // BytesRead returns the size of the lines read so far, with their line ends.
