@@ -56,19 +56,21 @@ func newOptions(pattern string, set []Option) *options {
 	in := source.Apply(form.Source{Input: plan.Input{Patterns: []string{pattern}}}, set...).Input
 	o := &options{patterns: in.Patterns, delimiter: ','}
 	source.Configure(o, set...)
-	refuse := func(is bool, format string, args ...any) {
-		if is {
-			o.Err = errors.Join(o.Err, fmt.Errorf(format, args...))
-		}
-	}
-	refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
-	refuse(o.partial && o.noHeader, "csvio.Partial needs the names in the files' headers: remove it or csvio.NoHeader")
-	refuse(o.escape == o.delimiter, "%q can't be both the delimiter and the escape character: choose another one for csvio.Delimiter or csvio.Escape", o.escape)
-	refuse(o.escape != 0 && o.noQuotes, "csvio.Escape applies only within quotes: remove it or csvio.NoQuotes")
+	o.refuse(o.comment == o.delimiter, "%q can't be both the delimiter and the beginning of a comment: choose another one for csvio.Delimiter or csvio.Comment", o.comment)
+	o.refuse(o.partial && o.noHeader, "csvio.Partial needs the names in the files' headers: remove it or csvio.NoHeader")
+	o.refuse(o.escape == o.delimiter, "%q can't be both the delimiter and the escape character: choose another one for csvio.Delimiter or csvio.Escape", o.escape)
+	o.refuse(o.escape != 0 && o.noQuotes, "csvio.Escape applies only within quotes: remove it or csvio.NoQuotes")
 	if o.encoding != nil {
 		o.Err = errors.Join(o.Err, checkEncoding(o.encoding, o.delimiter, o.escapeChar()))
 	}
 	return o
+}
+
+// refuse adds an error to Err if the options are invalid.
+func (o *options) refuse(invalid bool, format string, args ...any) {
+	if invalid {
+		o.Err = errors.Join(o.Err, fmt.Errorf(format, args...))
+	}
 }
 
 // isOnlyInput reports whether a file is the only one to read.
@@ -80,9 +82,8 @@ func (o *options) isOnlyInput(path string) bool {
 // Delimiter separates the fields of a record by c instead of a comma. c is an ASCII character such as '\t', ';' or '|'.
 func Delimiter(c rune) Option {
 	return source.Own(func(o *options) {
-		if c <= 0 || c >= utf8.RuneSelf || c == '"' || c == '\n' || c == '\r' {
-			o.Err = errors.Join(o.Err, fmt.Errorf("the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c))
-		}
+		o.refuse(c <= 0 || c >= utf8.RuneSelf || c == '"' || c == '\n' || c == '\r',
+			"the delimiter is %q: it must be an ASCII character, but not a quote or a line end", c)
 		o.delimiter = byte(c)
 	})
 }
@@ -94,9 +95,7 @@ func NoHeader() Option { return source.Own(func(o *options) { o.noHeader = true 
 // SkipLines skips the first n lines of each file, such as a title above the header.
 func SkipLines(n int) Option {
 	return source.Own(func(o *options) {
-		if n < 0 {
-			o.Err = errors.Join(o.Err, fmt.Errorf("csvio.SkipLines(%d): the number of lines must be 0 or more", n))
-		}
+		o.refuse(n < 0, "csvio.SkipLines(%d): the number of lines must be 0 or more", n)
 		o.skipLines = n
 	})
 }
@@ -113,9 +112,7 @@ func NoQuotes() Option { return source.Own(func(o *options) { o.noQuotes = true 
 // backslash escapes.
 func Escape(c rune) Option {
 	return source.Own(func(o *options) {
-		if c <= ' ' || c >= utf8.RuneSelf {
-			o.Err = errors.Join(o.Err, fmt.Errorf("the escape character is %q: it must be an ASCII character, but not a space or a line end", c))
-		}
+		o.refuse(c <= ' ' || c >= utf8.RuneSelf, "the escape character is %q: it must be an ASCII character, but not a space or a line end", c)
 		o.escape = byte(c)
 	})
 }
@@ -129,9 +126,7 @@ func EmptyLines() Option { return source.Own(func(o *options) { o.emptyLines = t
 // mark is a point, and a number such as 1,250 is an error, because it means 1.25 in some locales.
 func DecimalMark(c rune) Option {
 	return source.Own(func(o *options) {
-		if c != '.' && c != ',' {
-			o.Err = errors.Join(o.Err, fmt.Errorf("the decimal mark is %q: it must be a point or a comma", c))
-		}
+		o.refuse(c != '.' && c != ',', "the decimal mark is %q: it must be a point or a comma", c)
 		o.decimalMark = c
 	})
 }
@@ -159,9 +154,8 @@ func Null(words ...string) Option {
 // read differently is an error. Unambiguous times are read without any layout.
 func TimeLayout(layout string) Option {
 	return source.Own(func(o *options) {
-		if time.Unix(0, 0).UTC().Format(layout) == time.Unix(4e9, 0).UTC().Format(layout) {
-			o.Err = errors.Join(o.Err, fmt.Errorf("the layout %q contains no part of a time: write it as package time does, for example \"02/01/2006\"", layout))
-		}
+		o.refuse(time.Unix(0, 0).UTC().Format(layout) == time.Unix(4e9, 0).UTC().Format(layout),
+			"the layout %q contains no part of a time: write it as package time does, for example \"02/01/2006\"", layout)
 		o.timeLayouts = append(o.timeLayouts, layout)
 	})
 }
@@ -170,9 +164,7 @@ func TimeLayout(layout string) Option {
 // among the records has as many fields as they have, and that is more than one.
 func Comment(c rune) Option {
 	return source.Own(func(o *options) {
-		if c <= ' ' || c >= utf8.RuneSelf || c == '"' {
-			o.Err = errors.Join(o.Err, fmt.Errorf("comments begin with %q: it must be an ASCII character, but not a quote or a space", c))
-		}
+		o.refuse(c <= ' ' || c >= utf8.RuneSelf || c == '"', "comments begin with %q: it must be an ASCII character, but not a quote or a space", c)
 		o.comment = byte(c)
 	})
 }
