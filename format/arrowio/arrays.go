@@ -32,7 +32,7 @@ func (l *loader) arrays(m *message, batch flatbuffers.Table, columns []*column, 
 			panic(fmt.Sprintf("column %s has %d rows instead of %d", c.Name, parts[i].rows, rows))
 		}
 	}
-	b := &body{storedFile: l.storedFile, mem: &l.mem, unpack: &l.unpack, swapped: l.swapped, codec: noCodec}
+	b := &body{loader: l, codec: noCodec}
 	if c, ok := table(batch, slotBatchCompression); ok {
 		if b.codec = int(c.GetByteSlot(slotCompressionCodec, codecLZ4)); b.codec > codecZstd {
 			return nil, notArrow(fmt.Sprintf("is compressed with the codec number %d, which this version of Fletch does not know: write it with lz4 or zstd", b.codec))

@@ -10,12 +10,9 @@ import (
 
 // body has the extents of a message's body that are needed.
 type body struct {
-	*storedFile
-	mem     *allocator
-	codec   int // noCodec: the buffers are not compressed
-	runs    []run
-	unpack  *decompressor
-	swapped bool // see schema
+	*loader
+	codec int // noCodec: the buffers are not compressed
+	runs  []run
 }
 
 // run is a part of a body that was read at once.
@@ -83,7 +80,7 @@ func (b *body) decompress(packed []byte) []byte {
 	if packed = packed[sizeBytes:]; size == -1 { // it would not have become smaller
 		return packed
 	}
-	out, err := b.unpack.all(packed, size, b.codec, b.mem)
+	out, err := b.unpack.all(packed, size, b.codec, &b.mem)
 	if err != nil {
 		panic(fmt.Sprintf("a buffer can't be decompressed: %v", err))
 	}
