@@ -5,6 +5,7 @@ package dirs
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/apache/arrow/go/v15/arrow"
@@ -19,10 +20,8 @@ import (
 // valueOf returns the value that the directories above a file give a column. If several name it, the innermost one counts. If no name
 // matches exactly, one that differs only in case is used, or else names.Fallback, as for the columns of files.
 func valueOf(path, column string) (value string, ok bool) {
-	dir, _, nested := cutLast(path)
-	for nested {
-		var name string
-		dir, name, nested = cutLast(dir)
+	parts := strings.Split(path, "/")
+	for _, name := range slices.Backward(parts[:len(parts)-1]) {
 		key, text, found := where.Directory(name)
 		if found && key == column {
 			return text, true
@@ -35,14 +34,6 @@ func valueOf(path, column string) (value string, ok bool) {
 		return valueOf(path, plain)
 	}
 	return value, ok
-}
-
-func cutLast(path string) (dir, name string, ok bool) {
-	i := strings.LastIndexByte(path, '/')
-	if i < 0 {
-		return "", path, path != ""
-	}
-	return path[:i], path[i+1:], true
 }
 
 // Has reports whether the directories above a file name a column.

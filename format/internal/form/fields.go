@@ -93,10 +93,8 @@ func embeddedStruct(f reflect.StructField) (reflect.Type, bool) {
 
 // isStruct reports whether a type is stored as its fields.
 func isStruct(t reflect.Type) bool {
-	return t.Kind() == reflect.Struct && !convert.IsTime(t) && !decimal.Is(t) && !isOptional(t) && convert.Of(t, convert.File) == nil
+	return t.Kind() == reflect.Struct && !convert.IsTime(t) && !decimal.Is(t) && !convert.IsOptional(t) && convert.Of(t, convert.File) == nil
 }
-
-func isOptional(t reflect.Type) bool { return isBuiltIn(t) && strings.HasPrefix(t.Name(), "Optional[") }
 
 // isTagged reports whether a struct, or one that it embeds, has a json tag that counts.
 func isTagged(t reflect.Type) bool {

@@ -79,7 +79,7 @@ func valuesOf(f arrow.Field, reserve Reserve) column {
 			return &times{typ: t, seconds: buffer[int64]{reserve: reserve}, nanos: buffer[int32]{reserve: reserve}}
 		}
 		if inner, ok := Boxed(f); ok {
-			return &box{typ: t, value: columnOf(inner, reserve)}
+			return &box{typ: t, column: columnOf(inner, reserve)}
 		}
 		return newMembers(t, t.Fields(), reserve)
 	}

@@ -50,14 +50,12 @@ func (c *nulls) take(n int) *array.Data {
 
 // box holds an Optional of a type that itself has nulls: see Boxed.
 type box struct {
-	typ   arrow.DataType
-	value column
+	column
+	typ arrow.DataType
 }
 
-func (c *box) read(t *Text, at int) (int, error) { return c.value.read(t, at) }
-func (c *box) resize(n int) error                { return c.value.resize(n) }
 func (c *box) take(n int) *array.Data {
-	return array.NewData(c.typ, n, []*memory.Buffer{nil}, []arrow.ArrayData{c.value.take(n)}, 0, 0)
+	return array.NewData(c.typ, n, []*memory.Buffer{nil}, []arrow.ArrayData{c.column.take(n)}, 0, 0)
 }
 
 // elements are arrays.

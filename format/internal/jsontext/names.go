@@ -29,7 +29,7 @@ func seen(c column) arrow.DataType {
 	case *nulls:
 		return seen(c.value)
 	case *box:
-		return seen(c.value)
+		return seen(c.column)
 	case *elements:
 		return seen(c.element)
 	case *members:

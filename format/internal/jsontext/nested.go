@@ -44,12 +44,9 @@ func Boxed(f arrow.Field) (inner arrow.Field, ok bool) {
 	return inner, true
 }
 
-type boxed struct{ value Encoder }
+type boxed struct{ Encoder }
 
-func (e *boxed) Reset(c arrow.Array) { e.value.Reset(c.(*array.Struct).Field(0)) }
-func (e *boxed) Append(dst []byte, row int) ([]byte, error) {
-	return e.value.Append(dst, row)
-}
+func (e *boxed) Reset(c arrow.Array) { e.Encoder.Reset(c.(*array.Struct).Field(0)) }
 
 // list writes the rows of List and FixedSizeList columns.
 type list struct {
