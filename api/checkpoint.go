@@ -24,10 +24,7 @@ func earlierOf(e *plan.Earlier) *Earlier {
 	if e == nil {
 		return nil
 	}
-	m := &Earlier{Record: []byte(e.Record), Unversioned: narrowAll(e.Unversioned), Published: narrowAll(e.Published)}
-	for _, note := range e.Notes {
-		m.Notes = append(m.Notes, Text(note))
-	}
+	m := &Earlier{Record: []byte(e.Record), Unversioned: narrowAll(e.Unversioned), Published: narrowAll(e.Published), Notes: Each(e.Notes, Text)}
 	for _, s := range e.Stored {
 		stored := &Stored{Node: narrow(s.Node), Id: Text(s.ID), Note: Text(s.Note)}
 		if seal := s.Seal; seal != nil {
@@ -79,16 +76,6 @@ func (c *checker) number(n int32) int {
 	return c.index("a number of rounds or attempts", n, math.MaxInt32)
 }
 
-func partsOf(parts []plan.Part) (list []*Part) {
-	for i := range parts {
-		list = append(list, partOf(&parts[i]))
-	}
-	return list
-}
+func partsOf(parts []plan.Part) []*Part { return EachAt(parts, partOf) }
 
-func (c *checker) parts(list []*Part) (parts []plan.Part) {
-	for _, m := range list {
-		parts = append(parts, c.part(m))
-	}
-	return parts
-}
+func (c *checker) parts(list []*Part) []plan.Part { return Each(list, c.part) }

@@ -3,6 +3,7 @@ package api
 import (
 	"fmt"
 	"math"
+	"slices"
 	"strings"
 
 	"fletch/internal/plan"
@@ -33,13 +34,31 @@ func narrow(n int) int32 {
 	return int32(n)
 }
 
-func narrowAll(list []int) []int32 {
-	var out []int32
-	for _, n := range list {
-		out = append(out, narrow(n))
+func narrowAll(list []int) []int32 { return Each(list, narrow) }
+
+// Each converts the elements of a list, in their order. It returns nil for an empty list, as a decoded message has it.
+func Each[A, B any](list []A, convert func(A) B) []B {
+	out := slices.Grow([]B(nil), len(list))
+	for _, a := range list {
+		out = append(out, convert(a))
 	}
 	return out
 }
+
+// EachAt is Each for a function that takes a pointer.
+func EachAt[A, B any](list []A, convert func(*A) B) []B {
+	out := slices.Grow([]B(nil), len(list))
+	for i := range list {
+		out = append(out, convert(&list[i]))
+	}
+	return out
+}
+
+// BytesOf converts texts that may not be valid UTF-8, such as paths and arguments, for a message.
+func BytesOf(texts []string) [][]byte { return Each(texts, func(s string) []byte { return []byte(s) }) }
+
+// Strings is the inverse of BytesOf.
+func Strings(list [][]byte) []string { return Each(list, func(b []byte) string { return string(b) }) }
 
 // checker converts numbers from a message, and remembers the first invalid one.
 type checker struct {
@@ -71,14 +90,10 @@ func (c *checker) index(what string, n int32, limit int) int {
 
 // nodes returns indices of operators or of stages. There are at most maxNodes of either.
 func (c *checker) nodes(what string, list []int32) []int {
-	if !c.count(what, len(list), maxNodes) || len(list) == 0 {
+	if !c.count(what, len(list), maxNodes) {
 		return nil
 	}
-	out := make([]int, len(list))
-	for i, n := range list {
-		out[i] = c.index("one of the "+what, n, maxNodes)
-	}
-	return out
+	return Each(list, func(n int32) int { return c.index("one of the "+what, n, maxNodes) })
 }
 
 // size returns n unless it is negative.

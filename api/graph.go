@@ -9,11 +9,8 @@ import (
 
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
-	m := &Graph{Job: g.Job, Nodes: make([]*Node, len(g.Nodes)), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
+	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
 	m.Checkpoints, m.Earlier, m.Args = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args)
-	for i := range g.Nodes {
-		m.Nodes[i] = nodeOf(&g.Nodes[i])
-	}
 	return m
 }
 
@@ -25,9 +22,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	}
 	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
 	g.Checkpoints, g.Earlier, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), m.GetArgs()
-	for _, n := range m.GetNodes() {
-		g.Nodes = append(g.Nodes, c.node(n))
-	}
+	g.Nodes = Each(m.GetNodes(), c.node)
 	if c.err != nil {
 		return nil, c.err
 	}
@@ -42,9 +37,7 @@ func nodeOf(n *plan.Node) *Node {
 	}
 	if s := n.Source; s != nil {
 		m.Source = &Input{Items: s.Items, ItemBytes: s.ItemBytes, Cut: uint32(s.Cut), Multiline: s.Multiline, TablesAsFiles: s.TablesAsFiles, OnlyNew: s.OnlyNew}
-		for _, pattern := range s.Patterns {
-			m.Source.Patterns = append(m.Source.Patterns, []byte(pattern))
-		}
+		m.Source.Patterns = BytesOf(s.Patterns)
 		for _, condition := range s.Where {
 			m.Source.Where = append(m.Source.Where, condition.Encode())
 		}
@@ -113,9 +106,7 @@ func (c *checker) node(m *Node) plan.Node {
 			c.keep(err)
 			n.Source.Where = append(n.Source.Where, condition)
 		}
-		for _, pattern := range s.GetPatterns() {
-			n.Source.Patterns = append(n.Source.Patterns, string(pattern))
-		}
+		n.Source.Patterns = Strings(s.GetPatterns())
 		if f := s.GetFound(); f != nil {
 			n.Source.Found = new(c.found(f))
 		}
@@ -137,8 +128,7 @@ func (c *checker) node(m *Node) plan.Node {
 		if l.GetMode() > uint32(plan.Append) {
 			c.fail("operator %d has the unknown mode %d", m.GetId(), l.GetMode())
 		}
-		location := l.Plan()
-		n.Sink = &location
+		n.Sink = new(l.Plan())
 	}
 	if calls := m.GetCalls(); calls != nil {
 		n.Calls = &plan.Calls{Concurrency: int(calls.GetConcurrency()), Saved: string(calls.GetSaved())}

@@ -29,9 +29,8 @@ func JobOf(j *report.Job) *Job {
 		Waits:           Text(j.Waits),
 		Checkpoints:     Text(j.Checkpoints),
 		Priority:        int32(j.Priority),
-	}
-	for _, note := range j.Notes {
-		m.Notes = append(m.Notes, Text(note))
+		Notes:           Each(j.Notes, Text),
+		Stages:          EachAt(j.Stages, jobStageOf),
 	}
 	for _, a := range j.Advice {
 		m.Advice = append(m.Advice, &JobAdvice{Kind: Text(a.Kind), Text: Text(a.Text), Stage: narrow(a.Stage), Seconds: a.Seconds})
@@ -41,9 +40,6 @@ func JobOf(j *report.Job) *Job {
 	}
 	for _, e := range j.Events {
 		m.Events = append(m.Events, &JobEvent{TimeUnixNanos: e.Time.UnixNano(), Text: Text(e.Text)})
-	}
-	for i := range j.Stages {
-		m.Stages = append(m.Stages, jobStageOf(&j.Stages[i]))
 	}
 	for _, o := range j.Outputs {
 		m.Outputs = append(m.Outputs, &JobOutput{Path: Text(o.Path), Parts: int64(o.Parts), Rows: o.Rows, Bytes: o.Bytes})
@@ -90,9 +86,7 @@ func (m *Job) Report() (*report.Job, error) {
 	for _, e := range m.GetEvents() {
 		j.Events = append(j.Events, report.Event{Time: time.Unix(0, e.GetTimeUnixNanos()).UTC(), Text: e.GetText()})
 	}
-	for _, s := range m.GetStages() {
-		j.Stages = append(j.Stages, c.jobStage(s))
-	}
+	j.Stages = Each(m.GetStages(), c.jobStage)
 	*j = j.WithCounters(m.GetCounters()) // a master before 1.8 sends the warnings as its tasks reported them
 	j.Counters = c.counters(j.Counters)
 	for _, o := range m.GetOutputs() {

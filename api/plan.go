@@ -15,15 +15,12 @@ func JobPlanOf(p *plan.Plan) *JobPlan {
 	if p == nil {
 		return nil
 	}
-	m := &JobPlan{RulesId: p.RulesID}
+	m := &JobPlan{RulesId: p.RulesID, Notes: Each(p.Notes, Text)}
 	for i := range p.Stages {
 		m.Stages, m.Specs = append(m.Stages, StageOf(&p.Stages[i].Stage)), append(m.Specs, StageSpecOf(&p.Stages[i]))
 	}
 	for _, l := range p.Loops {
 		m.Loops = append(m.Loops, &LoopSpec{Loop: &Loop{Rounds: narrow(l.Rounds), Next: narrow(l.Next), Done: narrow(l.Done)}, Head: narrow(l.Head), Name: Text(l.Name)})
-	}
-	for _, note := range p.Notes {
-		m.Notes = append(m.Notes, Text(note))
 	}
 	return m
 }

@@ -4,12 +4,9 @@ import "fletch/internal/plan"
 
 // ResultOf returns the message for a result.
 func ResultOf(r *plan.Result) *Result {
-	m := &Result{Counters: countersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
+	m := &Result{Parts: partsOf(r.Parts), Counters: countersOf(r.Counters), Metrics: MetricsOf(r.Metrics), Quarantine: QuarantineOf(r.Quarantine)}
 	for _, s := range r.Shuffles {
 		m.Shuffles = append(m.Shuffles, &ShuffleOutput{Exchange: narrow(s.Exchange), Bytes: s.Bytes})
-	}
-	for i := range r.Parts {
-		m.Parts = append(m.Parts, partOf(&r.Parts[i]))
 	}
 	for _, f := range r.Frequent {
 		m.Frequent = append(m.Frequent, &Frequent{Exchange: narrow(f.Exchange), Key: Text(f.Key), Share: f.Share})
@@ -30,13 +27,7 @@ func (m *Result) Plan() (*plan.Result, error) {
 	if !c.present(m != nil) || !c.count("shuffle outputs", len(m.GetShuffles()), maxNodes) || !c.count("parts", len(m.GetParts()), maxTasks) {
 		return nil, c.err
 	}
-	r := &plan.Result{Counters: c.counters(m.GetCounters())}
-	for _, s := range m.GetShuffles() {
-		r.Shuffles = append(r.Shuffles, c.shuffleOutput(s))
-	}
-	for _, p := range m.GetParts() {
-		r.Parts = append(r.Parts, c.part(p))
-	}
+	r := &plan.Result{Counters: c.counters(m.GetCounters()), Shuffles: Each(m.GetShuffles(), c.shuffleOutput), Parts: c.parts(m.GetParts())}
 	for _, f := range m.GetFrequent()[:min(len(m.GetFrequent()), maxFrequent)] {
 		r.Frequent = append(r.Frequent, plan.Frequent{Exchange: c.index("a frequent key's exchange", f.GetExchange(), maxNodes), Key: f.GetKey(), Share: f.GetShare()})
 	}

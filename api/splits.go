@@ -11,11 +11,7 @@ import (
 func SplitsOf(splits map[int][]plan.Split) []*NodeSplits {
 	var out []*NodeSplits
 	for _, node := range slices.Sorted(maps.Keys(splits)) {
-		m := &NodeSplits{Node: narrow(node)}
-		for i := range splits[node] {
-			m.Splits = append(m.Splits, SplitOf(&splits[node][i]))
-		}
-		out = append(out, m)
+		out = append(out, &NodeSplits{Node: narrow(node), Splits: EachAt(splits[node], SplitOf)})
 	}
 	return out
 }

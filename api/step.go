@@ -46,9 +46,7 @@ func (c *checker) found(m *Found) plan.Found {
 // PartsOf returns the messages for the parts of sinks, in their order.
 func PartsOf(bySink map[int][]plan.Part) (list []*Part) {
 	for _, sink := range slices.Sorted(maps.Keys(bySink)) {
-		for i := range bySink[sink] {
-			list = append(list, partOf(&bySink[sink][i]))
-		}
+		list = append(list, partsOf(bySink[sink])...)
 	}
 	return list
 }

@@ -7,13 +7,7 @@ import (
 )
 
 // StagesOf returns the messages for stages.
-func StagesOf(stages []plan.Stage) []*Stage {
-	out := make([]*Stage, len(stages))
-	for i := range stages {
-		out[i] = StageOf(&stages[i])
-	}
-	return out
-}
+func StagesOf(stages []plan.Stage) []*Stage { return EachAt(stages, StageOf) }
 
 // PlanStages returns the stages in messages.
 func PlanStages(list []*Stage) ([]plan.Stage, error) {
@@ -151,10 +145,7 @@ func (m *Task) Plan() (*plan.Task, error) {
 
 // SplitOf returns the message for a split.
 func SplitOf(s *plan.Split) *Split {
-	m := &Split{First: s.First, Count: s.Count, Bytes: s.Bytes, OneIn: narrow(s.OneIn)}
-	for _, text := range s.Opaque {
-		m.Opaque = append(m.Opaque, []byte(text))
-	}
+	m := &Split{First: s.First, Count: s.Count, Bytes: s.Bytes, OneIn: narrow(s.OneIn), Opaque: BytesOf(s.Opaque)}
 	for _, f := range s.Files {
 		m.Files = append(m.Files, &FileRange{
 			Path: []byte(f.Path), Offset: f.Offset, Length: f.Length, Size: f.Size, Whole: f.Whole, Plain: f.Plain, Blocks: f.Blocks, Stamp: f.Stamp,
@@ -178,12 +169,7 @@ func (m *Split) Plan() (*plan.Split, error) {
 	if s.First > math.MaxInt64-s.Count {
 		c.fail("%d items starting at item %d are too many", s.Count, s.First)
 	}
-	for _, text := range m.GetOpaque() {
-		s.Opaque = append(s.Opaque, string(text))
-	}
-	for _, f := range m.GetFiles() {
-		s.Files = append(s.Files, c.fileRange(f))
-	}
+	s.Opaque, s.Files = Strings(m.GetOpaque()), Each(m.GetFiles(), c.fileRange)
 	if c.err != nil {
 		return nil, c.err
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"fletch/api"
 	"fletch/client/upload"
 	"fletch/internal/mask"
 	"fletch/plugins"
@@ -46,14 +47,8 @@ func (c *Client) submitFile(ctx context.Context, file string, s Submission) (id 
 	if err := unpack(file, &config); err != nil {
 		return "", nil, err
 	}
-	var secrets []string
-	for _, secret := range env.GetSecrets() {
-		secrets = append(secrets, string(secret))
-	}
-	for _, variable := range env.GetVariables() {
-		config.Env = append(config.Env, string(variable))
-	}
-	config.Env, config.Mask = append(config.Env, secrets...), mask.New(secrets)
+	secrets := api.Strings(env.GetSecrets())
+	config.Env, config.Mask = append(api.Strings(env.GetVariables()), secrets...), mask.New(secrets)
 	err = upload.Submit(ctx, c, config, true, func(job upload.Job) (err error) {
 		id = cmp.Or(s.ID, report.NewID(job.Graph.Job))
 		s.ID, s.Graph, s.Plugin, s.Program, s.Protocol = id, job.Graph, job.Plugin, job.Program, job.Protocol

@@ -22,9 +22,7 @@ func (l *leader) environmentOf(ctx context.Context, r *api.SubmitRequest) (env s
 	if err != nil {
 		return env, fault.WithClass(fault.Permanent, err)
 	}
-	for _, variable := range given.GetVariables() {
-		env.Variables = append(env.Variables, string(variable))
-	}
+	env.Variables = api.Strings(given.GetVariables())
 	if env.Files = given.GetFiles(); env.Files != "" {
 		err = l.ensureOnQuorum(ctx, env.Files)
 	}

@@ -121,10 +121,7 @@ func (l *Coordinator) environmentFor(j *state.Job, worker *api.Hello) (m *api.En
 	if why := whyNoSecrets(env, worker); why != "" { // such a worker is excluded, but no mistake there may reveal a secret
 		return nil, errors.New(why)
 	}
-	m = &api.Environment{Files: env.Files}
-	for _, variable := range env.Variables {
-		m.Variables = append(m.Variables, []byte(variable))
-	}
+	m = &api.Environment{Variables: api.BytesOf(env.Variables), Files: env.Files}
 	if len(env.Encrypted) > 0 {
 		m.Secrets, err = l.config.Secrets(j)
 	}

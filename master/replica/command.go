@@ -29,12 +29,7 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		fail := &api.LogCommand_Fail{
 			Attempt: attemptOf(c.Attempt), Class: uint32(c.Class), Message: api.Text(c.Message), Worker: api.Text(c.Worker), Epoch: c.Epoch,
 			OrderedUnixNanos: nanos(c.Ordered), Running: runningOf(c.Running), Damaged: c.Damaged, Plan: api.JobPlanOf(c.Replan.Plan),
-		}
-		for i := range c.Replan.Splits {
-			fail.Splits = append(fail.Splits, api.SplitOf(&c.Replan.Splits[i]))
-		}
-		for _, lost := range c.Lost {
-			fail.Lost = append(fail.Lost, attemptOf(lost))
+			Splits: api.EachAt(c.Replan.Splits, api.SplitOf), Lost: api.Each(c.Lost, attemptOf),
 		}
 		return &api.LogCommand{Command: &api.LogCommand_Fail_{Fail: fail}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Publish:
@@ -74,7 +69,8 @@ func commandOf(c state.Command) (*api.LogCommand, error) {
 		replan := &api.LogCommand_Replan{Job: api.Text(c.Job), Splits: splits, Number: narrow(c.Number), Reason: api.Text(c.Reason)}
 		return &api.LogCommand{Command: &api.LogCommand_Replan_{Replan: replan}, AtUnixNanos: nanos(c.At)}, nil
 	case state.Move:
-		return moveMessage(&c), nil
+		move := &api.LogCommand_Move{Job: api.Text(c.Job), From: holderOf(c.From), To: holderOf(c.To), Attempts: api.Each(c.Attempts, attemptOf)}
+		return &api.LogCommand{Command: &api.LogCommand_Move_{Move: move}}, nil
 	case state.Reencrypt:
 		return &api.LogCommand{Command: &api.LogCommand_Reseal_{Reseal: &api.LogCommand_Reseal{Job: api.Text(c.Job), Sealed: c.Encrypted}}}, nil
 	case state.Recover:
@@ -124,14 +120,11 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 	case *api.LogCommand_Fail_:
 		class, err := classOf(c.Fail.GetClass())
 		replan, unread := replanOf(c.Fail)
-		fail := state.Fail{
+		return state.Fail{
 			Attempt: attempt(c.Fail.GetAttempt()), Class: class, Message: c.Fail.GetMessage(), Worker: c.Fail.GetWorker(), Epoch: c.Fail.GetEpoch(), At: at,
 			Ordered: timeOf(c.Fail.GetOrderedUnixNanos()), Running: running(c.Fail.GetRunning()), Damaged: c.Fail.GetDamaged(), Replan: replan,
-		}
-		for _, lost := range c.Fail.GetLost() {
-			fail.Lost = append(fail.Lost, attempt(lost))
-		}
-		return fail, cmp.Or(err, unread)
+			Lost: api.Each(c.Fail.GetLost(), attempt),
+		}, cmp.Or(err, unread)
 	case *api.LogCommand_Publish_:
 		return state.Publish{Job: c.Publish.GetJob(), At: at}, nil
 	case *api.LogCommand_Published_:
@@ -157,7 +150,7 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		splits, err := api.PlanSplits([]*api.NodeSplits{r.GetSplits()})
 		return state.LegacyReplan{Job: r.GetJob(), Source: source, Number: int(r.GetNumber()), Splits: splits[source], Reason: r.GetReason(), At: at}, err
 	case *api.LogCommand_Move_:
-		return move(c.Move), nil
+		return state.Move{Job: c.Move.GetJob(), From: holder(c.Move.GetFrom()), To: holder(c.Move.GetTo()), Attempts: api.Each(c.Move.GetAttempts(), attempt)}, nil
 	case *api.LogCommand_Reseal_:
 		return state.Reencrypt{Job: c.Reseal.GetJob(), Encrypted: c.Reseal.GetSealed()}, nil
 	case *api.LogCommand_Recover_:
@@ -172,22 +165,6 @@ func stateCommand(m *api.LogCommand) (state.Command, error) {
 		return state.Audit{User: c.Audit.GetUser(), Action: c.Audit.GetAction(), Subject: c.Audit.GetSubject(), At: at}, nil
 	}
 	return nil, errUnknownKind
-}
-
-func moveMessage(c *state.Move) *api.LogCommand {
-	m := &api.LogCommand_Move{Job: api.Text(c.Job), From: holderOf(c.From), To: holderOf(c.To)}
-	for _, id := range c.Attempts {
-		m.Attempts = append(m.Attempts, attemptOf(id))
-	}
-	return &api.LogCommand{Command: &api.LogCommand_Move_{Move: m}}
-}
-
-func move(m *api.LogCommand_Move) state.Move {
-	c := state.Move{Job: m.GetJob(), From: holder(m.GetFrom()), To: holder(m.GetTo())}
-	for _, id := range m.GetAttempts() {
-		c.Attempts = append(c.Attempts, attempt(id))
-	}
-	return c
 }
 
 // versionFields returns the cluster's version as a master of 1.8 may know it, and as itself if it is a later one.
@@ -213,11 +190,11 @@ func environmentOf(e *state.Environment) *api.ReplicatedEnvironment {
 	if e.IsZero() {
 		return nil
 	}
-	return &api.ReplicatedEnvironment{Variables: bytesOf(e.Variables), Sealed: e.Encrypted, Files: api.Text(e.Files)}
+	return &api.ReplicatedEnvironment{Variables: api.BytesOf(e.Variables), Sealed: e.Encrypted, Files: api.Text(e.Files)}
 }
 
 func environment(m *api.ReplicatedEnvironment) state.Environment {
-	return state.Environment{Variables: textsOf(m.GetVariables()), Encrypted: m.GetSealed(), Files: m.GetFiles()}
+	return state.Environment{Variables: api.Strings(m.GetVariables()), Encrypted: m.GetSealed(), Files: m.GetFiles()}
 }
 
 // codeOf reads what names a job's code, in a command or in a snapshot.
@@ -280,23 +257,6 @@ func settings(m *api.ReplicatedSettings) state.Settings {
 		MaxLineBytes: m.GetMaxLineBytes(), Deadline: time.Duration(m.GetDeadlineNanos()), SingleAttempts: m.GetSingleAttempts(),
 		MaxFailedRecords: int(m.GetMaxFailedRecords()), Profile: m.GetProfile(), Priority: int(m.GetPriority()),
 	}
-}
-
-// bytesOf returns command-line arguments as bytes, because they may not be valid UTF-8.
-func bytesOf(texts []string) [][]byte {
-	var out [][]byte
-	for _, t := range texts {
-		out = append(out, []byte(t))
-	}
-	return out
-}
-
-func textsOf(list [][]byte) []string {
-	var out []string
-	for _, b := range list {
-		out = append(out, string(b))
-	}
-	return out
 }
 
 // narrow converts an int for a message. If it does not fit, narrow returns -1, which is never a valid index.

@@ -11,7 +11,7 @@ import (
 func submitMessage(c *state.Submit) *api.LogCommand {
 	submit := &api.LogCommand_Submit{
 		Id: api.Text(c.ID), Graph: api.GraphOf(c.Graph), Splits: api.SplitsOf(c.Splits), Settings: settingsOf(c.Settings),
-		Plugin: api.Text(c.Code.Plugin), Args: bytesOf(c.Args), User: api.Text(c.User),
+		Plugin: api.Text(c.Code.Plugin), Args: api.BytesOf(c.Args), User: api.Text(c.User),
 		Program: api.Text(c.Code.Program), Protocol: c.Code.Protocol,
 	}
 	m := &api.LogCommand{Command: &api.LogCommand_Submit_{Submit: submit}, AtUnixNanos: nanos(c.At)}
@@ -35,7 +35,7 @@ func submitMessage(c *state.Submit) *api.LogCommand {
 func submit(m *api.LogCommand_Submit, at time.Time) (c state.Submit, err error) {
 	c = state.Submit{
 		ID: m.GetId(), Unlisted: m.GetUnlisted(), Settings: settings(m.GetSettings()), Code: codeOf(m),
-		Args: textsOf(m.GetArgs()), User: m.GetUser(), At: at, Environment: environment(m.GetEnvironment()),
+		Args: api.Strings(m.GetArgs()), User: m.GetUser(), At: at, Environment: environment(m.GetEnvironment()),
 	}
 	if c.Graph, err = m.GetGraph().Plan(); err != nil {
 		return c, err
@@ -54,15 +54,9 @@ func legacySubmit(m *api.LogCommand_Submit, at time.Time, lookups bool) (state.S
 }
 
 func planMessage(c *state.Plan) *api.LogCommand {
-	m := &api.LogCommand_Plan{Job: api.Text(c.Job), Turn: c.FirstAttempts}
-	for i := range c.Divisions {
-		m.Divisions = append(m.Divisions, api.DivisionOf(&c.Divisions[i]))
-	}
-	for i := range c.Tasks {
-		m.Tasks = append(m.Tasks, api.TaskOf(&c.Tasks[i]))
-	}
-	for _, stage := range c.Skip {
-		m.Skip = append(m.Skip, narrow(stage))
+	m := &api.LogCommand_Plan{
+		Job: api.Text(c.Job), Turn: c.FirstAttempts,
+		Divisions: api.EachAt(c.Divisions, api.DivisionOf), Tasks: api.EachAt(c.Tasks, api.TaskOf), Skip: api.Each(c.Skip, narrow),
 	}
 	return &api.LogCommand{Command: &api.LogCommand_Plan_{Plan: m}, AtUnixNanos: nanos(c.At)}
 }

@@ -114,7 +114,7 @@ func (l *loader) job(m *api.SnapshotRecord_Job) error {
 	p := cmp.Or(logged, &plan.Plan{})
 	l.saved = &state.Saved{
 		Job: state.Job{
-			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: textsOf(m.GetArgs()), User: m.GetUser(),
+			ID: m.GetId(), Graph: graph, Settings: settings(m.GetSettings()), Code: codeOf(m), Args: api.Strings(m.GetArgs()), User: m.GetUser(),
 			Status: state.Status(m.GetStatus()), Decided: m.GetDecided(), Failure: failure, Environment: environment(m.GetEnvironment()),
 			Unlisted: m.GetUnlisted(), Replans: int(m.GetReplans()), Leftovers: m.GetLeftovers(), Resets: int(m.GetResets()), Restarts: int(m.GetRestarts()),
 			Moves: int(m.GetMoves()), Legacy: logged == nil, RulesID: p.RulesID, Notes: p.Notes,
@@ -263,7 +263,7 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 		planned.Split = &splits[planned.Index]
 	}
 	t := &state.Task{Task: *planned, StageAttempt: int(m.GetStageAttempt()), Committed: m.GetCommitted(), Measured: m.GetMeasured(),
-		RetryAt: timeOf(m.GetRetryAtUnixNanos()), CutOff: m.GetCutOff(), Continues: m.GetContinues()}
+		RetryAt: timeOf(m.GetRetryAtUnixNanos()), CutOff: m.GetCutOff(), Continues: m.GetContinues(), Lost: api.Each(m.GetLost(), holder)}
 	if t.Committed {
 		result, err := m.GetResult().Plan()
 		if err != nil {
@@ -271,9 +271,6 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 		}
 		t.Winner, t.Holder = attempt(m.GetWinner()), holder(m.GetHolder())
 		t.Parts, t.Counters, t.Metrics = result.Parts, result.Counters, result.Metrics
-	}
-	for _, h := range m.GetLost() {
-		t.Lost = append(t.Lost, holder(h))
 	}
 	for _, f := range m.GetFailures() {
 		failure, err := failureFrom(f)

@@ -92,17 +92,11 @@ func (w *frameWriter) job(s state.Saved) error {
 func jobRecord(s *state.Saved) *api.SnapshotRecord {
 	j := &s.Job
 	m := &api.SnapshotRecord_Job{
-		Id: j.ID, Graph: api.GraphOf(j.Graph), Settings: settingsOf(j.Settings), Plugin: j.Code.Plugin, Program: j.Code.Program, Protocol: j.Code.Protocol, Args: bytesOf(j.Args), User: j.User,
+		Id: j.ID, Graph: api.GraphOf(j.Graph), Settings: settingsOf(j.Settings), Plugin: j.Code.Plugin, Program: j.Code.Program, Protocol: j.Code.Protocol, Args: api.BytesOf(j.Args), User: j.User,
 		Status: uint32(j.Status), Decided: j.Decided, Failure: failureOf(j.Failure),
 		SubmittedUnixNanos: nanos(j.Submitted), StartedUnixNanos: nanos(j.Started), FinishedUnixNanos: nanos(j.Finished),
 		Counters: s.Counters, Environment: environmentOf(&j.Environment), Unlisted: j.Unlisted, Replans: narrow(j.Replans), Leftovers: j.Leftovers,
-		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts), Moves: narrow(j.Moves),
-	}
-	for _, node := range j.Damaged {
-		m.Damaged = append(m.Damaged, narrow(node))
-	}
-	for _, l := range j.Loops {
-		m.Loops = append(m.Loops, loopRecord(l))
+		Resets: narrow(j.Resets), Restarts: narrow(j.Restarts), Moves: narrow(j.Moves), Damaged: api.Each(j.Damaged, narrow), Loops: api.Each(j.Loops, loopRecord),
 	}
 	for _, o := range s.Outputs {
 		m.Outputs = append(m.Outputs, &api.SnapshotRecord_Output{Sink: narrow(o.Sink), Parts: narrow(o.Parts), Rows: o.Rows, Bytes: o.Bytes})
@@ -192,16 +186,11 @@ func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
 	m := &api.SnapshotRecord_Task{
 		Task: api.TaskOf(&planned), SubmittedSplit: submitted, StageAttempt: narrow(t.StageAttempt),
 		Committed: t.Committed, Measured: t.Measured, RetryAtUnixNanos: nanos(t.RetryAt), CutOff: t.CutOff, Continues: t.Continues,
+		Lost: api.Each(t.Lost, holderOf), Failures: api.EachAt(t.Failures, failureOf),
 	}
 	if t.Committed {
 		m.Winner, m.Holder = attemptOf(t.Winner), holderOf(t.Holder)
 		m.Result = api.ResultOf(&plan.Result{Parts: t.Parts, Counters: t.Counters, Metrics: t.Metrics})
-	}
-	for _, h := range t.Lost {
-		m.Lost = append(m.Lost, holderOf(h))
-	}
-	for i := range t.Failures {
-		m.Failures = append(m.Failures, failureOf(&t.Failures[i]))
 	}
 	return m
 }
