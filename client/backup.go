@@ -15,12 +15,8 @@ import (
 
 // Backup returns a backup of the masters' state, as docs/guide/recover.md describes it. user is as for Cancel.
 func (c *Client) Backup(ctx context.Context, user string) (backup []byte, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.Backup(ctx, &api.BackupRequest{User: api.Text(user)})
-		backup = reply.GetBackup()
-		return err
-	})
-	return backup, err
+	reply, err := unary(ctx, c, api.ClusterClient.Backup, &api.BackupRequest{User: api.Text(user)})
+	return reply.GetBackup(), err
 }
 
 // staleBackupTimeout is how long a master may take to replay its log and send the result.
@@ -62,13 +58,11 @@ func (c *Client) Restore(ctx context.Context, backup io.Reader, user string) (r 
 	if len(request.GetBackup()) > api.MaxBackupBytes {
 		return r, api.ErrNoBackup
 	}
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.Restore(ctx, request)
-		if err == nil {
-			r.Jobs, r.Tokens = int(reply.GetJobs()), int(reply.GetTokens())
-			r.Unfinished, err = jobsOf(reply.GetUnfinished())
-		}
-		return err
-	})
+	reply, err := unary(ctx, c, api.ClusterClient.Restore, request)
+	if err != nil {
+		return r, err
+	}
+	r.Jobs, r.Tokens = int(reply.GetJobs()), int(reply.GetTokens())
+	r.Unfinished, err = jobsOf(reply.GetUnfinished())
 	return r, err
 }

@@ -108,39 +108,29 @@ func (c *Client) statusOfAny(ctx context.Context, masters []string) (s Status) {
 	return s
 }
 
-// members changes the members, and returns the status that the leader reports after that.
-func (c *Client) members(ctx context.Context, change func(context.Context, api.ClusterClient) (*api.StatusReply, error)) (s Status, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := change(ctx, master)
-		if err == nil {
-			s, err = statusOf(reply)
-		}
-		return err
-	})
-	return s, err
-}
-
 // AddMaster adds the master at an address to the cluster. That master must be running.
 func (c *Client) AddMaster(ctx context.Context, id, address, user string) (Status, error) {
-	return c.members(ctx, func(ctx context.Context, master api.ClusterClient) (*api.StatusReply, error) {
-		return master.AddMaster(ctx, &api.AddMasterRequest{Id: id, Address: address, User: api.Text(user)})
-	})
+	reply, err := unary(ctx, c, api.ClusterClient.AddMaster, &api.AddMasterRequest{Id: id, Address: address, User: api.Text(user)})
+	if err != nil {
+		return Status{}, err
+	}
+	return statusOf(reply)
 }
 
 // RemoveMaster removes a master from the cluster.
 func (c *Client) RemoveMaster(ctx context.Context, id, user string) (Status, error) {
-	return c.members(ctx, func(ctx context.Context, master api.ClusterClient) (*api.StatusReply, error) {
-		return master.RemoveMaster(ctx, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
-	})
+	reply, err := unary(ctx, c, api.ClusterClient.RemoveMaster, &api.RemoveMasterRequest{Id: id, User: api.Text(user)})
+	if err != nil {
+		return Status{}, err
+	}
+	return statusOf(reply)
 }
 
 // Drain asks a worker to leave the cluster within a time, or ten minutes if within is zero. It returns once the worker
 // has started leaving.
 func (c *Client) Drain(ctx context.Context, id string, within time.Duration, user string) error {
-	return c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		_, err := master.DrainWorker(ctx, &api.DrainWorkerRequest{Id: id, ForMillis: within.Milliseconds(), User: api.Text(user)})
-		return err
-	})
+	_, err := unary(ctx, c, api.ClusterClient.DrainWorker, &api.DrainWorkerRequest{Id: id, ForMillis: within.Milliseconds(), User: api.Text(user)})
+	return err
 }
 
 // AuditEntry is a request that a user made.
@@ -153,14 +143,11 @@ type AuditEntry struct {
 
 // Audit returns the latest entries of the audit log, the newest first. If limit is zero, it is 100.
 func (c *Client) Audit(ctx context.Context, limit int) (entries []AuditEntry, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.Audit(ctx, &api.AuditRequest{Limit: int32(limit)})
-		entries = make([]AuditEntry, 0, len(reply.GetEntries()))
-		for _, e := range reply.GetEntries() {
-			entries = append(entries, AuditEntry{time.Unix(0, e.GetTimeUnixNanos()).UTC(), e.GetUser(), e.GetAction(), e.GetSubject()})
-		}
-		return err
-	})
+	reply, err := unary(ctx, c, api.ClusterClient.Audit, &api.AuditRequest{Limit: int32(limit)})
+	entries = make([]AuditEntry, 0, len(reply.GetEntries()))
+	for _, e := range reply.GetEntries() {
+		entries = append(entries, AuditEntry{time.Unix(0, e.GetTimeUnixNanos()).UTC(), e.GetUser(), e.GetAction(), e.GetSubject()})
+	}
 	return entries, err
 }
 

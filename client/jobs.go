@@ -100,14 +100,11 @@ func (c *Client) Submit(ctx context.Context, s Submission) (warnings []string, e
 
 // Job returns a job.
 func (c *Client) Job(ctx context.Context, id string) (j Job, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.GetJob(ctx, &api.GetJobRequest{Id: id})
-		if err == nil {
-			j, err = jobOf(reply)
-		}
-		return err
-	})
-	return j, err
+	reply, err := unary(ctx, c, api.ClusterClient.GetJob, &api.GetJobRequest{Id: id})
+	if err != nil {
+		return j, err
+	}
+	return jobOf(reply)
 }
 
 // Jobs returns the latest jobs without their stages, the newest first, and the total number of jobs. If limit is zero,
@@ -123,16 +120,12 @@ func (c *Client) ActiveJobs(ctx context.Context) ([]Job, error) {
 }
 
 func (c *Client) list(ctx context.Context, r *api.ListJobsRequest) (jobs []Job, total int, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.ListJobs(ctx, r)
-		if err != nil {
-			return err
-		}
-		total = int(reply.GetTotal())
-		jobs, err = jobsOf(reply.GetJobs())
-		return err
-	})
-	return jobs, total, err
+	reply, err := unary(ctx, c, api.ClusterClient.ListJobs, r)
+	if err != nil {
+		return nil, 0, err
+	}
+	jobs, err = jobsOf(reply.GetJobs())
+	return jobs, int(reply.GetTotal()), err
 }
 
 // Watch calls see whenever a job has changed, at most several times a second, until the job has ended. It returns the
@@ -170,24 +163,17 @@ func Ended(s report.State) bool {
 // Cancel asks for a job's end. It returns the current job, which may not have ended yet. user is for the job's history, and may be empty;
 // a cluster with a secret takes the name from the caller's credentials.
 func (c *Client) Cancel(ctx context.Context, id, user string) (j Job, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.CancelJob(ctx, &api.CancelJobRequest{Id: id, User: api.Text(user)})
-		if err == nil {
-			j, err = jobOf(reply)
-		}
-		return err
-	})
-	return j, err
+	reply, err := unary(ctx, c, api.ClusterClient.CancelJob, &api.CancelJobRequest{Id: id, User: api.Text(user)})
+	if err != nil {
+		return j, err
+	}
+	return jobOf(reply)
 }
 
 // Explain returns a job's plan as text.
 func (c *Client) Explain(ctx context.Context, id string) (text string, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.ExplainJob(ctx, &api.GetJobRequest{Id: id})
-		text = reply.GetText()
-		return err
-	})
-	return text, err
+	reply, err := unary(ctx, c, api.ClusterClient.ExplainJob, &api.GetJobRequest{Id: id})
+	return reply.GetText(), err
 }
 
 // LogLine is a line that a job's code logged or printed.

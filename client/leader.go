@@ -8,6 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"google.golang.org/grpc"
+
 	"fletch/api"
 	"fletch/fault"
 	"fletch/internal/backoff"
@@ -129,6 +131,17 @@ func (s *search) pollTimeout() time.Duration {
 // call calls f with the leader. If the leader changes, it calls f again with the next one.
 func (c *Client) call(ctx context.Context, f func(ctx context.Context, master api.ClusterClient) error) error {
 	return c.callAt(ctx, func(ctx context.Context, _ string, master api.ClusterClient) error { return f(ctx, master) })
+}
+
+// unary is call for a method with one request and one reply.
+func unary[Request, Reply any](
+	ctx context.Context, c *Client, method func(api.ClusterClient, context.Context, Request, ...grpc.CallOption) (Reply, error), request Request,
+) (reply Reply, err error) {
+	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) (err error) {
+		reply, err = method(master, ctx, request)
+		return err
+	})
+	return reply, err
 }
 
 // callAt is call for a function that needs the leader's address.

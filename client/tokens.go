@@ -26,11 +26,8 @@ func (c *Client) CreateToken(ctx context.Context, name, role string, valid time.
 		}
 		return "", err
 	}
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		_, err := master.AddToken(ctx, &api.AddTokenRequest{
-			Token: &api.Token{Id: t.ID, Name: api.Text(name), Role: role, Hash: t.Hash()}, ValidMillis: valid.Milliseconds(),
-		})
-		return err
+	_, err = unary(ctx, c, api.ClusterClient.AddToken, &api.AddTokenRequest{
+		Token: &api.Token{Id: t.ID, Name: api.Text(name), Role: role, Hash: t.Hash()}, ValidMillis: valid.Milliseconds(),
 	})
 	if err != nil {
 		return "", err
@@ -40,23 +37,18 @@ func (c *Client) CreateToken(ctx context.Context, name, role string, valid time.
 
 // RevokeToken invalidates a token immediately.
 func (c *Client) RevokeToken(ctx context.Context, id string) error {
-	return c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		_, err := master.RevokeToken(ctx, &api.RevokeTokenRequest{Id: id})
-		return err
-	})
+	_, err := unary(ctx, c, api.ClusterClient.RevokeToken, &api.RevokeTokenRequest{Id: id})
+	return err
 }
 
 // Tokens returns the tokens of a cluster, the latest first.
 func (c *Client) Tokens(ctx context.Context) (tokens []Token, err error) {
-	err = c.call(ctx, func(ctx context.Context, master api.ClusterClient) error {
-		reply, err := master.ListTokens(ctx, &api.ListTokensRequest{})
-		tokens = make([]Token, 0, len(reply.GetTokens()))
-		for _, t := range reply.GetTokens() {
-			tokens = append(tokens, Token{
-				t.GetId(), t.GetName(), t.GetRole(), time.Unix(0, t.GetCreatedUnixNanos()).UTC(), time.Unix(0, t.GetEndsUnixNanos()).UTC(), t.GetBy(),
-			})
-		}
-		return err
-	})
+	reply, err := unary(ctx, c, api.ClusterClient.ListTokens, &api.ListTokensRequest{})
+	tokens = make([]Token, 0, len(reply.GetTokens()))
+	for _, t := range reply.GetTokens() {
+		tokens = append(tokens, Token{
+			t.GetId(), t.GetName(), t.GetRole(), time.Unix(0, t.GetCreatedUnixNanos()).UTC(), time.Unix(0, t.GetEndsUnixNanos()).UTC(), t.GetBy(),
+		})
+	}
 	return tokens, err
 }
