@@ -1,6 +1,7 @@
 package api
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"strings"
 
 	"golang.org/x/sys/unix"
+	"google.golang.org/grpc"
 )
 
 // SendPlugin sends a plugin from r in chunks. If the receiver ends the stream early, SendPlugin returns nil: the
@@ -35,6 +37,22 @@ func SendPlugin(sha256 string, size int64, r io.Reader, send func(*PluginChunk) 
 		}
 		chunk = &PluginChunk{}
 	}
+}
+
+// Upload opens a stream of PutPlugin or StorePlugin, lets write send its chunks, and waits for the reply. write may return io.EOF if the plugin or the
+// stream has ended. In the second case the reply says why.
+func Upload(
+	ctx context.Context, open func(context.Context, ...grpc.CallOption) (Cluster_PutPluginClient, error), write func(send func(*PluginChunk) error) error,
+) error {
+	stream, err := open(ctx)
+	if err != nil {
+		return err
+	}
+	if err := write(stream.Send); err != nil && !errors.Is(err, io.EOF) {
+		return err
+	}
+	_, err = stream.CloseAndRecv()
+	return err
 }
 
 // LeavePlugin makes a plugin's file available at a path that its receiver has named, on the same machine. final says that the bytes of the

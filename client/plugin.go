@@ -48,15 +48,7 @@ func (c *Client) putPlugin(ctx context.Context, path, sha256 string, final bool)
 		if _, err := f.Seek(0, io.SeekStart); err != nil {
 			return fmt.Errorf("read plugin: %w", err)
 		}
-		stream, err := master.PutPlugin(ctx)
-		if err != nil {
-			return err
-		}
-		if err := api.SendPlugin(sha256, info.Size(), f, stream.Send); err != nil {
-			return err
-		}
-		_, err = stream.CloseAndRecv()
-		return err
+		return api.Upload(ctx, master.PutPlugin, func(send func(*api.PluginChunk) error) error { return api.SendPlugin(sha256, info.Size(), f, send) })
 	})
 }
 
@@ -65,13 +57,7 @@ func leavePlugin(ctx context.Context, master api.ClusterClient, f *os.File, fina
 	if err := api.LeavePlugin(f, plugin.GetLeft(), final); err != nil {
 		return err
 	}
-	stream, err := master.PutPlugin(ctx)
-	if err == nil {
-		err = stream.Send(plugin)
-	}
-	if err == nil || errors.Is(err, io.EOF) {
-		_, err = stream.CloseAndRecv()
-	}
+	err := api.Upload(ctx, master.PutPlugin, func(send func(*api.PluginChunk) error) error { return send(plugin) })
 	if err != nil {
 		return errors.Join(err, os.Remove(plugin.GetLeft()))
 	}

@@ -227,28 +227,15 @@ func give(ctx context.Context, to api.ClusterClient, sha256 string, f *os.File) 
 	}
 	if path := reply.GetFile(); path != "" && api.LeavePlugin(f, path, f.Name() != plugins.ThisFile) == nil {
 		chunk := &api.PluginChunk{Sha256: sha256, Size: info.Size(), Left: path}
-		err := store(ctx, to, func(send func(*api.PluginChunk) error) error { return send(chunk) })
+		err := api.Upload(ctx, to.StorePlugin, func(send func(*api.PluginChunk) error) error { return send(chunk) })
 		if err == nil {
 			return nil
 		}
 		_ = os.Remove(path) //nolint:errcheck // the other master has probably done so
 	}
-	return store(ctx, to, func(send func(*api.PluginChunk) error) error {
+	return api.Upload(ctx, to.StorePlugin, func(send func(*api.PluginChunk) error) error {
 		return api.SendPlugin(sha256, info.Size(), io.NewSectionReader(f, 0, info.Size()), send)
 	})
-}
-
-// store stores what send sends on another master.
-func store(ctx context.Context, to api.ClusterClient, send func(func(*api.PluginChunk) error) error) error {
-	stream, err := to.StorePlugin(ctx)
-	if err != nil {
-		return err
-	}
-	if err := send(stream.Send); err != nil && !errors.Is(err, io.EOF) {
-		return err
-	}
-	_, err = stream.CloseAndRecv()
-	return err
 }
 
 // open opens one of this master's plugins.

@@ -128,22 +128,15 @@ func (r *relay) at(ctx context.Context, i int) (*api.PluginChunk, error) {
 
 // send sends the plugin to another master as it arrives.
 func (r *relay) send(ctx context.Context, peer api.ClusterClient, _ string) error {
-	stream, err := peer.StorePlugin(ctx)
-	if err != nil {
-		return err
-	}
-	for i := 0; ; i++ {
-		chunk, err := r.at(ctx, i)
-		if err == nil {
-			err = stream.Send(chunk)
+	return api.Upload(ctx, peer.StorePlugin, func(send func(*api.PluginChunk) error) error {
+		for i := 0; ; i++ {
+			chunk, err := r.at(ctx, i)
+			if err == nil {
+				err = send(chunk)
+			}
+			if err != nil {
+				return err
+			}
 		}
-		if errors.Is(err, io.EOF) {
-			break // the plugin or the stream has ended; in the second case the reply says why
-		}
-		if err != nil {
-			return err
-		}
-	}
-	_, err = stream.CloseAndRecv()
-	return err
+	})
 }
