@@ -22,8 +22,7 @@ func (l *leader) cancelCommit(ctx context.Context, c state.Cancel, refused error
 	defer late.Stop()
 	for {
 		changed := l.replica.Changed()
-		var j *state.Job
-		l.replica.Read(func(m *state.Machine) { j = m.Job(c.Job) })
+		j := l.replica.Job(c.Job)
 		switch {
 		case j != nil && j.Shown() == state.Cancelled:
 			return nil

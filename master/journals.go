@@ -119,8 +119,7 @@ func (m *Master) journal(ctx context.Context, job string) (*archive.Excerpt, err
 // currentJournal returns this master's journal of a job. The archive writes a moment after the state has changed. So if the job has just begun or ended,
 // it waits until the journal says so.
 func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Excerpt, error) {
-	var j *state.Job
-	m.replica.Read(func(s *state.Machine) { j = s.Job(job) })
+	j := m.replica.Job(job)
 	if j == nil {
 		return m.archive.Read(job)
 	}
@@ -145,12 +144,9 @@ func (m *Master) currentJournal(ctx context.Context, job string) (*archive.Excer
 }
 
 // endedBefore reports whether a job had ended at a time.
-func (m *Master) endedBefore(id string, at time.Time) (ended bool) {
-	m.replica.Read(func(s *state.Machine) {
-		j := s.Job(id)
-		ended = j != nil && j.Status.Ended() && j.Finished.Before(at)
-	})
-	return ended
+func (m *Master) endedBefore(id string, at time.Time) bool {
+	j := m.replica.Job(id)
+	return j != nil && j.Status.Ended() && j.Finished.Before(at)
 }
 
 // adoptTimeout is how long another master may take to send a journal.

@@ -101,15 +101,11 @@ func (l *leader) sendLogs(ctx context.Context, r *api.JobLogsRequest, send func(
 }
 
 // submitted returns when a job was submitted.
-func (m *Master) submitted(id string) (at time.Time, err error) {
-	m.replica.Read(func(s *state.Machine) {
-		if j := s.Job(id); j != nil {
-			at = j.Submitted
-		} else {
-			err = &api.NotFound{What: "job " + id}
-		}
-	})
-	return at, err
+func (m *Master) submitted(id string) (time.Time, error) {
+	if j := m.replica.Job(id); j != nil {
+		return j.Submitted, nil
+	}
+	return time.Time{}, &api.NotFound{What: "job " + id}
 }
 
 // passLogs passes on the lines that the workers have. If all of them are wanted, a worker that does not answer is an error, unless it is lost.

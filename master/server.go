@@ -29,7 +29,7 @@ const watchInterval = 100 * time.Millisecond
 // inspectJob returns a job with its running attempts, and what it waits for.
 func (l *leader) inspectJob(ctx context.Context, id string) (s *state.Job, running []view.Attempt, waits string, err error) {
 	err = l.do(ctx, func() {
-		l.replica.Read(func(m *state.Machine) { s = m.Job(id) })
+		s = l.replica.Job(id)
 		if s != nil && !s.Status.Ended() {
 			running, waits = l.lead.Running(id), l.lead.Waits(id)
 		}
@@ -155,12 +155,9 @@ func (s *clusterServer) WatchJob(r *api.GetJobRequest, stream grpc.ServerStreami
 	}
 }
 
-func (m *Master) hasEnded(id string) (ended bool) {
-	m.replica.Read(func(s *state.Machine) {
-		j := s.Job(id)
-		ended = j == nil || j.Status.Ended()
-	})
-	return ended
+func (m *Master) hasEnded(id string) bool {
+	j := m.replica.Job(id)
+	return j == nil || j.Status.Ended()
 }
 
 // ListJobs lists jobs, the latest first.
@@ -230,8 +227,7 @@ func (s *clusterServer) ExplainJob(ctx context.Context, r *api.GetJobRequest) (*
 	if _, err := s.confirmedLeader(ctx); err != nil {
 		return nil, err
 	}
-	var j *state.Job
-	s.replica.Read(func(m *state.Machine) { j = m.Job(r.GetId()) })
+	j := s.replica.Job(r.GetId())
 	if j == nil || !canSee(ctx, j) {
 		return nil, &api.NotFound{What: "job " + r.GetId()}
 	}

@@ -175,8 +175,7 @@ func (s *clusterServer) isSubmitted(ctx context.Context, r *api.SubmitRequest, g
 	if _, err := s.confirmedLeader(ctx); err != nil {
 		return false, err
 	}
-	var j *state.Job
-	s.replica.Read(func(s *state.Machine) { j = s.Job(r.GetId()) })
+	j := s.replica.Job(r.GetId())
 	switch {
 	case j == nil:
 		return false, nil

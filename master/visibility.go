@@ -24,8 +24,7 @@ func maySee(who trust.Identity, j *state.Job) bool {
 // a successor may have the job.
 func (m *Master) visible(ctx context.Context, id string) error {
 	known := func() bool {
-		var j *state.Job
-		m.replica.Read(func(s *state.Machine) { j = s.Job(id) })
+		j := m.replica.Job(id)
 		return j != nil && canSee(ctx, j)
 	}
 	if known() {

@@ -443,9 +443,7 @@ func (s *web) cancel(ctx context.Context, w http.ResponseWriter, r *http.Request
 	if _, err := s.CancelJob(ctx, &api.CancelJobRequest{Id: id, User: "a user of the page"}); err != nil {
 		return err
 	}
-	var j *state.Job
-	s.replica.Read(func(m *state.Machine) { j = m.Job(id) })
-	text, err := json.Marshal(jobResponseOf(j, nil, ""))
+	text, err := json.Marshal(jobResponseOf(s.replica.Job(id), nil, ""))
 	if err != nil {
 		return err
 	}

@@ -79,6 +79,12 @@ func (r *Replica) Close() error { return r.directory.close() }
 // must not keep the machine.
 func (r *Replica) Read(f func(*state.Machine)) { r.machine.read(f) }
 
+// Job returns the current snapshot of a job, or nil.
+func (r *Replica) Job(id string) (j *state.Job) {
+	r.Read(func(m *state.Machine) { j = m.Job(id) })
+	return j
+}
+
 // Changed returns a channel that is closed at the next change of the state.
 func (r *Replica) Changed() <-chan struct{} { return r.machine.changed() }
 
