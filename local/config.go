@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -231,14 +232,10 @@ func (c Config) withDefaults() (Config, error) {
 	require(c.MemoryBytes == 0 || c.MemoryBytes >= machine.LeastMemory, "the job has %d bytes of memory: give it at least %d MiB", c.MemoryBytes, machine.LeastMemory>>20)
 	require(c.MaxLineBytes >= 0 && c.MaxLineBytes <= maxLine, "the longest line has %d bytes: use 1 to %d", c.MaxLineBytes, maxLine)
 	require(c.MaxFailedRecords >= 0 && c.MaxFailedRecords <= plan.MaxFailedRecords, "the job may quarantine %d records: use 0 to %d", c.MaxFailedRecords, plan.MaxFailedRecords)
-	if c.Parallelism == 0 {
-		c.Parallelism = runtime.GOMAXPROCS(0)
-	}
+	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
+	c.MaxLineBytes = cmp.Or(c.MaxLineBytes, 16<<20)
 	if c.MemoryBytes == 0 {
 		c.MemoryBytes = machine.DefaultMemory()
-	}
-	if c.MaxLineBytes == 0 {
-		c.MaxLineBytes = 16 << 20
 	}
 	if c.TempDir == "" {
 		c.TempDir = storage.SystemTemp()

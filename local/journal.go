@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"fmt"
 	"log/slog"
 	"os"
@@ -70,15 +71,11 @@ func (f *journalFile) close() error {
 	}
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	err := f.mu.file.Close()
-	if f.mu.err == nil {
-		f.mu.err = err
-	}
-	if err := f.mu.err; err != nil {
-		f.mu.err = os.ErrClosed
+	err := cmp.Or(f.mu.err, f.mu.file.Close())
+	f.mu.err = os.ErrClosed // abandoned functions may still log
+	if err != nil {
 		return fmt.Errorf("the job is done, but its journal is not complete: %w", err)
 	}
-	f.mu.err = os.ErrClosed // abandoned functions may still log
 	return nil
 }
 

@@ -187,8 +187,7 @@ func (l *loop) run(ctx context.Context) (report.Job, error) {
 	l.freeing.Wait()
 	stop(errors.New("the job has ended"))
 	stuck := g.Wait()
-	var s *coro.StuckError
-	if errors.As(stuck, &s) && err != nil {
+	if s, ok := errors.AsType[*coro.StuckError](stuck); ok && err != nil {
 		stuck = nil
 		l.config.Log.Warn("functions did not return and are left behind", "attempts", slices.Compact(s.Names))
 	}

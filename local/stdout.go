@@ -13,12 +13,12 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"time"
 
 	"golang.org/x/sys/unix"
 
 	"fletch/engine"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/report"
@@ -142,14 +142,9 @@ func untilPipeCloses(ctx context.Context, job *engine.Job, config Config) (_ con
 	stdout := []unix.PollFd{{Fd: int32(cmp.Or(config.stdout, os.Stdout).Fd())}}
 	var watching sync.WaitGroup
 	watching.Go(func() {
-		for ticks := time.Tick(progressEvery); ; {
-			select {
-			case <-ctx.Done():
-				return
-			case <-ticks:
-				if _, err := unix.Poll(stdout, 0); err == nil && stdout[0].Revents == unix.POLLERR { // a terminal that has hung up also has POLLHUP
-					cancel(errClosedPipe)
-				}
+		for backoff.Sleep(ctx, progressEvery) == nil {
+			if _, err := unix.Poll(stdout, 0); err == nil && stdout[0].Revents == unix.POLLERR { // a terminal that has hung up also has POLLHUP
+				cancel(errClosedPipe)
 			}
 		}
 	})

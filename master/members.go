@@ -10,6 +10,7 @@ import (
 
 	"fletch/api"
 	"fletch/fault"
+	"fletch/internal/backoff"
 	"fletch/master/replica"
 	"fletch/master/state"
 )
@@ -84,14 +85,7 @@ const membershipInterval = 2 * time.Second
 // that was removed or has moved while it was down would stand for election forever: the others refuse it without
 // saying why.
 func (m *Master) watchMembership(ctx context.Context) {
-	ticks := time.NewTicker(membershipInterval)
-	defer ticks.Stop()
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-ticks.C:
-		}
+	for backoff.Sleep(ctx, membershipInterval) == nil {
 		if former := m.movedFrom(); former != "" {
 			m.config.Log.Warn("the other masters know this one at its old address: restart it with --join instead of --peers, or run \"fletch master add\"",
 				"former", former, "address", m.address)

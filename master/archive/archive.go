@@ -11,8 +11,10 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -237,11 +239,7 @@ func (a *Archive) write(all []observed) {
 func (a *Archive) entries() []*entry {
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	all := make([]*entry, 0, len(a.mu.jobs))
-	for _, e := range a.mu.jobs {
-		all = append(all, e)
-	}
-	return all
+	return slices.Collect(maps.Values(a.mu.jobs))
 }
 
 func (a *Archive) entry(job string) *entry {

@@ -6,6 +6,7 @@
 package journal
 
 import (
+	"cmp"
 	"encoding/json"
 	"slices"
 	"time"
@@ -301,10 +302,7 @@ func (w *Writer) begin(dst []byte, j *state.Job, partial bool) []byte {
 
 // stage returns the line about a stage that was planned or skipped.
 func (w *Writer) stage(j *state.Job, s *state.Stage) Planned {
-	at := s.Started
-	if at.IsZero() {
-		at = j.Submitted
-	}
+	at := cmp.Or(s.Started, j.Submitted)
 	p := Planned{Event: "stage", At: w.at(at), Stage: s.ID, Tasks: s.Len(), Earlier: s.EarlierTasks, InputBytes: s.InputBytes, Skipped: s.Skipped, Skew: s.Skew}
 	for t := range s.Tasks() {
 		if t.Split == nil {

@@ -1,6 +1,8 @@
 package lead
 
 import (
+	"maps"
+	"slices"
 	"time"
 
 	"fletch/api"
@@ -65,11 +67,8 @@ func (w *worker) slots() int {
 // view returns the worker as the scheduler sees it. A disconnected worker has no slots, but its attempts are not
 // started elsewhere.
 func (w *worker) view() schedule.Worker {
-	v := schedule.Worker{ID: w.id, Running: make([]state.AttemptID, 0, len(w.running)), Slots: w.slots()}
+	v := schedule.Worker{ID: w.id, Running: slices.Collect(maps.Keys(w.running)), Slots: w.slots()}
 	v.NoExtra = w.connection == nil || w.connection.hello.GetProtocol() <= api.BaseProtocol
-	for id := range w.running {
-		v.Running = append(v.Running, id)
-	}
 	return v
 }
 

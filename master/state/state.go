@@ -22,6 +22,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 
 	"fletch/fault"
@@ -134,12 +135,7 @@ func (m *Machine) Active() []*Job {
 
 // Jobs returns all jobs by the time of their submission.
 func (m *Machine) Jobs() []*Job {
-	jobs := make([]*Job, 0, len(m.jobs))
-	for _, j := range m.jobs {
-		jobs = append(jobs, j)
-	}
-	slices.SortFunc(jobs, func(a, b *Job) int { return cmp.Or(a.Submitted.Compare(b.Submitted), cmp.Compare(a.ID, b.ID)) })
-	return jobs
+	return slices.SortedFunc(maps.Values(m.jobs), func(a, b *Job) int { return cmp.Or(a.Submitted.Compare(b.Submitted), cmp.Compare(a.ID, b.ID)) })
 }
 
 // Plugins returns the SHA-256 of each plugin and archive of files that a job still needs, and of each program that a known job has

@@ -3,6 +3,7 @@
 package view
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 	"time"
@@ -129,11 +130,7 @@ func stage(j *state.Job, s *state.Stage, running []Attempt, now time.Time) repor
 		}
 	}
 	if !s.Started.IsZero() {
-		end := s.Finished
-		if end.IsZero() { // a failed or cancelled job leaves stages unfinished
-			end = j.Finished
-		}
-		out.Seconds += between(s.Started, end, now)
+		out.Seconds += between(s.Started, cmp.Or(s.Finished, j.Finished), now) // a failed or cancelled job leaves stages unfinished
 	}
 	return out
 }
