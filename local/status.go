@@ -101,26 +101,13 @@ func (s status) outputs(job *engine.Job) {
 	}
 }
 
-func (s status) checkpoints(dir string) {
-	if s.file != nil {
-		fmt.Fprintf(s.file, "checkpoints %q\n", dir)
-	}
-}
+func (s status) checkpoints(dir string) { s.printf("checkpoints %q\n", dir) }
+func (s status) publishing(job string)  { s.printf("publishing %s\n", job) }
+func (s status) printing()              { s.printf("printing\n") }
+func (s status) ended(code int)         { s.printf("ended %d\n", code) }
 
-func (s status) publishing(job string) {
+func (s status) printf(format string, args ...any) {
 	if s.file != nil {
-		fmt.Fprintln(s.file, "publishing", job)
-	}
-}
-
-func (s status) printing() {
-	if s.file != nil {
-		fmt.Fprintln(s.file, "printing")
-	}
-}
-
-func (s status) ended(code int) {
-	if s.file != nil {
-		fmt.Fprintf(s.file, "ended %d\n", code)
+		fmt.Fprintf(s.file, format, args...)
 	}
 }
