@@ -1,5 +1,7 @@
 package plan
 
+import "slices"
+
 // Calls describes an exchange whose readers call a function that waits for a service. Each of its partitions is one task. These tasks all
 // run at once and fill no slot, and none gets a speculative attempt.
 type Calls struct {
@@ -20,12 +22,7 @@ func (s *Stage) MakesCalls(g *Graph) bool { return g.Nodes[s.Root].Calls != nil 
 
 // HasCalls reports whether the graph has an operator that waits for a service.
 func (g *Graph) HasCalls() bool {
-	for i := range g.Nodes {
-		if g.Nodes[i].Calls != nil {
-			return true
-		}
-	}
-	return false
+	return slices.ContainsFunc(g.Nodes, func(n Node) bool { return n.Calls != nil })
 }
 
 // CallCounts counts the requests of an operator that waits for a service. Each record is one request, however the records are batched. Once

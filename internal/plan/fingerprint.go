@@ -16,11 +16,7 @@ func (g *Graph) Fingerprint() string {
 	for i := range g.Nodes {
 		bare.Nodes[i] = g.Nodes[i].bare()
 	}
-	text, err := json.Marshal(bare)
-	if err != nil {
-		panic(err) // impossible: a graph is made of strings, integers and slices of these
-	}
-	sum := sha256.Sum256(text)
+	sum := sha256.Sum256([]byte(text(bare)))
 	return hex.EncodeToString(sum[:])
 }
 
@@ -108,7 +104,7 @@ func differs(w, h Node) string {
 func text(v any) string {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(err) // impossible, as above
+		panic(err) // impossible: a graph is made of strings, integers and slices of these
 	}
 	return string(b)
 }

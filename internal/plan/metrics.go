@@ -25,37 +25,26 @@ type Metrics struct {
 
 // Add adds the counts of o. Of the two peaks it keeps the greater.
 func (m *Metrics) Add(o Metrics) {
-	m.RowsIn += o.RowsIn
-	m.BytesIn += o.BytesIn
-	m.RowsOut += o.RowsOut
-	m.BytesOut += o.BytesOut
-	m.ShuffleBytes += o.ShuffleBytes
-	m.SpilledBytes += o.SpilledBytes
-	m.Spills += o.Spills
-	m.SpillWaitNanos += o.SpillWaitNanos
-	m.GrantedBytes += o.GrantedBytes
+	m.addTimes(&o, 1)
 	m.PeakBytes = max(m.PeakBytes, o.PeakBytes)
-	m.RunNanos += o.RunNanos
-	m.WaitNanos += o.WaitNanos
-	m.ReadNanos += o.ReadNanos
-	m.WriteNanos += o.WriteNanos
-	m.Calls.Add(o.Calls)
 }
 
 // Sub subtracts the counts of o. The peak stays.
-func (m *Metrics) Sub(o Metrics) {
-	m.RowsIn -= o.RowsIn
-	m.BytesIn -= o.BytesIn
-	m.RowsOut -= o.RowsOut
-	m.BytesOut -= o.BytesOut
-	m.ShuffleBytes -= o.ShuffleBytes
-	m.SpilledBytes -= o.SpilledBytes
-	m.Spills -= o.Spills
-	m.SpillWaitNanos -= o.SpillWaitNanos
-	m.GrantedBytes -= o.GrantedBytes
-	m.RunNanos -= o.RunNanos
-	m.WaitNanos -= o.WaitNanos
-	m.ReadNanos -= o.ReadNanos
-	m.WriteNanos -= o.WriteNanos
-	m.Calls.Sub(o.Calls)
+func (m *Metrics) Sub(o Metrics) { m.addTimes(&o, -1) }
+
+func (m *Metrics) addTimes(o *Metrics, sign int64) {
+	m.RowsIn += sign * o.RowsIn
+	m.BytesIn += sign * o.BytesIn
+	m.RowsOut += sign * o.RowsOut
+	m.BytesOut += sign * o.BytesOut
+	m.ShuffleBytes += sign * o.ShuffleBytes
+	m.SpilledBytes += sign * o.SpilledBytes
+	m.Spills += sign * o.Spills
+	m.SpillWaitNanos += sign * o.SpillWaitNanos
+	m.GrantedBytes += sign * o.GrantedBytes
+	m.RunNanos += sign * o.RunNanos
+	m.WaitNanos += sign * o.WaitNanos
+	m.ReadNanos += sign * o.ReadNanos
+	m.WriteNanos += sign * o.WriteNanos
+	m.Calls.addTimes(o.Calls, sign)
 }
