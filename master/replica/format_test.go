@@ -16,6 +16,7 @@ import (
 
 	"fletch/internal/disktest"
 	"fletch/internal/durable"
+	"fletch/internal/plan"
 	"fletch/master/state"
 	"fletch/test/loopback"
 )
@@ -103,7 +104,15 @@ func describe(m *state.Machine) string {
 		for _, sink := range slices.Sorted(maps.Keys(parts)) {
 			fmt.Fprintf(&b, "  part %+v\n", parts[sink])
 		}
-		fmt.Fprintf(&b, "  counters %v, metrics %+v\n", j.Counters(), j.Metrics())
+		fmt.Fprintf(&b, "  counters %v, metrics %+v\n", j.Counters(), metricsOf(j))
 	}
 	return strings.ReplaceAll(b.String(), later, "")
+}
+
+// metricsOf returns the sums over the committed attempts.
+func metricsOf(j *state.Job) (sum plan.Metrics) {
+	for _, s := range j.Stages {
+		sum.Add(s.Metrics)
+	}
+	return sum
 }

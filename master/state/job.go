@@ -298,15 +298,6 @@ func (j *Job) Counters() map[string]int64 {
 	return sums
 }
 
-// Metrics returns the sums over the committed attempts.
-func (j *Job) Metrics() plan.Metrics {
-	var sum plan.Metrics
-	for _, s := range j.Stages {
-		sum.Add(s.Metrics)
-	}
-	return sum
-}
-
 // with returns the job with one stage replaced.
 func (j *Job) with(s *Stage) *Job {
 	was := j.Stages[s.ID]

@@ -494,7 +494,7 @@ func checkParts(t *rapid.T, j *Job) {
 func fullText(j *Job) string {
 	var b strings.Builder
 	showJob(&b, j)
-	fmt.Fprintf(&b, "%d %v %v %+v %v %v %v", j.NextAction, j.Decided, j.Failure, j.Facts(), j.Parts(), j.Counters(), j.Metrics())
+	fmt.Fprintf(&b, "%d %v %v %+v %v %v %v", j.NextAction, j.Decided, j.Failure, j.Facts(), j.Parts(), j.Counters(), metricsOf(j))
 	return b.String()
 }
 

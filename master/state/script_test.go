@@ -12,6 +12,7 @@ import (
 	"go.uber.org/goleak"
 
 	"fletch/fault"
+	"fletch/internal/plan"
 	"fletch/internal/planner"
 )
 
@@ -221,7 +222,7 @@ func (s *script) show(t *testing.T, d *datadriven.TestData) string {
 			fmt.Fprintf(&b, "sink %d: %d parts\n", o.Sink, o.Parts)
 		}
 	case "counters":
-		fmt.Fprintf(&b, "%v, %d rows in, %d rows out\n", j.Counters(), j.Metrics().RowsIn, j.Metrics().RowsOut)
+		fmt.Fprintf(&b, "%v, %d rows in, %d rows out\n", j.Counters(), metricsOf(j).RowsIn, metricsOf(j).RowsOut)
 	case "producers":
 		var stage int
 		if _, err := fmt.Sscan(d.CmdArgs[1].Key, &stage); err != nil {
@@ -307,4 +308,12 @@ func showJob(b *strings.Builder, j *Job) {
 			}
 		}
 	}
+}
+
+// metricsOf returns the sums over the committed attempts.
+func metricsOf(j *Job) (sum plan.Metrics) {
+	for _, s := range j.Stages {
+		sum.Add(s.Metrics)
+	}
+	return sum
 }
