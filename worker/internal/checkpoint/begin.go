@@ -51,7 +51,8 @@ func release(ctx context.Context, g *plan.Graph, n *plan.Node, id string) error 
 // run. And only marks that the list step has found are removed, because the others may be those of this run or a later one.
 func Begin(ctx context.Context, g *plan.Graph) error {
 	err := begin(ctx, g)
-	if errors.Is(err, errLaterRun) && !g.Resumable() { // jobs that have the directory only for their loops may share it
+	// A job that has the directory only for its loops goes on, as it would if the other run had begun just after it.
+	if errors.Is(err, errOtherRun) && !g.Resumable() {
 		return nil
 	}
 	return err

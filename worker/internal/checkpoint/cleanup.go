@@ -45,8 +45,15 @@ func Cleanup(ctx context.Context, g *plan.Graph, job string, succeeded bool) err
 		return err
 	}
 	if keep {
+		r.Succeeded = job
 		r.Runs = nil // the next run writes all outputs again
-		return putIf(ctx, d, recordName, &r, func() error { return d.checkNotResumed(ctx, job) })
+		return putIf(ctx, d, recordName, &r, func() error {
+			var found record // it may be the result of this write, if a store's answer was lost
+			if err := d.readRecord(ctx, &found); err != nil || found.owner().Run == job {
+				return err
+			}
+			return permanentf("another run has taken over %s: %w", d.folder, errOtherRun)
+		})
 	}
 	if err := d.folder.Delete(ctx, recordName); err != nil {
 		return err

@@ -3,7 +3,6 @@ package checkpoint
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -86,11 +85,9 @@ func (d Dir) checkAsListed(ctx context.Context, r *record) error {
 	return nil
 }
 
-// errLaterRun is not permanent, because the later run may have overtaken this one in a cluster's queue, and be about to remove its record.
-var errLaterRun = errors.New("only one job at a time may use it")
+var errOtherRun = errors.New("only one job at a time may use it")
 
-// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters. A job that was submitted earlier does not count:
-// it was ahead in a cluster's queue, where jobs are listed before they wait.
+// checkFirstRun is checkAsListed for a run that resumes none, so only a new owner matters.
 func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
 	var found record
 	switch err := d.readRecord(ctx, &found); {
@@ -98,10 +95,10 @@ func (d Dir) checkFirstRun(ctx context.Context, r *record) error {
 		return nil
 	case err != nil:
 		return err
-	case found.owner() == *r.Replaces || found.owner() == r.owner() || len(found.Runs) < 2 && found.Submitted < r.Submitted:
+	case found.owner() == *r.Replaces || found.owner() == r.owner() && found.Succeeded == "":
 		return nil
 	}
-	return fmt.Errorf("a later run has begun to use %s: %w", d.folder, errLaterRun)
+	return permanentf("another run has used %s since this job was submitted: %w", d.folder, errOtherRun)
 }
 
 // marks returns the names of the marks with a prefix.

@@ -14,6 +14,7 @@
 //  6. If a run is resumed before it has ended, the two runs never both add their records to a sink: see checkNotResumed for connectors, and
 //     Release for files.
 //
-// A late or stalled begin step keeps them, but for one case: after a success, it restores the record without its marks. A run with --resume then
-// commits the connectors again, as it would without a record, but skips the files. For a clean-up that stalls, see Cleanup.
+// A late or stalled begin step keeps them, but for one case: after a success has removed the record, it restores it without
+// its marks. A run with --resume then commits the connectors again, as it would without a record, but skips the files.
+// For a clean-up that stalls, see Cleanup.
 package checkpoint

@@ -1,6 +1,7 @@
 package checkpoint
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -24,17 +25,19 @@ type record struct {
 	Sizes map[string][]int64 `json:"sizes,omitempty"`
 	// Marks names the marks that were there when the latest run was listed.
 	Marks []string `json:"marks,omitempty"`
+	// Succeeded is the run that has kept the checkpoints, once Runs is empty.
+	Succeeded string `json:"succeeded,omitempty"`
 	// Replaces is the owner of the record that a first run has found when it was listed. It is nil if 1.8 has listed it.
 	Replaces *owner `json:"replaces,omitempty"`
 }
 
 // owner tells the records of different runs apart. It is zero if there is no record.
 type owner struct {
-	Run       string `json:"run"` // empty after a success
+	Run       string `json:"run"`
 	Submitted int64  `json:"submitted"`
 }
 
-func (r *record) owner() owner { return owner{r.latest(), r.Submitted} }
+func (r *record) owner() owner { return owner{cmp.Or(r.latest(), r.Succeeded), r.Submitted} }
 
 // latest returns the ID of the last run, or "".
 func (r *record) latest() string {

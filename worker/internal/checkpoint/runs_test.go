@@ -162,7 +162,7 @@ func TestLateBeginSparesALaterRun(t *testing.T) {
 		second := listedWith(t, dir, "second", resume)
 		must(t, Begin(t.Context(), second))
 		must(t, Commit(t.Context(), second, "second", tableSink, succeeds, nil))
-		wantError(t, Begin(t.Context(), first), "a later run has begun")
+		wantError(t, Begin(t.Context(), first), "another run has used")
 		if listed(t, dir, "third").Commits(tableSink) {
 			t.Errorf("resume %t: the third run commits the sink again", resume)
 		}
@@ -186,46 +186,43 @@ func TestBeginRemovesDiscardedMarks(t *testing.T) {
 	}
 }
 
-func submittedAt(nanos int64) func(*plan.Graph) { return func(g *plan.Graph) { g.Submitted = nanos } }
-
 func keeping(g *plan.Graph) { g.Checkpoints.Keep = true }
 
 // wantOwner checks whose record the directory of a job has.
-func wantOwner(t *testing.T, g *plan.Graph, want owner) {
+func wantOwner(t *testing.T, g *plan.Graph, want string) {
 	t.Helper()
 	d, err := Open(t.Context(), g)
 	must(t, err)
 	var r record
-	if must(t, d.readRecord(t.Context(), &r)); r.owner() != want {
-		t.Errorf("the record belongs to %+v, want %+v", r.owner(), want)
+	if must(t, d.readRecord(t.Context(), &r)); r.owner().Run != want {
+		t.Errorf("the record belongs to %s, want %s", r.owner().Run, want)
 	}
 }
 
-// A cluster lists both jobs before the first begins. That one fails, and leaves its record.
-func TestQueuedRunReplacesAnEarlierOne(t *testing.T) {
-	dir := t.TempDir()
-	first, second := listedWith(t, dir, "first", false, submittedAt(1)), listedWith(t, dir, "second", false, submittedAt(2))
-	must(t, Begin(t.Context(), first))
-	must(t, Begin(t.Context(), second))
-	wantError(t, Begin(t.Context(), first), "a later run has begun")
-	wantOwner(t, second, owner{"second", 2})
-}
-
+// The checkpoints are kept, so a run with --resume has the time of the first run, and leaves a record that differs only in the run.
 func TestLateBeginSparesKeptCheckpoints(t *testing.T) {
 	dir := t.TempDir()
-	first, second := listedWith(t, dir, "first", false, submittedAt(1)), listedWith(t, dir, "second", false, submittedAt(2), keeping)
-	must(t, Begin(t.Context(), second))
-	must(t, Cleanup(t.Context(), second, "second", true))
-	wantError(t, Begin(t.Context(), first), "a later run has begun")
-	wantOwner(t, second, owner{"", 2})
+	succeed := func(job string) *plan.Graph {
+		g := listedWith(t, dir, job, true, keeping)
+		must(t, Begin(t.Context(), g))
+		must(t, Cleanup(t.Context(), g, job, true))
+		return g
+	}
+	succeed("first")
+	cutOff := listedWith(t, dir, "cut-off", false)
+	last := succeed("last")
+	for _, late := range []*plan.Graph{cutOff, last} {
+		wantError(t, Begin(t.Context(), late), "another run has used")
+	}
+	wantOwner(t, last, "last")
 }
 
-// A job that has the directory only for its loops needs no record. So it neither fails nor takes the record of a later run.
+// A job that has the directory only for its loops neither fails to begin nor takes the record of a later run.
 func TestLateBeginOfALoop(t *testing.T) {
 	dir := t.TempDir()
 	besideOutput := func(g *plan.Graph) { g.Checkpoints.Dir = g.DefaultCheckpoints() }
-	first, second := listedWith(t, dir, "first", false, submittedAt(1), besideOutput), listedWith(t, dir, "second", true, submittedAt(2), besideOutput)
+	first, second := listedWith(t, dir, "first", false, besideOutput), listedWith(t, dir, "second", true, besideOutput)
 	must(t, Begin(t.Context(), second))
 	must(t, Begin(t.Context(), first))
-	wantOwner(t, second, owner{"second", 2})
+	wantOwner(t, second, "second")
 }
