@@ -253,7 +253,10 @@ func lockDir(path string) (_ *os.File, locked bool, _ error) {
 	defer cancel()
 	// The context can't end a flock call that hangs in the file system, so there is a second, later timeout.
 	locked, err = withTimeout(path, lockWait+time.Second, func() (bool, error) { return flock.WaitOrBypass(ctx, dir) }, func(bool) {})
-	return dir, locked || isLockless(err), nil
+	if err != nil && !isLockless(err) {
+		return nil, false, errors.Join(err, dir.Close())
+	}
+	return dir, locked || err != nil, nil
 }
 
 // checkUnchanged returns an error if the output directory was replaced since the job began, or has gained a file that is not part

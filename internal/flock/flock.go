@@ -44,15 +44,13 @@ func Wait(ctx context.Context, f *os.File) error {
 // A mark is a shared lock of fcntl, which is independent of flock. If the file system has no such locks, there are no marks.
 func WaitOrBypass(ctx context.Context, f *os.File) (bool, error) {
 	pauses := backoff.Backoff{First: time.Millisecond, Max: 20 * time.Millisecond}
-	for {
+	for waiting := true; waiting; waiting = pauses.Wait(ctx) == nil {
 		locked, err := Try(f)
 		mark := unix.Flock_t{Type: unix.F_WRLCK}
 		if err != nil || locked && (unix.FcntlFlock(f.Fd(), unix.F_OFD_GETLK, &mark) != nil || mark.Type != unix.F_RDLCK) {
 			return locked, err
 		}
-		if pauses.Wait(ctx) != nil {
-			unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see above
-			return false, nil
-		}
 	}
+	unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_RDLCK}) //nolint:errcheck // see above
+	return false, nil
 }
