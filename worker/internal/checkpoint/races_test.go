@@ -17,7 +17,7 @@ const pausingScheme = "pausing"
 
 func init() { storage.Register(pausingScheme, pausing{}) }
 
-// pausing provides local directories that call the hook of a context before each Put and List, and after the check of PutIf.
+// pausing provides local directories that call the hook of a context before each Put, PutIf and List. For PutIf, "Put" follows the check.
 type pausing struct{ storage.Provider }
 
 type hookKey struct{}
@@ -38,6 +38,7 @@ func (f pausingFolder) Put(ctx context.Context, name string, content []byte) err
 }
 
 func (f pausingFolder) PutIf(ctx context.Context, name string, content []byte, check func() error) error {
+	f.before("PutIf")
 	return f.Folder.(conditionalFolder).PutIf(ctx, name, content, func() error {
 		defer f.before("Put")
 		return check()
@@ -125,12 +126,14 @@ func TestAppendAfterListing(t *testing.T) {
 
 // The clean-up of a job that keeps its checkpoints stalls just before it writes the record, until a later run has committed.
 func TestRunDuringKeepingCleanup(t *testing.T) {
-	dir := t.TempDir()
-	first := listedWith(t, dir, "first", true, keeping)
-	must(t, Begin(t.Context(), first))
-	ctx := pausedAt(t, first, "Put", func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
-	wantError(t, Cleanup(ctx, first, "first", true), "another process")
-	if listed(t, dir, "last").Commits(tableSink) {
-		t.Error("the last run commits the sink again")
+	for before, want := range map[string]string{"PutIf": "another run has taken over", "Put": "another process"} {
+		dir := t.TempDir()
+		first := listedWith(t, dir, "first", true, keeping)
+		must(t, Begin(t.Context(), first))
+		ctx := pausedAt(t, first, before, func() { must(t, Commit(t.Context(), begun(t, dir, "later"), "later", tableSink, succeeds, nil)) })
+		wantError(t, Cleanup(ctx, first, "first", true), want)
+		if listed(t, dir, "last").Commits(tableSink) {
+			t.Errorf("stalled before %s: the last run commits the sink again", before)
+		}
 	}
 }
