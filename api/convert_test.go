@@ -131,6 +131,10 @@ func fill(t *rapid.T, v reflect.Value, name string) {
 		for i := range v.Len() {
 			fill(t, v.Index(i), name)
 		}
+	case reflect.Array:
+		for i := range v.Len() {
+			fill(t, v.Index(i), name)
+		}
 	case reflect.Map:
 		v.Set(reflect.MakeMap(v.Type()))
 		for i := range rapid.IntRange(1, 3).Draw(t, name) {
@@ -167,7 +171,8 @@ func mend(v any) {
 	case *report.Job:
 		v.Warnings = slices.Compact(slices.Sorted(slices.Values(v.Warnings)))
 	case *plan.Task:
-		v.Hi += v.Lo
+		v.Hi += v.Lo + 2
+		v.Coalesced = &plan.Coalesced{Cuts: []int{v.Lo + 1, v.Lo + 2}, Stripe: plan.Stripe{Input: 1, Number: 2, Of: 3}}
 	case *plan.FileRange:
 		v.Offset, v.Length, v.Size = v.Offset/4+1, v.Length/4+1, max(v.Size, math.MaxInt64/2+2)
 	case *plan.Split:

@@ -13,6 +13,10 @@ func DivisionOf(d *plan.Division) *Division {
 	end := int64(0)
 	for task, s := range d.Shares {
 		m.Lengths, m.Gaps, m.Weights, end = append(m.Lengths, s.Hi-s.Lo), append(m.Gaps, s.Lo-end), append(m.Weights, s.Weight), s.Hi
+		m.CutCounts, m.Cuts = append(m.CutCounts, int64(len(s.Cuts))), append(m.Cuts, s.Cuts...)
+		if s.Stripes > 0 {
+			m.Stripes = append(m.Stripes, &Division_Stripes{Share: narrow(task), Input: narrow(s.Input), Count: narrow(s.Stripes)})
+		}
 		if s.Sample == nil {
 			continue
 		}
@@ -22,7 +26,7 @@ func DivisionOf(d *plan.Division) *Division {
 		}
 		m.Samples = append(m.Samples, sample)
 	}
-	m.Gaps, m.Weights = unlessZero(m.Gaps), unlessZero(m.Weights)
+	m.Gaps, m.Weights, m.CutCounts = unlessZero(m.Gaps), unlessZero(m.Weights), unlessZero(m.CutCounts)
 	return m
 }
 
@@ -58,12 +62,36 @@ func (m *Division) Plan() (plan.Division, error) {
 		s.Hi = plan.AddCapped(s.Lo, c.size("a length", length))
 		end = s.Hi
 	}
+	c.cuts(d.Shares, m.GetCutCounts(), m.GetCuts())
+	for _, s := range m.GetStripes() {
+		if share := c.index("the share of stripes", s.GetShare(), tasks); c.err == nil {
+			d.Shares[share].Input, d.Shares[share].Stripes = c.index("the input of stripes", s.GetInput(), 2), c.index("stripes", s.GetCount(), maxTasks)
+		}
+	}
+	c.count("tasks", d.Len(plan.CoalescedPartitions), maxTasks)
 	for _, sample := range m.GetSamples() {
 		if task := c.index("the task of a sample", sample.GetTask(), tasks); c.err == nil {
 			d.Shares[task].Sample = c.sample(sample)
 		}
 	}
 	return d, c.err
+}
+
+// cuts gives each share its count of cuts.
+func (c *checker) cuts(shares []plan.Share, counts, cuts []int64) {
+	if !c.count("cuts", len(cuts), maxTasks) {
+		return
+	}
+	for i, n := range counts {
+		if i >= len(shares) || n < 0 || n > int64(len(cuts)) {
+			c.fail("its cuts don't fit its shares")
+			return
+		}
+		for _, cut := range cuts[:n] {
+			shares[i].Cuts = append(shares[i].Cuts, c.size("a cut", cut))
+		}
+		cuts = cuts[n:]
+	}
 }
 
 func (c *checker) sample(m *Division_Sample) *plan.Sample {

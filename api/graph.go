@@ -10,7 +10,7 @@ import (
 // GraphOf returns the message for a graph.
 func GraphOf(g *plan.Graph) *Graph {
 	m := &Graph{Job: g.Job, Nodes: EachAt(g.Nodes, nodeOf), SubmittedUnixNanos: g.Submitted, Zone: Text(g.Zone), RowBytes: g.RowBytes, OmitEmpty: g.OmitEmpty, Steps: g.Steps, PlanVersion: g.PlanVersion, Adopt: g.Adopt}
-	m.Checkpoints, m.Earlier, m.Args = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args)
+	m.Checkpoints, m.Earlier, m.Args, m.SplitBytes = checkpointsOf(g.Checkpoints), earlierOf(g.Earlier), Text(g.Args), g.SplitBytes
 	return m
 }
 
@@ -22,7 +22,7 @@ func (m *Graph) Plan() (*plan.Graph, error) {
 	}
 	g := &plan.Graph{Job: m.GetJob(), Submitted: m.GetSubmittedUnixNanos(), Zone: m.GetZone(), RowBytes: m.GetRowBytes(), OmitEmpty: m.GetOmitEmpty(), Steps: m.GetSteps(), PlanVersion: m.GetPlanVersion(), Adopt: m.GetAdopt()}
 	g.Checkpoints, g.Earlier, g.Args = c.checkpoints(m.GetCheckpoints()), c.earlier(m.GetEarlier()), m.GetArgs()
-	g.Nodes = Each(m.GetNodes(), c.node)
+	g.SplitBytes, g.Nodes = c.size("the size of splits", m.GetSplitBytes()), Each(m.GetNodes(), c.node)
 	if c.err != nil {
 		return nil, c.err
 	}

@@ -81,7 +81,7 @@ func (x Step_Kind) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use Step_Kind.Descriptor instead.
 func (Step_Kind) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24, 0}
+	return file_graph_proto_rawDescGZIP(), []int{25, 0}
 }
 
 type StepResult_Published int32
@@ -133,7 +133,7 @@ func (x StepResult_Published) Number() protoreflect.EnumNumber {
 
 // Deprecated: Use StepResult_Published.Descriptor instead.
 func (StepResult_Published) EnumDescriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25, 0}
+	return file_graph_proto_rawDescGZIP(), []int{26, 0}
 }
 
 type Graph struct {
@@ -151,6 +151,7 @@ type Graph struct {
 	Earlier       *Earlier     `protobuf:"bytes,10,opt,name=earlier,proto3" json:"earlier,omitempty"`
 	Args          string       `protobuf:"bytes,11,opt,name=args,proto3" json:"args,omitempty"`
 	PlanVersion   uint32       `protobuf:"varint,12,opt,name=plan_version,json=planVersion,proto3" json:"plan_version,omitempty"` // zero for programs before version 1.9, and unless all masters know it
+	SplitBytes    int64        `protobuf:"varint,13,opt,name=split_bytes,json=splitBytes,proto3" json:"split_bytes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -265,6 +266,13 @@ func (x *Graph) GetArgs() string {
 func (x *Graph) GetPlanVersion() uint32 {
 	if x != nil {
 		return x.PlanVersion
+	}
+	return 0
+}
+
+func (x *Graph) GetSplitBytes() int64 {
+	if x != nil {
+		return x.SplitBytes
 	}
 	return 0
 }
@@ -1407,6 +1415,7 @@ type FileRange struct {
 	Plain         bool                   `protobuf:"varint,6,opt,name=plain,proto3" json:"plain,omitempty"`
 	Stamp         string                 `protobuf:"bytes,7,opt,name=stamp,proto3" json:"stamp,omitempty"`
 	Blocks        bool                   `protobuf:"varint,8,opt,name=blocks,proto3" json:"blocks,omitempty"`
+	Divisible     bool                   `protobuf:"varint,9,opt,name=divisible,proto3" json:"divisible,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -1493,6 +1502,13 @@ func (x *FileRange) GetStamp() string {
 func (x *FileRange) GetBlocks() bool {
 	if x != nil {
 		return x.Blocks
+	}
+	return false
+}
+
+func (x *FileRange) GetDivisible() bool {
+	if x != nil {
+		return x.Divisible
 	}
 	return false
 }
@@ -1651,6 +1667,7 @@ type Stage struct {
 	Filter           *KeyFilter             `protobuf:"bytes,13,opt,name=filter,proto3" json:"filter,omitempty"`
 	Loop             int32                  `protobuf:"varint,14,opt,name=loop,proto3" json:"loop,omitempty"`
 	Seals            bool                   `protobuf:"varint,15,opt,name=seals,proto3" json:"seals,omitempty"`
+	Grain            string                 `protobuf:"bytes,16,opt,name=grain,proto3" json:"grain,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -1788,6 +1805,13 @@ func (x *Stage) GetSeals() bool {
 		return x.Seals
 	}
 	return false
+}
+
+func (x *Stage) GetGrain() string {
+	if x != nil {
+		return x.Grain
+	}
+	return ""
 }
 
 type KeyFilter struct {
@@ -1965,6 +1989,7 @@ type Task struct {
 	FiltersJoin   bool                   `protobuf:"varint,7,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
 	Step          *Step                  `protobuf:"bytes,8,opt,name=step,proto3" json:"step,omitempty"` // in place of the other fields; an agent of version 1.7 passes it on unread
 	Orders        *Orders                `protobuf:"bytes,9,opt,name=orders,proto3" json:"orders,omitempty"`
+	Coalesced     *Coalesced             `protobuf:"bytes,10,opt,name=coalesced,proto3" json:"coalesced,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2062,6 +2087,81 @@ func (x *Task) GetOrders() *Orders {
 	return nil
 }
 
+func (x *Task) GetCoalesced() *Coalesced {
+	if x != nil {
+		return x.Coalesced
+	}
+	return nil
+}
+
+type Coalesced struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Cuts          []int32                `protobuf:"varint,1,rep,packed,name=cuts,proto3" json:"cuts,omitempty"`
+	StripedInput  int32                  `protobuf:"varint,2,opt,name=striped_input,json=stripedInput,proto3" json:"striped_input,omitempty"`
+	Stripe        int32                  `protobuf:"varint,3,opt,name=stripe,proto3" json:"stripe,omitempty"`
+	Stripes       int32                  `protobuf:"varint,4,opt,name=stripes,proto3" json:"stripes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Coalesced) Reset() {
+	*x = Coalesced{}
+	mi := &file_graph_proto_msgTypes[23]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Coalesced) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Coalesced) ProtoMessage() {}
+
+func (x *Coalesced) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[23]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Coalesced.ProtoReflect.Descriptor instead.
+func (*Coalesced) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{23}
+}
+
+func (x *Coalesced) GetCuts() []int32 {
+	if x != nil {
+		return x.Cuts
+	}
+	return nil
+}
+
+func (x *Coalesced) GetStripedInput() int32 {
+	if x != nil {
+		return x.StripedInput
+	}
+	return 0
+}
+
+func (x *Coalesced) GetStripe() int32 {
+	if x != nil {
+		return x.Stripe
+	}
+	return 0
+}
+
+func (x *Coalesced) GetStripes() int32 {
+	if x != nil {
+		return x.Stripes
+	}
+	return 0
+}
+
 type Orders struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Omit          []int32                `protobuf:"varint,1,rep,packed,name=omit,proto3" json:"omit,omitempty"`
@@ -2086,7 +2186,7 @@ type Orders struct {
 
 func (x *Orders) Reset() {
 	*x = Orders{}
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2098,7 +2198,7 @@ func (x *Orders) String() string {
 func (*Orders) ProtoMessage() {}
 
 func (x *Orders) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[23]
+	mi := &file_graph_proto_msgTypes[24]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2111,7 +2211,7 @@ func (x *Orders) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Orders.ProtoReflect.Descriptor instead.
 func (*Orders) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{23}
+	return file_graph_proto_rawDescGZIP(), []int{24}
 }
 
 func (x *Orders) GetOmit() []int32 {
@@ -2244,7 +2344,7 @@ type Step struct {
 
 func (x *Step) Reset() {
 	*x = Step{}
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2256,7 +2356,7 @@ func (x *Step) String() string {
 func (*Step) ProtoMessage() {}
 
 func (x *Step) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[24]
+	mi := &file_graph_proto_msgTypes[25]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2269,7 +2369,7 @@ func (x *Step) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Step.ProtoReflect.Descriptor instead.
 func (*Step) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{24}
+	return file_graph_proto_rawDescGZIP(), []int{25}
 }
 
 func (x *Step) GetKind() Step_Kind {
@@ -2356,7 +2456,7 @@ type StepResult struct {
 
 func (x *StepResult) Reset() {
 	*x = StepResult{}
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2368,7 +2468,7 @@ func (x *StepResult) String() string {
 func (*StepResult) ProtoMessage() {}
 
 func (x *StepResult) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[25]
+	mi := &file_graph_proto_msgTypes[26]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2381,7 +2481,7 @@ func (x *StepResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use StepResult.ProtoReflect.Descriptor instead.
 func (*StepResult) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{25}
+	return file_graph_proto_rawDescGZIP(), []int{26}
 }
 
 func (x *StepResult) GetListing() *Listing {
@@ -2472,7 +2572,7 @@ type Listing struct {
 
 func (x *Listing) Reset() {
 	*x = Listing{}
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2484,7 +2584,7 @@ func (x *Listing) String() string {
 func (*Listing) ProtoMessage() {}
 
 func (x *Listing) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[26]
+	mi := &file_graph_proto_msgTypes[27]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2497,7 +2597,7 @@ func (x *Listing) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Listing.ProtoReflect.Descriptor instead.
 func (*Listing) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{26}
+	return file_graph_proto_rawDescGZIP(), []int{27}
 }
 
 func (x *Listing) GetSplits() []*NodeSplits {
@@ -2531,7 +2631,7 @@ type NodeFound struct {
 
 func (x *NodeFound) Reset() {
 	*x = NodeFound{}
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2543,7 +2643,7 @@ func (x *NodeFound) String() string {
 func (*NodeFound) ProtoMessage() {}
 
 func (x *NodeFound) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[27]
+	mi := &file_graph_proto_msgTypes[28]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2556,7 +2656,7 @@ func (x *NodeFound) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use NodeFound.ProtoReflect.Descriptor instead.
 func (*NodeFound) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{27}
+	return file_graph_proto_rawDescGZIP(), []int{28}
 }
 
 func (x *NodeFound) GetNode() int32 {
@@ -2596,7 +2696,7 @@ type Metrics struct {
 
 func (x *Metrics) Reset() {
 	*x = Metrics{}
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2608,7 +2708,7 @@ func (x *Metrics) String() string {
 func (*Metrics) ProtoMessage() {}
 
 func (x *Metrics) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[28]
+	mi := &file_graph_proto_msgTypes[29]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2621,7 +2721,7 @@ func (x *Metrics) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Metrics.ProtoReflect.Descriptor instead.
 func (*Metrics) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{28}
+	return file_graph_proto_rawDescGZIP(), []int{29}
 }
 
 func (x *Metrics) GetRowsIn() int64 {
@@ -2744,7 +2844,7 @@ type CallCounts struct {
 
 func (x *CallCounts) Reset() {
 	*x = CallCounts{}
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2756,7 +2856,7 @@ func (x *CallCounts) String() string {
 func (*CallCounts) ProtoMessage() {}
 
 func (x *CallCounts) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[29]
+	mi := &file_graph_proto_msgTypes[30]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2769,7 +2869,7 @@ func (x *CallCounts) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CallCounts.ProtoReflect.Descriptor instead.
 func (*CallCounts) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{29}
+	return file_graph_proto_rawDescGZIP(), []int{30}
 }
 
 func (x *CallCounts) GetDone() int64 {
@@ -2831,7 +2931,7 @@ type ShuffleOutput struct {
 
 func (x *ShuffleOutput) Reset() {
 	*x = ShuffleOutput{}
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2843,7 +2943,7 @@ func (x *ShuffleOutput) String() string {
 func (*ShuffleOutput) ProtoMessage() {}
 
 func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[30]
+	mi := &file_graph_proto_msgTypes[31]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2856,7 +2956,7 @@ func (x *ShuffleOutput) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use ShuffleOutput.ProtoReflect.Descriptor instead.
 func (*ShuffleOutput) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{30}
+	return file_graph_proto_rawDescGZIP(), []int{31}
 }
 
 func (x *ShuffleOutput) GetExchange() int32 {
@@ -2889,7 +2989,7 @@ type Part struct {
 
 func (x *Part) Reset() {
 	*x = Part{}
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -2901,7 +3001,7 @@ func (x *Part) String() string {
 func (*Part) ProtoMessage() {}
 
 func (x *Part) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[31]
+	mi := &file_graph_proto_msgTypes[32]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -2914,7 +3014,7 @@ func (x *Part) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Part.ProtoReflect.Descriptor instead.
 func (*Part) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{31}
+	return file_graph_proto_rawDescGZIP(), []int{32}
 }
 
 func (x *Part) GetSink() int32 {
@@ -2982,13 +3082,14 @@ type Result struct {
 	Quarantine    *Quarantine            `protobuf:"bytes,5,opt,name=quarantine,proto3" json:"quarantine,omitempty"`
 	Frequent      []*Frequent            `protobuf:"bytes,6,rep,name=frequent,proto3" json:"frequent,omitempty"`
 	Step          *StepResult            `protobuf:"bytes,7,opt,name=step,proto3" json:"step,omitempty"` // only of a step
+	Folded        []*Folded              `protobuf:"bytes,8,rep,name=folded,proto3" json:"folded,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Result) Reset() {
 	*x = Result{}
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3000,7 +3101,7 @@ func (x *Result) String() string {
 func (*Result) ProtoMessage() {}
 
 func (x *Result) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[32]
+	mi := &file_graph_proto_msgTypes[33]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3013,7 +3114,7 @@ func (x *Result) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Result.ProtoReflect.Descriptor instead.
 func (*Result) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{32}
+	return file_graph_proto_rawDescGZIP(), []int{33}
 }
 
 func (x *Result) GetShuffles() []*ShuffleOutput {
@@ -3065,6 +3166,81 @@ func (x *Result) GetStep() *StepResult {
 	return nil
 }
 
+func (x *Result) GetFolded() []*Folded {
+	if x != nil {
+		return x.Folded
+	}
+	return nil
+}
+
+type Folded struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
+	Records       int64                  `protobuf:"varint,2,opt,name=records,proto3" json:"records,omitempty"`
+	Grows         bool                   `protobuf:"varint,3,opt,name=grows,proto3" json:"grows,omitempty"`
+	Keys          []uint32               `protobuf:"fixed32,4,rep,packed,name=keys,proto3" json:"keys,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Folded) Reset() {
+	*x = Folded{}
+	mi := &file_graph_proto_msgTypes[34]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Folded) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Folded) ProtoMessage() {}
+
+func (x *Folded) ProtoReflect() protoreflect.Message {
+	mi := &file_graph_proto_msgTypes[34]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Folded.ProtoReflect.Descriptor instead.
+func (*Folded) Descriptor() ([]byte, []int) {
+	return file_graph_proto_rawDescGZIP(), []int{34}
+}
+
+func (x *Folded) GetExchange() int32 {
+	if x != nil {
+		return x.Exchange
+	}
+	return 0
+}
+
+func (x *Folded) GetRecords() int64 {
+	if x != nil {
+		return x.Records
+	}
+	return 0
+}
+
+func (x *Folded) GetGrows() bool {
+	if x != nil {
+		return x.Grows
+	}
+	return false
+}
+
+func (x *Folded) GetKeys() []uint32 {
+	if x != nil {
+		return x.Keys
+	}
+	return nil
+}
+
 type Frequent struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Exchange      int32                  `protobuf:"varint,1,opt,name=exchange,proto3" json:"exchange,omitempty"`
@@ -3076,7 +3252,7 @@ type Frequent struct {
 
 func (x *Frequent) Reset() {
 	*x = Frequent{}
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[35]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3088,7 +3264,7 @@ func (x *Frequent) String() string {
 func (*Frequent) ProtoMessage() {}
 
 func (x *Frequent) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[33]
+	mi := &file_graph_proto_msgTypes[35]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3101,7 +3277,7 @@ func (x *Frequent) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Frequent.ProtoReflect.Descriptor instead.
 func (*Frequent) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{33}
+	return file_graph_proto_rawDescGZIP(), []int{35}
 }
 
 func (x *Frequent) GetExchange() int32 {
@@ -3136,7 +3312,7 @@ type Quarantine struct {
 
 func (x *Quarantine) Reset() {
 	*x = Quarantine{}
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[36]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -3148,7 +3324,7 @@ func (x *Quarantine) String() string {
 func (*Quarantine) ProtoMessage() {}
 
 func (x *Quarantine) ProtoReflect() protoreflect.Message {
-	mi := &file_graph_proto_msgTypes[34]
+	mi := &file_graph_proto_msgTypes[36]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -3161,7 +3337,7 @@ func (x *Quarantine) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Quarantine.ProtoReflect.Descriptor instead.
 func (*Quarantine) Descriptor() ([]byte, []int) {
-	return file_graph_proto_rawDescGZIP(), []int{34}
+	return file_graph_proto_rawDescGZIP(), []int{36}
 }
 
 func (x *Quarantine) GetRecords() []byte {
@@ -3189,7 +3365,7 @@ var File_graph_proto protoreflect.FileDescriptor
 
 const file_graph_proto_rawDesc = "" +
 	"\n" +
-	"\vgraph.proto\x12\tfletch.v1\"\x8d\x03\n" +
+	"\vgraph.proto\x12\tfletch.v1\"\xae\x03\n" +
 	"\x05Graph\x12\x10\n" +
 	"\x03job\x18\x01 \x01(\tR\x03job\x12%\n" +
 	"\x05nodes\x18\x02 \x03(\v2\x0f.fletch.v1.NodeR\x05nodes\x120\n" +
@@ -3204,7 +3380,9 @@ const file_graph_proto_rawDesc = "" +
 	"\aearlier\x18\n" +
 	" \x01(\v2\x12.fletch.v1.EarlierR\aearlier\x12\x12\n" +
 	"\x04args\x18\v \x01(\tR\x04args\x12!\n" +
-	"\fplan_version\x18\f \x01(\rR\vplanVersion\"j\n" +
+	"\fplan_version\x18\f \x01(\rR\vplanVersion\x12\x1f\n" +
+	"\vsplit_bytes\x18\r \x01(\x03R\n" +
+	"splitBytes\"j\n" +
 	"\vCheckpoints\x12\x10\n" +
 	"\x03dir\x18\x01 \x01(\fR\x03dir\x12\x16\n" +
 	"\x06resume\x18\x02 \x01(\bR\x06resume\x12\x12\n" +
@@ -3307,7 +3485,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x02by\x18\x04 \x03(\tR\x02by\x12\x1d\n" +
 	"\n" +
 	"file_bytes\x18\x05 \x01(\x03R\tfileBytes\x12\x1a\n" +
-	"\bconsumes\x18\x06 \x01(\fR\bconsumes\"\xbd\x01\n" +
+	"\bconsumes\x18\x06 \x01(\fR\bconsumes\"\xdb\x01\n" +
 	"\tFileRange\x12\x12\n" +
 	"\x04path\x18\x01 \x01(\fR\x04path\x12\x16\n" +
 	"\x06offset\x18\x02 \x01(\x03R\x06offset\x12\x16\n" +
@@ -3316,7 +3494,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x05whole\x18\x05 \x01(\bR\x05whole\x12\x14\n" +
 	"\x05plain\x18\x06 \x01(\bR\x05plain\x12\x14\n" +
 	"\x05stamp\x18\a \x01(\tR\x05stamp\x12\x16\n" +
-	"\x06blocks\x18\b \x01(\bR\x06blocks\"\xa4\x01\n" +
+	"\x06blocks\x18\b \x01(\bR\x06blocks\x12\x1c\n" +
+	"\tdivisible\x18\t \x01(\bR\tdivisible\"\xa4\x01\n" +
 	"\x05Split\x12*\n" +
 	"\x05files\x18\x01 \x03(\v2\x14.fletch.v1.FileRangeR\x05files\x12\x14\n" +
 	"\x05first\x18\x02 \x01(\x03R\x05first\x12\x14\n" +
@@ -3327,7 +3506,7 @@ const file_graph_proto_rawDesc = "" +
 	"\n" +
 	"NodeSplits\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12(\n" +
-	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xb7\x03\n" +
+	"\x06splits\x18\x02 \x03(\v2\x10.fletch.v1.SplitR\x06splits\"\xcd\x03\n" +
 	"\x05Stage\x12\x0e\n" +
 	"\x02id\x18\x01 \x01(\x05R\x02id\x12\x12\n" +
 	"\x04root\x18\x02 \x01(\x05R\x04root\x12\x14\n" +
@@ -3348,7 +3527,8 @@ const file_graph_proto_rawDesc = "" +
 	"\x0forder_dependent\x18\f \x01(\bR\x0eorderDependent\x12,\n" +
 	"\x06filter\x18\r \x01(\v2\x14.fletch.v1.KeyFilterR\x06filter\x12\x12\n" +
 	"\x04loop\x18\x0e \x01(\x05R\x04loop\x12\x14\n" +
-	"\x05seals\x18\x0f \x01(\bR\x05seals\"D\n" +
+	"\x05seals\x18\x0f \x01(\bR\x05seals\x12\x14\n" +
+	"\x05grain\x18\x10 \x01(\tR\x05grain\"D\n" +
 	"\tKeyFilter\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x1b\n" +
 	"\tmax_bytes\x18\x02 \x01(\x03R\bmaxBytes\"=\n" +
@@ -3359,7 +3539,7 @@ const file_graph_proto_rawDesc = "" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12\x14\n" +
 	"\x05bytes\x18\x02 \x01(\x03R\x05bytes\x12\x1d\n" +
 	"\n" +
-	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\x85\x02\n" +
+	"mean_bytes\x18\x03 \x01(\x03R\tmeanBytes\"\xb9\x02\n" +
 	"\x04Task\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x14\n" +
 	"\x05index\x18\x02 \x01(\x05R\x05index\x12&\n" +
@@ -3369,7 +3549,14 @@ const file_graph_proto_rawDesc = "" +
 	"\x06weight\x18\x06 \x01(\x01R\x06weight\x12!\n" +
 	"\ffilters_join\x18\a \x01(\bR\vfiltersJoin\x12#\n" +
 	"\x04step\x18\b \x01(\v2\x0f.fletch.v1.StepR\x04step\x12)\n" +
-	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\"\xbf\x03\n" +
+	"\x06orders\x18\t \x01(\v2\x11.fletch.v1.OrdersR\x06orders\x122\n" +
+	"\tcoalesced\x18\n" +
+	" \x01(\v2\x14.fletch.v1.CoalescedR\tcoalesced\"v\n" +
+	"\tCoalesced\x12\x12\n" +
+	"\x04cuts\x18\x01 \x03(\x05R\x04cuts\x12#\n" +
+	"\rstriped_input\x18\x02 \x01(\x05R\fstripedInput\x12\x16\n" +
+	"\x06stripe\x18\x03 \x01(\x05R\x06stripe\x12\x18\n" +
+	"\astripes\x18\x04 \x01(\x05R\astripes\"\xbf\x03\n" +
 	"\x06Orders\x12\x12\n" +
 	"\x04omit\x18\x01 \x03(\x05R\x04omit\x12\x16\n" +
 	"\x06stored\x18\x02 \x01(\bR\x06stored\x12'\n" +
@@ -3487,7 +3674,7 @@ const file_graph_proto_rawDesc = "" +
 	"\x05bytes\x18\x05 \x01(\x03R\x05bytes\x12\x16\n" +
 	"\x06crc32c\x18\x06 \x01(\aR\x06crc32c\x12\x14\n" +
 	"\x05files\x18\a \x01(\x05R\x05files\x12\x18\n" +
-	"\areceipt\x18\b \x01(\fR\areceipt\"\xa0\x03\n" +
+	"\areceipt\x18\b \x01(\fR\areceipt\"\xcb\x03\n" +
 	"\x06Result\x124\n" +
 	"\bshuffles\x18\x01 \x03(\v2\x18.fletch.v1.ShuffleOutputR\bshuffles\x12%\n" +
 	"\x05parts\x18\x02 \x03(\v2\x0f.fletch.v1.PartR\x05parts\x12;\n" +
@@ -3497,10 +3684,16 @@ const file_graph_proto_rawDesc = "" +
 	"quarantine\x18\x05 \x01(\v2\x15.fletch.v1.QuarantineR\n" +
 	"quarantine\x12/\n" +
 	"\bfrequent\x18\x06 \x03(\v2\x13.fletch.v1.FrequentR\bfrequent\x12)\n" +
-	"\x04step\x18\a \x01(\v2\x15.fletch.v1.StepResultR\x04step\x1a;\n" +
+	"\x04step\x18\a \x01(\v2\x15.fletch.v1.StepResultR\x04step\x12)\n" +
+	"\x06folded\x18\b \x03(\v2\x11.fletch.v1.FoldedR\x06folded\x1a;\n" +
 	"\rCountersEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"N\n" +
+	"\x05value\x18\x02 \x01(\x03R\x05value:\x028\x01\"h\n" +
+	"\x06Folded\x12\x1a\n" +
+	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x18\n" +
+	"\arecords\x18\x02 \x01(\x03R\arecords\x12\x14\n" +
+	"\x05grows\x18\x03 \x01(\bR\x05grows\x12\x12\n" +
+	"\x04keys\x18\x04 \x03(\aR\x04keys\"N\n" +
 	"\bFrequent\x12\x1a\n" +
 	"\bexchange\x18\x01 \x01(\x05R\bexchange\x12\x10\n" +
 	"\x03key\x18\x02 \x01(\tR\x03key\x12\x14\n" +
@@ -3525,7 +3718,7 @@ func file_graph_proto_rawDescGZIP() []byte {
 }
 
 var file_graph_proto_enumTypes = make([]protoimpl.EnumInfo, 2)
-var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 36)
+var file_graph_proto_msgTypes = make([]protoimpl.MessageInfo, 38)
 var file_graph_proto_goTypes = []any{
 	(Step_Kind)(0),            // 0: fletch.v1.Step.Kind
 	(StepResult_Published)(0), // 1: fletch.v1.StepResult.Published
@@ -3552,19 +3745,21 @@ var file_graph_proto_goTypes = []any{
 	(*Condition)(nil),         // 22: fletch.v1.Condition
 	(*Skew)(nil),              // 23: fletch.v1.Skew
 	(*Task)(nil),              // 24: fletch.v1.Task
-	(*Orders)(nil),            // 25: fletch.v1.Orders
-	(*Step)(nil),              // 26: fletch.v1.Step
-	(*StepResult)(nil),        // 27: fletch.v1.StepResult
-	(*Listing)(nil),           // 28: fletch.v1.Listing
-	(*NodeFound)(nil),         // 29: fletch.v1.NodeFound
-	(*Metrics)(nil),           // 30: fletch.v1.Metrics
-	(*CallCounts)(nil),        // 31: fletch.v1.CallCounts
-	(*ShuffleOutput)(nil),     // 32: fletch.v1.ShuffleOutput
-	(*Part)(nil),              // 33: fletch.v1.Part
-	(*Result)(nil),            // 34: fletch.v1.Result
-	(*Frequent)(nil),          // 35: fletch.v1.Frequent
-	(*Quarantine)(nil),        // 36: fletch.v1.Quarantine
-	nil,                       // 37: fletch.v1.Result.CountersEntry
+	(*Coalesced)(nil),         // 25: fletch.v1.Coalesced
+	(*Orders)(nil),            // 26: fletch.v1.Orders
+	(*Step)(nil),              // 27: fletch.v1.Step
+	(*StepResult)(nil),        // 28: fletch.v1.StepResult
+	(*Listing)(nil),           // 29: fletch.v1.Listing
+	(*NodeFound)(nil),         // 30: fletch.v1.NodeFound
+	(*Metrics)(nil),           // 31: fletch.v1.Metrics
+	(*CallCounts)(nil),        // 32: fletch.v1.CallCounts
+	(*ShuffleOutput)(nil),     // 33: fletch.v1.ShuffleOutput
+	(*Part)(nil),              // 34: fletch.v1.Part
+	(*Result)(nil),            // 35: fletch.v1.Result
+	(*Folded)(nil),            // 36: fletch.v1.Folded
+	(*Frequent)(nil),          // 37: fletch.v1.Frequent
+	(*Quarantine)(nil),        // 38: fletch.v1.Quarantine
+	nil,                       // 39: fletch.v1.Result.CountersEntry
 }
 var file_graph_proto_depIdxs = []int32{
 	9,  // 0: fletch.v1.Graph.nodes:type_name -> fletch.v1.Node
@@ -3572,8 +3767,8 @@ var file_graph_proto_depIdxs = []int32{
 	4,  // 2: fletch.v1.Graph.earlier:type_name -> fletch.v1.Earlier
 	5,  // 3: fletch.v1.Earlier.stored:type_name -> fletch.v1.Stored
 	6,  // 4: fletch.v1.Stored.seal:type_name -> fletch.v1.Seal
-	33, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
-	33, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
+	34, // 5: fletch.v1.Seal.pieces:type_name -> fletch.v1.Part
+	34, // 6: fletch.v1.Seal.quarantine:type_name -> fletch.v1.Part
 	13, // 7: fletch.v1.Node.source:type_name -> fletch.v1.Input
 	15, // 8: fletch.v1.Node.exchange:type_name -> fletch.v1.Shuffle
 	16, // 9: fletch.v1.Node.sink:type_name -> fletch.v1.Location
@@ -3588,33 +3783,35 @@ var file_graph_proto_depIdxs = []int32{
 	22, // 18: fletch.v1.Stage.conditions:type_name -> fletch.v1.Condition
 	21, // 19: fletch.v1.Stage.filter:type_name -> fletch.v1.KeyFilter
 	18, // 20: fletch.v1.Task.split:type_name -> fletch.v1.Split
-	26, // 21: fletch.v1.Task.step:type_name -> fletch.v1.Step
-	25, // 22: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
-	33, // 23: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
-	33, // 24: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
-	0,  // 25: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
-	33, // 26: fletch.v1.Step.parts:type_name -> fletch.v1.Part
-	33, // 27: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
-	28, // 28: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
-	1,  // 29: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
-	19, // 30: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
-	29, // 31: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
-	4,  // 32: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
-	14, // 33: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
-	31, // 34: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
-	32, // 35: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
-	33, // 36: fletch.v1.Result.parts:type_name -> fletch.v1.Part
-	37, // 37: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
-	30, // 38: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
-	36, // 39: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
-	35, // 40: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
-	27, // 41: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
-	33, // 42: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
-	43, // [43:43] is the sub-list for method output_type
-	43, // [43:43] is the sub-list for method input_type
-	43, // [43:43] is the sub-list for extension type_name
-	43, // [43:43] is the sub-list for extension extendee
-	0,  // [0:43] is the sub-list for field type_name
+	27, // 21: fletch.v1.Task.step:type_name -> fletch.v1.Step
+	26, // 22: fletch.v1.Task.orders:type_name -> fletch.v1.Orders
+	25, // 23: fletch.v1.Task.coalesced:type_name -> fletch.v1.Coalesced
+	34, // 24: fletch.v1.Orders.pieces:type_name -> fletch.v1.Part
+	34, // 25: fletch.v1.Orders.quarantine:type_name -> fletch.v1.Part
+	0,  // 26: fletch.v1.Step.kind:type_name -> fletch.v1.Step.Kind
+	34, // 27: fletch.v1.Step.parts:type_name -> fletch.v1.Part
+	34, // 28: fletch.v1.Step.quarantine:type_name -> fletch.v1.Part
+	29, // 29: fletch.v1.StepResult.listing:type_name -> fletch.v1.Listing
+	1,  // 30: fletch.v1.StepResult.published:type_name -> fletch.v1.StepResult.Published
+	19, // 31: fletch.v1.Listing.splits:type_name -> fletch.v1.NodeSplits
+	30, // 32: fletch.v1.Listing.found:type_name -> fletch.v1.NodeFound
+	4,  // 33: fletch.v1.Listing.earlier:type_name -> fletch.v1.Earlier
+	14, // 34: fletch.v1.NodeFound.found:type_name -> fletch.v1.Found
+	32, // 35: fletch.v1.Metrics.calls:type_name -> fletch.v1.CallCounts
+	33, // 36: fletch.v1.Result.shuffles:type_name -> fletch.v1.ShuffleOutput
+	34, // 37: fletch.v1.Result.parts:type_name -> fletch.v1.Part
+	39, // 38: fletch.v1.Result.counters:type_name -> fletch.v1.Result.CountersEntry
+	31, // 39: fletch.v1.Result.metrics:type_name -> fletch.v1.Metrics
+	38, // 40: fletch.v1.Result.quarantine:type_name -> fletch.v1.Quarantine
+	37, // 41: fletch.v1.Result.frequent:type_name -> fletch.v1.Frequent
+	28, // 42: fletch.v1.Result.step:type_name -> fletch.v1.StepResult
+	36, // 43: fletch.v1.Result.folded:type_name -> fletch.v1.Folded
+	34, // 44: fletch.v1.Quarantine.part:type_name -> fletch.v1.Part
+	45, // [45:45] is the sub-list for method output_type
+	45, // [45:45] is the sub-list for method input_type
+	45, // [45:45] is the sub-list for extension type_name
+	45, // [45:45] is the sub-list for extension extendee
+	0,  // [0:45] is the sub-list for field type_name
 }
 
 func init() { file_graph_proto_init() }
@@ -3628,7 +3825,7 @@ func file_graph_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_graph_proto_rawDesc), len(file_graph_proto_rawDesc)),
 			NumEnums:      2,
-			NumMessages:   36,
+			NumMessages:   38,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -64,6 +64,12 @@ func StageSpecOf(s *plan.Spec) *StageSpec {
 		LookupBytes: s.Lookup.Bytes, LookupBlocks: narrow(s.Lookup.Blocks), InputBytes: s.InputBytes,
 		Unneeded: s.Reuse.Unneeded, Omit: narrowAll(s.Reuse.Omit), Stored: s.Reuse.Stored, Upstream: narrowAll(s.Reuse.Upstream), Volatile: s.Reuse.Volatile,
 	}
+	if r.Kind == plan.CoalescedPartitions {
+		g, f := r.Runs, r.Folding
+		m.Rule.Runs = &TaskRule_Grain{SingleBytes: g.SingleBytes, Count: narrow(g.Count), MinBytes: g.MinBytes, MaxBytes: g.MaxBytes}
+		m.Rule.StripesLeft, m.Rule.StripesRight, m.Rule.StripeBytes = r.Striped[0], r.Striped[1], r.StripeBytes
+		m.Rule.Folding = &TaskRule_Folding{Copies: f.Copies, KeyBytes: f.KeyBytes, GrowingBytes: f.GrowingBytes, InputBytes: f.InputBytes}
+	}
 	for _, kind := range s.Writes {
 		m.Writes = append(m.Writes, uint32(kind))
 	}
@@ -108,9 +114,10 @@ func (c *checker) policy(m *Policy) plan.Policy {
 }
 
 func (c *checker) taskRule(m *TaskRule) plan.TaskRule {
-	if kind := m.GetKind(); kind < uint32(plan.EachSplit) || kind > uint32(plan.SampledPieces) {
+	if kind := m.GetKind(); kind < uint32(plan.EachSplit) || kind > uint32(plan.CoalescedPartitions) {
 		c.keep(errUnknownStage)
 	}
+	g, f := m.GetRuns(), m.GetFolding()
 	return plan.TaskRule{
 		Kind: plan.RuleKind(m.GetKind()), Tasks: c.index("its tasks", m.GetTasks(), maxTasks+1),
 		Items: c.size("its items", m.GetItems()), ItemBytes: c.size("an item's size", m.GetItemBytes()),
@@ -118,6 +125,15 @@ func (c *checker) taskRule(m *TaskRule) plan.TaskRule {
 		Sampling: plan.Sampling{
 			Runs: c.index("a sample's runs", m.GetSampleRuns(), math.MaxInt32), RunBytes: c.size("a run's size", m.GetSampleRunBytes()),
 			WholeBytes: c.size("what is read whole", m.GetSampleWholeBytes()),
+		},
+		Striped: [2]bool{m.GetStripesLeft(), m.GetStripesRight()}, StripeBytes: c.size("a stripe's size", m.GetStripeBytes()),
+		Runs: plan.Grain{
+			SingleBytes: c.size("a run's size", g.GetSingleBytes()), Count: c.index("its runs", g.GetCount(), math.MaxInt32),
+			MinBytes: c.size("a run's size", g.GetMinBytes()), MaxBytes: c.size("a run's size", g.GetMaxBytes()),
+		},
+		Folding: plan.Folding{
+			Copies: c.size("a key's copies", f.GetCopies()), KeyBytes: c.size("a key's size", f.GetKeyBytes()),
+			GrowingBytes: c.size("an accumulator's size", f.GetGrowingBytes()), InputBytes: c.size("its sources", f.GetInputBytes()),
 		},
 	}
 }

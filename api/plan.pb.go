@@ -395,6 +395,11 @@ type TaskRule struct {
 	SampleRuns       int32                  `protobuf:"varint,7,opt,name=sample_runs,json=sampleRuns,proto3" json:"sample_runs,omitempty"`
 	SampleRunBytes   int64                  `protobuf:"varint,8,opt,name=sample_run_bytes,json=sampleRunBytes,proto3" json:"sample_run_bytes,omitempty"`
 	SampleWholeBytes int64                  `protobuf:"varint,9,opt,name=sample_whole_bytes,json=sampleWholeBytes,proto3" json:"sample_whole_bytes,omitempty"`
+	Runs             *TaskRule_Grain        `protobuf:"bytes,10,opt,name=runs,proto3" json:"runs,omitempty"`
+	Folding          *TaskRule_Folding      `protobuf:"bytes,11,opt,name=folding,proto3" json:"folding,omitempty"`
+	StripesLeft      bool                   `protobuf:"varint,12,opt,name=stripes_left,json=stripesLeft,proto3" json:"stripes_left,omitempty"`
+	StripesRight     bool                   `protobuf:"varint,13,opt,name=stripes_right,json=stripesRight,proto3" json:"stripes_right,omitempty"`
+	StripeBytes      int64                  `protobuf:"varint,14,opt,name=stripe_bytes,json=stripeBytes,proto3" json:"stripe_bytes,omitempty"`
 	unknownFields    protoimpl.UnknownFields
 	sizeCache        protoimpl.SizeCache
 }
@@ -492,7 +497,42 @@ func (x *TaskRule) GetSampleWholeBytes() int64 {
 	return 0
 }
 
-// Division has a column for each field of the shares, with an entry for each task.
+func (x *TaskRule) GetRuns() *TaskRule_Grain {
+	if x != nil {
+		return x.Runs
+	}
+	return nil
+}
+
+func (x *TaskRule) GetFolding() *TaskRule_Folding {
+	if x != nil {
+		return x.Folding
+	}
+	return nil
+}
+
+func (x *TaskRule) GetStripesLeft() bool {
+	if x != nil {
+		return x.StripesLeft
+	}
+	return false
+}
+
+func (x *TaskRule) GetStripesRight() bool {
+	if x != nil {
+		return x.StripesRight
+	}
+	return false
+}
+
+func (x *TaskRule) GetStripeBytes() int64 {
+	if x != nil {
+		return x.StripeBytes
+	}
+	return 0
+}
+
+// Division has a column for each field of the shares, with an entry for each share.
 type Division struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Stage         int32                  `protobuf:"varint,1,opt,name=stage,proto3" json:"stage,omitempty"`
@@ -502,6 +542,9 @@ type Division struct {
 	Samples       []*Division_Sample     `protobuf:"bytes,5,rep,name=samples,proto3" json:"samples,omitempty"`          // in the order of their tasks
 	FiltersJoin   bool                   `protobuf:"varint,6,opt,name=filters_join,json=filtersJoin,proto3" json:"filters_join,omitempty"`
 	Skew          *Skew                  `protobuf:"bytes,7,opt,name=skew,proto3" json:"skew,omitempty"`
+	CutCounts     []int64                `protobuf:"varint,8,rep,packed,name=cut_counts,json=cutCounts,proto3" json:"cut_counts,omitempty"` // empty if all are zero
+	Cuts          []int64                `protobuf:"varint,9,rep,packed,name=cuts,proto3" json:"cuts,omitempty"`                            // of one share after the other
+	Stripes       []*Division_Stripes    `protobuf:"bytes,10,rep,name=stripes,proto3" json:"stripes,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -585,6 +628,27 @@ func (x *Division) GetSkew() *Skew {
 	return nil
 }
 
+func (x *Division) GetCutCounts() []int64 {
+	if x != nil {
+		return x.CutCounts
+	}
+	return nil
+}
+
+func (x *Division) GetCuts() []int64 {
+	if x != nil {
+		return x.Cuts
+	}
+	return nil
+}
+
+func (x *Division) GetStripes() []*Division_Stripes {
+	if x != nil {
+		return x.Stripes
+	}
+	return nil
+}
+
 type Policy_Limit struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Node          int32                  `protobuf:"varint,1,opt,name=node,proto3" json:"node,omitempty"`
@@ -637,6 +701,202 @@ func (x *Policy_Limit) GetAttempts() int32 {
 	return 0
 }
 
+type TaskRule_Grain struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	SingleBytes   int64                  `protobuf:"varint,1,opt,name=single_bytes,json=singleBytes,proto3" json:"single_bytes,omitempty"`
+	Count         int32                  `protobuf:"varint,2,opt,name=count,proto3" json:"count,omitempty"`
+	MinBytes      int64                  `protobuf:"varint,3,opt,name=min_bytes,json=minBytes,proto3" json:"min_bytes,omitempty"`
+	MaxBytes      int64                  `protobuf:"varint,4,opt,name=max_bytes,json=maxBytes,proto3" json:"max_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskRule_Grain) Reset() {
+	*x = TaskRule_Grain{}
+	mi := &file_plan_proto_msgTypes[7]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskRule_Grain) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskRule_Grain) ProtoMessage() {}
+
+func (x *TaskRule_Grain) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[7]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskRule_Grain.ProtoReflect.Descriptor instead.
+func (*TaskRule_Grain) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{4, 0}
+}
+
+func (x *TaskRule_Grain) GetSingleBytes() int64 {
+	if x != nil {
+		return x.SingleBytes
+	}
+	return 0
+}
+
+func (x *TaskRule_Grain) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
+func (x *TaskRule_Grain) GetMinBytes() int64 {
+	if x != nil {
+		return x.MinBytes
+	}
+	return 0
+}
+
+func (x *TaskRule_Grain) GetMaxBytes() int64 {
+	if x != nil {
+		return x.MaxBytes
+	}
+	return 0
+}
+
+type TaskRule_Folding struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Copies        int64                  `protobuf:"varint,1,opt,name=copies,proto3" json:"copies,omitempty"`
+	KeyBytes      int64                  `protobuf:"varint,2,opt,name=key_bytes,json=keyBytes,proto3" json:"key_bytes,omitempty"`
+	GrowingBytes  int64                  `protobuf:"varint,3,opt,name=growing_bytes,json=growingBytes,proto3" json:"growing_bytes,omitempty"`
+	InputBytes    int64                  `protobuf:"varint,4,opt,name=input_bytes,json=inputBytes,proto3" json:"input_bytes,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *TaskRule_Folding) Reset() {
+	*x = TaskRule_Folding{}
+	mi := &file_plan_proto_msgTypes[8]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *TaskRule_Folding) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*TaskRule_Folding) ProtoMessage() {}
+
+func (x *TaskRule_Folding) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[8]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use TaskRule_Folding.ProtoReflect.Descriptor instead.
+func (*TaskRule_Folding) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{4, 1}
+}
+
+func (x *TaskRule_Folding) GetCopies() int64 {
+	if x != nil {
+		return x.Copies
+	}
+	return 0
+}
+
+func (x *TaskRule_Folding) GetKeyBytes() int64 {
+	if x != nil {
+		return x.KeyBytes
+	}
+	return 0
+}
+
+func (x *TaskRule_Folding) GetGrowingBytes() int64 {
+	if x != nil {
+		return x.GrowingBytes
+	}
+	return 0
+}
+
+func (x *TaskRule_Folding) GetInputBytes() int64 {
+	if x != nil {
+		return x.InputBytes
+	}
+	return 0
+}
+
+type Division_Stripes struct {
+	state         protoimpl.MessageState `protogen:"open.v1"`
+	Share         int32                  `protobuf:"varint,1,opt,name=share,proto3" json:"share,omitempty"`
+	Input         int32                  `protobuf:"varint,2,opt,name=input,proto3" json:"input,omitempty"`
+	Count         int32                  `protobuf:"varint,3,opt,name=count,proto3" json:"count,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Division_Stripes) Reset() {
+	*x = Division_Stripes{}
+	mi := &file_plan_proto_msgTypes[9]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Division_Stripes) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Division_Stripes) ProtoMessage() {}
+
+func (x *Division_Stripes) ProtoReflect() protoreflect.Message {
+	mi := &file_plan_proto_msgTypes[9]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Division_Stripes.ProtoReflect.Descriptor instead.
+func (*Division_Stripes) Descriptor() ([]byte, []int) {
+	return file_plan_proto_rawDescGZIP(), []int{5, 0}
+}
+
+func (x *Division_Stripes) GetShare() int32 {
+	if x != nil {
+		return x.Share
+	}
+	return 0
+}
+
+func (x *Division_Stripes) GetInput() int32 {
+	if x != nil {
+		return x.Input
+	}
+	return 0
+}
+
+func (x *Division_Stripes) GetCount() int32 {
+	if x != nil {
+		return x.Count
+	}
+	return 0
+}
+
 type Division_Sample struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	Task  int32                  `protobuf:"varint,1,opt,name=task,proto3" json:"task,omitempty"`
@@ -652,7 +912,7 @@ type Division_Sample struct {
 
 func (x *Division_Sample) Reset() {
 	*x = Division_Sample{}
-	mi := &file_plan_proto_msgTypes[7]
+	mi := &file_plan_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +924,7 @@ func (x *Division_Sample) String() string {
 func (*Division_Sample) ProtoMessage() {}
 
 func (x *Division_Sample) ProtoReflect() protoreflect.Message {
-	mi := &file_plan_proto_msgTypes[7]
+	mi := &file_plan_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +937,7 @@ func (x *Division_Sample) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Division_Sample.ProtoReflect.Descriptor instead.
 func (*Division_Sample) Descriptor() ([]byte, []int) {
-	return file_plan_proto_rawDescGZIP(), []int{5, 0}
+	return file_plan_proto_rawDescGZIP(), []int{5, 1}
 }
 
 func (x *Division_Sample) GetTask() int32 {
@@ -764,7 +1024,7 @@ const file_plan_proto_rawDesc = "" +
 	"\x06limits\x18\x05 \x03(\v2\x17.fletch.v1.Policy.LimitR\x06limits\x1a7\n" +
 	"\x05Limit\x12\x12\n" +
 	"\x04node\x18\x01 \x01(\x05R\x04node\x12\x1a\n" +
-	"\battempts\x18\x02 \x01(\x05R\battempts\"\xae\x02\n" +
+	"\battempts\x18\x02 \x01(\x05R\battempts\"\x82\x06\n" +
 	"\bTaskRule\x12\x12\n" +
 	"\x04kind\x18\x01 \x01(\rR\x04kind\x12\x14\n" +
 	"\x05tasks\x18\x02 \x01(\x05R\x05tasks\x12\x14\n" +
@@ -777,7 +1037,24 @@ const file_plan_proto_rawDesc = "" +
 	"\vsample_runs\x18\a \x01(\x05R\n" +
 	"sampleRuns\x12(\n" +
 	"\x10sample_run_bytes\x18\b \x01(\x03R\x0esampleRunBytes\x12,\n" +
-	"\x12sample_whole_bytes\x18\t \x01(\x03R\x10sampleWholeBytes\"\xfc\x02\n" +
+	"\x12sample_whole_bytes\x18\t \x01(\x03R\x10sampleWholeBytes\x12-\n" +
+	"\x04runs\x18\n" +
+	" \x01(\v2\x19.fletch.v1.TaskRule.GrainR\x04runs\x125\n" +
+	"\afolding\x18\v \x01(\v2\x1b.fletch.v1.TaskRule.FoldingR\afolding\x12!\n" +
+	"\fstripes_left\x18\f \x01(\bR\vstripesLeft\x12#\n" +
+	"\rstripes_right\x18\r \x01(\bR\fstripesRight\x12!\n" +
+	"\fstripe_bytes\x18\x0e \x01(\x03R\vstripeBytes\x1az\n" +
+	"\x05Grain\x12!\n" +
+	"\fsingle_bytes\x18\x01 \x01(\x03R\vsingleBytes\x12\x14\n" +
+	"\x05count\x18\x02 \x01(\x05R\x05count\x12\x1b\n" +
+	"\tmin_bytes\x18\x03 \x01(\x03R\bminBytes\x12\x1b\n" +
+	"\tmax_bytes\x18\x04 \x01(\x03R\bmaxBytes\x1a\x84\x01\n" +
+	"\aFolding\x12\x16\n" +
+	"\x06copies\x18\x01 \x01(\x03R\x06copies\x12\x1b\n" +
+	"\tkey_bytes\x18\x02 \x01(\x03R\bkeyBytes\x12#\n" +
+	"\rgrowing_bytes\x18\x03 \x01(\x03R\fgrowingBytes\x12\x1f\n" +
+	"\vinput_bytes\x18\x04 \x01(\x03R\n" +
+	"inputBytes\"\xb3\x04\n" +
 	"\bDivision\x12\x14\n" +
 	"\x05stage\x18\x01 \x01(\x05R\x05stage\x12\x18\n" +
 	"\alengths\x18\x02 \x03(\x03R\alengths\x12\x12\n" +
@@ -785,7 +1062,16 @@ const file_plan_proto_rawDesc = "" +
 	"\aweights\x18\x04 \x03(\x01R\aweights\x124\n" +
 	"\asamples\x18\x05 \x03(\v2\x1a.fletch.v1.Division.SampleR\asamples\x12!\n" +
 	"\ffilters_join\x18\x06 \x01(\bR\vfiltersJoin\x12#\n" +
-	"\x04skew\x18\a \x01(\v2\x0f.fletch.v1.SkewR\x04skew\x1a\x93\x01\n" +
+	"\x04skew\x18\a \x01(\v2\x0f.fletch.v1.SkewR\x04skew\x12\x1d\n" +
+	"\n" +
+	"cut_counts\x18\b \x03(\x03R\tcutCounts\x12\x12\n" +
+	"\x04cuts\x18\t \x03(\x03R\x04cuts\x125\n" +
+	"\astripes\x18\n" +
+	" \x03(\v2\x1b.fletch.v1.Division.StripesR\astripes\x1aK\n" +
+	"\aStripes\x12\x14\n" +
+	"\x05share\x18\x01 \x01(\x05R\x05share\x12\x14\n" +
+	"\x05input\x18\x02 \x01(\x05R\x05input\x12\x14\n" +
+	"\x05count\x18\x03 \x01(\x05R\x05count\x1a\x93\x01\n" +
 	"\x06Sample\x12\x12\n" +
 	"\x04task\x18\x01 \x01(\x05R\x04task\x12\x15\n" +
 	"\x06one_in\x18\x02 \x01(\x05R\x05oneIn\x12\x14\n" +
@@ -807,35 +1093,41 @@ func file_plan_proto_rawDescGZIP() []byte {
 	return file_plan_proto_rawDescData
 }
 
-var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 8)
+var file_plan_proto_msgTypes = make([]protoimpl.MessageInfo, 11)
 var file_plan_proto_goTypes = []any{
-	(*JobPlan)(nil),         // 0: fletch.v1.JobPlan
-	(*LoopSpec)(nil),        // 1: fletch.v1.LoopSpec
-	(*StageSpec)(nil),       // 2: fletch.v1.StageSpec
-	(*Policy)(nil),          // 3: fletch.v1.Policy
-	(*TaskRule)(nil),        // 4: fletch.v1.TaskRule
-	(*Division)(nil),        // 5: fletch.v1.Division
-	(*Policy_Limit)(nil),    // 6: fletch.v1.Policy.Limit
-	(*Division_Sample)(nil), // 7: fletch.v1.Division.Sample
-	(*Stage)(nil),           // 8: fletch.v1.Stage
-	(*Loop)(nil),            // 9: fletch.v1.Loop
-	(*Skew)(nil),            // 10: fletch.v1.Skew
+	(*JobPlan)(nil),          // 0: fletch.v1.JobPlan
+	(*LoopSpec)(nil),         // 1: fletch.v1.LoopSpec
+	(*StageSpec)(nil),        // 2: fletch.v1.StageSpec
+	(*Policy)(nil),           // 3: fletch.v1.Policy
+	(*TaskRule)(nil),         // 4: fletch.v1.TaskRule
+	(*Division)(nil),         // 5: fletch.v1.Division
+	(*Policy_Limit)(nil),     // 6: fletch.v1.Policy.Limit
+	(*TaskRule_Grain)(nil),   // 7: fletch.v1.TaskRule.Grain
+	(*TaskRule_Folding)(nil), // 8: fletch.v1.TaskRule.Folding
+	(*Division_Stripes)(nil), // 9: fletch.v1.Division.Stripes
+	(*Division_Sample)(nil),  // 10: fletch.v1.Division.Sample
+	(*Stage)(nil),            // 11: fletch.v1.Stage
+	(*Loop)(nil),             // 12: fletch.v1.Loop
+	(*Skew)(nil),             // 13: fletch.v1.Skew
 }
 var file_plan_proto_depIdxs = []int32{
-	8,  // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
+	11, // 0: fletch.v1.JobPlan.stages:type_name -> fletch.v1.Stage
 	2,  // 1: fletch.v1.JobPlan.specs:type_name -> fletch.v1.StageSpec
 	1,  // 2: fletch.v1.JobPlan.loops:type_name -> fletch.v1.LoopSpec
-	9,  // 3: fletch.v1.LoopSpec.loop:type_name -> fletch.v1.Loop
+	12, // 3: fletch.v1.LoopSpec.loop:type_name -> fletch.v1.Loop
 	4,  // 4: fletch.v1.StageSpec.rule:type_name -> fletch.v1.TaskRule
 	3,  // 5: fletch.v1.StageSpec.policy:type_name -> fletch.v1.Policy
 	6,  // 6: fletch.v1.Policy.limits:type_name -> fletch.v1.Policy.Limit
-	7,  // 7: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
-	10, // 8: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
-	9,  // [9:9] is the sub-list for method output_type
-	9,  // [9:9] is the sub-list for method input_type
-	9,  // [9:9] is the sub-list for extension type_name
-	9,  // [9:9] is the sub-list for extension extendee
-	0,  // [0:9] is the sub-list for field type_name
+	7,  // 7: fletch.v1.TaskRule.runs:type_name -> fletch.v1.TaskRule.Grain
+	8,  // 8: fletch.v1.TaskRule.folding:type_name -> fletch.v1.TaskRule.Folding
+	10, // 9: fletch.v1.Division.samples:type_name -> fletch.v1.Division.Sample
+	13, // 10: fletch.v1.Division.skew:type_name -> fletch.v1.Skew
+	9,  // 11: fletch.v1.Division.stripes:type_name -> fletch.v1.Division.Stripes
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_plan_proto_init() }
@@ -850,7 +1142,7 @@ func file_plan_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_plan_proto_rawDesc), len(file_plan_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   8,
+			NumMessages:   11,
 			NumExtensions: 0,
 			NumServices:   0,
 		},

@@ -11,6 +11,10 @@ func ResultOf(r *plan.Result) *Result {
 	for _, f := range r.Frequent {
 		m.Frequent = append(m.Frequent, &Frequent{Exchange: narrow(f.Exchange), Key: Text(f.Key), Share: f.Share})
 	}
+	for i := range r.Folded {
+		f := &r.Folded[i]
+		m.Folded = append(m.Folded, &Folded{Exchange: narrow(f.Exchange), Records: f.Records, Grows: f.Grows, Keys: f.Keys[:]})
+	}
 	return m
 }
 
@@ -31,6 +35,9 @@ func (m *Result) Plan() (*plan.Result, error) {
 	for _, f := range m.GetFrequent()[:min(len(m.GetFrequent()), maxFrequent)] {
 		r.Frequent = append(r.Frequent, plan.Frequent{Exchange: c.index("a frequent key's exchange", f.GetExchange(), maxNodes), Key: f.GetKey(), Share: f.GetShare()})
 	}
+	if c.count("sketches", len(m.GetFolded()), maxNodes) {
+		r.Folded = Each(m.GetFolded(), c.folded)
+	}
 	quarantine, err := m.GetQuarantine().Plan()
 	c.keep(err)
 	r.Quarantine = quarantine
@@ -41,6 +48,15 @@ func (m *Result) Plan() (*plan.Result, error) {
 		return nil, c.err
 	}
 	return r, nil
+}
+
+func (c *checker) folded(m *Folded) plan.Folded {
+	f := plan.Folded{Exchange: c.index("a sketch's exchange", m.GetExchange(), maxNodes), Records: c.size("a number of records", m.GetRecords()), Grows: m.GetGrows()}
+	if len(m.GetKeys()) != len(f.Keys) {
+		c.fail("a sketch has %d registers", len(m.GetKeys()))
+	}
+	copy(f.Keys[:], m.GetKeys())
+	return f
 }
 
 func (c *checker) part(p *Part) plan.Part {

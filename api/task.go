@@ -31,7 +31,7 @@ func StageOf(s *plan.Stage) *Stage {
 	m := &Stage{
 		Id: narrow(s.ID), Root: narrow(s.Root), Nodes: narrowAll(s.Nodes), Outputs: narrowAll(s.Outputs),
 		Parents: narrowAll(s.Parents), Partitions: narrow(s.Partitions), Pass: narrow(s.Pass), Thin: s.Sampled, Sides: narrowAll(s.Sides),
-		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals,
+		OutputPartitions: narrowAll(s.OutputPartitions), OrderDependent: s.OrderDependent, Loop: narrow(s.Loop), Seals: s.Seals, Grain: s.Grain,
 	}
 	if f := s.Filter; f != nil {
 		m.Filter = &KeyFilter{Exchange: narrow(f.Exchange), MaxBytes: f.MaxBytes}
@@ -62,6 +62,7 @@ func (m *Stage) Plan() (*plan.Stage, error) {
 		OrderDependent: m.GetOrderDependent(),
 		Loop:           c.index("its loop", m.GetLoop(), maxNodes),
 		Seals:          m.GetSeals(),
+		Grain:          m.GetGrain(),
 	}
 	if have, want := len(m.GetOutputPartitions()), len(s.Outputs); have != want {
 		c.fail("there are %d outputs, but %d numbers of partitions", want, have)
@@ -110,6 +111,9 @@ func TaskOf(t *plan.Task) *Task {
 	if t.Split != nil {
 		m.Split = SplitOf(t.Split)
 	}
+	if x := t.Coalesced; x != nil {
+		m.Coalesced = &Coalesced{Cuts: narrowAll(x.Cuts), StripedInput: narrow(x.Stripe.Input), Stripe: narrow(x.Stripe.Number), Stripes: narrow(x.Stripe.Of)}
+	}
 	return m
 }
 
@@ -119,11 +123,15 @@ func (m *Task) Plan() (*plan.Task, error) {
 	if !c.present(m != nil) {
 		return nil, c.err
 	}
+	limit := maxPartitions
+	if m.GetSplit() != nil { // a slice names its split
+		limit = maxTasks
+	}
 	t := &plan.Task{
 		Stage:  c.index("its stage", m.GetStage(), maxNodes),
 		Index:  c.index("its index", m.GetIndex(), maxTasks),
-		Lo:     c.index("its first partition", m.GetLo(), maxPartitions+1),
-		Hi:     c.index("its last partition", m.GetHi(), maxPartitions+1),
+		Lo:     c.index("its first partition", m.GetLo(), limit+1),
+		Hi:     c.index("its last partition", m.GetHi(), limit+1),
 		Weight: c.weight(m.GetWeight()),
 
 		FiltersJoin: m.GetFiltersJoin(),
@@ -131,6 +139,9 @@ func (m *Task) Plan() (*plan.Task, error) {
 	}
 	if t.Lo > t.Hi {
 		c.fail("its partitions [%d, %d) end before they start", t.Lo, t.Hi)
+	}
+	if m.GetCoalesced() != nil {
+		t.Coalesced = c.coalesced(m.GetCoalesced(), t.Lo, t.Hi)
 	}
 	if m.GetSplit() != nil {
 		split, err := m.GetSplit().Plan()
@@ -143,12 +154,26 @@ func (m *Task) Plan() (*plan.Task, error) {
 	return t, nil
 }
 
+// coalesced returns how a task reads the partitions lo to hi-1.
+func (c *checker) coalesced(m *Coalesced, lo, hi int) *plan.Coalesced {
+	stripes := c.index("its stripes", m.GetStripes(), maxTasks)
+	x := &plan.Coalesced{Stripe: plan.Stripe{Input: c.index("its striped input", m.GetStripedInput(), 2), Number: c.index("its stripe", m.GetStripe(), max(stripes, 1)), Of: stripes}}
+	for _, cut := range m.GetCuts() {
+		if int(cut) <= lo || int(cut) >= hi {
+			c.fail("a run begins at partition %d, which is not between %d and %d", cut, lo, hi)
+			break
+		}
+		x.Cuts, lo = append(x.Cuts, int(cut)), int(cut)
+	}
+	return x
+}
+
 // SplitOf returns the message for a split.
 func SplitOf(s *plan.Split) *Split {
 	m := &Split{First: s.First, Count: s.Count, Bytes: s.Bytes, OneIn: narrow(s.OneIn), Opaque: BytesOf(s.Opaque)}
 	for _, f := range s.Files {
 		m.Files = append(m.Files, &FileRange{
-			Path: []byte(f.Path), Offset: f.Offset, Length: f.Length, Size: f.Size, Whole: f.Whole, Plain: f.Plain, Blocks: f.Blocks, Stamp: f.Stamp,
+			Path: []byte(f.Path), Offset: f.Offset, Length: f.Length, Size: f.Size, Whole: f.Whole, Plain: f.Plain, Blocks: f.Blocks, Stamp: f.Stamp, Divisible: f.Divisible,
 		})
 	}
 	return m
@@ -186,6 +211,8 @@ func (c *checker) fileRange(m *FileRange) plan.FileRange {
 		Plain:  m.GetPlain(),
 		Blocks: m.GetBlocks(),
 		Stamp:  m.GetStamp(),
+
+		Divisible: m.GetDivisible(),
 	}
 	if r.Offset > r.Size || r.Length > r.Size-r.Offset {
 		c.fail("%d bytes at offset %d are beyond the end of %.200q, which has %d bytes", r.Length, r.Offset, r.Path, r.Size)

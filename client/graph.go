@@ -16,7 +16,10 @@ const saveEvery = 10
 // graph returns the job's graph with the settings that belong there.
 func (s *Submission) graph() (_ *plan.Graph, warnings []string, err error) {
 	g := *s.Graph
-	g.Nodes, g.Adopt = slices.Clone(g.Nodes), s.Adopt
+	g.Nodes, g.Adopt, g.SplitBytes = slices.Clone(g.Nodes), s.Adopt, s.SplitBytes
+	if s.SplitBytes != 0 && g.PlanVersion == 0 {
+		return nil, nil, errors.New("--split-size needs a job that is built with version 1.9 or later: build it again, or leave out the flag")
+	}
 	for i := range g.Nodes {
 		if n := &g.Nodes[i]; n.ReadsStdin() || n.WritesStdout() {
 			return nil, nil, fmt.Errorf("%v: - is standard input or output, which a job on a cluster does not have: "+

@@ -28,6 +28,7 @@ type Submission struct {
 	User         string
 	Partitions   int   // zero: depends on the input's size
 	MaxLineBytes int64 // zero: the default
+	SplitBytes   int64 // as in local.Config
 	// Deadline is how long the job may take from its submission. Zero means no limit.
 	Deadline       time.Duration
 	SingleAttempts bool // slow tasks get no second attempt beside the first

@@ -13,7 +13,7 @@ import (
 // Pipe writes each record as a line to the standard input of a program, and returns the lines of its standard output, as Hadoop Streaming
 // does: Pipe(lines, "python3", "mapper.py"). No shell is involved. On a cluster, ship scripts with fletch submit --file.
 //
-// One process gets all records of a split or a partition, in their order; none is started if there are no records. It may answer at any
+// One process gets a part of the records, which does not depend on the cores, in their order; none is started if there are no records. It may answer at any
 // time, with any number of lines. Only "\n" ends a line, and the last line may lack it. A record must not contain one. The program runs
 // again if its task does, and for the sample of a SortBy over a large input.
 //

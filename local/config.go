@@ -23,6 +23,9 @@ type Config struct {
 	Parallelism int
 	// Partitions is the number of hash partitions of operators that do not set one. Default: it depends on the input's size.
 	Partitions int
+	// SplitBytes is how much of the input files one task reads, and so what one part is made from unless a shuffle follows. Default: it depends on
+	// the input's size.
+	SplitBytes int64
 	// MemoryBytes is the memory that the engine tries to stay within. Task memory gets 50% of it. Shuffle blocks get 20%, at most 32 MiB;
 	// further blocks go to disk. Fewer tasks run at a time if each would have less than 16 MiB. Main makes MemoryBytes the garbage
 	// collector's limit for the whole process. Run leaves that to its caller (see debug.SetMemoryLimit). Jobs that run at the same time
@@ -81,6 +84,8 @@ var Settings = []Setting{
 		number(1, maxParallelism, func(c *Config) *int { return &c.Parallelism })},
 	{"FLETCH_PARTITIONS", "partitions", false, "make `N` partitions at each shuffle (default: by the input's size)",
 		number(1, plan.MaxPartitions, func(c *Config) *int { return &c.Partitions })},
+	{"FLETCH_SPLIT_SIZE", "split-size", false, "let each task read `SIZE` of the input files (default: by the input's size)",
+		size(plan.MinSplitBytes, plan.MaxSplitBytes, func(c *Config, n int64) { c.SplitBytes = n })},
 	{"FLETCH_MEMORY", "memory", false, "use up to `SIZE`, such as 512MiB (default: half of the memory)",
 		size(machine.LeastMemory, 1<<60, func(c *Config, n int64) { c.MemoryBytes = n })},
 	{"FLETCH_TMP", "tmp", false, "write intermediate data to `DIR` (default: the system's)",

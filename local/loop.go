@@ -222,6 +222,9 @@ func (l *loop) end(ctx context.Context, e ended) error {
 // free frees the space of what a committed attempt has read, if nothing needs it any more.
 func (l *loop) free(spec *attempt.Spec) {
 	task := &spec.Task
+	if plan.StripeOf(task).Of > 0 {
+		return // other tasks read the same partition
+	}
 	for _, other := range l.reads {
 		if other.Task.Stage == task.Stage && other.Task.Index == task.Index {
 			return // it still reads

@@ -66,7 +66,7 @@ func TestSmallResultIsOneFile(t *testing.T) {
 		"nothing":                {func(job *engine.Job) engine.Dataset[string] { return found(job, -1) }, 0, 1},
 		"repartition":            {func(job *engine.Job) engine.Dataset[string] { return engine.Repartition(found(job, 3<<20), 4) }, 0, 4},
 		"sorted":                 {sorted(20_000), 0, 1},
-		"sorted 10 MB":           {sorted(50), 0, 3},
+		"sorted 10 MB":           {sorted(50), 0, 5},
 		"sorted into partitions": {sorted(20_000), 5, 5},
 		"partitions":             {func(job *engine.Job) engine.Dataset[string] { return engine.Distinct(found(job, 3<<20)) }, 3, 3},
 	} {

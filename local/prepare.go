@@ -106,7 +106,7 @@ func (p *prepared) listAndPlan(ctx context.Context) (err error) {
 	}
 	p.graph, p.splits = listing.Graph(p.graph), listing.Splits
 	p.steps = p.steps.Listed(p.graph)
-	if p.plan, err = planning.New().Plan(p.graph, p.splits, p.settings()); err != nil {
+	if p.plan, err = planning.New().ForSlots(p.config.Parallelism).Plan(p.graph, p.splits, p.settings()); err != nil {
 		return err
 	}
 	p.stages = plan.Executed(p.plan.Stages)
@@ -143,7 +143,7 @@ func (p *prepared) describe() (err error) {
 			return err
 		}
 	}
-	p.graph.Adopt = c.Adopt
+	p.graph.Adopt, p.graph.SplitBytes = c.Adopt, c.SplitBytes
 	return planning.New().Check(p.graph)
 }
 

@@ -62,7 +62,7 @@ func (p *prepared) openStdin(ctx context.Context) (release func(), err error) {
 
 // checkFiles finds a missing input or an existing output before standard input is consumed, which may take long and can't be repeated.
 func (p *prepared) checkFiles(ctx context.Context, stages []plan.Stage) error {
-	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt}
+	others := plan.Graph{Nodes: slices.Clone(p.graph.Nodes), Adopt: p.graph.Adopt, SplitBytes: p.graph.SplitBytes}
 	for i := range others.Nodes {
 		if n := &others.Nodes[i]; n.ReadsStdin() {
 			source := *n.Source

@@ -91,6 +91,9 @@ func (l *leader) submission(ctx context.Context, r *api.SubmitRequest, graph *pl
 		},
 	}
 	if version.number < 3 { // an older master derives the plan, and drops what programs say since 1.9
+		if graph.SplitBytes != 0 {
+			return c, version.require(3, "jobs with --split-size")
+		}
 		c.Legacy, c.Lookups, graph.PlanVersion = true, graph.MayLookUp(), 0
 		for i := range graph.Nodes {
 			graph.Nodes[i].Sort = nil

@@ -23,11 +23,12 @@ import (
 // file is a file that a pattern names.
 type file struct {
 	Info
-	stamp  stamp
-	target string // its real path; empty if the provider has none
-	linked bool   // it was found through a symbolic link below the same directory
-	plain  bool   // as in plan.FileRange
-	cut    plan.Cut
+	stamp     stamp
+	target    string // its real path; empty if the provider has none
+	linked    bool   // it was found through a symbolic link below the same directory
+	plain     bool   // as in plan.FileRange
+	divisible bool   // likewise
+	cut       plan.Cut
 	// version is that of an Object. Local files have a stamp instead.
 	version string
 	content string // version without the options of its store, which are not part of the file

@@ -58,7 +58,7 @@ func findNew(ctx context.Context, g *plan.Graph, sources []*plan.Node, splits ma
 		all[0].found.Consumes = change.Encode()
 	}
 	for i, source := range sources {
-		cut, found, err := all[i].split(ctx, source.Source)
+		cut, found, err := all[i].split(ctx, source.Source, sizingOf(g))
 		if err != nil {
 			return fmt.Errorf("%v: %w", source, err)
 		}

@@ -30,6 +30,9 @@ const (
 	manySplits     = 16 << 10
 	hugeSplitBytes = 16 << 30
 
+	// manyFiles is the number of files that give all cores work without being cut. It limits how many smaller than a split are inspected.
+	manyFiles = 128
+
 	// compressedRatio is the estimated ratio of uncompressed to compressed size.
 	compressedRatio = 4
 )
@@ -50,7 +53,7 @@ func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]
 			}
 			continue
 		}
-		cut, found, err := findAs(ctx, n.Source, n.Op)
+		cut, found, err := findAs(ctx, n.Source, n.Op, sizingOf(g))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
@@ -82,16 +85,16 @@ func Splits(ctx context.Context, patterns []string) ([]plan.Split, error) {
 // if it is plain text. Small files are packed together. Split.Bytes is the estimated uncompressed size. Files of a table, such as one
 // of Delta Lake, are an error unless its metadata proves that they hold its current rows.
 func Find(ctx context.Context, patterns []string) ([]plan.Split, plan.Found, error) {
-	return findAs(ctx, &plan.Input{Patterns: patterns}, "")
+	return findAs(ctx, &plan.Input{Patterns: patterns}, "", sizing{})
 }
 
 // findAs is Find for files of any kind. Their content matters only if they are text. op names the source.
-func findAs(ctx context.Context, in *plan.Input, op string) ([]plan.Split, plan.Found, error) {
+func findAs(ctx context.Context, in *plan.Input, op string, z sizing) ([]plan.Split, plan.Found, error) {
 	s, err := selectFiles(ctx, in, op, nil)
 	if err != nil {
 		return nil, plan.Found{}, err
 	}
-	return s.split(ctx, in)
+	return s.split(ctx, in, z)
 }
 
 // selection holds the files that a source reads.
@@ -116,16 +119,33 @@ func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consume
 	return selection{files, plan.Found{LeftOut: all.left, Example: all.example}}, err
 }
 
-func (s selection) split(ctx context.Context, in *plan.Input) ([]plan.Split, plan.Found, error) {
+// sizing is what a job says about the size of its splits.
+type sizing struct {
+	bytes  int64 // zero follows the input's size
+	slices bool  // the planner may cut them further
+}
+
+func sizingOf(g *plan.Graph) sizing {
+	return sizing{g.SplitBytes, g.SplitBytes == 0 && g.PlanVersion > 0}
+}
+
+func (s selection) split(ctx context.Context, in *plan.Input, z sizing) ([]plan.Split, plan.Found, error) {
 	files, found := s.files, s.found
 	found.Files = len(files)
 	for i := range files {
 		files[i].cut, files[i].multiline = in.Cut, in.Multiline
 		found.Bytes = addSizes(found.Bytes, files[i].Size)
 	}
-	target := targetBytes(files)
-	if err := inspectAll(ctx, files, target); err != nil {
+	target := cmp.Or(z.bytes, targetBytes(files))
+	uncut := target // the size up to which files are always read whole
+	if z.slices {
+		uncut = min(target, max(minSplitBytes, found.Bytes/manyFiles))
+	}
+	if err := inspectAll(ctx, files, uncut); err != nil {
 		return nil, plan.Found{}, err
+	}
+	for i := range files {
+		files[i].divisible = z.slices && files[i].Size > uncut && files[i].cuttable()
 	}
 	splits, err := cut(files, target, maxSplits)
 	return splits, found, err
@@ -188,7 +208,7 @@ func deduplicate(files []file) ([]file, error) {
 // maxInspections is how many files are inspected in parallel.
 const maxInspections = 16
 
-// inspectAll finds out which of the files larger than a split are plain text, and checksums the ends of local files.
+// inspectAll finds out which of the files larger than target are plain text, and checksums the ends of local files.
 // Smaller files need no inspection, because their readers start at offset zero.
 func inspectAll(ctx context.Context, files []file, target int64) error {
 	g, ctx := errgroup.WithContext(ctx)
@@ -285,7 +305,7 @@ func cut(files []file, target int64, limit int) ([]plan.Split, error) {
 
 // all returns the range of the whole file.
 func (f *file) all() plan.FileRange {
-	return plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Plain: f.plain, Blocks: f.cut == plan.CutBlocks, Stamp: cmp.Or(f.version, f.stamp.String())}
+	return plan.FileRange{Path: f.Name, Length: f.Size, Size: f.Size, Plain: f.plain, Blocks: f.cut == plan.CutBlocks, Stamp: cmp.Or(f.version, f.stamp.String()), Divisible: f.divisible}
 }
 
 func (f *file) cuttable() bool {

@@ -13,8 +13,8 @@ import (
 	"fletch/client/upload"
 	"fletch/cmd/fletch/config"
 	"fletch/cmd/fletch/launch"
-	"fletch/engine/plan"
 	"fletch/internal/mask"
+	"fletch/internal/plan"
 	"fletch/internal/terminal"
 	"fletch/local"
 	"fletch/master/state"
@@ -29,6 +29,7 @@ type submitSettings struct{ client.Submission }
 func (s *submitSettings) section() config.Section {
 	return config.Section{Name: "submit", Settings: []config.Setting{
 		{Name: "partitions", Usage: "make `N` partitions at each shuffle (default: by the input's size)", Value: config.Count(&s.Partitions, 1, plan.MaxPartitions)},
+		{Name: "split-size", Usage: "let each task read `SIZE` of the input files (default: by the input's size)", Value: config.Size(&s.SplitBytes, plan.MinSplitBytes, plan.MaxSplitBytes)},
 		{Name: "max-line", Usage: "refuse lines of text that are longer than `SIZE` (default: 16MiB)", Value: config.Size(&s.MaxLineBytes, 1, 1<<30)},
 		{Name: "deadline", Usage: "fail the job if it has not ended after `DURATION`", Value: config.Duration(&s.Deadline, time.Millisecond)},
 		{Name: "priority", Usage: "set the priority to `N`, from -10 to 10: each step doubles the job's share of the cluster (default: 0)", Value: config.Count(&s.Priority, -state.MaxPriority, state.MaxPriority)},

@@ -12,6 +12,7 @@ import (
 	"fletch/engine/budget"
 	"fletch/engine/coro"
 	"fletch/engine/plan"
+	internalplan "fletch/internal/plan"
 	"fletch/internal/ratelimit"
 	"fletch/internal/warning"
 )
@@ -39,6 +40,8 @@ type Task struct {
 	// Ordinal is the number of the split or partition that is being read, in the order of the input. It is the same in all stages
 	// that read the same input. An attempt that reads several partitions changes it before each run.
 	Ordinal int
+	// Origin is Ordinal, or the number of the split if the attempt reads a slice of one. It does not depend on the slots.
+	Origin int
 	// Weight is the size of the input that a task of a sampling stage stands for, divided by the size of what it reads.
 	Weight float64
 	// WriterStage returns the number of the stage that writes an exchange with the records that this stage reads. That is this
@@ -98,6 +101,7 @@ type Task struct {
 	counters               map[string]*int64
 	metrics                plan.Metrics
 	frequent               []plan.Frequent
+	folded                 []*internalplan.Folded
 	ticks                  int64                   // finished so far
 	published              int64                   // those of them that Progress.Ticks has
 	views                  Views                   // bytes of which records may be views
@@ -171,6 +175,20 @@ func (t *Task) AddFrequent(key plan.Frequent) { t.frequent = append(t.frequent, 
 // Frequent returns the most common keys among the records that the runs sent to exchanges.
 func (t *Task) Frequent() []plan.Frequent { return t.frequent }
 
+// Folded returns what the runs' combiners have folded for an exchange, so that another one can add to it.
+func (t *Task) Folded(exchange int) *internalplan.Folded {
+	for _, f := range t.folded {
+		if f.Exchange == exchange {
+			return f
+		}
+	}
+	t.folded = append(t.folded, &internalplan.Folded{Exchange: exchange})
+	return t.folded[len(t.folded)-1]
+}
+
+// AllFolded returns that for all exchanges.
+func (t *Task) AllFolded() []*internalplan.Folded { return t.folded }
+
 // Do runs f, which may block, on another goroutine. Other coroutines use the core in the meantime.
 func (t *Task) Do(f func() error) error {
 	t.PublishTicks() // a new quantum begins afterwards, and may never be used up
@@ -178,7 +196,7 @@ func (t *Task) Do(f func() error) error {
 }
 
 // Place returns the place of this run's records in an exchange that the task writes or samples. Places compare as bytes in the
-// order in which a reader gets the blocks: by the stage that writes them, and then by the split or partition that it reads.
-func (t *Task) Place(exchange int) []byte {
-	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(t.WriterStage(exchange))), uint32(t.Ordinal))
+// order in which a reader gets the blocks: by the stage that writes them, and then by Ordinal or Origin, which the caller passes.
+func (t *Task) Place(exchange, number int) []byte {
+	return binary.BigEndian.AppendUint32(binary.BigEndian.AppendUint32(nil, uint32(t.WriterStage(exchange))), uint32(number))
 }

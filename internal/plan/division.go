@@ -1,22 +1,31 @@
 package plan
 
-import "fmt"
+import (
+	"errors"
+	"fmt"
+	"slices"
+)
 
 // Division says how the input of one stage is divided among its tasks. It is the compact form in which tasks are logged: it refers to the
 // job's splits, and does not repeat them.
 type Division struct {
 	Stage       int
-	Shares      []Share // by task
+	Shares      []Share // in the order of the tasks
 	FiltersJoin bool    // see Task
 	Skew        *Skew   // nil if there is none
 }
 
-// Share is what one task reads.
+// Share is what one task reads, or the tasks that read the slices of one split or the stripes of one partition.
 type Share struct {
 	// Lo and Hi are the range [Lo, Hi) of splits, items or partitions. A task reads one split, or none if the source is empty.
 	Lo, Hi int64
 	Weight float64 // see Task
 	Sample *Sample // nil if the task reads all of its split
+	// Cuts increase. For CoalescedPartitions they are those of Coalesced. For SlicedSplits they are offsets in the split, each of whose slices
+	// is a task.
+	Cuts []int64
+	// Stripes is the number of tasks that share the Input of a hot partition, or zero.
+	Stripes, Input int
 }
 
 // Sample is a part of a split.
@@ -64,30 +73,76 @@ func (d *Division) Tasks(s *Spec, splits []Split) ([]Task, error) {
 	} else if s.Rule.Kind.ReadsSource() {
 		total = int64(len(splits))
 	}
-	tasks, next := make([]Task, len(d.Shares)), int64(0)
-	for i, share := range d.Shares {
+	tasks, next := make([]Task, 0, len(d.Shares)), int64(0)
+	for i := range d.Shares {
+		share := &d.Shares[i]
 		if share.Lo < next || share.Lo > next && !gaps || share.Hi > total || share.Hi < share.Lo || share.Hi == share.Lo && (total > 0 || i > 0) {
 			return nil, fmt.Errorf("stage %d, task %d reads [%d, %d) of %d, after %d", s.ID, i, share.Lo, share.Hi, total, next)
 		}
-		t := &tasks[i]
-		*t, next = Task{Stage: s.ID, Index: i, Weight: share.Weight, FiltersJoin: d.FiltersJoin}, share.Hi
-		switch count := share.Hi - share.Lo; {
-		case !s.Rule.Kind.ReadsSource():
-			t.Lo, t.Hi = int(share.Lo), int(share.Hi)
-		case s.Rule.Kind == EqualItems || count == 0:
-			t.Split = &Split{First: share.Lo, Count: count, Bytes: MulCapped(count, s.Rule.ItemBytes)}
-		case count > 1:
-			return nil, fmt.Errorf("stage %d, task %d reads %d splits", s.ID, i, count)
-		case share.Sample == nil:
-			t.Split = &splits[i]
-		case s.Sampled && share.Sample.within(&splits[i]):
-			t.Split = new(share.Sample.Of(&splits[i]))
-		default:
-			return nil, fmt.Errorf("stage %d, task %d can't read this sample of its split", s.ID, i)
+		var err error
+		if tasks, err = share.appendTasks(tasks, Task{Stage: s.ID, Index: len(tasks), Weight: share.Weight, FiltersJoin: d.FiltersJoin}, s, splits); err != nil {
+			return nil, fmt.Errorf("stage %d, task %d %w", s.ID, i, err)
 		}
+		next = share.Hi
 	}
 	if len(tasks) == 0 || next < total && !gaps {
 		return nil, fmt.Errorf("the %d tasks of stage %d read %d of %d splits, items or partitions", len(tasks), s.ID, next, total)
 	}
 	return tasks, nil
+}
+
+// Len returns the number of tasks.
+func (d *Division) Len(rule RuleKind) (n int) {
+	for i := range d.Shares {
+		if n += max(d.Shares[i].Stripes, 1); rule == SlicedSplits {
+			n += len(d.Shares[i].Cuts)
+		}
+	}
+	return n
+}
+
+// appendTasks appends the tasks of a share, which is within the stage's input. They are like t.
+func (share *Share) appendTasks(tasks []Task, t Task, s *Spec, splits []Split) ([]Task, error) {
+	switch count, kind := share.Hi-share.Lo, s.Rule.Kind; {
+	case kind == CoalescedPartitions && share.Stripes > 0:
+		if count != 1 || share.Input < 0 || share.Input >= min(len(s.Inputs), len(s.Rule.Striped)) || !s.Rule.Striped[share.Input] {
+			return nil, errors.New("can't read these stripes")
+		}
+		for i := range share.Stripes {
+			t.Index, t.Lo, t.Hi, t.Coalesced = len(tasks), int(share.Lo), int(share.Hi), &Coalesced{Stripe: Stripe{share.Input, i, share.Stripes}}
+			tasks = append(tasks, t)
+		}
+		return tasks, nil
+	case kind == CoalescedPartitions:
+		t.Lo, t.Hi, t.Coalesced = int(share.Lo), int(share.Hi), &Coalesced{}
+		for _, cut := range share.Cuts {
+			t.Coalesced.Cuts = append(t.Coalesced.Cuts, int(cut))
+		}
+		if slices.ContainsFunc(Runs(&t), func(r Run) bool { return r.Lo >= r.Hi }) {
+			return nil, errors.New("has runs that are not in order")
+		}
+	case !kind.ReadsSource():
+		t.Lo, t.Hi = int(share.Lo), int(share.Hi)
+	case kind == EqualItems || count == 0:
+		t.Split = &Split{First: share.Lo, Count: count, Bytes: MulCapped(count, s.Rule.ItemBytes)}
+	case count > 1:
+		return nil, fmt.Errorf("reads %d splits", count)
+	case kind == SlicedSplits:
+		parts := splits[share.Lo].Slices(share.Cuts)
+		if parts == nil {
+			return nil, errors.New("can't read these slices of its split")
+		}
+		for i := range parts {
+			t.Index, t.Split, t.Lo, t.Hi = len(tasks), &parts[i], int(share.Lo), int(share.Hi)
+			tasks = append(tasks, t)
+		}
+		return tasks, nil
+	case share.Sample == nil:
+		t.Split = &splits[share.Lo]
+	case s.Sampled && share.Sample.within(&splits[share.Lo]):
+		t.Split = new(share.Sample.Of(&splits[share.Lo]))
+	default:
+		return nil, errors.New("can't read this sample of its split")
+	}
+	return append(tasks, t), nil
 }

@@ -6,6 +6,8 @@ type Facts struct {
 	Splits map[int][]Split
 	// Partitions is the user's setting for exchanges that name no number; zero follows the input's size.
 	Partitions int
+	// Slots is how many tasks can run at once; zero if that is unknown. No output depends on it.
+	Slots int
 	// OneWayToSinks makes joins always shuffle both inputs if a sink takes their result, as in the plans of masters before version 1.2.
 	OneWayToSinks bool
 	// Tasks is the number of tasks by stage, zero for a stage that is not planned yet. It may be nil if no stage is.
@@ -14,6 +16,8 @@ type Facts struct {
 	Complete []bool
 	// Bytes is what the complete stages wrote, by exchange and partition: see ShuffleOutput.
 	Bytes map[int][]int64
+	// Folded is what the combiners of the complete stages have folded, by exchange, if a stage that is not planned yet needs it.
+	Folded map[int]*Folded
 	// Damaged are the checkpoints of which a piece could not be read.
 	Damaged []int
 }

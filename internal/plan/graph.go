@@ -35,6 +35,8 @@ type Graph struct {
 	OmitEmpty bool `json:"omit_empty,omitempty"`
 	// Adopt makes sources with Input.OnlyNew record files as consumed that they would otherwise refuse. The submitter sets it.
 	Adopt bool `json:"adopt,omitempty"`
+	// SplitBytes is the size of the splits of files, each of which is then read by one task. Zero follows the input's size. The submitter sets it.
+	SplitBytes int64 `json:"split_bytes,omitempty"`
 	// Checkpoints is nil if the job has no checkpoint directory. The submitter sets it.
 	Checkpoints *Checkpoints `json:"checkpoints,omitempty"`
 	// Earlier is set by the list step if the job has a checkpoint directory.

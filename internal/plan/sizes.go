@@ -31,6 +31,16 @@ func CeilDiv(a, b int64) int64 {
 	return q
 }
 
+// Scaled returns n*part/whole, rounded down, without overflow. It returns n if part is not less than whole.
+func Scaled(n, part, whole int64) int64 {
+	if part >= whole {
+		return n
+	}
+	high, low := bits.Mul64(uint64(n), uint64(part))
+	q, _ := bits.Div64(high, low, uint64(whole))
+	return int64(q)
+}
+
 // Sum adds sizes.
 func Sum(sizes []int64) (total int64) {
 	for _, n := range sizes {

@@ -66,7 +66,8 @@ func KeptPartition(stages []Stage, s *Stage, exchange, ordinal int) int {
 // WriterStage returns the number of the stage that writes an exchange with the records that s reads. It is s, or the stage of which s reads
 // a sample. If a join has two variants, both stages belong to the same one.
 func WriterStage(stages []Stage, s *Stage, exchange int) int {
+	variant := slices.DeleteFunc(slices.Clone(s.If), func(c Condition) bool { return c.Exchange == s.Root }) // only a large input is sampled
 	return slices.IndexFunc(stages, func(w Stage) bool {
-		return w.Root == s.Root && !w.Sampled && slices.Contains(w.Outputs, exchange) && slices.Equal(w.If, s.If)
+		return w.Root == s.Root && !w.Sampled && slices.Contains(w.Outputs, exchange) && slices.Equal(w.If, variant)
 	})
 }

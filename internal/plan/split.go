@@ -12,9 +12,11 @@ type FileRange struct {
 	// Blocks is set if the range stands for the blocks whose midpoints it contains.
 	Blocks bool   `json:"blocks,omitempty"`
 	Stamp  string `json:"stamp,omitempty"` // changes when the file is replaced; opaque outside its storage
+	// Divisible is set if the range may be divided further, at any byte.
+	Divisible bool `json:"divisible,omitempty"`
 }
 
-// Split is what one source task reads: ranges of files, a range of items, or splits of a connector.
+// Split is a part of a source, or a slice of such a part: ranges of files, a range of items, or splits of a connector.
 type Split struct {
 	Files []FileRange `json:"files,omitempty"`
 	First int64       `json:"first,omitempty"` // the first item
@@ -28,9 +30,48 @@ type Split struct {
 	Bytes int64 `json:"bytes"` // the estimated size once uncompressed
 }
 
+// The limits of Graph.SplitBytes.
+const (
+	MinSplitBytes = 1 << 10
+	MaxSplitBytes = 1 << 40
+)
+
 // Recorded reports whether a split of a connector's source only has the size that it had in an earlier run. A resumed job has such splits for a
 // source that it does not expect to read. If it has to, the source is planned again.
 func (s *Split) Recorded() bool { return s.Count > 0 && len(s.Opaque) == 0 }
+
+// Length returns the size of the split's ranges together. An offset in a split counts the bytes of one range after the other.
+func (s *Split) Length() (n int64) {
+	for i := range s.Files {
+		n = AddCapped(n, s.Files[i].Length)
+	}
+	return n
+}
+
+// Slices cuts a split at increasing offsets. It returns nil if one is outside the split, or within a range that is not divisible.
+func (s *Split) Slices(cuts []int64) []Split {
+	out, begin, length := make([]Split, 1, len(cuts)+1), int64(0), s.Length()
+	for _, f := range s.Files {
+		for end := AddCapped(begin, f.Length); len(cuts) > 0 && cuts[0] < end; cuts = cuts[1:] {
+			head, last := f, &out[len(out)-1]
+			if head.Length = cuts[0] - begin; head.Length < 0 || head.Length > 0 && !f.Divisible || head.Length == 0 && len(last.Files) == 0 {
+				return nil
+			}
+			if head.Length > 0 {
+				last.Files = append(last.Files, head)
+			}
+			f.Offset, f.Length, begin, out = f.Offset+head.Length, f.Length-head.Length, cuts[0], append(out, Split{})
+		}
+		out[len(out)-1].Files, begin = append(out[len(out)-1].Files, f), AddCapped(begin, f.Length)
+	}
+	if len(cuts) > 0 {
+		return nil
+	}
+	for i := range out {
+		out[i].Bytes = Scaled(s.Bytes, out[i].Length(), length)
+	}
+	return out
+}
 
 // These are no rules of the planner, and must not change: masters derive the stages of legacy jobs from them, and programs rely on them in Diff.
 const (

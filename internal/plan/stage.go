@@ -34,6 +34,9 @@ type Stage struct {
 	Loop int `json:"loop,omitempty"`
 	// Seals is set if the stage has no outputs, and its one task records that its root, a checkpoint, is complete.
 	Seals bool `json:"seals,omitempty"`
+	// Grain describes how the stage's input is divided, as far as that can show in what the stage writes. It is part of the layout of checkpoints.
+	// It is empty if the stage is divided as in version 1.8.
+	Grain string `json:"grain,omitempty"`
 }
 
 // Without returns the stage without some of its outputs, and without the nodes and side inputs that only these need.

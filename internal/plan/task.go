@@ -6,7 +6,8 @@ import (
 	"strings"
 )
 
-// Task is the work of one stage on one split or on the contiguous partitions [Lo, Hi).
+// Task is the work of one stage on one split or on the contiguous partitions [Lo, Hi). If Split is a slice of one of the source's splits, Lo is
+// the number of that one, and Hi is Lo+1.
 type Task struct {
 	Stage int    `json:"stage"`
 	Index int    `json:"index"`
@@ -19,8 +20,68 @@ type Task struct {
 	// FiltersJoin is set if the stage writes one input of a join, and the task drops records whose keys are not in the other input. See
 	// Stage.Filter. All tasks of a stage have the same value.
 	FiltersJoin bool `json:"filters_join,omitempty"`
+	// Coalesced is nil if the task reads each of its partitions by itself.
+	Coalesced *Coalesced `json:"coalesced,omitempty"`
 	// Orders is set when an attempt is started, not when the task is planned. It may be nil.
 	Orders *Orders `json:"-"`
+}
+
+// Coalesced says which neighbouring partitions of a task are read as one.
+type Coalesced struct {
+	// Cuts are the partitions, between Task.Lo and Task.Hi, with which another run begins. They increase.
+	Cuts []int `json:"cuts,omitempty"`
+	// Stripe is zero unless several tasks share one partition of a join.
+	Stripe Stripe `json:"stripe,omitzero"`
+}
+
+// Stripe is a task's part of a hot partition. Of one input of the join, it reads the blocks of every Of-th producer, from Number on. It reads all of
+// the other input, no result of which may depend on whether a record has a match. A producer that runs again writes the same records to its block,
+// perhaps in another order, so stripes of rows would not be safe.
+type Stripe struct {
+	Input  int `json:"input"` // 0 or 1
+	Number int `json:"number"`
+	Of     int `json:"of"`
+}
+
+// StripeOf returns the stripe of a task, which may be zero.
+func StripeOf(t *Task) Stripe {
+	if t.Coalesced == nil {
+		return Stripe{}
+	}
+	return t.Coalesced.Stripe
+}
+
+// Striped returns those producers of an input, 0 or 1, whose blocks a task reads.
+func Striped[P any](t *Task, input int, producers []P) (own []P) {
+	s := StripeOf(t)
+	if s.Of == 0 || s.Input != input {
+		return producers
+	}
+	for i := s.Number; i < len(producers); i += s.Of {
+		own = append(own, producers[i])
+	}
+	return own
+}
+
+// Run is the range of partitions [Lo, Hi) over which the operators of a stage run once, and which makes one part of each sink. Lo is its number.
+// The only run of a source's task has the task's index.
+type Run struct{ Lo, Hi int }
+
+// Runs returns the runs of a task, in order.
+func Runs(t *Task) (runs []Run) {
+	switch lo := t.Lo; {
+	case t.Split != nil:
+		return []Run{{t.Index, t.Index + 1}}
+	case t.Coalesced != nil:
+		for _, cut := range t.Coalesced.Cuts {
+			runs, lo = append(runs, Run{lo, cut}), cut
+		}
+		return append(runs, Run{lo, t.Hi})
+	}
+	for p := t.Lo; p < t.Hi; p++ {
+		runs = append(runs, Run{p, p + 1})
+	}
+	return runs
 }
 
 // Orders is what an attempt has to know about the state of its job's loops and checkpoints.
@@ -73,6 +134,8 @@ type Result struct {
 	Quarantine *Quarantine `json:"quarantine,omitempty"`
 	// Frequent lists the most common keys among the records that the attempt sent to its exchanges. It is used only for display.
 	Frequent []Frequent `json:"frequent,omitempty"`
+	// Folded has an entry for each exchange with a combiner whose partitions are coalesced.
+	Folded []Folded `json:"-"`
 }
 
 // Frequent is a hot key: one that is common among the records that an attempt sent to an exchange. All its records go to one partition.

@@ -39,6 +39,7 @@ func (g *Graph) Validate() error {
 	}
 	p := &problems{}
 	p.text("job", "name", g.Job, maxName)
+	p.check(g.SplitBytes == 0 || g.SplitBytes >= MinSplitBytes && g.SplitBytes <= MaxSplitBytes, "the size of splits is %d bytes: use 1KiB to 1TiB", g.SplitBytes)
 	inputs, sides, patterns, sinks := 0, 0, 0, 0
 	for i := range g.Nodes {
 		n := &g.Nodes[i]

@@ -16,8 +16,9 @@ type Job struct {
 // Plan returns the plan of a job.
 func (r *Rules) Plan(j Job) (*plan.Plan, error) {
 	stages, err := r.Stages(j.Graph)
+	var sc *scaler
 	if err == nil {
-		stages, err = r.Settle(j.Graph, stages, j.Facts)
+		stages, sc, err = r.settle(j, stages)
 	}
 	if err == nil {
 		err = j.Graph.CheckListed(stages)
@@ -25,14 +26,20 @@ func (r *Rules) Plan(j Job) (*plan.Plan, error) {
 	if err != nil {
 		return nil, err
 	}
-	return r.Describe(j, stages), nil
+	return r.describe(j, stages, sc.taskRules), nil
 }
 
-// Describe returns the plan with the stages that Settle has returned.
-func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan {
+// Describe returns the plan with the stages that Settle has returned. The rules must have no Scale.
+func (r *Rules) Describe(j Job, stages []plan.Stage) *plan.Plan { return r.describe(j, stages, nil) }
+
+// describe is Describe with the task rules that Rules.Scale gives some stages.
+func (r *Rules) describe(j Job, stages []plan.Stage, scaled map[int]plan.TaskRule) *plan.Plan {
 	p := &plan.Plan{Stages: make([]plan.Spec, len(stages)), RulesID: r.ID}
 	for i := range stages {
 		p.Stages[i] = r.specOf(j, &stages[i])
+		if rule, ok := scaled[i]; ok {
+			p.Stages[i].Rule = rule
+		}
 		if head := stages[i].Loop; head != 0 && !slices.ContainsFunc(p.Loops, func(l plan.LoopSpec) bool { return l.Head == head }) {
 			n := &j.Graph.Nodes[head]
 			p.Loops = append(p.Loops, plan.LoopSpec{Loop: *n.Loop, Head: head, Name: n.String()})
@@ -58,6 +65,9 @@ func (r *Rules) specOf(j Job, stage *plan.Stage) plan.Spec {
 	s.OmitEmpty = g.OmitEmpty && j.Facts.Partitions == 0 && all(s.Inputs, func(x int) bool { return g.Nodes[x].Exchange.Partitions == 0 })
 	if len(s.If) > 0 {
 		s.Lookup = r.Lookup
+	}
+	if decidesBounds(g, stage) {
+		s.Lookup.Bytes = r.Scale.Parts.SingleBytes
 	}
 	return s
 }

@@ -1,7 +1,6 @@
 package planner
 
 import (
-	"math/bits"
 	"slices"
 
 	"fletch/internal/plan"
@@ -17,15 +16,15 @@ type estimate struct {
 	kept  int64 // at most whole
 }
 
-// estimates returns the estimate of each node, and the number of tasks of each source.
-func (r *Rules) estimates(g *plan.Graph, facts *plan.Facts) (sizes []estimate, tasks []int) {
-	sizes, tasks = make([]estimate, len(g.Nodes)), make([]int, len(g.Nodes))
+// estimates returns the estimate of each node.
+func (r *Rules) estimates(g *plan.Graph, facts *plan.Facts) []estimate {
+	sizes := make([]estimate, len(g.Nodes))
 	for i := range g.Nodes {
 		n, e := &g.Nodes[i], &sizes[i]
 		switch {
 		case n.Kind == plan.Source:
-			count, bytes, _ := measure(facts, n) //nolint:errcheck // upstreamBytes has reported it, unless no stage reads the source
-			e.whole, e.kept, tasks[i] = bytes, bytes, max(count, 1)
+			_, bytes, _ := measure(facts, n) //nolint:errcheck // upstreamBytes has reported it, unless no stage reads the source
+			e.whole, e.kept = bytes, bytes
 		case len(n.Filtered) == 1: // an anti or outer join
 			*e = sizes[n.Inputs[1-n.Filtered[0]]]
 		case len(n.Filtered) == 2:
@@ -35,9 +34,7 @@ func (r *Rules) estimates(g *plan.Graph, facts *plan.Facts) (sizes []estimate, t
 			if b.whole > a.whole && slices.Contains(n.Lookup, 0) {
 				a, b = b, a
 			}
-			high, low := bits.Mul64(uint64(a.kept), uint64(b.kept))
-			kept, _ := bits.Div64(high, low, uint64(max(b.whole, 1)))
-			*e = estimate{a.whole, int64(kept)}
+			*e = estimate{a.whole, plan.Scaled(a.kept, b.kept, max(b.whole, 1))}
 		default:
 			for _, in := range n.Inputs {
 				*e = estimate{plan.AddCapped(e.whole, sizes[in].whole), plan.AddCapped(e.kept, sizes[in].kept)}
@@ -48,5 +45,5 @@ func (r *Rules) estimates(g *plan.Graph, facts *plan.Facts) (sizes []estimate, t
 			e.kept = min(e.kept, r.TinyBytes)
 		}
 	}
-	return sizes, tasks
+	return sizes
 }

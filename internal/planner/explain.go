@@ -107,11 +107,14 @@ func (e *explainer) header(s *plan.Spec) string {
 		words = append(words, "order-dependent")
 	}
 	for _, c := range s.If {
-		few := "more than %s or %d blocks"
+		size, blocks := "more than ", " or "
 		if c.Small {
-			few = "at most %s and %d blocks"
+			size, blocks = "at most ", " and "
 		}
-		words = append(words, fmt.Sprintf("only if %d has "+few, c.Exchange, units.Bytes(s.Lookup.Bytes), s.Lookup.Blocks))
+		if size += units.Bytes(s.Lookup.Bytes); countsBlocks(e.stages, c.Exchange) {
+			size += fmt.Sprint(blocks, s.Lookup.Blocks, " blocks")
+		}
+		words = append(words, fmt.Sprintf("only if %d has %s", c.Exchange, size))
 	}
 	if f := s.Filter; f != nil {
 		words = append(words, fmt.Sprintf("filtered by the keys of %d if that has at most %s", f.Exchange, units.Bytes(f.MaxBytes)))
@@ -135,6 +138,9 @@ func (e *explainer) partitions(s *plan.Spec) string {
 	words := units.Plural(s.Partitions, "partition")
 	if s.Partitions == 0 {
 		words = "partitions, as many as the input needs,"
+	}
+	if s.Rule.Kind == plan.CoalescedPartitions {
+		words = "up to " + words
 	}
 	if s.Sampled {
 		words = "a sample of " + words
@@ -167,6 +173,9 @@ func (e *explainer) splits(s *plan.Spec, n *plan.Node) string {
 		if found.LeftOut > 0 {
 			words += " (" + units.Plural(found.LeftOut, "name") + fmt.Sprintf(" left out, such as %q)", found.Example)
 		}
+	}
+	if tasks := sourceTasks(&s.Rule, splits); tasks > len(splits) && len(splits) > 0 {
+		words += ", cut into " + units.Plural(tasks, "slice")
 	}
 	if s.Sampled {
 		if s.Rule.Kind == plan.SampledSplits {
@@ -278,7 +287,7 @@ func multiline(n *plan.Node, splits []plan.Split) (note string) {
 	largest := int64(0)
 	for i := range splits {
 		for _, f := range splits[i].Files {
-			if n.Source.Multiline && f.Plain && f.Length == f.Size && f.Size > largest {
+			if n.Source.Multiline && f.Plain && !f.Divisible && f.Length == f.Size && f.Size > largest {
 				largest = f.Size
 				note = fmt.Sprintf("one task reads %s of %s, whose records are not lines: write it again as JSON Lines, which all cores read", path.Base(f.Path), units.Bytes(f.Size))
 			}

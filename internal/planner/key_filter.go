@@ -14,7 +14,11 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	}
 	side, large := join.Inputs[small], join.Inputs[1-small]
 	before, smallWriters := vb.writers(large), vb.writers(side)
-	if vb.repeatsInvariant(join, before) || vb.mostBlocks(smallWriters, side) > vb.rules.Filter.Blocks || vb.fused+len(before)*len(smallWriters) > vb.rules.MaxFused {
+	most := vb.rules.Filter.Blocks
+	if vb.scaler.refines(join.ID) {
+		most = vb.rules.Scale.MaxBlocks
+	}
+	if vb.repeatsInvariant(join, before) || vb.mostBlocks(smallWriters, side) > most || vb.fused+len(before)*len(smallWriters) > vb.rules.MaxFused {
 		return false
 	}
 	for _, p := range before {
@@ -28,11 +32,12 @@ func (vb *variantBuilder) filter(join *plan.Node, small int) (added bool) {
 	return added
 }
 
-// mostBlocks returns a bound on the blocks that stages write to an exchange. The actual number may depend on the memory: see sameBlocks.
+// mostBlocks returns a bound on the blocks that stages write to an exchange. The actual number may depend on the memory and the slots.
+// Slices of splits don't count, as there are few.
 func (vb *variantBuilder) mostBlocks(writers []*linkedStage, exchange int) (blocks int) {
 	for _, w := range writers {
 		s := &w.stage
-		blocks += max(vb.sourceTasks[s.Root], s.Partitions) * s.OutputPartitions[slices.Index(s.Outputs, exchange)]
+		blocks += max(vb.scaler.splits(s.Root), s.Partitions) * s.OutputPartitions[slices.Index(s.Outputs, exchange)]
 	}
 	return blocks
 }

@@ -15,15 +15,15 @@ import (
 //
 // The choice shows in the output if a sink takes the result: the shuffle variant writes a part for each partition, and the lookup variant
 // one for each task that reads the large input. So the choice must be the same in every run. It depends on the rows of the small input, and
-// on the number of blocks that it consists of: see sameBlocks.
+// in a join that is divided as in version 1.8 also on the number of blocks that it consists of: see sameBlocks.
 
 // addVariants adds the lookup variant and key filters to the joins that can have them. It goes in the order of the nodes, so the result of one join
-// can be looked up by the next. Upstream has the bytes of the sources of each exchange.
-func (r *Rules) addVariants(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) []plan.Stage {
-	f := r.newVariantBuilder(g, stages, upstream)
+// can be looked up by the next.
+func (r *Rules) addVariants(g *plan.Graph, stages []plan.Stage, sc *scaler) []plan.Stage {
+	f, facts := r.newVariantBuilder(g, stages, sc), &sc.Facts
 	f.noLookupToSinks = facts.Partitions > 0 || facts.OneWayToSinks
 	if g.Filters() {
-		f.sizes, f.sourceTasks = r.estimates(g, facts)
+		f.sizes = r.estimates(g, facts)
 	}
 	f.addLookups()
 	f.seal()
@@ -44,6 +44,7 @@ func (p *linkedStage) alone() bool { return len(p.stage.Outputs) == 1 && !p.stag
 type variantBuilder struct {
 	rules    *Rules
 	graph    *plan.Graph
+	scaler   *scaler
 	lookups  int
 	fused    int // nodes of all stages together; beyond Rules.MaxFused no more variants are added
 	examined int // nodes and their inputs, and stages, that were examined; beyond Rules.MaxExamined no more variants are added
@@ -51,13 +52,12 @@ type variantBuilder struct {
 
 	upstream        []int64    // by exchange
 	sizes           []estimate // by node; nil if no join has Node.Filtered
-	sourceTasks     []int      // by node; nil in the same case
 	heads           []int      // by node: see plan.LoopHeads
 	noLookupToSinks bool       // a join whose result a sink takes gets no lookup variant
 }
 
-func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, upstream []int64) *variantBuilder {
-	vb := &variantBuilder{rules: r, graph: g, upstream: upstream, heads: plan.LoopHeads(g)}
+func (r *Rules) newVariantBuilder(g *plan.Graph, stages []plan.Stage, sc *scaler) *variantBuilder {
+	vb := &variantBuilder{rules: r, graph: g, scaler: sc, upstream: sc.upstream, heads: plan.LoopHeads(g)}
 	for i := range stages {
 		vb.stages = append(vb.stages, &linkedStage{stage: stages[i], reads: stages[i].Reads(g)})
 		vb.fused += len(stages[i].Nodes)
@@ -118,6 +118,9 @@ func (vb *variantBuilder) addLookup(join *plan.Node, input int) bool {
 	if !vb.canLookUp(before, after) || vb.repeatsInvariant(join, before) || !vb.partsMayDiffer(join, after, smallWriters) || vb.shortcut(before, after) {
 		return false
 	}
+	if vb.scaler.refines(join.ID) && vb.mostBlocks(smallWriters, small) > vb.rules.Scale.MaxBlocks {
+		return false
+	}
 	vb.lookups++
 	lookup := make([][]*linkedStage, len(after)) // by stage of after: those with the same outputs
 	for i, a := range after {
@@ -151,7 +154,7 @@ func (vb *variantBuilder) partsMayDiffer(join *plan.Node, after, smallWriters []
 		return vb.graph.Nodes[out].Kind == plan.Exchange && !vb.graph.Nodes[out].Forwards()
 	}
 	isAsked := func(in int) bool { return vb.graph.Nodes[in].Exchange.Partitions > 0 }
-	return !vb.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && vb.sameBlocks(smallWriters) ||
+	return !vb.noLookupToSinks && !slices.ContainsFunc(join.Inputs, isAsked) && (vb.scaler.refines(join.ID) || vb.sameBlocks(smallWriters)) ||
 		all(after, func(p *linkedStage) bool { return all(p.stage.Outputs, isShuffled) })
 }
 

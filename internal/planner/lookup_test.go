@@ -191,12 +191,12 @@ func TestLookupsLookAtEachStageOnce(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	f := rules.newVariantBuilder(g, stages, make([]int64, len(g.Nodes)))
+	f := rules.newVariantBuilder(g, stages, &scaler{upstream: make([]int64, len(g.Nodes))})
 	f.addLookups()
 	if f.lookups != 1 || f.examined > rules.MaxLookupStages*(1000+1000*21)+1000 {
 		t.Errorf("%d joins have a lookup variant, after %d looks", f.lookups, f.examined)
 	}
-	f = rules.newVariantBuilder(g, stages, make([]int64, len(g.Nodes)))
+	f = rules.newVariantBuilder(g, stages, &scaler{upstream: make([]int64, len(g.Nodes))})
 	f.examined = rules.MaxExamined - 1000
 	if f.addLookups(); f.lookups != 0 || f.examined > rules.MaxExamined+1000 {
 		t.Errorf("near the limit, %d joins have a lookup variant, after %d looks", f.lookups, f.examined)

@@ -28,11 +28,14 @@ func (r *Rules) Next(g *plan.Graph, stages []plan.Spec, facts plan.Facts) (divis
 			break
 		}
 		d := plan.Division{Stage: s.ID, Skew: r.Skewed(g, &s.Stage, facts)}
-		if d.Shares, err = shares(g, s, &facts); err != nil {
+		if d.Shares, err = shares(g, stages, s, &facts); err != nil {
 			return nil, nil, err
 		}
-		if !s.Rule.Kind.ReadsSource() {
-			total += len(d.Shares)
+		if d.Skew != nil && slices.ContainsFunc(d.Shares, func(h plan.Share) bool { return h.Stripes > 0 && h.Lo == int64(d.Skew.Partition) }) {
+			d.Skew = nil
+		}
+		if total += d.Len(s.Rule.Kind); s.Rule.Kind.ReadsSource() {
+			total -= len(d.Shares) // they are counted already
 		}
 		d.FiltersJoin = s.Filter != nil && plan.Sum(facts.Bytes[s.Filter.Exchange]) <= s.Filter.MaxBytes
 		divisions = append(divisions, d)
@@ -86,14 +89,27 @@ func conditionsHold(f *plan.Facts, stages []plan.Spec, s *plan.Spec) bool {
 	})
 }
 
-// blocks returns how many blocks the complete stages among parents have written to an exchange.
+// blocks returns how many blocks the complete stages among parents have written to an exchange, if that counts.
 func blocks(f *plan.Facts, stages []plan.Spec, parents []int, exchange int) (n int) {
+	if !countsBlocks(stages, exchange) {
+		return 0
+	}
 	for _, p := range parents {
 		if i := slices.Index(stages[p].Outputs, exchange); i >= 0 && p < len(f.Tasks) {
 			n += f.Tasks[p] * stages[p].OutputPartitions[i]
 		}
 	}
 	return n
+}
+
+// countsBlocks reports whether the conditions on an exchange limit its blocks. They don't if that number may depend on the slots.
+func countsBlocks(stages []plan.Spec, exchange int) bool {
+	for i := range stages {
+		if stages[i].Grain != "" && slices.Contains(stages[i].Inputs, exchange) {
+			return false
+		}
+	}
+	return true
 }
 
 // countSourceTasks returns the number of tasks of those stages that read a source.

@@ -13,10 +13,11 @@ import (
 //  1. the number that the exchange names;
 //  2. one, if everything goes into one partition;
 //  3. the user's setting;
-//  4. the estimated bytes of the sources upstream: see Rules.PartitionBytes.
+//  4. the estimated bytes of the sources upstream: see Rules.PartitionBytes, and Scale.
 //
 // The two exchanges of a join have the number that one exchange with the sources of both would have.
-func (r *Rules) settlePartitions(g *plan.Graph, stages []plan.Stage, setting int, upstream []int64) []plan.Stage {
+func (r *Rules) settlePartitions(g *plan.Graph, stages []plan.Stage, sc *scaler) []plan.Stage {
+	setting, upstream := sc.Facts.Partitions, sc.upstream
 	counts := make([]int, len(g.Nodes)) // by exchange
 	next := map[int]int{}               // by a loop's Next: the partitions of its head
 	for i := range g.Nodes {
@@ -26,13 +27,17 @@ func (r *Rules) settlePartitions(g *plan.Graph, stages []plan.Stage, setting int
 			if g.Nodes[n.Inputs[0]].Calls != nil && n.Exchange.Partitioning == plan.ByRange && setting == 0 {
 				counts[i] = max(counts[i], r.AnswerPartitions)
 			}
+			if n.Exchange.Partitioning != plan.ByRange || len(n.Sides) > 0 { // otherwise it has no bounds
+				counts[i] = sc.partitions(i, n.Exchange, counts[i])
+			}
 			if l := n.Loop; l != nil {
 				next[l.Next] = counts[i]
 			}
 			counts[i] = cmp.Or(next[i], counts[i])
 		case plan.Join:
 			for _, in := range n.Inputs {
-				counts[in] = r.partitions(g.Nodes[in].Exchange, setting, upstream[i])
+				x := g.Nodes[in].Exchange
+				counts[in] = sc.partitions(i, x, r.partitions(x, setting, upstream[i]))
 			}
 		}
 	}

@@ -229,6 +229,9 @@ func (r *Reuse) Layout(checkpoint int) string {
 	for _, i := range r.Before(checkpoint) {
 		s := &r.stages[i]
 		fmt.Fprintln(h, "stage", rank[s.Root], s.Sampled, s.Partitions)
+		if s.Grain != "" {
+			fmt.Fprintln(h, "grain", s.Grain)
+		}
 		for k, out := range s.Outputs {
 			if n.outputs[out] {
 				fmt.Fprintln(h, "writes", rank[out], s.OutputPartitions[k])

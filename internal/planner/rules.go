@@ -2,7 +2,7 @@ package planner
 
 import "fletch/internal/plan"
 
-// Rules are the numbers by which the planner decides. None depends on the cores, so a job has the same plan on every machine. Sizes and counts
+// Rules are the numbers by which the planner decides. None depends on the cores. Sizes and counts
 // must be positive, unless they are upper limits. The zero value of a new field must select the earlier behaviour.
 type Rules struct {
 	// ID tells these rules from others in the layout of checkpoints: see Reuse.Layout. It is empty for those of version 1.8.
@@ -40,6 +40,9 @@ type Rules struct {
 	MaxReduction int64
 	// TinyBytes is the assumed size of a total, or of the first few records.
 	TinyBytes int64
+
+	// Scale divides the work further, for large machines and clusters.
+	Scale Scale
 
 	// These cap what a job may cost a master.
 	MaxStages   int

@@ -2,29 +2,61 @@ package planner
 
 import (
 	"fmt"
+	"slices"
 
 	"fletch/internal/plan"
 )
 
 // Settle finalises the stages that Stages returned. It chooses how sorts get their samples (see Shuffle.Optional), sets the numbers of
 // partitions, adds the lookup variants and key filters of joins (see Stage.If and KeyFilter), and marks the stages whose output depends on
-// order. That renumbers the stages. It uses only the first three facts, which are fixed at submission.
+// order. That renumbers the stages. It uses only the first four facts, which are fixed at submission.
 func (r *Rules) Settle(g *plan.Graph, stages []plan.Stage, facts plan.Facts) ([]plan.Stage, error) {
+	stages, _, err := r.settle(Job{Graph: g, Facts: facts}, stages)
+	return stages, err
+}
+
+// settle is Settle. It also returns what has decided how finely the stages are divided.
+func (r *Rules) settle(j Job, stages []plan.Stage) ([]plan.Stage, *scaler, error) {
+	g, facts := j.Graph, &j.Facts
 	if facts.Partitions < 0 || facts.Partitions > plan.MaxPartitions {
-		return nil, fmt.Errorf("%d partitions: it takes 1 to %d, or 0 to follow the input's size", facts.Partitions, plan.MaxPartitions)
+		return nil, nil, fmt.Errorf("%d partitions: it takes 1 to %d, or 0 to follow the input's size", facts.Partitions, plan.MaxPartitions)
 	}
-	upstream, err := upstreamBytes(g, stages, &facts)
+	upstream, err := upstreamBytes(g, stages, facts)
 	if err != nil {
-		return nil, err
+		return nil, nil, err
 	}
-	if g, stages, err = r.settleSorts(g, stages, upstream, &facts); err != nil {
-		return nil, err
+	sc := r.newScaler(j, upstream, r.storedUnscaled(j, stages))
+	if g, stages, err = r.settleSorts(g, stages, sc); err != nil {
+		return nil, nil, err
 	}
-	stages = r.addVariants(g, r.settlePartitions(g, stages, facts.Partitions, upstream), upstream, &facts)
-	if err := r.settleKept(g, stages, &facts); err != nil {
-		return nil, err
+	stages = r.addVariants(g, r.settlePartitions(g, stages, sc), sc)
+	sc.divide(stages)
+	sc.skipSmallSamples(stages)
+	if err := r.settleKept(g, stages, sc); err != nil {
+		return nil, nil, err
 	}
 	markOrder(g, stages)
 	markLoops(g, stages)
-	return stages, nil
+	return stages, sc, nil
+}
+
+// storedUnscaled returns the complete checkpoints that were computed without Rules.Scale, as by version 1.8.
+func (r *Rules) storedUnscaled(j Job, stages []plan.Stage) (checkpoints []int) {
+	g := j.Graph
+	if r.Scale == (Scale{}) || g.Earlier == nil || !slices.ContainsFunc(g.Earlier.Stored, func(s plan.Stored) bool { return s.Seal != nil }) {
+		return nil
+	}
+	unscaled := *r
+	unscaled.Scale = Scale{}
+	stages, _, err := unscaled.settle(j, stages)
+	if err != nil { // so no run has had that plan
+		return nil
+	}
+	reuse := NewReuse(g, stages, r.ID, nil)
+	for i := range stages {
+		if c := stages[i].Root; stages[i].Seals && g.StoredOf(c) != nil && g.StoredOf(c).Seal != nil && g.StoredOf(c).Seal.Layout == reuse.Layout(c) {
+			checkpoints = append(checkpoints, c)
+		}
+	}
+	return checkpoints
 }

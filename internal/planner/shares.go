@@ -3,11 +3,13 @@ package planner
 import "fletch/internal/plan"
 
 // shares applies the task rule of a stage.
-func shares(g *plan.Graph, s *plan.Spec, f *plan.Facts) ([]plan.Share, error) {
+func shares(g *plan.Graph, stages []plan.Spec, s *plan.Spec, f *plan.Facts) ([]plan.Share, error) {
 	rule := &s.Rule
 	switch rule.Kind {
 	case plan.EachSplit, plan.SampledSplits:
 		return splitShares(rule, f.Splits[s.Root]), nil
+	case plan.SlicedSplits:
+		return slicedShares(rule.Tasks, f.Splits[s.Root]), nil
 	case plan.EqualItems:
 		return equalShares(rule.Items, rule.Tasks), nil
 	case plan.EqualPartitions:
@@ -18,6 +20,9 @@ func shares(g *plan.Graph, s *plan.Spec, f *plan.Facts) ([]plan.Share, error) {
 	bytes, err := partitionBytes(f, g, &s.Stage)
 	if err != nil {
 		return nil, err
+	}
+	if rule.Kind == plan.CoalescedPartitions {
+		return coalescedShares(s, stages, bytes, f), nil
 	}
 	groups := groupedShares(rule, s.Partitions, bytes)
 	if rule.Kind == plan.SampledPieces && bytes != nil {
@@ -36,6 +41,36 @@ func splitShares(rule *plan.TaskRule, splits []plan.Split) []plan.Share {
 		}
 	}
 	return shares
+}
+
+// slicedShares cuts splits into about n slices of equal size.
+func slicedShares(n int, splits []plan.Split) []plan.Share {
+	shares, total := equalShares(int64(len(splits)), max(len(splits), 1)), plan.BytesOf(splits)
+	for i := 0; total > 0 && i < len(splits); i++ {
+		shares[i].Cuts = cutsOf(&splits[i], (plan.Scaled(2*int64(n), splits[i].Bytes, total)+1)/2)
+	}
+	return shares
+}
+
+// cutsOf returns the offsets that cut a split into n equal slices. A cut within a range that is not divisible moves to its nearer end, so there may
+// be fewer.
+func cutsOf(split *plan.Split, n int64) (cuts []int64) {
+	files, length, begin, last := split.Files, split.Length(), int64(0), int64(0)
+	for i := int64(1); i < n && length > 0; i++ {
+		at := plan.Scaled(length, i, n)
+		for at-begin >= files[0].Length {
+			begin, files = begin+files[0].Length, files[1:]
+		}
+		if f := &files[0]; !f.Divisible && at-begin <= f.Length/2 {
+			at = begin
+		} else if !f.Divisible {
+			at = plan.AddCapped(begin, f.Length)
+		}
+		if last < at && at < length {
+			cuts, last = append(cuts, at), at
+		}
+	}
+	return cuts
 }
 
 // equalShares divides [0, total) into n ranges whose lengths differ by one at most.

@@ -10,17 +10,18 @@ import (
 // A sort is four exchanges: an optional one that keeps the input, the sample, the bounds, and the ranges. The first has no users,
 // so Stages leaves it out. In that plan the operators before the sort run twice on whatever is sampled. Settle avoids that where it matters:
 //
-//   - A sort into one partition needs no bounds, and so no sample.
+//   - A sort into one partition needs no bounds, and so no sample. If functions may make much of a small input, that is decided when they have run.
 //   - If the input is small, or the sample would be a large part of it, the input is kept, and the sample and the ranges both read it from there.
 //
 // Masters before version 1.8 don't know Shuffle.Optional, and run the plan of Stages.
 
 // settleSorts returns the graph with its sorts connected in the way that suits their inputs, and its stages.
-func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64, facts *plan.Facts) (*plan.Graph, []plan.Stage, error) {
+func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, sc *scaler) (*plan.Graph, []plan.Stage, error) {
 	if !g.HasOptional() {
 		return g, stages, nil
 	}
-	repeats := r.repeatedWork(g, r.settlePartitions(g, stages, facts.Partitions, upstream), upstream, facts)
+	upstream, facts := sc.upstream, &sc.Facts
+	repeats := r.repeatedWork(g, r.settlePartitions(g, stages, sc.unscaled()), upstream, facts)
 	out := *g
 	out.Nodes = slices.Clone(g.Nodes)
 	for id := range g.Nodes {
@@ -30,7 +31,7 @@ func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64
 		}
 		sample, ranges := &out.Nodes[s.Sample], &out.Nodes[s.Ranges]
 		switch {
-		case r.partitions(ranges.Exchange, facts.Partitions, upstream[ranges.ID]) == 1:
+		case r.partitions(ranges.Exchange, facts.Partitions, upstream[ranges.ID]) == 1 && (!repeats[sample.ID] || !sc.adapts(s.Ranges, ranges.Exchange)):
 			ranges.Sides = nil
 		case repeats[sample.ID] && upstream[id] <= r.MaxKeptBytes:
 			sample.Inputs, ranges.Inputs = []int{id}, []int{id}
@@ -38,6 +39,28 @@ func (r *Rules) settleSorts(g *plan.Graph, stages []plan.Stage, upstream []int64
 	}
 	stages, err := r.Stages(&out)
 	return &out, stages, err
+}
+
+// skipSmallSamples makes the stages that compute the bounds of a sort depend on the size of its kept input.
+func (sc *scaler) skipSmallSamples(stages []plan.Stage) {
+	g, kept := sc.Graph, map[int]int{} // by the root of such a stage
+	for id := range g.Nodes {
+		s := plan.SortAt(g, id)
+		if s != nil && g.OmitEmpty && sc.adapts(s.Ranges, g.Nodes[s.Ranges].Exchange) && slices.ContainsFunc(stages, func(s plan.Stage) bool { return s.Root == id }) {
+			kept[id], kept[s.Sample] = id, id
+		}
+	}
+	for i := range stages {
+		if x, ok := kept[stages[i].Root]; ok && decidesBounds(g, &stages[i]) {
+			stages[i].If = []plan.Condition{{Exchange: x}}
+		}
+	}
+}
+
+// decidesBounds reports whether a stage samples the kept input of a sort, or reads a sample.
+func decidesBounds(g *plan.Graph, s *plan.Stage) bool {
+	x := g.Nodes[s.Root].Exchange
+	return s.Grain != "" && x != nil && (x.Optional && s.Sampled || x.Thin)
 }
 
 // repeatedWork reports for each sampled exchange whether a stage that writes it runs functions of the job on a small input, or on
@@ -70,7 +93,7 @@ func (r *Rules) repeatedWork(g *plan.Graph, stages []plan.Stage, upstream []int6
 }
 
 // settleKept sets the partitions of the optional exchanges that are written, and of checkpoints: see KeptPartition.
-func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, facts *plan.Facts) error {
+func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, sc *scaler) error {
 	writers, most := map[int]int{}, map[int]int{} // by exchange: its writing stages, and the most splits or partitions that one reads
 	count := func(x int) int {
 		if g.Nodes[x].Checkpoint != nil {
@@ -88,8 +111,8 @@ func (r *Rules) settleKept(g *plan.Graph, stages []plan.Stage, facts *plan.Facts
 				continue
 			}
 			reads := s.Partitions
-			if root := &g.Nodes[s.Root]; root.Kind == plan.Source {
-				reads, _, _ = measure(facts, root) //nolint:errcheck // upstreamBytes has reported it
+			if g.Nodes[s.Root].Kind == plan.Source {
+				reads = sc.sourceTasks(s)
 			}
 			writers[out], most[out] = writers[out]+1, max(most[out], reads)
 			if n := &g.Nodes[out]; n.Checkpoint != nil && writers[out]*most[out] > plan.MaxPartitions {

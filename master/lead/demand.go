@@ -47,3 +47,11 @@ func (l *Coordinator) Demand() Demand {
 	d.WorkersWanted = max(d.WorkersWanted, staying, min(len(l.jobs)+len(l.drafts)+len(l.cleaning), 1))
 	return d
 }
+
+// slots returns the slots of all workers that take attempts.
+func (l *Coordinator) slots() (n int) {
+	for _, w := range l.workers {
+		n += w.slots()
+	}
+	return n
+}

@@ -108,7 +108,8 @@ func (l *Coordinator) proposeSubmit(c state.Submit, then Then) {
 		l.host.Propose(c, then)
 		return
 	}
-	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.Submit(c) }, func(now time.Time, planned state.Command) {
+	slots := l.slots()
+	l.host.Plan(func(p *planning.Planner, _ time.Time) state.Command { return p.ForSlots(slots).Submit(c) }, func(now time.Time, planned state.Command) {
 		if refusal, refused := planned.(state.Abort); refused {
 			then(now, state.Outcome{}, fault.WithClass(refusal.Class, errors.New(refusal.Message)))
 		} else {
@@ -156,7 +157,10 @@ func (l *Coordinator) listed(j *job) func(time.Time, outcome) {
 		for _, warning := range o.result.GetWarnings() {
 			l.note(snapshot.ID, now, warning)
 		}
-		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command { return p.Listed(snapshot, listing, now) }, propose)
+		slots := l.slots()
+		l.host.Plan(func(p *planning.Planner, now time.Time) state.Command {
+			return p.ForSlots(slots).Listed(snapshot, listing, now)
+		}, propose)
 	}
 }
 

@@ -13,10 +13,16 @@ import (
 )
 
 // Planner plans by the rules of one build.
-type Planner struct{ Rules planner.Rules }
+type Planner struct {
+	Rules planner.Rules
+	slots int // zero if they are unknown
+}
 
 // New returns the planner of this build.
-func New() *Planner { return &Planner{current.Rules()} }
+func New() *Planner { return &Planner{Rules: current.Rules()} }
+
+// ForSlots returns a planner whose plans have enough tasks for so many slots.
+func (p *Planner) ForSlots(slots int) *Planner { return &Planner{p.Rules, slots} }
 
 // Check returns an error if a graph is invalid, or too large to be planned.
 func (p *Planner) Check(g *plan.Graph) error {
@@ -29,7 +35,7 @@ func (p *Planner) Check(g *plan.Graph) error {
 
 // Plan returns the plan of a job whose graph has passed Check, and says what its list step has found.
 func (p *Planner) Plan(g *plan.Graph, splits map[int][]plan.Split, settings state.Settings) (*plan.Plan, error) {
-	facts := plan.Facts{Splits: splits, Partitions: settings.Partitions, OneWayToSinks: !g.MayLookUp()}
+	facts := plan.Facts{Splits: splits, Partitions: settings.Partitions, Slots: p.slots, OneWayToSinks: !g.MayLookUp()}
 	planned, err := current.For(g, p.Rules).Plan(planner.Job{Graph: g, Facts: facts, Quarantines: settings.MaxFailedRecords > 0})
 	return planned, fault.WithClass(fault.Permanent, err)
 }

@@ -39,6 +39,7 @@ func otherBuild() *Planner {
 	p := New()
 	r := &p.Rules
 	r.WantedPartitions, r.GroupBytes, r.MaxParts, r.Lookup.Bytes, r.Sampling = 4, 1, 1, 1, plan.Sampling{Runs: 2, RunBytes: 100, WholeBytes: 200}
+	r.Scale.Parts, r.Scale.MinTaskBytes, r.Scale.TasksPerSlot = plan.Grain{Count: 4, MinBytes: 1, MaxBytes: 1 << 30}, 1, 1
 	return p
 }
 
@@ -76,8 +77,8 @@ func resultOf(s *state.Stage, task *plan.Task) (r plan.Result) {
 			r.Shuffles = append(r.Shuffles, plan.ShuffleOutput{Exchange: out, Bytes: slices.Repeat([]int64{100}, n)})
 			continue
 		}
-		for p := max(task.Lo, task.Index); p < max(task.Hi, task.Index+1); p++ {
-			r.Parts = append(r.Parts, plan.Part{Sink: out, Partition: p})
+		for _, run := range plan.Runs(task) {
+			r.Parts = append(r.Parts, plan.Part{Sink: out, Partition: run.Lo})
 		}
 	}
 	return r

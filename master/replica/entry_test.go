@@ -51,7 +51,7 @@ func commands() []state.Command {
 	}}}
 	logged.Plan.Loops = []plan.LoopSpec{{Loop: plan.Loop{Rounds: 1, Next: 3, Done: 4}, Head: 2, Name: "Iterate"}}
 	sample := &plan.Sample{OneIn: 2, Bytes: 3, Ranges: []plan.SampleRange{{File: 1, Offset: 4, Length: 5}}}
-	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
+	division := plan.Division{Stage: 1, FiltersJoin: true, Skew: &plan.Skew{Partition: 1, Bytes: 2, MeanBytes: 3}, Shares: []plan.Share{{Hi: 2, Cuts: []int64{1}}, {Lo: 2, Hi: 3, Stripes: 4, Input: 1}, {Lo: 5, Hi: 1 << 40, Weight: 1.5, Sample: sample}}}
 	return []state.Command{
 		submit,
 		logged,

@@ -270,7 +270,7 @@ func taskFrom(m *api.SnapshotRecord_Task, splits []plan.Split) (*state.Task, err
 			return nil, err
 		}
 		t.Winner, t.Holder = attempt(m.GetWinner()), holder(m.GetHolder())
-		t.Parts, t.Counters, t.Metrics = result.Parts, result.Counters, result.Metrics
+		t.Parts, t.Counters, t.Metrics, t.Folded = result.Parts, result.Counters, result.Metrics, result.Folded
 	}
 	for _, f := range m.GetFailures() {
 		failure, err := failureFrom(f)

@@ -116,10 +116,13 @@ func loopStep(m *state.Machine) state.Command {
 				if out != 1 {
 					c.Result.Shuffles = append(c.Result.Shuffles, plan.ShuffleOutput{Exchange: out, Bytes: slices.Repeat([]int64{7}, s.OutputPartitions[i])})
 				}
-				for p := max(task.Lo, task.Index); p < max(task.Hi, task.Index+1) && (out == 1 || out == 3 && j.Loops[0].Saves); p++ {
-					c.Result.Parts = append(c.Result.Parts, plan.Part{Sink: out, Partition: p, Name: "fletch-piece", Rows: 1, Bytes: 7})
+				for _, run := range plan.Runs(&task.Task) {
+					if out == 1 || out == 3 && j.Loops[0].Saves {
+						c.Result.Parts = append(c.Result.Parts, plan.Part{Sink: out, Partition: run.Lo, Name: "fletch-piece", Rows: 1, Bytes: 7})
+					}
 				}
 			}
+			c.Result.Folded = []plan.Folded{{Exchange: 3, Records: 5, Keys: [64]uint32{7: 1 << 24}}}
 			return c
 		}
 	}
@@ -139,7 +142,8 @@ func shuffleCommit(job string, stage, task int, worker string, m *state.Machine)
 		return c
 	}
 	t := m.Job(job).Stages[stage].Task(task)
-	for p := t.Lo; p < t.Hi; p++ {
+	for _, run := range plan.Runs(&t.Task) {
+		p := run.Lo
 		c.Result.Parts = append(c.Result.Parts, plan.Part{Sink: 2, Partition: p, Name: fmt.Sprint("part-", p), Rows: 1, Bytes: 2, CRC32C: 3})
 	}
 	return c

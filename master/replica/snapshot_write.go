@@ -190,7 +190,7 @@ func taskOf(t *state.Task, splits []plan.Split) *api.SnapshotRecord_Task {
 	}
 	if t.Committed {
 		m.Winner, m.Holder = attemptOf(t.Winner), holderOf(t.Holder)
-		m.Result = api.ResultOf(&plan.Result{Parts: t.Parts, Counters: t.Counters, Metrics: t.Metrics})
+		m.Result = api.ResultOf(&plan.Result{Parts: t.Parts, Counters: t.Counters, Metrics: t.Metrics, Folded: t.Folded})
 	}
 	return m
 }

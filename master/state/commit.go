@@ -58,7 +58,7 @@ func (c Commit) change(j *Job, ws workers) (*Job, error) {
 }
 
 // checkResult compares a result with what the task must write: every partition of each exchange, and for each sink and
-// checkpoint one part for each partition of the task. Whatever is missing here would be missing in the output.
+// checkpoint one part for each run of the task. Whatever is missing here would be missing in the output.
 func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	if err := j.checkQuarantine(r.Quarantine); err != nil {
 		return err
@@ -88,16 +88,17 @@ func (j *Job) checkResult(s *Stage, t *Task, r plan.Result) error {
 	if s.Loop != 0 && r.Quarantine != nil {
 		return errors.New("it has quarantined records in a loop")
 	}
-	lo, hi := t.ordinals()
-	ok = len(r.Parts) == len(sinks)*(hi-lo)
+	runs := plan.Runs(&t.Task)
+	ok = len(r.Parts) == len(sinks)*len(runs)
 	parts := slices.SortedFunc(slices.Values(r.Parts), bySink)
 	for i := 0; ok && i < len(parts); i++ {
-		ok = parts[i].Sink == sinks[i/(hi-lo)] && parts[i].Partition == lo+i%(hi-lo)
+		ok = parts[i].Sink == sinks[i/len(runs)] && parts[i].Partition == runs[i%len(runs)].Lo
 	}
 	if slices.ContainsFunc(parts, func(p plan.Part) bool { return len(p.Receipt) > plan.MaxReceiptBytes }) {
 		return fmt.Errorf("a receipt has more than %d bytes", plan.MaxReceiptBytes)
 	}
 	if !ok {
+		lo, hi := t.ordinals()
 		return fmt.Errorf("its parts do not cover the sinks %v and the partitions [%d, %d) once each", sinks, lo, hi)
 	}
 	return nil
@@ -116,6 +117,9 @@ func (j *Job) win(t *Task, c *Commit) *Job {
 	won.Parts = slices.SortedFunc(slices.Values(c.Result.Parts), bySink)
 	won.Counters, won.Metrics = c.Result.Counters, c.Result.Metrics
 	stage := *j.Stages[t.Stage]
+	if !j.Legacy && len(c.Result.Folded) <= len(stage.Outputs) { // the job's own process has sent them
+		won.Folded = c.Result.Folded
+	}
 	won.Continues = stage.Loop != 0 && slices.ContainsFunc(c.Result.Shuffles, func(out plan.ShuffleOutput) bool {
 		return out.Exchange == j.loop(stage.Loop).Done && sum(out.Bytes) > 0
 	})

@@ -73,6 +73,21 @@ func (j *Job) bytesOf(node int) []int64 {
 	return bytes
 }
 
+// foldedInto returns what the winners' combiners have folded for an exchange.
+func (j *Job) foldedInto(node int) *plan.Folded {
+	sum := new(plan.Folded)
+	for _, s := range j.writers(node) {
+		for t := range s.Tasks() {
+			for i := range t.Folded {
+				if t.Folded[i].Exchange == node {
+					sum.Add(&t.Folded[i])
+				}
+			}
+		}
+	}
+	return sum
+}
+
 // added returns a copy of a, to which b is added. b is not longer.
 func added(a, b []int64) []int64 {
 	sums := slices.Clone(a)

@@ -188,6 +188,12 @@ func (j *Job) Facts() plan.Facts {
 	}
 	for i, s := range j.Stages {
 		f.Tasks[i], f.Complete[i] = s.Len(), s.Complete()
+		if s.Rule.Folding != (plan.Folding{}) && s.Len() == 0 && !s.Skipped {
+			if f.Folded == nil {
+				f.Folded = map[int]*plan.Folded{}
+			}
+			f.Folded[s.Root] = j.foldedInto(s.Root)
+		}
 	}
 	for _, x := range j.exchanges {
 		if bytes := j.bytesOf(x.node); len(bytes) > 0 {
@@ -364,5 +370,5 @@ func (j *Job) TaskBytes(t *Task) int64 {
 			n += sum(bytes[t.Lo:t.Hi])
 		}
 	}
-	return n
+	return n / int64(max(plan.StripeOf(&t.Task).Of, 1))
 }

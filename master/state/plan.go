@@ -129,7 +129,8 @@ func (j *Job) checkPlan(tasks []plan.Task) (*Stage, error) {
 // out partitions.
 func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
 	source := s.Rule.Kind.ReadsSource()
-	next := 0 // partition
+	ranges := s.Rule.Kind != plan.SlicedSplits && s.Rule.Kind != plan.CoalescedPartitions // plan.Division.Tasks has checked these
+	next := 0                                                                             // partition
 	for i, t := range tasks {
 		switch {
 		case t.Index != i:
@@ -140,12 +141,12 @@ func (s *Stage) checkTasks(j *Job, tasks []plan.Task) error {
 			return fmt.Errorf("plan of job %s: stage %d, task %d: a task has a split if, and only if, it reads a source", j.ID, s.ID, i)
 		case t.FiltersJoin && s.Filter == nil || t.FiltersJoin != tasks[0].FiltersJoin:
 			return fmt.Errorf("plan of job %s: stage %d, task %d: all tasks or none filter a join, and only if the stage has a filter", j.ID, s.ID, i)
-		case !source && (t.Lo < next || t.Lo > next && !s.Sampled || t.Hi <= t.Lo):
+		case ranges && !source && (t.Lo < next || t.Lo > next && !s.Sampled || t.Hi <= t.Lo):
 			return fmt.Errorf("plan of job %s: stage %d, task %d reads partitions [%d, %d) after %d", j.ID, s.ID, i, t.Lo, t.Hi, next)
 		}
 		next = t.Hi
 	}
-	if next > s.Partitions || next < s.Partitions && !s.Sampled {
+	if ranges && (next > s.Partitions || next < s.Partitions && !s.Sampled) {
 		return fmt.Errorf("plan of job %s: stage %d reads %d of %d partitions", j.ID, s.ID, next, s.Partitions)
 	}
 	return nil
@@ -156,8 +157,8 @@ func (s *Stage) samePlan(tasks []plan.Task) error {
 	same := len(tasks) == s.Len()
 	for i := 0; same && i < len(tasks); i++ {
 		have, want := tasks[i], s.Task(i).Task
-		same = sameSplit(have.Split, want.Split)
-		have.Split = want.Split
+		same = sameSplit(have.Split, want.Split) && slices.Equal(plan.Runs(&have), plan.Runs(&want)) && plan.StripeOf(&have) == plan.StripeOf(&want)
+		have.Split, have.Coalesced = want.Split, want.Coalesced
 		same = same && have == want
 	}
 	if !same {

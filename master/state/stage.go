@@ -106,10 +106,11 @@ type Task struct {
 	// Holder holds the winner's blocks.
 	Holder Holder
 	// Parts are the winner's, by sink and partition. Invariant: there is a part for each sink of the stage and each
-	// partition of the task.
+	// run of the task.
 	Parts    []plan.Part
 	Counters map[string]int64 // the winner's
 	Metrics  plan.Metrics     // the winner's
+	Folded   []plan.Folded    // the winner's
 	// Continues says that the winner asks for another round of its loop.
 	Continues bool
 	// Failures are those of attempts since the task was planned or last lost a winner, the oldest first. They leave out

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"time"
 
+	"fletch/internal/plan"
 	"fletch/internal/ratelimit"
 )
 
@@ -88,7 +89,7 @@ func (t *attempt) call() {
 	c := &caller{attempt: t, operator: o, executor: t.agent.executorOf(t.job)}
 	root := t.job.stages[t.id.Stage].Root
 	for p := t.order.GetTask().GetLo(); p < t.order.GetTask().GetHi(); p++ {
-		for _, r := range partition(t.reads[root], root, int(p)) {
+		for _, r := range partition(t.reads[root], root, plan.Run{Lo: int(p), Hi: int(p) + 1}) {
 			for k := range o.perRecord {
 				if q := request(mix(uint64(r) + uint64(k))); !o.saved[q] && !slices.Contains(c.missing, q) {
 					c.missing = append(c.missing, q)

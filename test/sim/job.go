@@ -16,6 +16,7 @@ type job struct {
 	graph     *plan.Graph
 	settings  state.Settings
 	salt      uint64 // makes its records differ from those of other jobs
+	hotKey    bool   // half of the records have the same key
 	perItem   int    // records of each item of a source
 	bytes     int64  // of a record, in an exchange
 	pace      time.Duration
@@ -62,6 +63,9 @@ func newJob(w *world, id string) *job {
 		j.cancelAt = w.skewed(time.Second, time.Minute)
 	}
 	j.settings.Partitions = 1 + w.rand.IntN(w.scale.partitions)
+	if j.hotKey = w.chance(1, 2); w.chance(1, 2) && d.graph.PlanVersion > 0 && !j.legacy {
+		j.settings.Partitions = 0 // they are coalesced
+	}
 	j.answer = solve(j)
 	return j
 }
@@ -162,7 +166,7 @@ func (d *graphGenerator) narrow() { d.add(plan.Node{Kind: plan.Narrow, Inputs: d
 // shuffle moves records by key. The result may have an order that does not depend on the input's, as with a count by key.
 func (d *graphGenerator) shuffle() {
 	order := pick(d.world, []plan.Order{plan.KeepsOrder, plan.LosesOrder, plan.MakesOrder})
-	d.add(plan.Node{Kind: plan.Exchange, Order: order, Inputs: d.inputs(), Exchange: &plan.Shuffle{}}, true)
+	d.add(plan.Node{Kind: plan.Exchange, Order: order, Inputs: d.inputs(), Exchange: &plan.Shuffle{Combine: order == plan.MakesOrder}}, true)
 }
 
 // deal distributes records over the partitions in turn.

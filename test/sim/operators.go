@@ -38,12 +38,8 @@ func (r *run) do() {
 			r.out.blocks[id] = b
 		}
 	}
-	lo, hi := r.task.Lo, r.task.Hi
-	if r.task.Split != nil {
-		lo, hi = r.task.Index, r.task.Index+1
-	}
-	for p := lo; p < hi; p++ {
-		r.pass(p)
+	for _, run := range plan.Runs(r.task) {
+		r.pass(run)
 	}
 }
 
@@ -62,14 +58,15 @@ func (r *run) readSides() {
 	}
 }
 
-// pass takes a partition through the operators.
-func (r *run) pass(p int) {
+// pass takes a run of partitions through the operators.
+func (r *run) pass(run plan.Run) {
+	p := run.Lo
 	clear(r.at)
 	for _, id := range r.stage.Nodes {
 		n := &r.job.graph.Nodes[id]
 		var in []record
 		if id == r.stage.Root {
-			in = r.filterFailed(r.root(n, p))
+			in = r.filterFailed(r.root(n, run))
 		} else {
 			for _, from := range taken(n) {
 				in = append(in, r.at[from]...)
@@ -106,8 +103,8 @@ func taken(n *plan.Node) []int {
 	return n.Inputs
 }
 
-// root returns what a task reads from a partition.
-func (r *run) root(n *plan.Node, p int) (in []record) {
+// root returns what a task reads from some partitions.
+func (r *run) root(n *plan.Node, p plan.Run) (in []record) {
 	switch n.Kind {
 	case plan.Source:
 		return r.job.records(n.ID, r.task.Split)
@@ -118,8 +115,11 @@ func (r *run) root(n *plan.Node, p int) (in []record) {
 		r.compareBounds(n.ID)
 		return partition(r.reads[n.ID], n.ID, p)
 	default:
-		for _, x := range taken(n) {
-			in = append(in, partition(r.reads[x], x, p)...)
+		for i, x := range taken(n) {
+			in = append(in, partition(plan.Striped(r.task, i, r.reads[x]), x, p)...)
+		}
+		if plan.StripeOf(r.task).Of > 0 {
+			r.job.world.stats.Stripes++
 		}
 		return in
 	}
@@ -174,7 +174,13 @@ func (r *run) write(n *plan.Node, ordinal int, in []record) {
 		case n.Order == plan.Varies && n.Calls == nil:
 			at = r.rand.Uint64()
 		case n.Exchange.Partitioning == plan.ByHash:
-			at = mix(uint64(rec))
+			if at = mix(uint64(rec)); r.job.hotKey && at>>63 == 0 {
+				at = 0
+			}
+			if n.Exchange.Combine {
+				b.folded.Exchange, b.folded.Records = n.ID, b.folded.Records+1
+				b.folded.AddKey(mix(at), int(r.job.bytes))
+			}
 		case n.Exchange.Partitioning == plan.ByRow:
 			at = uint64(r.task.Index + row)
 		case n.Forwards():

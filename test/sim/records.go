@@ -57,6 +57,7 @@ func inOrder(h uint64, records []record) uint64 {
 type blocks struct {
 	partitions [][]record
 	bounds     uint64 // determines where records were placed: a hash of the exchange's side inputs in their order
+	folded     plan.Folded
 }
 
 // whole returns everything that producers wrote to an exchange: its content, and a hash in its order.
@@ -72,10 +73,12 @@ func whole(producers []*written, exchange int) (all content, order uint64) {
 }
 
 // partition returns one partition of what producers wrote to an exchange.
-func partition(producers []*written, exchange, p int) []record {
+func partition(producers []*written, exchange int, run plan.Run) []record {
 	var in [][]record
-	for _, w := range producers {
-		in = append(in, w.blocks[exchange].partitions[p])
+	for p := run.Lo; p < run.Hi; p++ {
+		for _, w := range producers {
+			in = append(in, w.blocks[exchange].partitions[p])
+		}
 	}
 	return slices.Concat(in...)
 }

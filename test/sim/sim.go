@@ -29,12 +29,12 @@ type Result struct {
 
 // Stats counts events, so that a test can tell whether its faults had an effect.
 type Stats struct {
-	Workers, Attempts, Reruns, Seconds, Terms int
-	Rounds, Rollbacks, Resets                 int
-	Moves, Refusals, Redirects, Extra         int
-	Steps, Replans, Releases, Withdrawn       int
-	Calls, Repeats, Pauses                    int
-	Ended                                     [state.Cancelled + 1]int // jobs, by status
+	Workers, Attempts, Reruns, Seconds, Terms    int
+	Rounds, Rollbacks, Resets                    int
+	Moves, Refusals, Redirects, Extra            int
+	Steps, Replans, Releases, Withdrawn, Stripes int
+	Calls, Repeats, Pauses                       int
+	Ended                                        [state.Cancelled + 1]int // jobs, by status
 }
 
 // Add adds up the counts of several schedules.
@@ -47,6 +47,7 @@ func (s *Stats) Add(o Stats) {
 	s.Steps += o.Steps
 	s.Replans += o.Replans
 	s.Releases += o.Releases
+	s.Stripes += o.Stripes
 	s.Withdrawn += o.Withdrawn
 	s.Moves += o.Moves
 	s.Refusals += o.Refusals

@@ -144,6 +144,9 @@ func (a *attempt) newRun(search *exec.Search) *run {
 		Ordinal: spec.Task.Index, Partitions: j.partitions, Progress: spec.Progress, Weight: cmp.Or(spec.Task.Weight, 1),
 		Search: search, Quarantined: a.quarantined(), MaxFailed: a.maxFailed, Check: j.Check, FewParts: j.FewParts, Rounds: orders.Round, Converged: orders.Done,
 	}}
+	if r.task.Origin = spec.Task.Index; spec.Task.Hi > 0 {
+		r.task.Origin = spec.Task.Lo
+	}
 	r.task.WriterStage = func(exchange int) int { return plan.WriterStage(j.Stages, stage, exchange) }
 	r.task.KeptPartition = func(exchange int) int { return plan.KeptPartition(j.Stages, stage, exchange, r.task.Ordinal) }
 	r.task.SideInput, r.task.CountedElsewhere = r.side, plan.CountedElsewhere(j.Stages, stage)

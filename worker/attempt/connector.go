@@ -40,7 +40,7 @@ func (p *connectorPart) Write(rec arrow.Record, _ []uint32) error {
 }
 
 func (p *connectorPart) close() error {
-	if t := &p.run.spec.Task; t.Split == nil && p.part.Partition < t.Hi-1 {
+	if !p.run.last {
 		return nil
 	}
 	return p.run.job.Program.Guard(p.run.task, p.part.Sink, func() (err error) {

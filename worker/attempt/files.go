@@ -152,7 +152,7 @@ func (f *files) sync(most int) (err error) {
 
 // close ends the last file, unless more partitions follow that share it.
 func (f *files) close() error {
-	if t := &f.run.spec.Task; len(f.location.By) == 0 && t.Split == nil && f.run.task.Ordinal < t.Hi-1 {
+	if len(f.location.By) == 0 && !f.run.last {
 		return nil
 	}
 	return f.run.job.Program.Guard(f.run.task, f.sink, func() error {

@@ -11,7 +11,7 @@ import (
 	"fletch/worker/internal/checkpoint"
 )
 
-// pieceReader reads the pieces of one partition. While its caller works on some frames, it already reads the next ones.
+// pieceReader reads the pieces of some partitions. While its caller works on some frames, it already reads the next ones.
 type pieceReader struct {
 	coroutine *coro.Coroutine
 	schema    *arrow.Schema
@@ -30,14 +30,14 @@ type pieceCursor struct {
 	runs   [][2]int64        // the rows of open that remain
 }
 
-func (r *run) newPieceReader(partition int) (*pieceReader, error) {
+func (r *run) newPieceReader(partitions plan.Run) (*pieceReader, error) {
 	dir, err := r.dir()
 	if err != nil {
 		return nil, err
 	}
 	c := &pieceCursor{ctx: r.task.Context, dir: dir, task: &r.spec.Task}
 	for _, p := range r.orders.Pieces {
-		if p.Partition == partition && p.Rows > 0 {
+		if partitions.Lo <= p.Partition && p.Partition < partitions.Hi && p.Rows > 0 {
 			c.pieces = append(c.pieces, p)
 		}
 	}

@@ -72,7 +72,11 @@ func (j *Job) earlierPieces(ctx context.Context, dir checkpoint.Dir, resets int,
 
 // pieceName returns how the names of a checkpoint's pieces for the current split or partition begin.
 func (r *run) pieceName(node int) string {
-	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, r.job.layout(node, r.orders.RulesID), r.task.KeptPartition(node))
+	layout := r.job.layout(node, r.orders.RulesID)
+	if r.spec.Task.Coalesced != nil { // measured sizes decide where a run ends, and functions that read a clock can change these
+		layout += fmt.Sprint("-", r.current.Hi)
+	}
+	return checkpoint.PieceName(r.job.Graph.StoredOf(node).ID, layout, r.task.KeptPartition(node))
 }
 
 // reusable reports whether the run's pieces have the same records as those of any other run.

@@ -30,6 +30,8 @@ type run struct {
 	orders    *plan.Orders // not nil
 	task      *exec.Task
 	number    int                 // among the runs of the attempt, from 1
+	current   plan.Run            // the partitions that it reads now
+	last      bool                // no others follow
 	ports     map[int]exec.Port   // for the exchanges that the stage writes
 	spill     *spill.File         // nil until there is a share
 	blocks    *shuffle.Writer     // nil if the stage writes no blocks
@@ -128,7 +130,7 @@ func (j *Job) partitions(exchange int) int {
 	return 0
 }
 
-// work runs the stage over the task's split, or over each of its partitions.
+// work runs the stage over the task's split, or over each of its runs of partitions.
 func (r *run) work() error {
 	t := r.spec.Task
 	root := r.job.Program[r.stage.Root]
@@ -139,6 +141,7 @@ func (r *run) work() error {
 		if root.Connector != nil && t.Split.Recorded() {
 			return fmt.Errorf("%v: it is needed after all: %w", root, plan.ErrLost)
 		}
+		r.current, r.last = plan.Runs(&t)[0], true
 		return r.runStage(t.Index, func() (srcs []exec.Source, err error) {
 			err = r.job.Program.Guard(r.task, root.ID, func() error {
 				src, err := root.Open(r.task, *t.Split)
@@ -152,19 +155,22 @@ func (r *run) work() error {
 	if root.Kind == plan.Join {
 		inputs = root.Inputs
 	}
-	for p := t.Lo; p < t.Hi && !r.task.Search.Full(); p++ {
-		r.task.Ordinal = p
-		if err := r.runStage(p, func() (srcs []exec.Source, err error) {
+	for _, run := range plan.Runs(&t) {
+		if r.task.Search.Full() {
+			break
+		}
+		r.current, r.last, r.task.Ordinal, r.task.Origin = run, run.Hi == t.Hi, run.Lo, run.Lo
+		if err := r.runStage(run.Lo, func() (srcs []exec.Source, err error) {
 			if r.orders.Stored {
-				pieces, err := r.newPieceReader(p)
+				pieces, err := r.newPieceReader(run)
 				if err != nil {
 					return nil, err
 				}
 				r.task.Share.Must(shuffle.ReadBytes)
-				return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: p}}, nil
+				return []exec.Source{&blockSource{Reader: pieces, share: r.task.Share, partition: run.Lo}}, nil
 			}
-			for _, exchange := range inputs {
-				srcs = append(srcs, r.read(exchange, p, p+1))
+			for i, exchange := range inputs {
+				srcs = append(srcs, r.read(exchange, plan.Striped(&t, i, r.spec.Producers[exchange]), run.Lo, run.Hi))
 			}
 			return srcs, nil
 		}); err != nil {
@@ -174,13 +180,13 @@ func (r *run) work() error {
 	return nil
 }
 
-// read opens the partitions lo to hi-1 of an exchange.
-func (r *run) read(exchange, lo, hi int) exec.Source {
+// read opens the partitions lo to hi-1 that some producers have written to an exchange.
+func (r *run) read(exchange int, producers []shuffle.Producer, lo, hi int) exec.Source {
 	op, written := r.job.Program[exchange], exchange
 	if op.Loop != nil && r.orders.Round > 0 {
 		written = op.Loop.Next
 	}
-	reader := r.job.Shuffle.NewReader(r.coroutine, r.spec.Producers[exchange], written, op.Moved, lo, hi)
+	reader := r.job.Shuffle.NewReader(r.coroutine, producers, written, op.Moved, lo, hi)
 	r.task.Share.Must(shuffle.ReadBytes)
 	return &blockSource{Reader: reader, share: r.task.Share, partition: lo}
 }
@@ -190,7 +196,7 @@ func (r *run) side(exchange, lo, hi int) (exec.Source, error) {
 	if !slices.Contains(r.stage.Sides, exchange) {
 		return nil, fmt.Errorf("%v is not a side input of stage %d", r.job.Program[exchange], r.stage.ID)
 	}
-	return r.read(exchange, lo, hi), nil
+	return r.read(exchange, r.spec.Producers[exchange], lo, hi), nil
 }
 
 // runStage runs the stage over the sources of one split or partition. The output parts get the number of that partition.
@@ -254,6 +260,12 @@ func (r *run) commit() (plan.Result, error) {
 		return plan.Result{}, err
 	}
 	result := plan.Result{Counters: r.task.Counters(), Metrics: r.task.Metrics(), Frequent: r.task.Frequent()}
+	for _, f := range r.task.AllFolded() {
+		// Masters before version 1.9 plan no such stage, and their logs must not get what they don't know.
+		if slices.ContainsFunc(r.job.Stages, func(s plan.Stage) bool { return s.Root == f.Exchange && s.Partitions > 1 && s.Grain != "" }) {
+			result.Folded = append(result.Folded, *f)
+		}
+	}
 	m := &result.Metrics
 	m.Add(r.spill.Metrics())
 	if r.blocks == nil {

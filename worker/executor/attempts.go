@@ -132,7 +132,7 @@ func (j *job) task(m *api.StartAttempt) (*plan.Task, error) {
 		return nil, fmt.Errorf("a task of stage %d, but there are only %d stages", t.Stage, len(j.stages))
 	}
 	s := &j.stages[t.Stage]
-	if source := j.graph.Nodes[s.Root].Kind == plan.Source; source != (t.Split != nil) || t.Hi > s.Partitions {
+	if source := j.graph.Nodes[s.Root].Kind == plan.Source; source != (t.Split != nil) || !source && t.Hi > s.Partitions {
 		return nil, fmt.Errorf("a task of stage %d, which starts with %v, can't have the split %v and the partitions [%d, %d)",
 			t.Stage, &j.graph.Nodes[s.Root], t.Split, t.Lo, t.Hi)
 	}

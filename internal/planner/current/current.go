@@ -53,6 +53,22 @@ func Rules() planner.Rules {
 		MaxReduction: 64,
 		TinyBytes:    4 << 10,
 
+		Scale: planner.Scale{
+			// Twice as many parts as a large machine has cores, so that it does not wait for a few last ones. Smaller files cost their readers more
+			// than they gain. Larger inputs have enough parts for hundreds of workers.
+			Parts: plan.Grain{SingleBytes: 4 << 20, Count: 128, MinBytes: 2 << 20, MaxBytes: 16 << 20},
+			// The work on so much takes a few times the fixed costs of a task.
+			MinTaskBytes: 256 << 10,
+			FileBytes:    16 << 10,
+			// Each task has its own combiner, which gains less the less it reads.
+			TasksPerSlot: 2,
+			AssumedSlots: 64,
+			Folding:      plan.Folding{Copies: 8, KeyBytes: 64 << 10, GrowingBytes: 64 << 10},
+			CopyBytes:    512 << 20,
+			StripeBytes:  1 << 20,
+			MaxBlocks:    1 << 20,
+		},
+
 		// Package api refuses messages with more stages or tasks, so masters of earlier builds would stop at them.
 		MaxStages: 10_000,
 		MaxTasks:  1_000_000,
@@ -79,8 +95,9 @@ func For(g *plan.Graph, build planner.Rules) *planner.Rules {
 	return &build
 }
 
-// placement returns the rules without those that can't affect which task gets a record.
+// placement returns the rules without those that their ID need not cover.
 func placement(r planner.Rules) planner.Rules {
 	r.SkewBytes, r.SkewTimes, r.MaxTasks, r.ConnectorPatience = 0, 0, 0, 0
+	r.Scale = planner.Scale{} // its effects are in plan.Stage.Grain
 	return r
 }

@@ -9,6 +9,7 @@ import (
 	"fletch/engine/exec/hashtable"
 	"fletch/engine/internal/layout"
 	"fletch/engine/internal/operator/keyed"
+	"fletch/internal/plan"
 )
 
 // Combine returns the stream that folds records by key before the shuffle. It folds them in a table and writes the accumulators,
@@ -27,9 +28,11 @@ type combiner struct {
 	table      *hashtable.Table
 	out        *exec.Encoder
 	partitions int
+	rowBytes   int // about the size of a written row without its key
 	benefit    benefit
 	pointed    pointedBytes
 	frequent   keyed.Frequent
+	folded     *plan.Folded
 	codes      *keyCodes               // nil if they are of no use, or not yet
 	places     [exec.VectorRows]uint32 // that are being written
 
@@ -41,10 +44,12 @@ type combiner struct {
 
 func newCombiner(t *exec.Task, port exec.Port, partitions int, x *Keyed) *combiner {
 	c := &combiner{
-		task: t, keyed: x, keyer: x.Keyer.Clone(), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions,
+		task: t, keyed: x, keyer: x.Keyer.Clone(), out: exec.NewEncoder(t, x.Node, port, x.Moved), partitions: partitions, rowBytes: 5 + int(x.Acc.Size()),
 		benefit: benefit{judgeAt: trialKeys}, pointed: newPointedBytes(t, x), acc: layout.Of(x.Acc),
 		table: hashtable.Reuse(x.Acc, &x.combining, t.Share, hashtable.Combining),
 	}
+	c.folded = t.Folded(x.Node)
+	c.folded.Grows = c.pointed.acc != nil
 	if t.Search != nil && t.MaxFailed > 0 {
 		c.benefit.bypassing = math.MaxInt64 // a record must fail by itself, not because of the accumulator that others have left
 	}
@@ -167,8 +172,14 @@ func (c *combiner) stage(place uint32) int {
 	rec, key := c.out.Next(), c.table.Key(place)
 	*(*string)(rec) = key
 	c.acc.Copy(unsafe.Add(rec, accOffset), c.table.Accs().At(int(place)))
-	c.out.Assign(batch.Partition(c.table.Hash(place), c.partitions))
+	c.assign(c.table.Hash(place), key)
 	return len(key)
+}
+
+// assign notes the key of the encoder's next record.
+func (c *combiner) assign(hash uint64, key string) {
+	c.out.Assign(batch.Partition(hash, c.partitions))
+	c.folded.AddKey(hash, len(key)+c.rowBytes)
 }
 
 // bypass writes n records without the table, each as an accumulator of one value.
@@ -187,10 +198,11 @@ func (c *combiner) bypassAll(values layout.Values, n int) {
 	c.keyed.Moved.Clear(recs.First, n)
 	c.keyed.Fold.Add(Folding{Fresh: allFresh[:n], at: inOrder[:n], accs: recs.Field(accOffset), values: values})
 	for i := range n {
-		*(*string)(recs.At(i)) = c.keys.Key(i)
+		key := c.keys.Key(i)
+		*(*string)(recs.At(i)) = key
+		c.assign(c.keys.Words[i].Hash, key)
 	}
 	c.out.Filled(n)
-	c.out.Partition(&c.keys, c.partitions)
 }
 
 // bypassEach is for accumulators that point to memory. They may be much larger than their values, so the encoder has to see their sizes.
@@ -200,7 +212,7 @@ func (c *combiner) bypassEach(values layout.Values, n int) {
 		c.keyed.Moved.Clear(rec, 1)
 		*(*string)(rec) = c.keys.Key(i)
 		c.keyed.Fold.Add.One(unsafe.Add(rec, accOffset), values.At(i), true)
-		c.out.Assign(batch.Partition(c.keys.Words[i].Hash, c.partitions))
+		c.assign(c.keys.Words[i].Hash, c.keys.Key(i))
 		c.out.Added()
 	}
 }
@@ -250,6 +262,7 @@ func (c *combiner) finish() error {
 	if err := c.write(); err != nil {
 		return err
 	}
+	c.folded.Records += c.benefit.all
 	c.table.Recycle(&c.keyed.combining)
 	return nil
 }

@@ -74,7 +74,9 @@ func (c *Operator) requestKeyer(t *exec.Task) (*exec.Type, batch.RowKeyer) {
 	return request, keyer
 }
 
-func (c *Operator) place(t *exec.Task) int64 { return int64(binary.BigEndian.Uint64(t.Place(c.Node))) }
+func (c *Operator) place(t *exec.Task) int64 {
+	return int64(binary.BigEndian.Uint64(t.Place(c.Node, t.Ordinal)))
+}
 
 // keyPrefix returns the first eight bytes of a key. It returns false if the text is not a key.
 func keyPrefix(key string) (uint64, bool) {

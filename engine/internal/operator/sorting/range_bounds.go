@@ -16,8 +16,11 @@ type Bound struct {
 	Key []byte // see Sampled
 }
 
-// rangeBytes is the smallest size for which a sort makes another partition, and so another file.
-const rangeBytes = 4 << 20
+// The smallest size for which a sort makes another partition. If the planner does not coalesce partitions, each is a file.
+const (
+	rangeBytes          = 4 << 20
+	coalescedRangeBytes = 1 << 20
+)
 
 // Bounds computes the bounds of a number of partitions from the samples of src, and feeds them to a stream. There are fewer bounds if
 // the samples have too few different keys, or represent few bytes. The planner knows only the size of the job's input.
@@ -36,7 +39,9 @@ func Bounds(t *exec.Task, node int, src exec.Source, samples *exec.Type, partiti
 		return err
 	}
 	collecting = false
-	if t.FewParts {
+	if t.FewParts && t.Stage().Grain != "" && size > rangeBytes {
+		partitions = int(min(float64(partitions), math.Ceil(size/coalescedRangeBytes)))
+	} else if t.FewParts {
 		partitions = int(min(float64(partitions), math.Ceil(size/rangeBytes)))
 	}
 	var sum float64
@@ -74,7 +79,7 @@ func Keep(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortK
 func writeRanges(t *exec.Task, node int, port exec.Port, typ *exec.Type, key exec.SortKey, bounds exec.Records, lowest uint32) exec.Stream {
 	out := exec.NewBatcher(t, node, port, typ.Codec())
 	r := newRanges(unsafe.Slice((*Bound)(bounds.First), bounds.Len))
-	place := t.Place(node)
+	place := t.Place(node, t.Origin)
 	var scratch []byte
 	s := exec.Collect(t, node, typ, func(first unsafe.Pointer, n int) { t.AbortOn(out.AddRows(first, n)) }, out.Write)
 	return exec.Stream{Finish: s.Finish, Consume: func(v exec.Vector) bool {

@@ -7,6 +7,7 @@ import (
 
 	"fletch/engine/batch"
 	"fletch/engine/exec"
+	"fletch/engine/plan"
 )
 
 // A range exchange sends records to partitions by bounds: all records of a partition come before those of the next one. The
@@ -22,31 +23,37 @@ type Sampled struct {
 	Bytes  float64 // their size
 }
 
-// sampleKeys is the size of the sample of one split or partition. With the samples of 16 splits and as many partitions, the sizes
-// of the partitions differ by about a tenth.
-const sampleKeys = 512
+// sampleKeys returns the size of the sample of one split or partition. With 100 keys for each partition of the sort, the sizes of these differ by
+// about a tenth. Small inputs have few splits for their partitions.
+func sampleKeys(t *exec.Task, sorted int) int {
+	if s := t.Stage(); s.Grain != "" && t.Program()[s.Root].Kind == plan.Source && t.Partitions(sorted) <= 256 {
+		return 2048
+	}
+	return 512
+}
 
 // sampledBytes is how much of a key is in the sample, and so in a bound. A bound need not be a key, so any bytes are correct. But
 // if many keys have more bytes than that in common, the sizes of the partitions differ more.
 const sampledBytes = 256
 
-// reservoirBytes is the memory of a sample: of the keys with their places.
-const reservoirBytes = sampleKeys * (sampledBytes + 8 + int64(unsafe.Sizeof([]byte{})))
+// sampledKeyBytes is the memory of one key of a sample, with its place.
+const sampledKeyBytes = sampledBytes + 8 + int64(unsafe.Sizeof([]byte{}))
 
 // WriteSample returns the stream that writes a sample of its records' keys to the only partition. The bounds for the exchange of
 // node sorted are computed from it. The choice of the records follows from their places in the input, as in Sample.
 func WriteSample(t *exec.Task, node, sorted int, port exec.Port, typ, samples *exec.Type, key exec.SortKey) exec.Stream {
-	r := &reservoir{source: *rand.NewPCG(uint64(t.Ordinal), uint64(node)), weight: 1}
+	r := &reservoir{source: *rand.NewPCG(uint64(t.Ordinal), uint64(node)), weight: 1, size: sampleKeys(t, sorted)}
+	reservoirBytes := int64(r.size) * sampledKeyBytes
 	exec.RestoreOnFailure(t, r)
 	t.Share.Must(reservoirBytes)
 	t.AtEnd(func() { t.Share.Give(reservoirBytes) })
-	place := t.Place(sorted)
+	place := t.Place(sorted, t.Origin)
 	e := exec.NewEncoder(t, node, port, samples)
 	var scratch []byte
 	// A record's size is that of its encoding. The capacity of its slices would depend on whether it has been spilled.
 	whole, err := batch.RowKeyerOf(typ.Type)
 	t.AbortOn(err) // cannot fail: jobs with types that have no columns do not run
-	sizes := make([]int, sampleKeys)
+	sizes := make([]int, r.size)
 	return exec.Stream{Consume: t.Each(typ, func(one exec.Vector) bool {
 		if at, ok := r.choose(); ok {
 			scratch = key(scratch[:0], one.First)
@@ -70,6 +77,7 @@ func WriteSample(t *exec.Task, node, sorted int, port exec.Port, typ, samples *e
 type reservoir struct {
 	source rand.PCG
 	keys   [][]byte
+	size   int // of keys, once they are full
 	seen   int64
 	next   int64   // the next chosen record, once keys are full
 	weight float64 // of algorithm L
@@ -79,9 +87,9 @@ type reservoir struct {
 func (r *reservoir) choose() (at int, ok bool) {
 	r.seen++
 	switch {
-	case len(r.keys) < sampleKeys:
+	case len(r.keys) < r.size:
 		r.keys = append(r.keys, nil)
-		if len(r.keys) == sampleKeys {
+		if len(r.keys) == r.size {
 			r.skip()
 		}
 		return len(r.keys) - 1, true
@@ -95,7 +103,7 @@ func (r *reservoir) choose() (at int, ok bool) {
 // skip draws the next chosen record.
 func (r *reservoir) skip() {
 	random := rand.New(&r.source)
-	r.weight *= math.Exp(math.Log(1-random.Float64()) / sampleKeys)
+	r.weight *= math.Exp(math.Log(1-random.Float64()) / float64(r.size))
 	skipped := math.Floor(math.Log(1-random.Float64()) / math.Log1p(-r.weight))
 	r.next = r.seen + 1 + int64(min(skipped, 1<<60))
 }

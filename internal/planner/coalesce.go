@@ -1,0 +1,70 @@
+package planner
+
+import (
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// coalescedShares makes runs of neighbouring partitions, and then tasks of neighbouring runs. Bytes has the measured size of each partition, or is
+// nil.
+func coalescedShares(s *plan.Spec, stages []plan.Spec, bytes []int64, f *plan.Facts) []plan.Share {
+	if bytes = slices.Clone(bytes); bytes == nil {
+		bytes = make([]int64, s.Partitions)
+	}
+	rule := &s.Rule
+	hot, stripeBytes := hotPartitions(s, stages, bytes, f)
+	for _, h := range hot {
+		bytes[h.Lo] = 0
+	}
+	total := plan.Sum(bytes)
+	var runs []plan.Share
+	switch folded := f.Folded[s.Root]; {
+	case rule.Folding == plan.Folding{}:
+		runs = balanced(bytes, rule.Runs.Of(total, s.Partitions), s.Partitions)
+	case folded == nil:
+		runs = equalShares(int64(s.Partitions), 1)
+	default: // the measured sizes depend on the memory
+		runs = equalShares(int64(s.Partitions), rule.Runs.Of(rule.Folding.Bytes(folded), s.Partitions))
+	}
+	taskBytes := max(rule.GroupBytes, 1)
+	if len(hot) > 0 {
+		taskBytes = min(taskBytes, stripeBytes)
+	}
+	return isolate(tasksOfRuns(runs, bytes, max(int64(rule.Tasks), plan.CeilDiv(total, taskBytes)), rule.GroupPartitions), hot)
+}
+
+// tasksOfRuns makes about n tasks of equal size, each of which has at most most runs.
+func tasksOfRuns(runs []plan.Share, bytes []int64, n int64, most int) []plan.Share {
+	if n >= int64(len(runs)) {
+		return runs
+	}
+	sizes := make([]int64, len(runs))
+	for i, r := range runs {
+		sizes[i] = plan.Sum(bytes[r.Lo:r.Hi])
+	}
+	tasks := balanced(sizes, int(n), most)
+	for i, t := range tasks {
+		tasks[i] = plan.Share{Lo: runs[t.Lo].Lo, Hi: runs[t.Hi-1].Hi}
+		for _, r := range runs[t.Lo+1 : t.Hi] {
+			tasks[i].Cuts = append(tasks[i].Cuts, r.Lo)
+		}
+	}
+	return tasks
+}
+
+// balanced divides sizes into at most n ranges with about equal sums, or into more if a range would have more than most sizes. Zeros stay with their
+// neighbours.
+func balanced(sizes []int64, n, most int) (ranges []plan.Share) {
+	left, lo, sum := plan.Sum(sizes), 0, int64(0) // left is the sum from lo on
+	for i, size := range sizes {
+		// The target follows what is left, so that one large size does not leave too few ranges for the others.
+		full := len(ranges) < n-1 && size > 0 && sum > 0 && plan.AddCapped(sum, size/2) > left/int64(n-len(ranges))
+		if full || i-lo == most {
+			ranges = append(ranges, plan.Share{Lo: int64(lo), Hi: int64(i)})
+			left, lo, sum = left-sum, i, 0
+		}
+		sum = plan.AddCapped(sum, size)
+	}
+	return append(ranges, plan.Share{Lo: int64(lo), Hi: int64(len(sizes))})
+}

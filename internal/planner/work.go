@@ -1,0 +1,68 @@
+package planner
+
+import (
+	"cmp"
+	"math"
+	"slices"
+
+	"fletch/internal/plan"
+)
+
+// work is what some stages with one root do, as far as it matters for their division.
+type work struct {
+	calls       bool  // they run functions of the job on the records of the root
+	stores      bool  // each run makes a file, or a partition that is kept
+	directories bool  // they write a file for each directory, whatever the runs
+	checkpoints bool  // they write a checkpoint
+	fileBytes   int64 // the smallest size that the job wants for the files of a run; zero if it names none
+	showsCuts   bool  // an output can show where the slices of a source end
+	showsTasks  bool  // it can also show which runs share a task
+}
+
+// addWork returns w with the work of another stage. For shownTasks, see the method of that name.
+func (sc *scaler) addWork(w work, s *plan.Stage, shownTasks map[int]bool) work {
+	g := sc.Graph
+	root := &g.Nodes[s.Root]
+	w.calls = w.calls || root.Order == plan.UsesOrder && (root.Exchange == nil || !root.Exchange.Combine) // a grouping
+	for _, id := range s.Nodes[1:] {
+		switch n := &g.Nodes[id]; {
+		case n.Kind == plan.Narrow:
+			w.calls, w.showsCuts = true, w.showsCuts || n.Order != plan.KeepsOrder
+		case n.WritesFiles() && len(n.Sink.By) > 0:
+			w.directories = true
+		case n.WritesFiles():
+			if w.stores = true; n.Sink.FileBytes > 0 {
+				w.fileBytes = min(cmp.Or(w.fileBytes, math.MaxInt64), n.Sink.FileBytes, sc.rules.MaxGroupBytes)
+			}
+		case n.Forwards() || n.Optional():
+			w.stores, w.checkpoints = true, w.checkpoints || n.Checkpoint != nil
+		case n.Kind == plan.Exchange && slices.Contains(s.Outputs, id):
+			// A sort orders equal keys by their splits. The tasks that make items have none.
+			sortsItems := !root.Listed() && (n.Exchange.Thin || n.Exchange.Partitioning == plan.ByRange)
+			w.showsCuts = w.showsCuts || n.Exchange.Partitioning == plan.ByRow || sortsItems || sc.shown[id] && dropsRepeatedKeys(g, id)
+			w.showsTasks = w.showsTasks || shownTasks[id]
+		}
+	}
+	w.showsCuts = w.showsCuts || w.stores || w.showsTasks
+	return w
+}
+
+// shownTasks returns the exchanges for which an output can show which task has written a record. Standard output and partitioned writes encode the
+// batches as they come. The stripes of a join are sets of tasks, and may make parts.
+func (sc *scaler) shownTasks(stages []plan.Stage) map[int]bool {
+	g, shown := sc.Graph, map[int]bool{}
+	for _, s := range slices.Backward(stages) {
+		for _, out := range s.Outputs {
+			n := &g.Nodes[out]
+			if n.WritesFiles() && (n.WritesStdout() || len(n.Sink.By) > 0) {
+				shown[s.Root] = true
+			}
+			for _, whole := range g.Nodes[s.Root].Lookup {
+				if x := g.Nodes[s.Root].Inputs[1-whole]; (n.WritesFiles() || shown[out]) && sc.adapts(s.Root, g.Nodes[x].Exchange) {
+					shown[x] = true
+				}
+			}
+		}
+	}
+	return shown
+}
