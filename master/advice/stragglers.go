@@ -30,7 +30,7 @@ func (a *analysis) stragglers(outage bool) (list []*report.Advice) {
 		if cause == nil && !outage && (worker == nil || worker.Stage != f.ID) {
 			cause = slowTask(f)
 		}
-		if list = append(list, cause); !outage {
+		if list = append(list, cause); !outage && (cause == nil || cause.Kind != "file") {
 			list = append(list, a.fewTasks(f, cores))
 		}
 	}
@@ -59,9 +59,13 @@ func (a *analysis) oneKey(f *figures) *report.Advice {
 			slow = fmt.Sprintf(", and %s; the median of stage %d is %s", f.took(), f.ID, duration(f.medianTime))
 		}
 		if f.lags || f.size() == 1 && f.elapsed > 2*matters*a.total && key.Share > 0.4 {
-			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. One task gets all of them%s. If they can be folded, use Reduce, "+
-				"Aggregate or Count in place of %s: they fold before the shuffle. Otherwise add something to the key that divides its records.",
-				percent(key.Share), key.Key, slow, named(&exchange))
+			remedy := fmt.Sprintf("If they can be folded, use Reduce, Aggregate or Count in place of %s: they fold before the shuffle. "+
+				"Otherwise add something to the key that divides its records", named(&exchange))
+			if f.root.Kind == "join" && f.root.Op != "CoGroup" {
+				remedy = fmt.Sprintf("Several tasks share a key of %s, unless --partitions is set, a Checkpoint or a Sample follows, one task has written all "+
+					"its records, or the result depends on which records of the other input have a match. Handle that key apart, with Filter and Union", named(&f.root))
+			}
+			return say("key", f.ID, f.lag(), "%s of the records have the key “%s”. One task gets all of them%s. %s.", percent(key.Share), key.Key, slow, remedy)
 		}
 	}
 	return nil
@@ -93,11 +97,20 @@ func slowTask(f *figures) *report.Advice {
 // fewTasks finds a stage that leaves cores idle.
 func (a *analysis) fewTasks(f *figures, cores int) *report.Advice {
 	tasks := f.plan.Tasks
-	if f.root.Kind == "source" || tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
+	if tasks == 0 || 2*tasks > cores || min(f.elapsed, max(f.sum.time-f.sum.wait, f.most)) < max(2*matters*a.total, 2*noise) {
 		return nil
 	}
-	remedy := fmt.Sprintf("Make more partitions: --partitions %d", 2*cores)
-	if f.root.Partitions > 0 {
+	repartition := fmt.Sprintf("If its functions are slow, put Repartition(records, %d) before them", 2*cores)
+	remedy := "It reads few records, or few keys. " + repartition + ". If you have set --partitions, raise it or leave it out"
+	switch whole := f.plan.Whole; {
+	case whole != nil && 2*int64(tasks)*whole.Bytes >= f.root.Bytes:
+		remedy = fmt.Sprintf("Files such as %s (%s) can't be divided, because they are compressed or read as a whole: store the input as at least %d files, "+
+			"or as Parquet. %s", whole.File, units.Bytes(whole.Bytes), 2*cores, repartition)
+	case f.root.Files > 0:
+		remedy = fmt.Sprintf("Let each task read less: --split-size %dKiB", max(f.root.Bytes/int64(2*cores)>>10, 1))
+	case f.root.Kind == "source":
+		remedy = "Its source has no more splits. " + repartition
+	case f.root.Partitions > 0:
 		remedy = named(&f.root) + " fixes that number, so --partitions will not help. Raise it there if you can, or do the slow work before that operator"
 	}
 	return say("tasks", f.ID, 0, "Stage %d has %s, but %d could run at a time. %s.", f.ID, units.Plural(tasks, "task"), cores, remedy)
