@@ -27,13 +27,13 @@ func wordCount(ctx context.Context, c Config) ([]report.Row, error) {
 	return rows, nil
 }
 
-// scale shows that the time is proportional to the input, and that the memory is constant.
-func scale(ctx context.Context, c Config) ([]report.Row, error) {
-	once, err := countWords(ctx, c, "scale "+size(c.Bytes), c.Bytes, limit, fletch)
+// wordCountLarge shows that the time is proportional to the input, and that the memory is constant.
+func wordCountLarge(ctx context.Context, c Config) ([]report.Row, error) {
+	once, err := countWords(ctx, c, "word count "+size(c.Bytes), c.Bytes, limit, fletch)
 	if err != nil {
 		return nil, err
 	}
-	four, err := countWords(ctx, c, "scale "+size(4*c.Bytes), 4*c.Bytes, limit, fletch)
+	four, err := countWords(ctx, c, "word count "+size(4*c.Bytes), 4*c.Bytes, limit, fletch)
 	if err != nil {
 		return nil, err
 	}
