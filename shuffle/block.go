@@ -25,16 +25,12 @@ func (f *File) Block(exchange, partition int) (*Block, error) {
 	if damage := f.damage.Load(); damage != nil {
 		return nil, *damage
 	}
-	index, err := f.loadIndex()
-	if err != nil {
-		return nil, err
-	}
-	extents, err := index.partition(exchange, partition)
+	extents, err := f.extents(exchange, partition)
 	if err != nil {
 		return nil, err
 	}
 	h := blockHeader{attempt: f.attempt, exchange: exchange, partition: partition, extents: extents}
-	b := &Block{Header: h.appendTo(nil), file: f, extents: extents}
+	b := &Block{Header: h.appendTo(make([]byte, 0, 64)), file: f, extents: extents}
 	b.length = int64(len(b.Header))
 	for _, e := range extents {
 		b.length += e.Length()
@@ -95,14 +91,18 @@ func (b *Block) verify(ctx context.Context) error {
 	if len(b.extents) == 0 {
 		return nil
 	}
-	rest := newFileBlock(b.file, 0, b.extents)
-	for !rest.left.Done() {
+	file, err := b.file.open()
+	if err != nil {
+		return err
+	}
+	defer file.Close()
+	for rest := extent.NewCursor(b.extents, portionBytes); !rest.Done(); {
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		frames, err := rest.read()
+		frames, err := rest.Read(file)
 		if err != nil {
-			return err
+			return fmt.Errorf("%s: %w", b.file.name, err)
 		}
 		for _, f := range frames {
 			if err := frame.Verify(f.Bytes); err != nil {

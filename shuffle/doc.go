@@ -1,5 +1,5 @@
 // Package shuffle carries the output of one stage's tasks to the tasks of the next stage. A Writer partitions the batches of one attempt
-// and commits them as a whole. A Reader reads one partition from every producer, on this worker or on others. The package knows attempts,
+// and commits them as a whole. A Reader reads a range of partitions from every producer, on this worker or on others. The package knows attempts,
 // exchanges and partitions, not jobs.
 //
 // # Life of an output
@@ -9,7 +9,7 @@
 //	   refused   the writer's frames -> a segment of its file         (one extent per partition)
 //	Commit       writes the rest; what is in memory stays there, a file gets its index and its name
 //	   Durable   all frames go to a file, or to a memfd of the process that serves it
-//	Reader       frames -> records, each one verified
+//	Reader       frames -> records, each one verified              (small frames are merged)
 //	   remote    block headers and frames, a chunk at a time          (read ahead up to Config.AheadBytes)
 //	Remove       deletes the output
 //

@@ -132,6 +132,15 @@ func (f *File) release() error {
 	return nil
 }
 
+// extents returns where a block is.
+func (f *File) extents(exchange, partition int) ([]extent.Extent, error) {
+	index, err := f.loadIndex()
+	if err != nil {
+		return nil, err
+	}
+	return index.partition(exchange, partition)
+}
+
 // loadIndex returns the index. The first call reads and verifies it.
 func (f *File) loadIndex() (*index, error) {
 	if x := f.index.Load(); x != nil {

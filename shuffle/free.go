@@ -1,6 +1,7 @@
 package shuffle
 
 import (
+	"maps"
 	"os"
 
 	"golang.org/x/sys/unix"
@@ -18,8 +19,23 @@ func (s *Store) Free(producers []Producer, exchange, lo, hi int) {
 }
 
 func (f *File) free(exchange, lo, hi int) {
-	index, err := f.loadIndex()
-	if err != nil {
+	starts := map[int64]int64{} // of runs of adjacent extents, by their ends
+	for partition := lo; partition < hi; partition++ {
+		extents, err := f.extents(exchange, partition)
+		if err != nil {
+			return
+		}
+		for _, e := range extents {
+			start, continues := starts[e.Offset]
+			if !continues {
+				start = e.Offset
+			}
+			delete(starts, e.Offset)
+			starts[e.Offset+e.Length()] = start
+		}
+	}
+	maps.DeleteFunc(starts, func(end, start int64) bool { return end-start < minFreeBytes })
+	if len(starts) == 0 {
 		return
 	}
 	file, err := os.OpenFile(f.name, os.O_WRONLY, 0)
@@ -27,19 +43,16 @@ func (f *File) free(exchange, lo, hi int) {
 		return
 	}
 	defer file.Close()
-	for partition := lo; partition < hi; partition++ {
-		extents, err := index.partition(exchange, partition)
-		if err != nil {
+	for end, start := range starts {
+		// Only whole pages are freed. The kernel would fill the others with zeroes.
+		from, to := (start+pageBytes-1)/pageBytes*pageBytes, end/pageBytes*pageBytes
+		if unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, to-from) != nil {
 			return
-		}
-		for _, e := range extents {
-			// Only whole pages are freed. The kernel would fill the others with zeroes.
-			from, to := (e.Offset+pageBytes-1)/pageBytes*pageBytes, (e.Offset+e.Length())/pageBytes*pageBytes
-			if from < to && unix.Fallocate(int(file.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, to-from) != nil {
-				return
-			}
 		}
 	}
 }
 
-const pageBytes = 4096
+const (
+	pageBytes    = 4096
+	minFreeBytes = 8 * pageBytes // a smaller hole is not worth the system call
+)

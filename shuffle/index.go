@@ -76,7 +76,7 @@ type exchangeIndex struct {
 }
 
 // markEvery is how many partitions have to be parsed at most to find one.
-const markEvery = 16
+const markEvery = 4
 
 // partition returns the extents of a block.
 func (x *index) partition(exchange, partition int) ([]extent.Extent, error) {

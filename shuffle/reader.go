@@ -3,6 +3,7 @@ package shuffle
 import (
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/apache/arrow/go/v15/arrow"
 
@@ -11,137 +12,154 @@ import (
 	"fletch/shuffle/extent"
 )
 
-// Reader reads blocks of one exchange, partition after partition. While its caller works on a portion of a file, the Reader already fetches
-// the next portion, and portions from several other workers. It belongs to one coroutine.
+// Reader reads blocks of one exchange, partition after partition. While its caller works on a record, the Reader already reads the next
+// blocks from files, and fetches those of other workers. It belongs to one coroutine.
 type Reader struct {
-	c       *coro.Coroutine
-	schema  *arrow.Schema
-	iter    blockIterator         // while ahead is not nil, it may use and change what iter points to
-	ahead   *coro.Future[portion] // the pending call of iter.next
-	remote  *remote               // nil if all outputs are on this machine
-	portion portion               // its frames are those not returned yet
-	rows    int64                 // read of the current block
-	err     error                 // sticky
+	c         *coro.Coroutine
+	store     *Store
+	producers []Producer
+	position               // of the current block
+	local     *localBlocks // nil until the first portion is needed
+	remote    *remote      // nil until then, and if all outputs are on this machine
+	portion   portion      // its frames are those not decoded yet
+	rows      int64        // decoded of the current block
+	decoder   decoder
+	err       error // sticky
+}
+
+// position is a block in the order in which blocks are read.
+type position struct {
+	exchange  int
+	partition int
+	hi        int // the partition after the last one
+	producer  int // an index
+}
+
+// advance moves to the next block, of that many producers.
+func (p *position) advance(producers int) {
+	if p.producer++; p.producer == producers {
+		p.producer, p.partition = 0, p.partition+1
+	}
+}
+
+func (p *position) done() bool { return p.partition >= p.hi }
+
+// lost blames the producer of a portion.
+func (p *position) lost(of *portion, err error) error {
+	return lost([]string{of.attempt}, p.exchange, of.partition, err)
+}
+
+// portion holds consecutive frames of one block. It may have none.
+type portion struct {
+	attempt   string
+	partition int
+	frames    []extent.Frame // with offsets in the file, or in the stream of the query
+	last      bool           // the block ends here
+	rows      int64          // of the whole block
+	file      *File          // from which it was read
+	from      *origin        // from which it was fetched; for a block in memory, both file and from are nil
 }
 
 // errReaderClosed is the error of a Reader after Close.
 var errReaderClosed = errors.New("shuffle reader is closed")
 
-// Next returns the next record, and io.EOF after the last one. The caller owns the record. Its memory is on the Go heap and never reused,
-// so strings in it may be kept. If an output is missing, damaged or truncated, the error is a LostError.
+// Next returns the next record, and io.EOF after the last one. A record may have rows of several blocks. The caller owns it. Its memory is
+// on the Go heap and never reused, so strings in it may be kept. If an output is missing, damaged or truncated, the error is a LostError.
 func (r *Reader) Next() (arrow.Record, error) {
 	if r.err != nil {
 		return nil, r.err
 	}
-	rec, err := r.next()
-	if r.err = err; err != nil {
-		r.end()
+	if r.err = r.fill(); r.err == nil {
+		if rec := r.decoder.take(); rec != nil {
+			return rec, nil
+		}
+		r.err = io.EOF
 	}
-	return rec, err
+	r.end()
+	return nil, r.err
 }
 
-func (r *Reader) next() (arrow.Record, error) {
-	for len(r.portion.frames) == 0 {
-		if err := r.check(); err != nil {
-			return nil, err
-		}
+// fill decodes frames until a record is complete or nothing is left.
+func (r *Reader) fill() error {
+	for !r.decoder.full() {
 		var err error
-		if r.portion, err = r.fetch(); err != nil {
-			return nil, err
+		switch p := &r.portion; {
+		case len(p.frames) > 0:
+			err = r.decode(p.frames[0])
+			p.frames = p.frames[1:]
+		case p.last && r.rows != p.rows:
+			err = r.lost(p, fmt.Errorf("its block has %d rows, %d were written", r.rows, p.rows))
+		case p.last:
+			r.portion, r.rows = portion{}, 0
+			r.advance(len(r.producers))
+		case r.done() || len(r.producers) == 0:
+			return nil
+		default:
+			r.portion, err = r.fetch()
+		}
+		if err != nil {
+			return err
 		}
 	}
-	f := r.portion.frames[0]
-	r.portion.frames = r.portion.frames[1:]
-	rec, err := r.decode(f)
-	if err != nil {
-		return nil, err
-	}
-	r.rows += rec.NumRows()
-	return rec, nil
-}
-
-// check counts the rows of a block whose last portion has been read.
-func (r *Reader) check() error {
-	if !r.portion.last {
-		return nil
-	}
-	if r.rows != r.portion.rows {
-		return r.iter.lost(r.portion, fmt.Errorf("its block has %d rows, %d were written", r.rows, r.portion.rows))
-	}
-	r.rows = 0
 	return nil
 }
 
-// fetch returns the next portion and requests the one after it.
-func (r *Reader) fetch() (portion, error) {
-	if r.remote != nil {
-		if err := r.remote.over(); err != nil {
+// fetch returns the next portion.
+func (r *Reader) fetch() (_ portion, err error) {
+	if r.local == nil {
+		if r.local, err = newLocalBlocks(r.c, r.store, r.producers, r.position); err != nil {
 			return portion{}, err
 		}
+		r.remote = newRemote(r.c, r.store, r.producers, r.exchange, r.partition, r.hi)
 	}
-	if r.ahead == nil {
-		if producer, ok := r.iter.at(); ok && producer.Worker != "" {
-			return r.fetchRemote(producer.workerEpoch())
-		} else if ok {
-			if err := r.iter.store.find(r.c, producer.Attempt); err != nil {
-				return portion{}, err
-			}
-		}
-		if r.remote != nil {
-			r.remote.ahead(0)
-		}
-		if !r.iter.needsIO() {
-			return r.iter.next()
-		}
-		r.ahead = coro.Go(r.c, r.iter.next)
+	if r.remote == nil {
+		return r.local.next()
 	}
-	p, err := coro.Await(r.c, r.ahead)
-	if err != nil {
+	if err := r.remote.over(); err != nil {
 		return portion{}, err
 	}
-	r.ahead = nil
-	if r.iter.needsIO() {
-		r.ahead = coro.Go(r.c, r.iter.next)
+	if producer := &r.producers[r.producer]; producer.Worker != "" {
+		return r.remote.next(producer.workerEpoch())
 	}
-	return p, nil
-}
-
-func (r *Reader) fetchRemote(from workerEpoch) (portion, error) {
-	p, err := r.remote.next(from)
-	if err != nil {
-		return portion{}, err
-	}
-	if p.last {
-		r.iter.advance()
-	}
-	return p, nil
+	r.remote.ahead(0)
+	return r.local.next()
 }
 
 // decode verifies and decodes a frame. It reads a damaged frame again, from the file or from the other worker: damage in memory or in
 // transit may be transient, but damage on the disk is not.
-func (r *Reader) decode(f extent.Frame) (arrow.Record, error) {
-	rec, err := frame.Decode(f.Bytes, r.schema)
-	if err == nil {
-		return rec, nil
+func (r *Reader) decode(f extent.Frame) error {
+	p := &r.portion
+	rows, err := r.decoder.add(f.Bytes)
+	if err != nil && (p.from != nil || p.file != nil) {
+		var b []byte
+		if b, err = r.again(*p, f); err != nil {
+			return err
+		}
+		rows, err = r.decoder.add(b)
 	}
-	p := r.portion
-	switch {
-	case p.from != nil:
-		return r.remote.decodeAgain(p, f, r.schema)
-	case p.file == nil:
-		return nil, r.iter.lost(p, err)
+	if err != nil {
+		return r.lost(p, err)
 	}
-	return coro.Await(r.c, coro.Go(r.c, func() (arrow.Record, error) {
-		var rec arrow.Record
+	r.rows += int64(rows)
+	return nil
+}
+
+// again returns an intact copy of a damaged frame.
+func (r *Reader) again(p portion, f extent.Frame) ([]byte, error) {
+	if p.from != nil {
+		return r.remote.fetchAgain(p, f)
+	}
+	at := r.position
+	return coro.Await(r.c, coro.Go(r.c, func() ([]byte, error) {
 		b := make([]byte, len(f.Bytes))
 		err := p.file.ReadAt(b, f.Offset)
 		if err == nil {
-			rec, err = frame.Decode(b, r.schema)
+			err = frame.Verify(b)
 		}
 		if err != nil {
-			return nil, r.iter.lost(p, fmt.Errorf("%s: frame at byte %d, read twice: %w", p.file.name, f.Offset, err))
+			return nil, at.lost(&p, fmt.Errorf("%s: frame at byte %d, read twice: %w", p.file.name, f.Offset, err))
 		}
-		return rec, nil
+		return b, nil
 	}))
 }
 
@@ -152,10 +170,10 @@ func (r *Reader) Close() error {
 	return nil
 }
 
-// end releases what is no longer needed.
+// end drops what has been read and not returned.
 func (r *Reader) end() {
-	r.portion = portion{}
 	if r.remote != nil {
 		r.remote.close()
 	}
+	r.local, r.remote, r.portion, r.decoder = nil, nil, portion{}, decoder{}
 }

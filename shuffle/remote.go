@@ -5,8 +5,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"fletch/engine/coro"
 	"fletch/shuffle/extent"
 )
@@ -17,7 +15,7 @@ const (
 	maxChunkBytes    = 2 << 20
 	minChunkBytes    = 64 << 10
 	// maxInFlight limits a Reader's concurrent prefetch requests.
-	maxInFlight = 4
+	maxInFlight = 16
 )
 
 // remote is what a Reader reads from other workers. It belongs to the Reader's coroutine.
@@ -31,6 +29,8 @@ type remote struct {
 	streams   []*stream
 	of        map[workerEpoch]int // index of streams
 	chunk     int64               // how many bytes one request asks for
+	inFlight  atomic.Int32        // requests
+	idle      atomic.Bool         // ahead can request nothing until a request ends or a stream's portions change
 }
 
 // prefetch is the part of a stream that belongs to the Reader's coroutine.
@@ -39,7 +39,6 @@ type prefetch struct {
 	held     int64 // of the Store's budget, for portions
 	call     *coro.Future[outcome]
 	taken    int64 // of the Store's budget, for call
-	inFlight atomic.Bool
 }
 
 // outcome is the result of a call of try.
@@ -84,7 +83,7 @@ func (r *remote) next(from workerEpoch) (portion, error) {
 			return portion{}, err
 		}
 		if s.call == nil && !r.requestRest(s) && !r.tryPrefetch(s) {
-			r.request(s, max(minChunkBytes, s.restOfBlock()))
+			r.request(s, max(minChunkBytes, portionBytes/int64(len(r.streams)), s.restOfBlock()))
 		}
 		r.ahead(at)
 		got, err := coro.Await(r.c, s.call)
@@ -112,6 +111,7 @@ func (r *remote) next(from workerEpoch) (portion, error) {
 	if len(s.portions) == 0 {
 		r.store.ahead.give(s.held)
 		s.held = 0
+		r.idle.Store(false)
 		if s.call == nil && !p.last {
 			r.requestRest(s)
 		}
@@ -133,11 +133,8 @@ func (r *remote) requestRest(s *stream) bool {
 // ahead requests what comes after the stream at, as far as the budget allows. Streams of which nothing has arrived come first, then the
 // others.
 func (r *remote) ahead(at int) {
-	inFlight := 0
-	for _, s := range r.streams {
-		if s.inFlight.Load() {
-			inFlight++
-		}
+	if r.idle.Swap(true) {
+		return
 	}
 	for _, more := range []bool{false, true} {
 		for i := range r.streams {
@@ -145,10 +142,9 @@ func (r *remote) ahead(at int) {
 			if s.call != nil || len(s.portions) > 0 != more || s.done() {
 				continue
 			}
-			if inFlight >= maxInFlight || !r.tryPrefetch(s) {
+			if r.inFlight.Load() >= maxInFlight || !r.tryPrefetch(s) {
 				return
 			}
-			inFlight++
 		}
 	}
 }
@@ -166,9 +162,10 @@ func (r *remote) tryPrefetch(s *stream) bool {
 }
 
 func (r *remote) request(s *stream, limit int64) {
-	s.inFlight.Store(true)
+	r.inFlight.Add(1)
 	s.call = coro.Go(r.c, func() (outcome, error) {
-		defer s.inFlight.Store(false)
+		defer r.idle.Store(false)
+		defer r.inFlight.Add(-1)
 		got, err := s.try(r.ctx, limit)
 		return outcome{arrival: got, err: err}, nil
 	})
@@ -177,6 +174,7 @@ func (r *remote) request(s *stream, limit int64) {
 // accept takes over a chunk that has arrived. If it is charged to the budget, accept corrects the amount to the chunk's length.
 func (r *remote) accept(s *stream, got arrival) {
 	s.portions = got.portions
+	r.idle.Store(false)
 	if s.taken > 0 && len(s.portions) > 0 {
 		s.held += got.bytes
 		r.store.ahead.give(s.taken - got.bytes)
@@ -194,28 +192,29 @@ func (r *remote) close() {
 	}
 }
 
-// decodeAgain fetches a damaged frame once more.
-func (r *remote) decodeAgain(p portion, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
-	p.from.again.Store(true)
-	defer p.from.again.Store(false)
+// fetchAgain fetches a damaged frame once more.
+func (r *remote) fetchAgain(p portion, f extent.Frame) ([]byte, error) {
+	s := p.from.stream
+	s.again.Store(true)
+	defer s.again.Store(false)
 	r.store.epochs.watch(r)
 	for tried := (retries{limit: r.store.config.RetryTimeout}); ; {
 		if err := r.over(); err != nil {
 			return nil, err
 		}
-		rec, err := coro.Await(r.c, coro.Go(r.c, func() (arrow.Record, error) { return p.from.decodeAgain(r.ctx, p, f, schema) }))
+		b, err := coro.Await(r.c, coro.Go(r.c, func() ([]byte, error) { return s.fetchAgain(r.ctx, p, f) }))
 		switch {
 		case err == nil:
-			return rec, nil
+			return b, nil
 		case final(err):
-			return nil, p.from.blame(err, p.partition)
+			return nil, s.blame(err, p.partition)
 		}
 		again, cancelled := tried.wait(r.ctx, r.c)
 		if cancelled != nil {
 			return nil, cancelled
 		}
 		if !again {
-			return nil, p.from.blame(tried.exhausted(err), p.partition)
+			return nil, s.blame(tried.exhausted(err), p.partition)
 		}
 	}
 }

@@ -39,6 +39,9 @@ func TestSizesFollowFromRows(t *testing.T) {
 		parts[i] = uint32(i % 2)
 	}
 	want := []int64{201 * rowSize, 200 * noneSize, 0}
+	if got := RowBytes(rec); got != want[0]+want[1] {
+		t.Errorf("the record has %d bytes, want %d", got, want[0]+want[1])
+	}
 	sched := startScheduler(t)
 	for _, config := range []Config{{MemoryBytes: math.MaxInt64}, {BufferBytes: 1, FrameBytes: 1}, {FrameBytes: 700}} {
 		for _, step := range []int64{1, 7, rec.NumRows()} {

@@ -90,10 +90,8 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 // given order.
 func (s *Store) NewReader(c *coro.Coroutine, producers []Producer, exchange int, schema *arrow.Schema, lo, hi int) *Reader {
 	return &Reader{
-		c:      c,
-		schema: schema,
-		iter:   blockIterator{store: s, producers: producers, exchange: exchange, partition: lo, hi: hi},
-		remote: newRemote(c, s, producers, exchange, lo, hi),
+		c: c, store: s, producers: producers, position: position{exchange: exchange, partition: lo, hi: hi},
+		decoder: decoder{schema: schema},
 	}
 }
 
@@ -136,16 +134,16 @@ func (s *Store) output(attempt string) *output {
 	return s.mu.outputs[attempt]
 }
 
-// find looks for an output on this machine that another Store has written. If there is none, the output stays unknown.
-func (s *Store) find(c *coro.Coroutine, attempt string) error {
-	if !s.config.Durable || s.output(attempt) != nil {
-		return nil
+// find returns an output on this machine, or nil. It also looks for one that another Store has written.
+func (s *Store) find(c *coro.Coroutine, attempt string) (*output, error) {
+	if out := s.output(attempt); out != nil || !s.config.Durable {
+		return out, nil
 	}
 	f := s.fileAt(attempt, filepath.Join(s.config.Dir, FileName(attempt)))
 	if s.config.Find != nil {
 		switch memfd, err := s.config.Find(c, attempt); {
 		case err != nil:
-			return fmt.Errorf("find output of attempt %s: %w", attempt, err)
+			return nil, fmt.Errorf("find output of attempt %s: %w", attempt, err)
 		case memfd != nil:
 			f = FileIn(attempt, memfd)
 		}
@@ -153,10 +151,10 @@ func (s *Store) find(c *coro.Coroutine, attempt string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.mu.closed || s.mu.outputs[attempt] != nil { // another call has found it meanwhile
-		return f.release()
+		return s.mu.outputs[attempt], f.release()
 	}
 	s.mu.outputs[attempt] = &output{file: f}
-	return nil
+	return s.mu.outputs[attempt], nil
 }
 
 // Remove deletes the committed output of an attempt. It is not an error if there is none. Readers of the output fail with a LostError, or

@@ -8,8 +8,6 @@ import (
 	"slices"
 	"sync/atomic"
 
-	"github.com/apache/arrow/go/v15/arrow"
-
 	"fletch/engine/batch/frame"
 	"fletch/shuffle/extent"
 )
@@ -60,6 +58,7 @@ type stream struct {
 	holder    string // the worker that gets the query: another one if the outputs have moved
 	moves     uint64 // epochs.moves when the query began
 	partition int    // of the next block
+	began     int64  // the offset of that partition in the query, unless it is the first
 	attempt   int    // of the next block, an index of attempts
 	left      int    // blocks of the query that are not cut completely yet
 	block     *inBlock
@@ -99,6 +98,8 @@ func (s *stream) try(ctx context.Context, limit int64) (arrival, error) {
 	s.chunk, s.length = nil, 0
 	if damage != nil {
 		s.err = s.examine(ctx, damage)
+	} else if s.partition > s.query.Lo { // so that the worker need not look up the blocks that have arrived
+		s.query.Lo, s.query.Offset, s.suspect = s.partition, s.query.Offset-s.began, -1
 	}
 	s.whole.Store(s.done())
 	if len(portions) == 0 {
@@ -111,6 +112,13 @@ func (s *stream) try(ctx context.Context, limit int64) (arrival, error) {
 type arrival struct {
 	portions []portion // none if its first unit was damaged
 	bytes    int64
+}
+
+// origin is the request that brought a portion.
+type origin struct {
+	stream *stream
+	query  Query
+	holder string
 }
 
 // ask begins a query at the next unit. It covers as much of the rest as one query to one worker can.
@@ -189,16 +197,16 @@ func transitError(worker string, damage error) error {
 	return fmt.Errorf("%w from worker %s: %w", errInTransit, worker, damage)
 }
 
-// decodeAgain fetches a damaged frame once more if the worker's copy is intact. It doesn't touch the fields of a pending call of try.
-func (s *stream) decodeAgain(ctx context.Context, p portion, f extent.Frame, schema *arrow.Schema) (arrow.Record, error) {
-	if err := s.verify(ctx, p.holder, p.attempt, p.partition); err != nil {
+// fetchAgain fetches a damaged frame once more if the worker's copy is intact. It doesn't touch the fields of a pending call of try.
+func (s *stream) fetchAgain(ctx context.Context, p portion, f extent.Frame) ([]byte, error) {
+	if err := s.verify(ctx, p.from.holder, p.attempt, p.partition); err != nil {
 		return nil, err
 	}
 	ctx, deadline := startDeadline(ctx, s.store.config.TryTimeout)
 	defer deadline.stop()
-	q := p.query
+	q := p.from.query
 	q.Offset, q.Limit = f.Offset, int64(len(f.Bytes))
-	body, n, err := s.store.fetcher().Fetch(ctx, p.holder, q)
+	body, n, err := s.store.fetcher().Fetch(ctx, p.from.holder, q)
 	if err != nil {
 		return nil, deadline.cause(err)
 	}
@@ -211,11 +219,10 @@ func (s *stream) decodeAgain(ctx context.Context, p portion, f extent.Frame, sch
 	if _, err := io.ReadFull(body, b); err != nil {
 		return nil, deadline.cause(fmt.Errorf("the transfer of a frame broke off: %w", err))
 	}
-	rec, err := frame.Decode(b, schema)
-	if err != nil {
-		return nil, transitError(p.holder, err)
+	if err := frame.Verify(b); err != nil {
+		return nil, transitError(p.from.holder, err)
 	}
-	return rec, nil
+	return b, nil
 }
 
 // verify asks the worker to check its copy of a block. It returns an error if the copy is damaged or missing.

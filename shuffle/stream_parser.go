@@ -9,7 +9,7 @@ import (
 
 // cut parses the chunk, and returns its portions and their length in bytes. It stops at the first damaged unit.
 func (s *stream) cut() (portions []portion, used int64, damage error) {
-	rest := s.chunk
+	rest, from := s.chunk, &origin{s, s.query, s.holder}
 	for len(rest) > 0 && damage == nil {
 		if s.block == nil {
 			var n int
@@ -19,7 +19,7 @@ func (s *stream) cut() (portions []portion, used int64, damage error) {
 			rest = rest[n:]
 		}
 		at := s.query.Offset + int64(len(s.chunk)-len(rest))
-		p := portion{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: s, query: s.query, holder: s.holder}
+		p := portion{attempt: s.block.header.attempt, partition: s.block.header.partition, rows: s.block.rows, from: from}
 		var n int
 		if n, damage = s.block.take(rest, at, &p); n > 0 || len(s.block.header.extents) == 0 {
 			portions = append(portions, p)
@@ -27,7 +27,7 @@ func (s *stream) cut() (portions []portion, used int64, damage error) {
 		rest = rest[n:]
 		s.block.cut += int64(n)
 		if p.last {
-			s.close()
+			s.close(at + int64(n))
 		}
 	}
 	return portions, int64(len(s.chunk) - len(rest)), damage
@@ -53,12 +53,12 @@ func (s *stream) open(b []byte) (int, error) {
 	return n, nil
 }
 
-// close ends the current block.
-func (s *stream) close() {
+// close ends the current block at an offset.
+func (s *stream) close(end int64) {
 	s.block = nil
 	s.left--
 	if s.attempt++; s.attempt == len(s.attempts) {
-		s.attempt, s.partition = 0, s.partition+1
+		s.attempt, s.partition, s.began = 0, s.partition+1, end
 	}
 }
 

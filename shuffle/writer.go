@@ -189,9 +189,11 @@ func (w *Writer) encode(p *Port, b *block) error {
 		return nil
 	}
 	start := len(w.arena)
-	rec := b.builder.Record()
+	if need := int(b.builder.Bytes()) + 1<<10; need > cap(w.arena)-start { // append would grow it by only a quarter
+		w.arena = slices.Grow(w.arena, max(need, start))
+	}
 	var err error
-	if w.arena, err = p.encoder.Append(w.arena, rec); err != nil {
+	if w.arena, err = p.appendFrame(w.arena, b.builder); err != nil {
 		if errors.Is(err, frame.ErrTooLarge) {
 			err = fault.WithClass(fault.User, err)
 		}
@@ -200,7 +202,7 @@ func (w *Writer) encode(p *Port, b *block) error {
 	encoded := w.arena[start:]
 	n := int64(len(encoded))
 	b.frameRows += int64(b.builder.Rows())
-	b.rowBytes += RowBytes(rec)
+	b.rowBytes += b.builder.RowBytes()
 	b.builder.Reset()
 	w.metrics.BytesOut += n
 	w.metrics.ShuffleBytes += n

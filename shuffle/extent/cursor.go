@@ -35,19 +35,31 @@ type Frame struct {
 	Offset int64 // within the file
 }
 
-// section is a part of one extent that one call reads.
-type section struct {
-	offset int64
+// Section is a part of one extent: whole frames, perhaps with the end mark.
+type Section struct {
+	Offset int64
+	Bytes  []byte // memory for the caller to fill
 	frames []uint32
 	length int
 	end    *Extent // set if the section includes the extent's end mark
 }
 
-// take returns the sections of the next portion and moves past them.
-func (c *Cursor) take() (sections []section, length int) {
+// Take moves past the next portion, and returns its sections with new memory for them, and their length. The caller has used some bytes
+// of the portion for other things. Unless these are zero, there may be no room for a frame.
+func (c *Cursor) Take(used int) ([]Section, int) {
+	sections, length := c.take(used)
+	buffer := make([]byte, length)
+	for i, s := range sections {
+		sections[i].Bytes, buffer = buffer[:s.length], buffer[s.length:]
+	}
+	return sections, length
+}
+
+func (c *Cursor) take(used int) (sections []Section, _ int) {
+	length := used
 	for len(c.extents) > 0 {
 		e := &c.extents[0]
-		s := section{offset: c.offset}
+		s := Section{Offset: c.offset}
 		first := c.frame
 		for c.frame < len(e.Frames) && (length == 0 || length+int(e.Frames[c.frame]) <= c.portionBytes) {
 			length += int(e.Frames[c.frame])
@@ -70,48 +82,50 @@ func (c *Cursor) take() (sections []section, length int) {
 		}
 		sections = append(sections, s)
 	}
-	return sections, length
+	return sections, length - used
 }
 
 // Skip moves past the next portion and returns its length in bytes.
 func (c *Cursor) Skip() int {
-	_, length := c.take()
+	_, length := c.take(0)
 	return length
 }
 
 // Read reads the next portion into new memory. It returns whole frames, and checks the end marks among them.
 func (c *Cursor) Read(f io.ReaderAt) ([]Frame, error) {
-	sections, length := c.take()
-	buffer := make([]byte, length)
-	var frames []Frame
+	read := func(b []byte, offset int64) error { return ReadFull(f, b, offset) }
+	sections, _ := c.Take(0)
 	for _, s := range sections {
-		if err := ReadFull(f, buffer[:s.length], s.offset); err != nil {
+		if err := read(s.Bytes, s.Offset); err != nil {
 			return nil, err
 		}
-		offset := s.offset
+	}
+	return Frames(sections, read)
+}
+
+// Frames cuts sections that have been filled into frames, and checks their end marks. It reads a wrong one again before it returns an error.
+func Frames(sections []Section, read func(b []byte, offset int64) error) (frames []Frame, _ error) {
+	for _, s := range sections {
+		rest, offset := s.Bytes, s.Offset
 		for _, n := range s.frames {
-			frames = append(frames, Frame{Bytes: buffer[:n:n], Offset: offset})
-			buffer = buffer[n:]
-			offset += int64(n)
+			frames = append(frames, Frame{Bytes: rest[:n:n], Offset: offset})
+			rest, offset = rest[n:], offset+int64(n)
 		}
-		if s.end != nil {
-			if err := checkEnd(f, s.end, buffer[:frame.EndBytes], offset); err != nil {
-				return nil, fmt.Errorf("end mark at byte %d: %w", offset, err)
-			}
-			buffer = buffer[frame.EndBytes:]
+		if s.end == nil || s.end.checkEnd(rest) == nil {
+			continue
+		}
+		err := read(rest, offset)
+		if err == nil {
+			err = s.end.checkEnd(rest)
+		}
+		if err != nil {
+			return nil, fmt.Errorf("end mark at byte %d: %w", offset, err)
 		}
 	}
 	return frames, nil
 }
 
-// checkEnd checks the end mark of e, which was read from offset. It reads a wrong one again before it returns an error.
-func checkEnd(f io.ReaderAt, e *Extent, mark []byte, offset int64) error {
-	if frame.CheckEnd(mark, int64(len(e.Frames)), e.Rows) == nil {
-		return nil
-	}
-	if err := ReadFull(f, mark, offset); err != nil {
-		return err
-	}
+func (e *Extent) checkEnd(mark []byte) error {
 	return frame.CheckEnd(mark, int64(len(e.Frames)), e.Rows)
 }
 

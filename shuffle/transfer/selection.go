@@ -22,14 +22,14 @@ func (g *gone) add(attempt, reason string) {
 	g.Attempts = append(g.Attempts, attempt)
 }
 
-// choose looks up the blocks of a query. It returns the outputs that are missing, or an error of this process.
+// choose looks up the blocks of a query, up to the partition in which the requested part ends. It returns the outputs that are missing, or an error of this process.
 func (r *Registry) choose(job string, q shuffle.Query) (selection, *gone, error) {
 	files := make([]*shuffle.File, len(q.Attempts))
 	for i, a := range q.Attempts {
 		files[i] = r.file(job, a)
 	}
-	blocks := make(selection, 0, len(files)*(q.Hi-q.Lo))
-	for p := q.Lo; p < q.Hi; p++ {
+	blocks := make(selection, 0, len(files))
+	for p, length := q.Lo, int64(0); p < q.Hi && length-q.Offset < q.Limit; p++ {
 		lost := &gone{}
 		for i, f := range files {
 			if f == nil {
@@ -42,8 +42,9 @@ func (r *Registry) choose(job string, q shuffle.Query) (selection, *gone, error)
 				return nil, nil, err
 			case err != nil:
 				lost.add(q.Attempts[i], err.Error())
+			default:
+				blocks, length = append(blocks, b), length+b.Length()
 			}
-			blocks = append(blocks, b)
 		}
 		if len(lost.Attempts) > 0 {
 			return nil, lost, nil

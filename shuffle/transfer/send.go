@@ -15,6 +15,8 @@ const (
 	// sendfileBytes is the length from which a section goes from the file to the socket within the kernel. Shorter sections are collected,
 	// because each such call costs several system calls.
 	sendfileBytes = 64 << 10
+	// collectBytes is how much is collected for one write.
+	collectBytes = 256 << 10
 	// writeBytes have to be sent within writeTimeout.
 	writeBytes   = 8 << 20
 	writeTimeout = 30 * time.Second
@@ -24,28 +26,39 @@ const (
 type sender struct {
 	w       http.ResponseWriter
 	control *http.ResponseController
-	buffer  []byte // collected and not sent yet
+	buffer  []byte        // collected and not sent yet
+	reads   shuffle.Reads // that fill the buffer
+	failed  *shuffle.File // may be the cause of the error that was returned
 }
 
-var buffers = sync.Pool{New: func() any { b := make([]byte, 0, 2*sendfileBytes); return &b }}
+var buffers = sync.Pool{New: func() any { b := make([]byte, 0, collectBytes); return &b }}
 
-// send sends the bytes of the selection from offset to end-1. If that fails for any reason, it checks the block at which it failed. If this
-// machine can't read the block, the output is lost. Otherwise readers would keep asking for it as long as for one of an unreachable worker.
+// send sends the bytes of the selection from offset to end-1. If that fails at a file, it checks the file's blocks. If this machine can't
+// read them, the output is lost. Otherwise readers would keep asking for it as long as for one of an unreachable worker.
 func (s selection) send(ctx context.Context, w http.ResponseWriter, offset, end int64) error {
 	buffer := buffers.Get().(*[]byte)
 	defer buffers.Put(buffer)
 	out := sender{w: w, control: http.NewResponseController(w), buffer: (*buffer)[:0]}
-	start := int64(0) // of the block
+	err := out.blocks(s, offset, end)
 	for _, b := range s {
-		from, to := max(offset-start, 0), min(end-start, b.Length())
-		if from < to {
-			if err := out.block(b, from, to); err != nil {
-				return errors.Join(err, b.Verify(ctx))
+		if b.File() == out.failed {
+			err = errors.Join(err, b.Verify(ctx))
+		}
+	}
+	return err
+}
+
+func (s *sender) blocks(blocks selection, offset, end int64) error {
+	start := int64(0) // of the block
+	for _, b := range blocks {
+		if from, to := max(offset-start, 0), min(end-start, b.Length()); from < to {
+			if err := s.block(b, from, to); err != nil {
+				return err
 			}
 		}
 		start += b.Length()
 	}
-	return out.flush()
+	return s.flush()
 }
 
 // block sends the bytes of b from lo to hi-1.
@@ -92,7 +105,8 @@ func (s *sender) short(f *shuffle.File, section shuffle.Section) error {
 	}
 	at := len(s.buffer)
 	s.buffer = s.buffer[:at+n]
-	return f.ReadAt(s.buffer[at:], section.Offset)
+	s.reads.Add(f, s.buffer[at:], section.Offset)
+	return nil
 }
 
 // long sends a section by sendfile. That reads from the file's position, so the file is opened for this section only: other requests send
@@ -101,6 +115,7 @@ func (s *sender) long(f *shuffle.File, section shuffle.Section) error {
 	if err := s.flush(); err != nil {
 		return err
 	}
+	s.failed = f
 	src, err := f.Open()
 	if err != nil {
 		return err
@@ -116,14 +131,18 @@ func (s *sender) long(f *shuffle.File, section shuffle.Section) error {
 		}
 		rest -= n
 	}
+	s.failed = nil
 	return nil
 }
 
-func (s *sender) flush() error {
+func (s *sender) flush() (err error) {
 	if len(s.buffer) == 0 {
 		return nil
 	}
-	err := s.timed(func() error { _, err := s.w.Write(s.buffer); return err })
+	if s.failed, err = s.reads.Do(); err != nil {
+		return err
+	}
+	err = s.timed(func() error { _, err := s.w.Write(s.buffer); return err })
 	s.buffer = s.buffer[:0]
 	return err
 }

@@ -24,11 +24,17 @@ func Decode(b []byte, schema *arrow.Schema) (arrow.Record, error) {
 
 // Verify checks that b is exactly one frame, as it was written. It needs no schema and does not examine the columns.
 func Verify(b []byte) error {
+	_, _, err := Payload(b)
+	return err
+}
+
+// Payload is Verify, and returns the frame's payload and the number of its rows.
+func Payload(b []byte) (payload []byte, rows int, err error) {
 	h, payload, err := split(b)
 	if err != nil {
-		return err
+		return nil, 0, err
 	}
-	return h.verify(payload, 0)
+	return payload, h.rows, h.verify(payload, 0)
 }
 
 // split returns the header and the payload of b, which is exactly one frame.
@@ -54,14 +60,20 @@ func (h header) decode(payload []byte, offset int64, schema *arrow.Schema) (arro
 	if err := h.verify(payload, offset); err != nil {
 		return nil, err
 	}
-	rec, rest, err := DecodeMessage(payload, schema)
-	switch {
-	case err != nil:
+	rec, err := DecodePayload(payload, h.rows, schema)
+	if err != nil {
 		return nil, corrupt(offset, err.Error())
-	case len(rest) > 0 || rec.NumRows() != int64(h.rows):
-		return nil, corrupt(offset, "record batch does not agree with its frame")
 	}
 	return rec, nil
+}
+
+// DecodePayload returns the record of a verified payload, which is one Arrow message with that many rows.
+func DecodePayload(payload []byte, rows int, schema *arrow.Schema) (arrow.Record, error) {
+	rec, rest, err := DecodeMessage(payload, schema)
+	if err == nil && (len(rest) > 0 || rec.NumRows() != int64(rows)) {
+		return nil, errors.New("record batch does not agree with its frame")
+	}
+	return rec, err
 }
 
 // DecodeMessage returns the record of the encapsulated Arrow message that b begins with, and the bytes after it. The record's columns are

@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"hash/crc32"
 
 	"github.com/apache/arrow/go/v15/arrow"
 	"github.com/apache/arrow/go/v15/arrow/array"
@@ -38,7 +37,7 @@ func (e *Encoder) Append(dst []byte, rec arrow.Record) ([]byte, error) {
 		rec = b.NewRecord()
 	}
 	start := len(dst)
-	e.sink.dst = append(dst, make([]byte, HeaderBytes)...)
+	e.sink.dst = Begin(dst)
 	err := e.arrow.Write(rec)
 	out := e.sink.dst
 	e.sink.dst = nil
@@ -48,14 +47,7 @@ func (e *Encoder) Append(dst []byte, rec arrow.Record) ([]byte, error) {
 		}
 		return dst, fmt.Errorf("encode record: %w", err)
 	}
-	payload := out[start+HeaderBytes:]
-	header{
-		kind:   kindBatch,
-		length: len(payload),
-		rows:   int(rec.NumRows()),
-		crc:    crc32.Checksum(payload, castagnoli),
-	}.put(out[start:])
-	return out, nil
+	return Finish(out, start, int(rec.NumRows())), nil
 }
 
 // payloadSink receives the messages of an ipc.Writer and keeps the record batches.

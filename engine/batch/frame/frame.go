@@ -107,10 +107,21 @@ func (h header) verify(payload []byte, offset int64) error {
 	return nil
 }
 
+// Begin appends room for a frame's header. The caller appends a payload, which need not be an Arrow message, and calls Finish.
+func Begin(dst []byte) []byte { return append(dst, make([]byte, HeaderBytes)...) }
+
+// Finish pads the frame from start to the end of dst, and writes its header. The frame must not exceed MaxBytes.
+func Finish(dst []byte, start, rows int) []byte {
+	dst = append(dst, make([]byte, (start-len(dst))&7)...)
+	payload := dst[start+HeaderBytes:]
+	header{kind: kindBatch, length: len(payload), rows: rows, crc: crc32.Checksum(payload, castagnoli)}.put(dst[start:])
+	return dst
+}
+
 // AppendEnd appends the mark that ends a stream with that many frames and rows.
 func AppendEnd(dst []byte, frames, rows int64) []byte {
 	start := len(dst)
-	dst = append(dst, make([]byte, HeaderBytes)...)
+	dst = Begin(dst)
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(frames))
 	dst = binary.LittleEndian.AppendUint64(dst, uint64(rows))
 	payload := dst[start+HeaderBytes:]

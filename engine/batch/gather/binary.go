@@ -80,6 +80,8 @@ func (c *binary) bytes() int64 {
 	return c.valid.bytes() + int64(4*len(c.offsets)) + int64(len(c.values))
 }
 
+func (c *binary) rowBytes() int64 { return int64(4*c.valid.rows + len(c.values)) }
+
 func (c *binary) capacity() int64 {
 	return c.valid.capacity() + int64(4*cap(c.offsets)) + int64(cap(c.values))
 }

@@ -111,6 +111,7 @@ func (c *boolean) append(src *view, rows []uint32) {
 
 func (c *boolean) size() int64     { return int64(unsafe.Sizeof(*c)) }
 func (c *boolean) bytes() int64    { return c.valid.bytes() + int64(len(c.values.bits)) }
+func (c *boolean) rowBytes() int64 { return int64(c.valid.rows) }
 func (c *boolean) capacity() int64 { return c.valid.capacity() + int64(cap(c.values.bits)) }
 
 func (c *boolean) data() arrow.ArrayData {

@@ -19,7 +19,8 @@ type Builder struct {
 // NewBuilder returns an empty Builder for rows of schema. It holds no memory before the first row.
 func NewBuilder(schema *arrow.Schema) (*Builder, error) {
 	b := &Builder{schema: schema, columns: make([]column, 0, schema.NumFields())}
-	for _, f := range schema.Fields() {
+	for i := range schema.NumFields() {
+		f := schema.Field(i) // Fields would copy them all
 		if err := supported(f.Name, f.Type); err != nil {
 			return nil, fmt.Errorf("gather: %w", err)
 		}
@@ -39,6 +40,9 @@ func (b *Builder) Rows() int { return b.rows }
 
 // Bytes returns the exact number of bytes in the buffers of the Builder's record.
 func (b *Builder) Bytes() int64 { return b.columns.bytes() }
+
+// RowBytes returns what shuffle.RowBytes does for the Builder's record, without making that.
+func (b *Builder) RowBytes() int64 { return int64(b.rows) + b.columns.rowBytes() }
 
 // Size returns the bytes of the Builder itself, without rows.
 func (b *Builder) Size() int64 { return int64(unsafe.Sizeof(*b)) + b.columns.size() }
@@ -73,7 +77,9 @@ type column interface {
 	size() int64 // without rows
 	bytes() int64
 	capacity() int64
+	rowBytes() int64
 	data() arrow.ArrayData
+	pack(dst []byte) []byte
 	reset()
 	free()
 }
@@ -97,6 +103,13 @@ func (all columns) size() (n int64) {
 func (all columns) bytes() (n int64) {
 	for _, c := range all {
 		n += c.bytes()
+	}
+	return n
+}
+
+func (all columns) rowBytes() (n int64) {
+	for _, c := range all {
+		n += c.rowBytes()
 	}
 	return n
 }

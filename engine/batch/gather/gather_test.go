@@ -191,6 +191,7 @@ func TestGatherIsConcatenation(t *testing.T) {
 			rec.Release()
 			p := rapid.IntRange(0, partitions-1).Draw(t, "partition to empty")
 			compare(t, mem, builders[p], want[p])
+			compare(t, mem, repack(t, schema, builders[p]), want[p])
 			if rapid.Bool().Draw(t, "keep memory") {
 				builders[p].Reset()
 			} else {
@@ -206,6 +207,39 @@ func TestGatherIsConcatenation(t *testing.T) {
 			drop(want[p])
 		}
 	})
+}
+
+// repack returns a builder with the rows of b, which it has packed and unpacked. A damaged copy must fail or be readable.
+func repack(t *rapid.T, schema *arrow.Schema, b *gather.Builder) *gather.Builder {
+	rows := make([]uint32, b.Rows())
+	for i := range rows {
+		rows[i] = uint32(i)
+	}
+	unpack := func(packed []byte) (*gather.Builder, []byte, error) {
+		src := gather.NewSource(schema)
+		rest, err := src.Unpack(packed, len(rows))
+		if err != nil {
+			return nil, nil, err
+		}
+		to, err := gather.NewBuilder(schema)
+		to.Append(src, rows)
+		return to, rest, err
+	}
+	packed := b.Pack(nil)
+	if len(packed) > 0 {
+		at := rapid.IntRange(0, len(packed)-1).Draw(t, "damaged byte")
+		if _, _, err := unpack(packed[:at]); err == nil {
+			t.Fatalf("%d of %d bytes are accepted", at, len(packed))
+		}
+		damaged := slices.Clone(packed)
+		damaged[at] ^= 0x80
+		unpack(damaged) // it must not panic
+	}
+	to, rest, err := unpack(append(packed, "rest"...))
+	if err != nil || string(rest) != "rest" {
+		t.Fatalf("%q is left: %v", rest, err)
+	}
+	return to
 }
 
 // The size of a builder is what it takes, apart from what the allocator rounds up.

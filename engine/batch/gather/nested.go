@@ -44,6 +44,8 @@ func (c *list) bytes() int64 {
 	return c.valid.bytes() + int64(4*len(c.offsets)) + c.child.bytes()
 }
 
+func (c *list) rowBytes() int64 { return int64(4*c.valid.rows) + c.child.rowBytes() }
+
 func (c *list) capacity() int64 {
 	return c.valid.capacity() + int64(4*cap(c.offsets)+4*cap(c.below)) + c.child.capacity()
 }
@@ -86,6 +88,8 @@ func (c *fixedList) size() int64 { return int64(unsafe.Sizeof(*c)) + c.child.siz
 
 func (c *fixedList) bytes() int64 { return c.valid.bytes() + c.child.bytes() }
 
+func (c *fixedList) rowBytes() int64 { return c.child.rowBytes() }
+
 func (c *fixedList) capacity() int64 {
 	return c.valid.capacity() + int64(4*cap(c.below)) + c.child.capacity()
 }
@@ -118,6 +122,7 @@ func (c *structure) append(src *view, rows []uint32) {
 
 func (c *structure) size() int64     { return int64(unsafe.Sizeof(*c)) + c.children.size() }
 func (c *structure) bytes() int64    { return c.valid.bytes() + c.children.bytes() }
+func (c *structure) rowBytes() int64 { return c.children.rowBytes() }
 func (c *structure) capacity() int64 { return c.valid.capacity() + c.children.capacity() }
 
 func (c *structure) data() arrow.ArrayData {

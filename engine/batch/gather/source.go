@@ -44,6 +44,7 @@ func (s *Source) Bytes() int64 {
 
 // view is a range of an array's rows, without the array. Row i of the view is row i in each of its slices.
 type view struct {
+	kind     arrow.Type
 	width    int     // of a value, for the fixed widths
 	size     int     // of a FixedSizeList
 	valid    []byte  // bitmap; nil where no row is null
@@ -55,7 +56,7 @@ type view struct {
 }
 
 func newView(dt arrow.DataType) view {
-	v := view{width: width(dt)}
+	v := view{kind: dt.ID(), width: width(dt)}
 	switch dt := dt.(type) {
 	case *arrow.ListType:
 		v.children = []view{newView(dt.Elem())}
@@ -76,7 +77,7 @@ func (v *view) load(data arrow.ArrayData, lo, n int) {
 	v.bit = at
 	v.bytes = 0
 	v.loadValid(data, n)
-	switch data.DataType().ID() {
+	switch v.kind {
 	case arrow.BOOL:
 		v.values = raw(data, 1)
 		v.bytes += bitutil.BytesForBits(int64(n))

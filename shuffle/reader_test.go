@@ -1,0 +1,123 @@
+package shuffle
+
+import (
+	"fmt"
+	"math"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"testing"
+
+	"pgregory.net/rapid"
+
+	"fletch/engine/batch/frame"
+	"fletch/engine/batch/gather"
+	"fletch/engine/coro"
+)
+
+// A range of partitions comes back in order, whatever the sizes of its frames and wherever its blocks are.
+func TestMixedBlocks(t *testing.T) {
+	sched := startScheduler(t)
+	const partitions = 5
+	all := rows(300, partitions-1)
+	for i := 0; i < len(all); i += 50 {
+		all[i].key = strings.Repeat("x", 300<<10) // so that frames of both kinds alternate, and blocks span several reads
+	}
+	far := newStore(t, Config{FrameBytes: 200})
+	defer closeStore(t, far)
+	s := newStore(t, Config{FrameBytes: 200, MemoryBytes: math.MaxInt64, Fetch: &fakeFetcher{store: far}})
+	defer closeStore(t, s)
+	if err := sched.run(func(c *coro.Coroutine) error {
+		_, err := write(c, far, "far", all, 20, partitions)
+		if err == nil {
+			_, err = write(c, s, "memory", all, 20, partitions)
+		}
+		if s.SetMemory(0, defaultAheadBytes); err == nil {
+			_, err = write(c, s, "file", all, 20, partitions)
+		}
+		return err
+	}); err != nil {
+		t.Fatal(err)
+	}
+	known := []Producer{{Attempt: "memory"}, {Attempt: "file"}, {Attempt: "far", Worker: "there:1"}}
+	rapid.Check(t, func(t *rapid.T) {
+		producers := rapid.SliceOfN(rapid.SampledFrom(known), 0, 4).Draw(t, "producers")
+		lo := rapid.IntRange(0, partitions-1).Draw(t, "lo")
+		hi := rapid.IntRange(lo, partitions).Draw(t, "hi")
+		var want []string
+		for p := lo; p < hi; p++ {
+			want = append(want, slices.Repeat(of(all, p), len(producers))...)
+		}
+		if err := sched.run(func(c *coro.Coroutine) error {
+			if got, err := readFrom(c, s, producers, lo, hi); err != nil || !slices.Equal(got, want) {
+				return fmt.Errorf("%d rows of %d: %w", len(got), len(want), err)
+			}
+			return nil
+		}); err != nil || s.aheadUsed() != 0 {
+			t.Fatalf("%d bytes are taken to read ahead, error %v", s.aheadUsed(), err)
+		}
+	})
+}
+
+// A range of small partitions takes one read for each producer or one request for each worker, and becomes one record.
+func TestSmallBlocksAreReadTogether(t *testing.T) {
+	const attempts, partitions = 10, 64
+	sched, s := startScheduler(t), newStore(t, Config{})
+	defer closeStore(t, s)
+	fetch := &fakeFetcher{store: s}
+	s.config.Fetch = fetch
+	var reads atomic.Int64
+	s.files.open = func(path string) (readableFile, error) {
+		f, err := osFiles.open(path)
+		return flaky{f, func(b []byte, _ int64) (int, error) { reads.Add(1); return len(b), nil }}, err
+	}
+	if err := sched.run(func(c *coro.Coroutine) error {
+		producers := make([]Producer, attempts)
+		for i := range producers {
+			producers[i].Attempt = fmt.Sprint("a", i)
+			if _, err := write(c, s, producers[i].Attempt, rows(3*partitions, partitions), 100, partitions); err != nil {
+				return err
+			}
+		}
+		for _, worker := range []string{"there:1", ""} { // the first one loads the indexes
+			for i := range producers {
+				producers[i].Worker = worker
+			}
+			reads.Store(0)
+			r := s.NewReader(c, producers, 1, pairs, 0, partitions)
+			defer r.Close()
+			if rec, err := r.Next(); err != nil {
+				return err
+			} else if rec.NumRows() != 3*partitions*attempts {
+				t.Errorf("the first record has %d rows, want all", rec.NumRows())
+			}
+		}
+		return nil
+	}); err != nil {
+		t.Fatal(err)
+	}
+	if reads.Load() != attempts || len(fetch.queries) != 1 {
+		t.Errorf("%d reads and %d requests, want %d and 1", reads.Load(), len(fetch.queries), attempts)
+	}
+}
+
+// FuzzPayload decodes payloads with valid checksums. Every row that is accepted can be read.
+func FuzzPayload(f *testing.F) {
+	rec, _ := record(append(rows(3, 1), row{}))
+	source := gather.NewSource(pairs)
+	b, err := gather.NewBuilder(pairs)
+	if err != nil || source.Reset(rec) != nil {
+		f.Fatal("no builder")
+	}
+	b.Append(source, firstRows[:4])
+	f.Add(b.Pack([]byte("FLPK")), uint16(4))
+	f.Fuzz(func(t *testing.T, payload []byte, rows uint16) {
+		d := decoder{schema: pairs}
+		if _, err := d.add(frame.Finish(append(frame.Begin(nil), payload...), 0, int(rows))); err != nil {
+			return
+		}
+		if rec := d.take(); rec.NumRows() != int64(rows) || fmt.Sprint(rec.Columns()) == "" {
+			t.Errorf("%d rows, the header says %d", rec.NumRows(), rows)
+		}
+	})
+}
