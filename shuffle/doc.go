@@ -18,6 +18,8 @@
 // A Writer ends with Commit or Discard. Files are not synced: if the machine crashes, the outputs in memory are lost as well, and the master
 // runs the producers again.
 //
+// Bytes are compressed while the network or the disk is the limit: see bottleneck.
+//
 // # Concurrency
 //
 // A Writer and a Reader each belong to one coroutine. Everything that touches a file or another worker runs on the scheduler's I/O

@@ -9,6 +9,7 @@ import (
 	"os"
 	"sync"
 	"sync/atomic"
+	"time"
 
 	"fletch/internal/regular"
 	"fletch/shuffle/extent"
@@ -41,6 +42,7 @@ func FileIn(attempt string, f *os.File) *File {
 type files struct {
 	create func(path string) (io.WriteCloser, error)
 	open   func(path string) (readableFile, error)
+	ioWait func() time.Duration
 }
 
 type readableFile interface {
@@ -53,7 +55,8 @@ var osFiles = files{
 	create: func(path string) (io.WriteCloser, error) {
 		return os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
 	},
-	open: func(path string) (readableFile, error) { return regular.Open(path) },
+	open:   func(path string) (readableFile, error) { return regular.Open(path) },
+	ioWait: ioWait,
 }
 
 // open opens the file to read at offsets.

@@ -4,8 +4,10 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/apache/arrow/go/v15/arrow"
+	"github.com/pierrec/lz4/v4"
 
 	"fletch/engine/batch/frame"
 	"fletch/engine/batch/gather"
@@ -15,6 +17,8 @@ import (
 // at their payload, so only the job's own processes have to know these.
 const (
 	packedMagic = 0x4b504c46 // "FLPK" in little-endian order
+	lz4Magic    = 0x5a4c4c46 // "FLLZ"
+	lz4Header   = 12         // the magic and two lengths
 	magicBytes  = 4
 )
 
@@ -26,6 +30,7 @@ const (
 	// A record that is merged from packed frames ends when it reaches one of these sizes.
 	mergedRows  = 4096
 	mergedBytes = 256 << 10
+	maxLZ4Bytes = 2 * maxFrameBytes
 )
 
 // appendFrame appends the rows of b as a frame.
@@ -36,6 +41,37 @@ func (p *Port) appendFrame(dst []byte, b *gather.Builder) ([]byte, error) {
 	start := len(dst)
 	dst = binary.LittleEndian.AppendUint32(frame.Begin(dst), packedMagic)
 	return frame.Finish(b.Pack(dst), start, b.Rows()), nil
+}
+
+// compressFrame compresses the frame at the end of dst, if that saves an eighth. It leaves a large row alone, to save memory.
+func compressFrame(dst []byte, start, rows int) []byte {
+	payload := dst[start+frame.HeaderBytes:]
+	if len(payload) > maxLZ4Bytes {
+		return dst
+	}
+	dst = slices.Grow(dst, len(payload))
+	block := dst[len(dst):][:len(payload)*7/8]
+	n, err := lz4.CompressBlock(payload, block, nil)
+	if err != nil || n == 0 || lz4Header+n > len(block) { // it does not fit
+		return dst
+	}
+	dst = frame.Begin(dst[:start])
+	for _, v := range []int{lz4Magic, len(payload), n} {
+		dst = binary.LittleEndian.AppendUint32(dst, uint32(v))
+	}
+	return frame.Finish(append(dst, block[:n]...), start, rows)
+}
+
+// decompress returns the payload inside a compressed one.
+func decompress(payload []byte) ([]byte, error) {
+	length, n := binary.LittleEndian.Uint32(payload[4:]), binary.LittleEndian.Uint32(payload[8:])
+	if length <= maxLZ4Bytes && int(n) <= len(payload)-lz4Header {
+		inner := make([]byte, length)
+		if got, err := lz4.UncompressBlock(payload[lz4Header:][:n], inner); err == nil && got == len(inner) {
+			return inner, nil
+		}
+	}
+	return nil, errors.New("a compressed frame does not agree with its lengths")
 }
 
 // decoder turns the frames of a Reader into records. It merges consecutive packed frames, because operators have a fixed cost for each
@@ -59,6 +95,9 @@ var firstRows = func() (rows [packedRows]uint32) {
 // as before.
 func (d *decoder) add(b []byte) (rows int, err error) {
 	payload, rows, err := frame.Payload(b)
+	if len(payload) >= lz4Header && err == nil && binary.LittleEndian.Uint32(payload) == lz4Magic {
+		payload, err = decompress(payload)
+	}
 	if err != nil {
 		return 0, err
 	}

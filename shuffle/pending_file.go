@@ -7,6 +7,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"time"
 )
 
 // writeBytes is how many bytes of small frames are collected for one write.
@@ -15,6 +16,7 @@ const writeBytes = 256 << 10
 // pendingFile is the file of one attempt while it is being written. Its methods run on I/O goroutines, one call at a time.
 type pendingFile struct {
 	files     *files
+	disk      *bottleneck
 	temporary string
 	final     string
 	placed    *os.File       // a memfd, which stays open; nil if there is to be a file with a name
@@ -36,6 +38,9 @@ func (d *pendingFile) append(chunks [][]byte) error {
 			return err
 		}
 		d.f, d.w = f, bufio.NewWriterSize(f, writeBytes)
+	}
+	if began, size := time.Now(), d.size; d.placed == nil {
+		defer func() { d.disk.wrote(d.size-size, time.Since(began), d.files.ioWait) }()
 	}
 	for _, c := range chunks {
 		n, err := d.w.Write(c)

@@ -30,6 +30,7 @@ type Query struct {
 	Attempts         []string
 	Offset           int64
 	Limit            int64 // bytes; the part ends with the first whole unit that reaches it
+	Compress         bool  // on the way, if the worker can; offsets and lengths are those without compression
 }
 
 // GoneError means that a worker does not have outputs, or that they are damaged.

@@ -111,6 +111,11 @@ func FuzzPayload(f *testing.F) {
 	}
 	b.Append(source, firstRows[:4])
 	f.Add(b.Pack([]byte("FLPK")), uint16(4))
+	message, err := frame.NewEncoder(pairs).Append(nil, rec)
+	if err != nil {
+		f.Fatal(err)
+	}
+	f.Add(compressFrame(message, 0, 4)[frame.HeaderBytes:], uint16(4))
 	f.Fuzz(func(t *testing.T, payload []byte, rows uint16) {
 		d := decoder{schema: pairs}
 		if _, err := d.add(frame.Finish(append(frame.Begin(nil), payload...), 0, int(rows))); err != nil {

@@ -24,6 +24,8 @@ type Store struct {
 	budget  byteBudget // of frames in memory
 	ahead   byteBudget // of what Readers fetch before they need it
 	epochs  epochs
+	network bottleneck
+	disk    bottleneck
 	files   files
 	madeDir bool
 
@@ -42,6 +44,7 @@ func NewStore(config Config) (*Store, error) {
 		return nil, err
 	}
 	s := &Store{config: config, files: osFiles}
+	s.network.limit, s.disk.limit = networkEvidence, diskEvidence
 	s.SetMemory(config.MemoryBytes, config.AheadBytes)
 	s.mu.writers = map[string]*Writer{}
 	s.mu.outputs = map[string]*output{}
@@ -80,7 +83,7 @@ func (s *Store) NewWriter(c *coro.Coroutine, share *budget.Share, attempt string
 		c:       c,
 		share:   share,
 		attempt: attempt,
-		file:    pendingFile{files: &s.files, temporary: final + ".tmp", final: final},
+		file:    pendingFile{files: &s.files, disk: &s.disk, temporary: final + ".tmp", final: final},
 	}
 	s.mu.writers[attempt] = w
 	return w, nil

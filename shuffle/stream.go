@@ -7,6 +7,7 @@ import (
 	"io"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"fletch/engine/batch/frame"
 	"fletch/shuffle/extent"
@@ -140,7 +141,7 @@ func (s *stream) ask() {
 func (s *stream) receive(ctx context.Context, limit int64) error {
 	q := s.query
 	q.Offset += int64(len(s.chunk))
-	q.Limit = limit
+	q.Limit, q.Compress = limit, s.store.network.slow()
 	if s.length > 0 {
 		q.Limit = s.length - int64(len(s.chunk))
 	}
@@ -160,18 +161,20 @@ func (s *stream) receive(ctx context.Context, limit int64) error {
 	}
 	s.length = int64(len(s.chunk)) + n
 	deadline.extend(n)
-	return deadline.cause(s.fill(body))
+	return deadline.cause(s.fill(body, q.Compress))
 }
 
 // fill reads the rest of the chunk into newly allocated memory.
-func (s *stream) fill(body io.Reader) error {
+func (s *stream) fill(body io.Reader, compressed bool) error {
 	for int64(len(s.chunk)) < s.length {
 		if len(s.chunk) == cap(s.chunk) {
 			grown := make([]byte, len(s.chunk), min(s.length, max(firstBytes, 2*int64(len(s.chunk)))))
 			copy(grown, s.chunk)
 			s.chunk = grown
 		}
-		n, err := io.ReadFull(body, s.chunk[len(s.chunk):cap(s.chunk)])
+		began := time.Now()
+		n, err := io.ReadFull(body, s.chunk[len(s.chunk):min(cap(s.chunk), len(s.chunk)+pieceBytes)])
+		s.store.network.received(n, time.Since(began), compressed)
 		s.chunk = s.chunk[:len(s.chunk)+n]
 		if err != nil {
 			return fmt.Errorf("the transfer broke off with %d of %d bytes: %w", len(s.chunk), s.length, err)

@@ -199,14 +199,16 @@ func (w *Writer) encode(p *Port, b *block) error {
 		}
 		return err
 	}
+	w.metrics.BytesOut += int64(len(w.arena) - start)
+	w.metrics.ShuffleBytes += int64(len(w.arena) - start)
+	if w.store.disk.slow() {
+		w.arena = compressFrame(w.arena, start, b.builder.Rows())
+	}
 	encoded := w.arena[start:]
-	n := int64(len(encoded))
 	b.frameRows += int64(b.builder.Rows())
 	b.rowBytes += b.builder.RowBytes()
 	b.builder.Reset()
-	w.metrics.BytesOut += n
-	w.metrics.ShuffleBytes += n
-	if kept := n + frameListBytes; w.store.budget.take(kept) {
+	if kept := int64(len(encoded)) + frameListBytes; w.store.budget.take(kept) {
 		w.held += kept
 		w.arena = w.arena[:start]
 		b.frames = append(b.frames, bytes.Clone(encoded))

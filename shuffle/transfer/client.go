@@ -8,8 +8,11 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"strconv"
 	"sync/atomic"
 	"time"
+
+	"github.com/pierrec/lz4/v4"
 
 	"fletch/shuffle"
 )
@@ -80,24 +83,29 @@ func (c *Client) SetAccess(access Access) { c.access.Store(&access) }
 
 // Fetch implements shuffle.Fetcher.
 func (c *Client) Fetch(ctx context.Context, worker string, q shuffle.Query) (io.ReadCloser, int64, error) {
-	response, err := c.get(ctx, blocksURL(worker, c.job, q))
+	response, err := c.get(ctx, blocksURL(worker, c.job, q), q.Compress)
 	if err != nil {
 		return nil, 0, err
 	}
-	if response.StatusCode != http.StatusOK || response.ContentLength < 0 {
+	body, length := response.Body, response.ContentLength
+	if response.Header.Get("Content-Encoding") == encoding {
+		body = decompressed{lz4.NewReader(body), body}
+		length, err = strconv.ParseInt(response.Header.Get(lengthHeader), 10, 64)
+	}
+	if response.StatusCode != http.StatusOK || length < 0 || err != nil {
 		return nil, 0, responseError(response)
 	}
-	c.fetched.Add(response.ContentLength)
-	return response.Body, response.ContentLength, nil
+	c.fetched.Add(length)
+	return body, length, nil
 }
 
-// FetchedBytes returns the size of all that the client has fetched.
+// FetchedBytes returns the size of all that the client has fetched, without compression.
 func (c *Client) FetchedBytes() int64 { return c.fetched.Load() }
 
 // Verify implements shuffle.Fetcher.
 func (c *Client) Verify(ctx context.Context, worker string, exchange, partition int, attempt string) error {
 	q := shuffle.Query{Exchange: exchange, Lo: partition, Hi: partition + 1, Attempts: []string{attempt}}
-	response, err := c.get(ctx, verifyURL(worker, c.job, q))
+	response, err := c.get(ctx, verifyURL(worker, c.job, q), false)
 	if err != nil {
 		return err
 	}
@@ -111,13 +119,16 @@ func (c *Client) Verify(ctx context.Context, worker string, exchange, partition 
 func (c *Client) Close() { c.transport.CloseIdleConnections() }
 
 // get makes one request and follows no redirect.
-func (c *Client) get(ctx context.Context, url string) (*http.Response, error) {
+func (c *Client) get(ctx context.Context, url string, compressed bool) (*http.Response, error) {
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, http.NoBody)
 	if err != nil {
 		return nil, &shuffle.RefusedError{Reason: err.Error()}
 	}
 	if tickets := c.access.Load().Tickets; len(tickets) > 0 {
 		request.Header[TicketHeader] = tickets
+	}
+	if compressed {
+		request.Header.Set("Accept-Encoding", encoding)
 	}
 	return c.transport.RoundTrip(request)
 }

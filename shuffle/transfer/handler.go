@@ -3,6 +3,7 @@ package transfer
 import (
 	"encoding/json"
 	"fmt"
+	"io"
 	"net/http"
 	"strconv"
 	"sync/atomic"
@@ -58,7 +59,7 @@ func (h *Handler) blocks(w http.ResponseWriter, r *http.Request) {
 	if r.Method == http.MethodHead {
 		return
 	}
-	if err := blocks.send(r.Context(), w, q.Offset, end); err != nil {
+	if err := encode(w, r, func(body io.Writer) error { return blocks.send(r.Context(), w, body, q.Offset, end) }); err != nil {
 		panic(http.ErrAbortHandler) // the reader sees a transfer that breaks off, and asks again
 	}
 	h.sent.Add(end - q.Offset)

@@ -70,7 +70,7 @@ func (c *Client) download(ctx context.Context, worker, attempt string, to io.Wri
 	defer cancel(nil)
 	stalled := time.AfterFunc(stallTime, func() { cancel(errStalled) })
 	defer stalled.Stop()
-	response, err := c.get(ctx, fmt.Sprintf("http://%s/v1/jobs/%s/shuffle/outputs/%s", worker, url.PathEscape(c.job), url.PathEscape(attempt)))
+	response, err := c.get(ctx, fmt.Sprintf("http://%s/v1/jobs/%s/shuffle/outputs/%s", worker, url.PathEscape(c.job), url.PathEscape(attempt)), false)
 	if err != nil {
 		return err
 	}

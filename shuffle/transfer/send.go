@@ -24,7 +24,7 @@ const (
 
 // sender sends parts of blocks as the body of one response.
 type sender struct {
-	w       http.ResponseWriter
+	w       io.Writer
 	control *http.ResponseController
 	buffer  []byte        // collected and not sent yet
 	reads   shuffle.Reads // that fill the buffer
@@ -35,10 +35,10 @@ var buffers = sync.Pool{New: func() any { b := make([]byte, 0, collectBytes); re
 
 // send sends the bytes of the selection from offset to end-1. If that fails at a file, it checks the file's blocks. If this machine can't
 // read them, the output is lost. Otherwise readers would keep asking for it as long as for one of an unreachable worker.
-func (s selection) send(ctx context.Context, w http.ResponseWriter, offset, end int64) error {
+func (s selection) send(ctx context.Context, w http.ResponseWriter, body io.Writer, offset, end int64) error {
 	buffer := buffers.Get().(*[]byte)
 	defer buffers.Put(buffer)
-	out := sender{w: w, control: http.NewResponseController(w), buffer: (*buffer)[:0]}
+	out := sender{w: body, control: http.NewResponseController(w), buffer: (*buffer)[:0]}
 	err := out.blocks(s, offset, end)
 	for _, b := range s {
 		if b.File() == out.failed {
