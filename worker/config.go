@@ -84,7 +84,8 @@ type waits struct {
 	evict   time.Duration // like dump, for one that exceeds its share while the worker's memory is short
 	drain   time.Duration // for the output of an executor that has ended, if another process holds its pipes
 	fetch   time.Duration // for a plugin to arrive
-	files   time.Duration // for a job's files to arrive, which all workers may be fetching from one master
+	offer   time.Duration // for a follower to say that it has a plugin, before the leader is asked
+	files   time.Duration // for a job's files to arrive, which all workers may be fetching at once
 	poll    time.Duration // between two checks of the executors' memory
 	shrink  time.Duration // for an executor to adapt to a smaller share
 	send    time.Duration // for the reader of a log to take a portion
@@ -108,6 +109,7 @@ var defaultWaits = waits{
 	evict:   2 * time.Second,
 	drain:   time.Second,
 	fetch:   2 * time.Minute,
+	offer:   500 * time.Millisecond,
 	files:   30 * time.Minute,
 	poll:    100 * time.Millisecond,
 	shrink:  5 * time.Second,

@@ -1,9 +1,11 @@
 package worker
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"os"
 	"slices"
 	"strings"
@@ -82,10 +84,17 @@ func checkPlugin(path, sha256 string, fetched bool) error {
 	return err
 }
 
-// download gets a file from the leader or another master.
+// download gets a file from a master. It begins with a random one, because all workers need the file at the same time. If that one does
+// not have the file at hand, it asks the leader and then the others.
 func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 string) error {
 	var masters []string
 	if leader := a.link.leader.Load(); leader != nil {
+		members, leads := a.link.masters.others(*leader)
+		if len(members) > 1 {
+			if m := members[rand.N(len(members))]; m != leads && a.downloadFrom(ctx, store, m, sha256, true) == nil {
+				return nil
+			}
+		}
 		masters = append(masters, *leader)
 	}
 	for _, m := range a.link.masters.all() {
@@ -95,7 +104,7 @@ func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 strin
 	}
 	var errs []error
 	for _, address := range masters {
-		err := a.downloadFrom(ctx, store, address, sha256)
+		err := a.downloadFrom(ctx, store, address, sha256, false)
 		if err == nil {
 			return nil
 		}
@@ -108,7 +117,8 @@ func (a *agent) download(ctx context.Context, store *plugins.Store, sha256 strin
 	return err
 }
 
-func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address, sha256 string) (err error) {
+// downloadFrom gets a file from one master. If that is optional, the master must say promptly that it has the file.
+func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address, sha256 string, optional bool) error {
 	conn, err := grpc.NewClient(address, api.DialOptions(a.config.Credentials)...)
 	if err != nil {
 		return err
@@ -117,7 +127,16 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 	ctx, cancel := context.WithCancel(ctx) // ends the stream
 	defer cancel()
 	master := api.NewClusterClient(conn)
-	if take(ctx, store, master, sha256) == nil {
+	asking := ctx
+	if optional {
+		asking, cancel = context.WithTimeout(ctx, a.config.waits.offer)
+		defer cancel()
+	}
+	reply, err := master.HavePlugin(asking, &api.HavePluginRequest{Sha256: sha256, Local: true})
+	if optional && !reply.GetHave() {
+		return cmp.Or[error](err, &api.NotFound{What: "plugin " + sha256})
+	}
+	if reply.GetHave() && reply.GetFile() != "" && take(ctx, store, reply.GetFile(), sha256) == nil {
 		return nil
 	}
 	stream, err := master.GetPlugin(ctx, &api.GetPluginRequest{Sha256: sha256})
@@ -132,15 +151,8 @@ func (a *agent) downloadFrom(ctx context.Context, store *plugins.Store, address,
 }
 
 // take gets a file from a master on this machine: as a link, if both use the same file system.
-func take(ctx context.Context, store *plugins.Store, master api.ClusterClient, sha256 string) error {
-	reply, err := master.HavePlugin(ctx, &api.HavePluginRequest{Sha256: sha256, Local: true})
-	if err != nil {
-		return err
-	}
-	if !reply.GetHave() || reply.GetFile() == "" {
-		return errNotLocal
-	}
-	f, err := os.Open(reply.GetFile())
+func take(ctx context.Context, store *plugins.Store, path, sha256 string) error {
+	f, err := os.Open(path)
 	if err != nil {
 		return err
 	}
@@ -158,6 +170,3 @@ func take(ctx context.Context, store *plugins.Store, master api.ClusterClient, s
 	}
 	return store.Take(ctx, place, sha256, info.Size())
 }
-
-// errNotLocal means that a master is on another machine, or does not have the file yet.
-var errNotLocal = errors.New("the file is not on this machine")
