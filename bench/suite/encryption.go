@@ -80,6 +80,8 @@ type daemons struct {
 	name, program, dir string
 	env                []string
 	running            []*exec.Cmd // the master is the first
+	// advertise, if set, returns the address under which others reach a worker.
+	advertise func(address string) (string, error)
 }
 
 // start starts the processes. Call stop afterwards, also after an error.
@@ -105,6 +107,12 @@ func (d *daemons) start(ctx context.Context, c Config, secret bool) (err error) 
 		if len(d.running) == 0 {
 			args = []string{"master", "--peers", id + "=" + address}
 			d.env = append(d.env, "FLETCH_MASTER="+address)
+		} else if d.advertise != nil {
+			public, err := d.advertise(address)
+			if err != nil {
+				return err
+			}
+			args = append(args, "--advertise", public)
 		}
 		cmd := d.command(ctx, append(args, "--id", id, "--listen", address, "--dir", filepath.Join(d.dir, id), "--log-level", "error")...)
 		cmd.Stderr, cmd.SysProcAttr = c.Progress, &syscall.SysProcAttr{Pdeathsig: syscall.SIGKILL}
