@@ -26,10 +26,10 @@ type Config struct {
 	// SplitBytes is how much of the input files one task reads, and so what one part is made from unless a shuffle follows. Default: it depends on
 	// the input's size.
 	SplitBytes int64
-	// MemoryBytes is the memory that the engine tries to stay within. Task memory gets 50% of it. Shuffle blocks get 20%, at most 32 MiB;
-	// further blocks go to disk. Fewer tasks run at a time if each would have less than 16 MiB. Main makes MemoryBytes the garbage
-	// collector's limit for the whole process. Run leaves that to its caller (see debug.SetMemoryLimit). Jobs that run at the same time
-	// each have their own budget. Default: half of the machine's memory, or of the cgroup's limit.
+	// MemoryBytes is the memory that the engine tries to stay within. Task memory gets 50% of it. Shuffle blocks get an eighth; further
+	// blocks go to disk. Fewer tasks run at a time if each would have less than 16 MiB. Main makes MemoryBytes the garbage collector's
+	// limit for the whole process. Run leaves that to its caller (see debug.SetMemoryLimit). Jobs that run at the same time each have
+	// their own budget. Default: half of the machine's memory, or of the cgroup's limit; shuffle blocks then get 16 MiB for each core.
 	MemoryBytes int64
 	// TempDir is the directory for intermediate data that does not fit into memory. Default: TMPDIR or /tmp. If TMPDIR
 	// is not set and /tmp is kept in memory, it is /var/tmp.
@@ -76,6 +76,8 @@ type Config struct {
 	status   status           // where Main reports to the parent process
 	stdout   *os.File         // where Main wants the output - printed; nil: os.Stdout
 	progress *report.Progress // of Main; it ends before that output is printed
+
+	defaultMemory bool // the user has not set MemoryBytes
 }
 
 // Settings are the settings that the environment can change, in the order of help texts.
@@ -240,7 +242,7 @@ func (c Config) withDefaults() (Config, error) {
 	c.Parallelism = cmp.Or(c.Parallelism, runtime.GOMAXPROCS(0))
 	c.MaxLineBytes = cmp.Or(c.MaxLineBytes, 16<<20)
 	if c.MemoryBytes == 0 {
-		c.MemoryBytes = machine.DefaultMemory()
+		c.MemoryBytes, c.defaultMemory = machine.DefaultMemory(), true
 	}
 	if c.TempDir == "" {
 		c.TempDir = storage.SystemTemp()

@@ -27,9 +27,16 @@ import (
 	"fletch/worker/attempt"
 )
 
-// maxBlockBytes limits the blocks in memory. They stay until their last reader is done, and the garbage collector's headroom grows with
-// them. The others go to files, which the kernel caches in memory that it can take back.
-const maxBlockBytes = 32 << 20
+// blockBytes limits the blocks in memory. The others go to files, which the kernel caches in memory that it can take back. Memory is faster,
+// most of all for small blocks. But blocks stay until their last reader is done, and the garbage collector's headroom grows with them. So
+// unless the user has granted the memory, there is only enough for the running tasks to write large segments.
+func (c *Config) blockBytes() int64 {
+	wanted := c.MemoryBytes / 8
+	if c.defaultMemory {
+		wanted = min(wanted, int64(c.Parallelism)*attempt.CoreBlockBytes)
+	}
+	return min(c.MemoryBytes/5, max(wanted, 32<<20))
+}
 
 // Run runs a job. It returns once the job's outputs are published, or an error that says why they are not. No output is
 // published before every task has succeeded. If publishing fails, the outputs that are already visible stay, and the error
@@ -92,7 +99,7 @@ func (p *prepared) run(ctx context.Context, onProgress func(report.Job)) (out re
 		return report.Job{}, err
 	}
 	defer func() { p.logLeftovers(temp, release()) }()
-	store, err := shuffle.NewStore(shuffle.Config{Dir: temp, MemoryBytes: min(attempt.BlockBytes(p.config.MemoryBytes), maxBlockBytes)})
+	store, err := shuffle.NewStore(shuffle.Config{Dir: temp, MemoryBytes: p.config.blockBytes()})
 	if err != nil {
 		return report.Job{}, err
 	}
