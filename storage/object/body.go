@@ -7,11 +7,14 @@ import (
 	"time"
 
 	"fletch/internal/backoff"
+	"fletch/storage/object/transport"
 )
 
 const (
 	// maxTruncations is how many bodies in a row may end too early, each after few bytes.
 	maxTruncations = 10
+	// maxStalls is how many of them the transport may end because they are slow. A slow network must not use up the rest.
+	maxStalls = 3
 	// minProgressBytes is how much a body must deliver to count as progress.
 	minProgressBytes = 64 << 10
 	// firstPause and longestPause bound the backoff between these bodies. Together the pauses last at least 40 seconds.
@@ -37,8 +40,11 @@ func (f *source) body(at, end int64) *body {
 func (b *body) Read(p []byte) (int, error) {
 	for b.at < b.end {
 		if b.open == nil {
-			s := b.source
-			open, err := s.client.Get(s.ctx, s.key, s.version, b.at, b.end-b.at)
+			s, ctx := b.source, b.source.ctx
+			if b.truncations < maxStalls {
+				ctx = transport.Resumable(ctx)
+			}
+			open, err := s.client.Get(ctx, s.key, s.version, b.at, b.end-b.at)
 			if err != nil {
 				return 0, s.explain(err)
 			}

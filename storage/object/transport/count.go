@@ -48,16 +48,34 @@ type counting struct {
 	next   *http.Transport
 	slow   *http.Transport // for requests that are retry.Slow
 
-	answered sync.Map // the hosts that have
+	hosts sync.Map // a *host for each name
+}
+
+// host is what a transport has learned about a server.
+type host struct {
+	answered atomic.Bool
+	throttle throttle
+	hedges   hedges
+}
+
+func (c *counting) host(name string) *host {
+	h, ok := c.hosts.Load(name)
+	if !ok {
+		h, _ = c.hosts.LoadOrStore(name, new(host))
+	}
+	return h.(*host)
 }
 
 // RoundTrip implements http.RoundTripper.
 func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
-	c.counts.requests.Add(1)
-	c.counts.written.Add(max(r.ContentLength, 0))
-	pool := c.next
+	h, pool := c.host(r.URL.Host), c.next
 	if retry.IsSlow(r.Context()) {
 		pool = c.slow
+	}
+	send := func(r *http.Request) (*http.Response, error) {
+		c.counts.requests.Add(1)
+		c.counts.written.Add(max(r.ContentLength, 0))
+		return pool.RoundTrip(r)
 	}
 	t := try{r.Context(), outage.RequestIn(r.Context()), c.counts}
 	if t.request.IsRetry() {
@@ -67,17 +85,18 @@ func (c *counting) RoundTrip(r *http.Request) (*http.Response, error) {
 		r = r.WithContext(r.Context()) // a copy
 		r.Body = &requestBody{r.Body, t.request}
 	}
+	turn := h.throttle.enter(r.Context())
 	t.request.Wait()
-	response, err := pool.RoundTrip(r)
+	response, err := h.hedges.roundTrip(r, send, !turn.limited)
+	h.throttle.leave(turn, response)
 	if err != nil {
 		t.fail(answerOf(err))
-		_, answered := c.answered.Load(r.URL.Host)
-		if _, ok := errors.AsType[tls.RecordHeaderError](err); answered || ok { // http.Client explains the second one
+		if _, ok := errors.AsType[tls.RecordHeaderError](err); h.answered.Load() || ok { // http.Client explains the second one
 			return nil, err
 		}
 		return nil, retry.NeverReached(r.Context(), err)
 	}
-	c.answered.Store(r.URL.Host, true)
+	h.answered.Store(true)
 	failed := retry.IsTransientStatus(response.StatusCode)
 	if failed {
 		t.fail(fmt.Sprint(response.StatusCode, " ", http.StatusText(response.StatusCode)))

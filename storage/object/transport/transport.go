@@ -1,5 +1,6 @@
-// Package transport is the HTTP transport of all object store clients. It pools connections for many parallel range reads, detects stalled
-// ones, and counts each store's traffic. It knows HTTP, not what a store means by it. This package is not an API.
+// Package transport is the HTTP transport of all object store clients. It pools connections for many parallel range reads, repeats slow
+// ones, sends fewer requests at once to a host that throttles, and counts each store's traffic. It knows HTTP, not what a store means by it.
+// This package is not an API.
 package transport
 
 import (
@@ -18,7 +19,7 @@ const (
 	// idle is how long a connection waits for the next request. Stores close theirs after about as long.
 	idle = 20 * time.Second
 	// connections is how many idle ones are kept for each host: about as many as a process has ranges and chunks under way.
-	connections = 256
+	connections = 1024
 )
 
 // New returns a transport that counts its requests under the name of a store, such as "s3". It has a separate connection pool.
