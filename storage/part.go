@@ -77,6 +77,7 @@ func (w *PartWriter) Commit() (plan.Part, error) {
 	}
 	err := w.buf.Flush()
 	if err == nil {
+		w.buf = bufio.NewWriterSize((*checksumWriter)(w), 1) // a task keeps the writers of all its parts
 		err = w.file.Sync()
 	}
 	w.closed = true

@@ -31,11 +31,11 @@ func chunkBytes(before int64) int {
 // chunkMemory holds the chunks of all files that this process writes.
 var chunkMemory = newChunks(chunkLimit)
 
-// chunkLimit returns how much memory chunks may take: for each core, one that is being filled and one that is being uploaded, but at most an
-// eighth of the memory that the process may use. The tasks' shares leave that much.
+// chunkLimit returns how much memory chunks may take: at most an eighth of the memory that the process may use, which the tasks' shares
+// leave. Each core fills one chunk while five are uploaded, because it can write several times as fast as a connection carries.
 func chunkLimit() int64 {
 	cores := int64(max(4, runtime.GOMAXPROCS(0)))
-	return min(cores*2*firstChunk, max(debug.SetMemoryLimit(-1)/8, firstChunk))
+	return min(cores*6*firstChunk, max(debug.SetMemoryLimit(-1)/8, firstChunk))
 }
 
 // chunks bounds the memory of chunks. If there is none left, and no upload will free any, a chunk is in a temporary file. So any number
@@ -97,9 +97,9 @@ func (m *chunks) reserve(size int64) bool {
 	return true
 }
 
-// shrink gives back the memory that a file's last chunk does not use, if that is most of it. Then many small files can wait for the store.
+// shrink gives back the memory that a file's last chunk does not use, if that is at least half. Then many small files can wait for the store.
 func (m *chunks) shrink(p *chunk) {
-	if p.mapped || len(p.content) > cap(p.content)/4 {
+	if p.mapped || len(p.content) > cap(p.content)/2 {
 		return
 	}
 	large := &chunk{content: p.content}

@@ -50,7 +50,7 @@ func (p *connectorPart) close() error {
 	})
 }
 
-func (p *connectorPart) commit(*coro.Coroutine) *coro.Future[plan.Part] {
+func (p *connectorPart) commit() *coro.Future[plan.Part] {
 	done := new(coro.Future[plan.Part])
 	done.Complete(p.part, nil)
 	return done

@@ -30,12 +30,8 @@ type files struct {
 	file      *storage.PartWriter // nil if none is open
 	writer    exec.Writer
 	shrinks   float64 // how much of what a full file's writer had buffered has reached the file
-	syncing   []*coro.Future[struct{}]
+	syncing   []*coro.Future[plan.Part]
 }
-
-// maxSyncing is how many parts, or files of one part, may be syncing or uploading at a time. Several small ones take little more time than
-// one.
-const maxSyncing = 8
 
 // noDirectory is the directory of files that are in the output itself.
 const noDirectory = "."
@@ -137,15 +133,16 @@ func (f *files) end() error {
 		f.shrinks = min(1, float64(file.Size()-before)/float64(buffered))
 	}
 	f.file, f.writer = nil, nil
-	f.syncing = append(f.syncing, coro.Go(f.run.coroutine, func() (struct{}, error) { return struct{}{}, f.parts.Add(directory, file) }))
-	return f.sync(maxSyncing)
+	done := beginCommit(f.sink, func() (plan.Part, error) { return plan.Part{}, f.parts.Add(directory, file) })
+	f.syncing = append(f.syncing, done)
+	return f.run.limitCommits(done)
 }
 
-// sync waits until at most the given number of files are still syncing. Of several errors it returns the first, as a full disk has many.
-func (f *files) sync(most int) (err error) {
-	for len(f.syncing) > most {
-		_, failed := coro.Join(f.run.coroutine, f.syncing[0])
-		f.syncing, err = f.syncing[1:], cmp.Or(err, failed)
+// sync waits until the files are committed. Of several errors it returns the first, as a full disk has many.
+func (f *files) sync() (err error) {
+	for _, done := range f.syncing {
+		_, failed := coro.Join(f.run.coroutine, done)
+		err = cmp.Or(err, failed)
 	}
 	return err
 }
@@ -155,23 +152,20 @@ func (f *files) close() error {
 	if len(f.location.By) == 0 && !f.run.last {
 		return nil
 	}
-	return f.run.job.Program.Guard(f.run.task, f.sink, func() error {
-		err := f.end()
-		return cmp.Or(err, f.sync(1)) // commit waits for the last one, when another attempt can use the memory
-	})
+	return f.run.job.Program.Guard(f.run.task, f.sink, f.end)
 }
 
-func (f *files) commit(c *coro.Coroutine) *coro.Future[plan.Part] {
-	if err := f.sync(0); err != nil {
+func (f *files) commit() *coro.Future[plan.Part] {
+	if err := f.sync(); err != nil {
 		failed := new(coro.Future[plan.Part])
 		failed.Complete(plan.Part{}, err)
 		return failed
 	}
-	return beginCommit(c, f.sink, f.parts.Commit)
+	return beginCommit(f.sink, f.parts.Commit)
 }
 
 func (f *files) discard() error {
-	f.sync(0) //nolint:errcheck // a file that could not be committed is gone
+	f.sync() //nolint:errcheck // a file that could not be committed is gone
 	var err error
 	if f.file != nil {
 		err = f.file.Discard()
@@ -185,8 +179,8 @@ type sharedPart struct {
 	none *storage.DirectoryParts // stays empty
 }
 
-func (s *sharedPart) commit(c *coro.Coroutine) *coro.Future[plan.Part] {
-	return beginCommit(c, s.sink, s.none.Commit)
+func (s *sharedPart) commit() *coro.Future[plan.Part] {
+	return beginCommit(s.sink, s.none.Commit)
 }
 
 func (s *sharedPart) discard() error { return s.none.Discard() }

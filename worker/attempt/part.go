@@ -17,8 +17,8 @@ type sinkPart interface {
 	exec.Port
 	// close writes what is buffered. It follows the last batch.
 	close() error
-	// commit begins to make the part durable. The caller joins that before it discards the part.
-	commit(c *coro.Coroutine) *coro.Future[plan.Part]
+	// commit begins to make the part durable, unless close has done that. The caller joins it before it discards the part.
+	commit() *coro.Future[plan.Part]
 	// discard removes the part, whether it was committed or not.
 	discard() error
 }
@@ -29,6 +29,7 @@ type part struct {
 	sink   int
 	file   *storage.PartWriter
 	writer exec.Writer
+	done   *coro.Future[plan.Part] // nil until the commit has begun
 }
 
 func (r *run) openPart(sink, partition int) (sinkPart, error) {
@@ -62,25 +63,48 @@ func (p *part) Write(rec arrow.Record, _ []uint32) error {
 	return nil
 }
 
+// close also begins the commit, so that the part is stored while the task writes the next one.
 func (p *part) close() error {
 	writer := p.writer
 	p.writer = nil // its buffers would outlive the task's share of memory
-	return p.run.job.Program.Guard(p.run.task, p.sink, writer.Close)
+	if err := p.run.job.Program.Guard(p.run.task, p.sink, writer.Close); err != nil {
+		return err
+	}
+	p.done = beginCommit(p.sink, p.file.Commit)
+	return p.run.limitCommits(p.done)
 }
 
-func (p *part) discard() error { return p.file.Discard() }
+func (p *part) commit() *coro.Future[plan.Part] { return p.done }
 
-func (p *part) commit(c *coro.Coroutine) *coro.Future[plan.Part] {
-	return beginCommit(c, p.sink, p.file.Commit)
+func (p *part) discard() error {
+	if p.done != nil {
+		coro.Join(p.run.coroutine, p.done) //nolint:errcheck // a part that could not be committed is gone
+	}
+	return p.file.Discard()
 }
 
-// beginCommit commits a part of a sink outside the runner, because that waits for the disk or the store.
-func beginCommit(c *coro.Coroutine, sink int, commit func() (plan.Part, error)) *coro.Future[plan.Part] {
-	return coro.Go(c, func() (plan.Part, error) {
+// beginCommit commits a part of a sink in the background. The caller must join it. It does not use coro.Go, whose goroutines are few:
+// reads would queue up after commits that wait for the disk or the store.
+func beginCommit(sink int, commit func() (plan.Part, error)) *coro.Future[plan.Part] {
+	done := new(coro.Future[plan.Part])
+	go func() {
 		out, err := commit()
 		out.Sink = sink
-		return out, err
-	})
+		done.Complete(out, err)
+	}()
+	return done
+}
+
+// maxSyncing is how many files of a run may be syncing or uploading at a time. Several small ones take little more time than one.
+const maxSyncing = 16
+
+// limitCommits notes that a commit has begun. If too many are under way, it waits for the oldest one, and returns its error.
+func (r *run) limitCommits(done *coro.Future[plan.Part]) (err error) {
+	if r.committing = append(r.committing, done); len(r.committing) > maxSyncing {
+		_, err = coro.Join(r.coroutine, r.committing[0])
+		r.committing = r.committing[1:]
+	}
+	return err
 }
 
 // commitParts commits the parts of the run, several at once. It waits for those that it has begun, even if the attempt is cancelled
@@ -89,7 +113,7 @@ func (r *run) commitParts() (parts []plan.Part, err error) {
 	for some := range slices.Chunk(r.parts, maxSyncing) {
 		var begun []*coro.Future[plan.Part]
 		for _, p := range some {
-			begun = append(begun, p.commit(r.coroutine))
+			begun = append(begun, p.commit())
 		}
 		for _, f := range begun {
 			out, failed := coro.Join(r.coroutine, f)

@@ -168,14 +168,10 @@ func (p *piece) close() error {
 	}
 	written.Sink, written.Partition = p.part.Sink, p.part.Partition
 	p.done = coro.Go(r.coroutine, func() (plan.Part, error) { return written, p.writer.Commit() })
-	if r.committing = append(r.committing, p.done); len(r.committing) > maxSyncing {
-		_, err = coro.Join(r.coroutine, r.committing[0])
-		r.committing = r.committing[1:]
-	}
-	return err
+	return r.limitCommits(p.done)
 }
 
-func (p *piece) commit(*coro.Coroutine) *coro.Future[plan.Part] {
+func (p *piece) commit() *coro.Future[plan.Part] {
 	if p.done == nil {
 		p.done = new(coro.Future[plan.Part])
 		p.done.Complete(p.part, nil)

@@ -58,7 +58,7 @@ func (r *run) commitQuarantine(result *plan.Result, q *plan.Quarantine, lines []
 		return err
 	}
 	file.AddRows(int64(len(q.Records)))
-	if q.Part, err = coro.Join(r.coroutine, p.commit(r.coroutine)); err != nil {
+	if q.Part, err = coro.Join(r.coroutine, beginCommit(sink, file.Commit)); err != nil {
 		return err
 	}
 	if result.Quarantine = q; r.spec.Task.Orders == nil || !r.job.Graph.HasCheckpoints() {

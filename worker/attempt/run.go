@@ -41,7 +41,7 @@ type run struct {
 	waited    time.Duration       // for memory and a core
 	wrote     time.Duration       // how long the ports have taken
 
-	committing    []*coro.Future[plan.Part] // of the latest pieces
+	committing    []*coro.Future[plan.Part] // of the latest files and pieces
 	reused        map[string]int64          // counts the pieces that it has taken
 	restored      *plan.Quarantine          // by a stage that seals
 	restoredLines []byte
