@@ -41,10 +41,10 @@ const (
 // was found. Sources with plan.Input.OnlyNew leave out the files that the graph's output has consumed.
 func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]plan.Split, error) {
 	splits := map[int][]plan.Split{}
-	var onlyNew []*plan.Node
+	var onlyNew, others []*plan.Node
 	for i := range stages {
 		n := &g.Nodes[stages[i].Root]
-		if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || splits[n.ID] != nil {
+		if n.Kind != plan.Source || len(n.Source.Patterns) == 0 || slices.Contains(others, n) {
 			continue
 		}
 		if n.Source.OnlyNew {
@@ -53,12 +53,21 @@ func Inputs(ctx context.Context, g *plan.Graph, stages []plan.Stage) (map[int][]
 			}
 			continue
 		}
+		others = append(others, n)
+	}
+	cuts, err := listEach(others, maxListings, func(n *plan.Node) ([]plan.Split, error) {
 		cut, found, err := findAs(ctx, n.Source, n.Op, sizingOf(g))
 		if err != nil {
 			return nil, fmt.Errorf("%v: %w", n, err)
 		}
 		setFound(n, found)
-		splits[n.ID] = cut
+		return cut, nil
+	})
+	if err != nil {
+		return nil, err
+	}
+	for i, n := range others {
+		splits[n.ID] = cuts[i]
 	}
 	if len(onlyNew) > 0 {
 		if err := findNew(ctx, g, onlyNew, splits); err != nil {
@@ -107,11 +116,15 @@ type selection struct {
 func selectFiles(ctx context.Context, in *plan.Input, op string, filter *consumedFilter) (selection, error) {
 	var all listing
 	tables := &tables{in: in, op: op, checkers: map[string]*table.Checker{}}
-	for _, pattern := range in.Patterns {
-		found, err := list(ctx, pattern, in.Where, filter, tables)
-		if err != nil {
-			return selection{}, err
-		}
+	atOnce := maxListings
+	if filter != nil { // it collects what it sees
+		atOnce = 1
+	}
+	each, err := listEach(in.Patterns, atOnce, func(pattern string) (listing, error) { return list(ctx, pattern, in.Where, filter, tables) })
+	if err != nil {
+		return selection{}, err
+	}
+	for _, found := range each {
 		all.files = append(all.files, found.files...)
 		all.left, all.example = all.left+found.left, cmp.Or(all.example, found.example)
 	}
@@ -206,7 +219,7 @@ func deduplicate(files []file) ([]file, error) {
 }
 
 // maxInspections is how many files are inspected in parallel.
-const maxInspections = 16
+const maxInspections = 64
 
 // inspectAll finds out which of the files larger than target are plain text, and checksums the ends of local files.
 // Smaller files need no inspection, because their readers start at offset zero.

@@ -35,7 +35,7 @@ type File interface {
 	Size() int64
 }
 
-// Provider reads one kind of storage. Names include their scheme.
+// Provider reads one kind of storage. Names include their scheme. Several goroutines may call its methods at once.
 type Provider interface {
 	// List returns the regular files that pattern names: one file, all files below a directory, or the matches of a
 	// glob. If there are none, it returns an error that names the pattern.

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 
 	"fletch/engine/plan"
 	"fletch/storage/internal/table"
@@ -15,14 +16,18 @@ import (
 
 // tables checks the patterns of one source for tables, such as those of Delta Lake.
 type tables struct {
-	in       *plan.Input
-	op       string                    // of the source, such as parquetio.Read
+	in *plan.Input
+	op string // of the source, such as parquetio.Read
+
+	mu       sync.Mutex                // is held during a check, so that the next one finds its answers
 	checkers map[string]*table.Checker // by file system or store
 }
 
 // checkDisk checks what a pattern has found in the file system. A file is also checked under its real path, because a symbolic link may lead
 // into a table.
 func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	wd := "/"
 	if !filepath.IsAbs(l.files[0].Name) {
 		var err error
@@ -63,6 +68,8 @@ func (t *tables) checkDisk(ctx context.Context, pattern string, l *listing) erro
 
 // checkProvided checks what a pattern has found through a provider other than the local one.
 func (t *tables) checkProvided(ctx context.Context, p Provider, pattern string, l *listing) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
 	bare, options := pattern, ""
 	b, browses := p.(browser)
 	if browses {
