@@ -17,7 +17,7 @@ import (
 )
 
 // Limits implements object.Client.
-func (*client) Limits() object.Limits { return object.Limits{} }
+func (*client) Limits() object.Limits { return object.Limits{TokensOnly: true} }
 
 // List implements object.Client. Azure can't begin after a key.
 func (c *client) List(ctx context.Context, prefix string, from object.Cursor) (object.Page, error) {
@@ -130,12 +130,9 @@ func (c *client) Put(ctx context.Context, key string, content []byte, when objec
 	return is, err
 }
 
-// deletions is how many blobs are deleted at once.
-const deletions = 16
-
 // Delete implements object.Client.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	return object.ForEach(ctx, keys, deletions, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
+	return object.ForEach(ctx, keys, object.Parallel, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
 }
 
 // DeleteVersion implements object.Client.

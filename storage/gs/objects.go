@@ -122,12 +122,9 @@ func encode(sum uint32) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, sum))
 }
 
-// deletions is how many objects are deleted at the same time. The store has no request for several that it would answer faster.
-const deletions = 32
-
-// Delete implements object.Client.
+// Delete implements object.Client. The store has no request for several objects that it would answer faster.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	return object.ForEach(ctx, keys, deletions, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
+	return object.ForEach(ctx, keys, object.Parallel, func(ctx context.Context, key string) error { return c.delete(ctx, key, nil) })
 }
 
 // DeleteVersion implements object.Client.

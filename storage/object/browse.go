@@ -28,7 +28,7 @@ func (s *store) FindObserved(ctx context.Context, pattern string, skip func(dire
 	if err != nil {
 		return nil, nil, err
 	}
-	return find(ctx, observer{c, n.with("").String(), observe}, n, skip, drop)
+	return find(ctx, observer{&pager{Client: c}, n.with("").String(), observe}, n, skip, drop)
 }
 
 // observer is a Client that reports what it lists.

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path"
@@ -9,6 +10,27 @@ import (
 	"fletch/engine/plan"
 	"fletch/storage/internal/manifest"
 )
+
+// survey is what an output has, and who has reserved it.
+type survey struct {
+	contents
+	uploads  []Upload
+	unlisted error // why these two are incomplete
+	holder   reserved
+	version  string // of holder
+}
+
+// survey lists the objects and the uploads, and then reads the reservation. The listings need no order: an upload that is completed between
+// them is a late write, which its own process removes.
+func (o *output) survey(ctx context.Context) (s *survey, err error) {
+	o.surveyed.Store(true)
+	s = new(survey)
+	s.unlisted = o.together(
+		func() (err error) { s.contents, err = o.list(ctx, nil); return err },
+		func() (err error) { s.uploads, err = o.client.Unfinished(ctx, o.key("")); return err })
+	s.holder, s.version, err = o.holder(ctx)
+	return s, err
+}
 
 // clean removes what the manifest does not name: parts and uploads of this job, and of ended ones before it; what it has replaced; what was
 // staged; and in the end its reservation.
@@ -22,21 +44,24 @@ import (
 //  2. An abort fences the manifest before it removes parts. Otherwise a stale publisher could still commit a manifest that names them.
 //  3. Staged records go after the parts, because they tell which other jobs may have left parts.
 //  4. The reservation goes last. Without it, readers take every file for published, and the next job may begin.
-func (o *output) clean(ctx context.Context) error {
-	there, err := o.list(ctx, nil)
-	if err != nil {
+func (o *output) clean(ctx context.Context) error { return o.cleanFrom(ctx, nil) }
+
+// cleanFrom is clean with the survey that followed this value's commit, or nil.
+func (o *output) cleanFrom(ctx context.Context, s *survey) (err error) {
+	// Only its own process creates the reservation of a sole job, and only once. So if it is still there after the commit, no other job has
+	// changed the manifest since.
+	alone := s != nil && o.sole.Load() && o.checkHolder(s.holder) == nil
+	if s == nil {
+		s, err = o.survey(ctx)
+	}
+	if err = cmp.Or(s.unlisted, err); err != nil {
 		return err
 	}
-	uploads, err := o.client.Unfinished(ctx, o.key(""))
-	if err != nil {
-		return err
+	there, holder, reserved, read := s.contents, s.holder, s.holder.Job == o.jobID, o.readManifest
+	if alone {
+		read = o.recallManifest
 	}
-	holder, _, err := o.holder(ctx)
-	if err != nil {
-		return err
-	}
-	reserved := holder.Job == o.jobID
-	m, version, err := o.readManifest(ctx)
+	m, version, err := read(ctx)
 	if err == nil && reserved && holder.Decided != nil && version == "" {
 		if err = o.finishDecided(ctx, holder); err == nil {
 			m, version, err = o.readManifest(ctx)
@@ -53,7 +78,7 @@ func (o *output) clean(ctx context.Context) error {
 	if !reserved {
 		there.jobs, there.others = map[string]bool{o.jobID: true}, nil
 	}
-	if err := o.abandon(ctx, o.uploadsOf(there.jobs, uploads, reserved)); err != nil {
+	if err := o.abandon(ctx, o.uploadsOf(there.jobs, s.uploads, reserved)); err != nil {
 		return err
 	}
 	mode := o.loc.Mode
@@ -69,6 +94,13 @@ func (o *output) clean(ctx context.Context) error {
 			return err
 		}
 	}
+	staged := there.others
+	for _, f := range there.staged {
+		staged = append(staged, f.Key)
+	}
+	if alone && len(there.others) == 0 { // the records name only this job, and so does the reservation
+		left, staged = append(left, staged...), nil
+	}
 	if err := o.remove(ctx, left); err != nil {
 		return err
 	}
@@ -83,14 +115,19 @@ func (o *output) clean(ctx context.Context) error {
 			return err
 		}
 	}
-	staged := there.others
-	for _, f := range there.staged {
-		staged = append(staged, f.Key)
-	}
 	if err := o.remove(ctx, staged); err != nil {
 		return err
 	}
-	holder, version, err = o.holder(ctx)
+	if alone {
+		// Only an abort can have changed the reservation since the survey, and then removes it. No record can be late: see file.Sync.
+		return o.client.DeleteVersion(ctx, o.key(reservedName), s.version)
+	}
+	return o.release(ctx)
+}
+
+// release removes the job's reservation.
+func (o *output) release(ctx context.Context) error {
+	holder, version, err := o.holder(ctx)
 	if err != nil || holder.Job != o.jobID {
 		return err
 	}
@@ -142,5 +179,5 @@ func (o *output) uploadsOf(jobs map[string]bool, uploads []Upload, reserved bool
 }
 
 func (o *output) abandon(ctx context.Context, uploads []Upload) error {
-	return ForEach(ctx, uploads, parallel, func(ctx context.Context, u Upload) error { return o.client.Abandon(ctx, u.Key, u.ID) })
+	return ForEach(ctx, uploads, Parallel, func(ctx context.Context, u Upload) error { return o.client.Abandon(ctx, u.Key, u.ID) })
 }

@@ -3,9 +3,11 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
+	"sync"
 
 	"golang.org/x/sync/errgroup"
 )
@@ -59,11 +61,24 @@ func ForEach[T any](ctx context.Context, items []T, limit int, request func(cont
 	return g.Wait()
 }
 
+// together calls independent requests at once. It waits for all of them, and returns the first error in the order of its arguments.
+func together(requests ...func() error) error {
+	errs := make([]error, len(requests))
+	var all sync.WaitGroup
+	for i, request := range requests {
+		all.Go(func() { errs[i] = request() })
+	}
+	all.Wait()
+	return cmp.Or(errs...)
+}
+
 // Limits are the differences of a bucket from most others.
 type Limits struct {
 	// Unordered means that the store lists objects in no order. List still sorts them, but needs many requests for that. So a page does not show
 	// the bucket at one moment, and a prefix that does not end in a slash costs as much as its whole directory.
 	Unordered bool
+	// TokensOnly means that List ignores Cursor.After.
+	TokensOnly bool
 	// ChunkBytes is the size that all chunks but the last one must have. 0: sizes may differ.
 	ChunkBytes int
 }

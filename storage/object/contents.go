@@ -2,7 +2,6 @@ package object
 
 import (
 	"context"
-	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -24,8 +23,9 @@ type contents struct {
 // list returns what is below the name of the output. It stops at a page after which enough returns true.
 func (o *output) list(ctx context.Context, enough func(contents) bool) (contents, error) {
 	c := contents{files: map[string]Object{}, staged: map[string]Object{}, jobs: map[string]bool{o.jobID: true}}
+	pages := pager{Client: o.client}
 	for from := (Cursor{}); ; {
-		page, err := o.client.List(ctx, o.key(""), from)
+		page, err := pages.List(ctx, o.key(""), from)
 		if err != nil {
 			return c, err
 		}
@@ -89,17 +89,27 @@ func (o *output) Vacant() error {
 }
 
 // vacant returns the version of the manifest that is there, or an error if the job may not change what is below the output's name.
+//
+// Its reads have no order. If a job publishes between them, the version is that of the earlier manifest or of the later one. Each is what
+// an ordered check would return, had it run just before or just after that commit.
 func (o *output) vacant(ctx context.Context) (version string, err error) {
-	if _, err := o.client.Stat(ctx, o.name.key); err == nil {
+	var isObject bool
+	var c contents
+	var m manifest.Manifest
+	err = o.together(
+		func() error {
+			_, err := o.client.Stat(ctx, o.name.key)
+			isObject = err == nil
+			return Ignore(err, ErrNotFound)
+		},
+		func() (err error) {
+			c, err = o.list(ctx, func(c contents) bool { return o.loc.Mode == plan.Create && o.check(c, nil) != nil })
+			return err
+		},
+		func() (err error) { m, version, err = o.readManifest(ctx); return err })
+	if isObject {
 		return "", retry.Permanentf("output %s is an object, not a directory: remove it or choose another output", o.name)
-	} else if !errors.Is(err, ErrNotFound) {
-		return "", o.wrap(err)
 	}
-	c, err := o.list(ctx, func(c contents) bool { return o.loc.Mode == plan.Create && o.check(c, nil) != nil })
-	if err != nil {
-		return "", o.wrap(err)
-	}
-	m, version, err := o.readManifest(ctx)
 	if err != nil {
 		return "", o.wrap(err)
 	}

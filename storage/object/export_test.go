@@ -1,13 +1,26 @@
 package object
 
 import (
+	"cmp"
+
 	"fletch/engine/plan"
 	"fletch/storage"
 )
 
-// NewOutput returns the output dir/out in a client's bucket. It uploads the files that have more than inline bytes.
-func NewOutput(c Client, job, token string, loc plan.Location, inline int64) storage.StoreOutput {
-	return &output{client: c, name: name{scheme: "bucket", key: "dir/out"}, jobID: job, loc: loc, token: token, inline: inline}
+// NewOutput returns the output dir/out in a client's bucket. It uploads the files that have more than inline bytes. It sends independent
+// requests one after the other, in the order of the code or in reverse.
+func NewOutput(c Client, job, token string, loc plan.Location, inline int64, reversed bool) storage.StoreOutput {
+	inOrder := func(requests ...func() error) error {
+		errs := make([]error, len(requests))
+		for i := range requests {
+			if reversed {
+				i = len(requests) - 1 - i
+			}
+			errs[i] = requests[i]()
+		}
+		return cmp.Or(errs...)
+	}
+	return &output{client: c, name: name{scheme: "bucket", key: "dir/out"}, jobID: job, loc: loc, token: token, inline: inline, together: inOrder}
 }
 
 // AheadUsed returns how much all files have read ahead.
@@ -19,8 +32,14 @@ var PartName = partName
 // InlineBytes is the size of the largest part that needs no upload.
 const InlineBytes = inlineBytes
 
-// Own lets an output be that of the process which has reserved it for itself.
-func Own(o storage.StoreOutput) {
+// Own lets an output continue where another one is, which has reserved it for its own process.
+func Own(o, reserver storage.StoreOutput) {
 	o.(*output).sole.Store(true)
 	o.(*output).unpublished.Store(true)
+	for key, content := range reserver.(*output).seen.Range {
+		o.(*output).seen.Store(key, content)
+	}
 }
+
+// NewPager returns a client that requests pages ahead.
+func NewPager(c Client) Client { return &pager{Client: c} }

@@ -35,7 +35,7 @@ func (s *store) Find(ctx context.Context, pattern string, skip func(directory st
 	if err != nil {
 		return nil, nil, err
 	}
-	return find(ctx, c, n, skip, nil)
+	return find(ctx, &pager{Client: c}, n, skip, nil)
 }
 
 func find(ctx context.Context, c Client, n name, skip func(string) bool, drop func(storage.Object) bool) (found []storage.Object, left []string, err error) {

@@ -22,8 +22,12 @@ type decision struct {
 }
 
 // decide records the first manifest in the reservation. It returns the manifest that counts, which may be that of another publisher.
-func (o *output) decide(ctx context.Context, m manifest.Manifest) (manifest.Manifest, error) {
-	holder, version, err := o.held(ctx)
+//
+// holder and version were read before the parts were completed. Without a decision in it, the conditional write proves that it is still current.
+func (o *output) decide(ctx context.Context, m manifest.Manifest, holder reserved, version string) (_ manifest.Manifest, err error) {
+	if holder.Decided != nil {
+		holder, version, err = o.held(ctx)
+	}
 	switch d := holder.Decided; {
 	case err != nil:
 		return m, err
@@ -51,6 +55,11 @@ func (o *output) finish(ctx context.Context, m manifest.Manifest, mode plan.Mode
 // finishDecided finishes a decided commit for a clean-up. It succeeds if another manifest has appeared, or if the parts are gone.
 func (o *output) finishDecided(ctx context.Context, holder reserved) error {
 	err := o.finish(ctx, holder.Decided.Manifest, holder.Mode)
+	if err == nil {
+		if holder, _, err = o.holder(ctx); err == nil {
+			err = o.confirm(ctx, holder)
+		}
+	}
 	if errors.Is(err, errLate) || errors.Is(err, errEnded) {
 		return nil
 	}

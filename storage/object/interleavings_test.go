@@ -59,12 +59,13 @@ type scenario struct {
 	slow      bool // the first process may stall once more
 	multipart bool
 	hashes    bool     // as in objecttest.Memory
+	reversed  bool     // requests that are sent together reach the store in reverse order
 	roles     []string // of the processes
 }
 
 func (s scenario) String() string {
-	return fmt.Sprintf("%s/old=%t,%v,consumes=%t/next=%v/multipart=%t,hashes=%t,slow=%t",
-		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.next, s.multipart, s.hashes, s.slow)
+	return fmt.Sprintf("%s/old=%t,%v,consumes=%t/next=%v/multipart=%t,hashes=%t,slow=%t,reversed=%t",
+		strings.Join(s.roles, ","), s.old, s.job, s.consumes, s.next, s.multipart, s.hashes, s.slow, s.reversed)
 }
 
 var (
@@ -96,7 +97,8 @@ func scenarios() (all []scenario) {
 	}
 	if *wide {
 		for _, s := range jobs {
-			for kind := range 4 {
+			for kind := range 8 {
+				s.reversed = kind&4 > 0
 				for _, roles := range [][]string{{publishes, publishes, cleanUp}, {publishes, cleanUp, cleanUp}, {unlucky, publishes, cleanUp}, {owner, cleanUp}, {unlucky, cleanUp}} {
 					add(s, kind&1 > 0, kind&2 > 0, append(roles, nextJob)...)
 				}
@@ -106,9 +108,14 @@ func scenarios() (all []scenario) {
 	}
 	for i, s := range jobs { // three processes at a time
 		add(s, false, i%2 == 0, publishes, cleanUp, nextJob)
+		s.reversed = true
 		add(s, true, i%2 != 0, publishes, cleanUp, nextJob)
+		if i%2 == 0 {
+			add(s, i%3 == 0, i%4 == 0, owner, cleanUp, nextJob)
+		}
 	}
 	for _, s := range []scenario{jobs[3], jobs[11]} {
+		s.reversed = true
 		add(s, false, true, publishes, publishes, nextJob)
 		add(s, false, true, publishes, publishes, cleanUp)
 	}
@@ -171,7 +178,8 @@ func newWorld(t *testing.T, s scenario) *world {
 	w.first.quarantine, _ = w.start.text(t, quarantineKey)
 
 	shared := slices.Contains(s.roles, publishes)
-	parts, quarantine, err := attempts(w.output(w.start.Memory, job, "begin", loc), job, s.job, shared)
+	reserver := w.output(w.start.Memory, job, "begin", loc)
+	parts, quarantine, err := attempts(reserver, job, s.job, shared)
 	must(t, err)
 	for i, role := range s.roles {
 		w.processes = append(w.processes, &process{name: fmt.Sprint(role, " ", i), stalls: *stalls, run: func(c object.Client) error {
@@ -188,7 +196,7 @@ func newWorld(t *testing.T, s scenario) *world {
 				return o.Abort()
 			}
 			if !shared {
-				object.Own(o)
+				object.Own(o, reserver)
 			}
 			return publishAndAbort(o, parts, quarantine)
 		}})
@@ -210,9 +218,9 @@ func (w *world) runNext(c object.Client) error {
 
 func (w *world) output(c object.Client, id, token string, loc plan.Location) storage.StoreOutput {
 	if w.multipart {
-		return object.NewOutput(c, id, token, loc, 0)
+		return object.NewOutput(c, id, token, loc, 0, w.reversed)
 	}
-	return object.NewOutput(c, id, token, loc, object.InlineBytes)
+	return object.NewOutput(c, id, token, loc, object.InlineBytes, w.reversed)
 }
 
 // attempts reserves an output, and commits what the job writes.

@@ -31,6 +31,9 @@ type output struct {
 	seen   sync.Map    // the small objects that it has read or written, by their keys: a content each
 	// unpublished is set while no manifest of the job can exist: only this process may write one, and it has not tried.
 	unpublished atomic.Bool
+	surveyed    atomic.Bool                 // its clean-up has begun to list what is staged
+	recordBytes atomic.Int64                // of the records that its parts have written
+	together    func(...func() error) error // tests replace it, to choose the order of the requests
 }
 
 // Output implements storage.Store.
@@ -47,7 +50,7 @@ func (s *store) Output(jobID string, loc plan.Location) (storage.StoreOutput, er
 	if err != nil {
 		return nil, fmt.Errorf("output %w", err)
 	}
-	return &output{client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes}, nil
+	return &output{client: client, name: n, jobID: jobID, loc: loc, token: rand.Text(), inline: inlineBytes, together: together}, nil
 }
 
 // key returns the key of a name in the output.
@@ -113,7 +116,16 @@ func wrote(job, name string) bool {
 func (o *output) readManifest(ctx context.Context) (m manifest.Manifest, version string, err error) {
 	text, version, err := o.read(ctx, o.key(manifestName))
 	if errors.Is(err, ErrNotFound) {
+		o.seen.Store(o.key(manifestName), content{})
 		return manifest.Manifest{}, "", nil
 	}
 	return manifest.Parse(text), version, err
+}
+
+// recallManifest is readManifest without a request, if this value has read or written the manifest before. The result may be out of date.
+func (o *output) recallManifest(ctx context.Context) (m manifest.Manifest, version string, err error) {
+	if last, ok := o.seen.Load(o.key(manifestName)); ok {
+		return manifest.Parse(last.(content).text), last.(content).version, nil
+	}
+	return o.readManifest(ctx)
 }

@@ -7,8 +7,6 @@ import (
 	"io/fs"
 	"slices"
 
-	"golang.org/x/sync/errgroup"
-
 	"fletch/engine/plan"
 	"fletch/internal/failpoint"
 	"fletch/storage"
@@ -31,8 +29,8 @@ import (
 // or belongs to an upload. The process gets that version or begins that upload before it checks that the job still has the output.
 // docs/format/output.md has the two limits.
 
-// parallel is how many requests a process makes at once while it publishes an output.
-const parallel = 32
+// Parallel is how many small requests a process makes at once while it publishes an output.
+const Parallel = 256
 
 // Publish implements storage.Output.
 func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
@@ -40,7 +38,7 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return retry.Permanentf("publish output %s: it has no parts: an empty result has one empty part", o.name)
 	}
 	ctx := context.Background()
-	m, found, err := o.commit(ctx, parts, quarantine)
+	m, after, err := o.commit(ctx, parts, quarantine)
 	if err != nil {
 		if _, _, held := o.held(ctx); errors.Is(held, errEnded) { // another process has aborted the job: what has appeared after that must go
 			err = errors.Join(err, o.clean(ctx))
@@ -48,13 +46,13 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 		return err
 	}
 	err = o.publishQuarantine(ctx, m)
-	if err == nil && found {
+	if err == nil && after == nil {
 		err = o.restoreQuarantine(ctx, m, quarantine)
 	}
 	if err != nil {
 		return fmt.Errorf("output %s %w, but its %s may lack the job's records: %w", o.name, storage.ErrPublished, manifest.QuarantineName, err)
 	}
-	if err := o.clean(ctx); err != nil && o.loc.Mode == plan.Replace {
+	if err := o.cleanFrom(ctx, after); err != nil && o.loc.Mode == plan.Replace {
 		return fmt.Errorf("output %s %w, but parts that %s no longer names may still be there: %w", o.name, storage.ErrPublished, manifestName, err)
 	} else if err != nil {
 		return fmt.Errorf("output %s %w: %w", o.name, storage.ErrLeftovers, err)
@@ -63,29 +61,40 @@ func (o *output) Publish(parts []plan.Part, quarantine ...plan.Part) error {
 	return nil
 }
 
-// commit returns a manifest that has the job's parts. It writes one, unless it has found one.
-func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m manifest.Manifest, found bool, err error) {
-	m, version, err := o.readManifest(ctx)
+// commit returns a manifest that has the job's parts. It writes one, and returns a survey from after that. If it finds one, the survey is nil.
+func (o *output) commit(ctx context.Context, parts, quarantine []plan.Part) (m manifest.Manifest, after *survey, err error) {
+	read := o.readManifest
+	if o.unpublished.Load() { // if another job has changed it since Reserve, the conditional write fails, and the next try has the new one
+		read = o.recallManifest
+	}
+	m, version, err := read(ctx)
 	for tries := 0; err == nil && !o.isPublished(m); tries++ {
 		next, failed := o.commitParts(ctx, m, version, parts, quarantine)
-		if failed == nil {
-			return next, false, nil
+		if failed == nil { // one read of the reservation serves both the confirmation and the clean-up
+			if after, failed = o.survey(ctx); failed == nil {
+				failed = o.confirm(ctx, after.holder)
+			}
 		}
+		if failed == nil {
+			return next, after, nil
+		}
+		tried := version
 		m, version, err = o.readManifest(ctx) // another process may have been faster, or an answer was lost
-		if err == nil && !o.isPublished(m) && (tries == maxReads || !errors.Is(failed, ErrChanged)) {
+		outdated := errors.Is(failed, ErrChanged) || o.unpublished.Load() && version != tried
+		if err == nil && !o.isPublished(m) && (tries == maxReads || !outdated) {
 			if o.giveUp(ctx, version == "") {
-				return m, false, fmt.Errorf("publish output %s: %w", o.name, failed)
+				return m, nil, fmt.Errorf("publish output %s: %w", o.name, failed)
 			}
 			err = failed
 		}
 	}
 	switch {
 	case err == nil:
-		return m, true, nil
+		return m, nil, nil
 	case o.unpublished.Load():
-		return m, false, fmt.Errorf("publish output %s: %w", o.name, err)
+		return m, nil, fmt.Errorf("publish output %s: %w", o.name, err)
 	}
-	return m, false, fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
+	return m, nil, fmt.Errorf("output %s %w: %w", o.name, storage.ErrMaybePublished, err)
 }
 
 // isPublished reports whether a manifest has parts of the job.
@@ -115,19 +124,11 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	names := make([]string, len(files))
-	g, within := errgroup.WithContext(ctx)
-	g.SetLimit(parallel)
-	for i, p := range files {
-		g.Go(func() (err error) {
-			names[i], err = o.completePart(within, there.staged[p.Name], p)
-			return err
-		})
-	}
-	if err := g.Wait(); err != nil {
+	names, err := o.completeParts(ctx, there.staged, files)
+	if err != nil {
 		return m, err
 	}
-	before, err := o.previousQuarantine(ctx, m, there)
+	before, err := o.previousQuarantine(ctx, m, there.contents)
 	if err != nil {
 		return m, err
 	}
@@ -146,13 +147,13 @@ func (o *output) commitParts(ctx context.Context, m manifest.Manifest, version s
 	if err != nil {
 		return m, err
 	}
-	return o.commitManifest(ctx, next, version)
+	return o.commitManifest(ctx, next, version, there)
 }
 
 // commitManifest replaces the manifest that has the given version, unless the job was aborted. It returns the manifest that it has written.
-func (o *output) commitManifest(ctx context.Context, m manifest.Manifest, version string) (_ manifest.Manifest, err error) {
+func (o *output) commitManifest(ctx context.Context, m manifest.Manifest, version string, there survey) (_ manifest.Manifest, err error) {
 	if version == "" {
-		if m, err = o.decide(ctx, m); err == nil {
+		if m, err = o.decide(ctx, m, there.holder, there.version); err == nil {
 			err = o.finish(ctx, m, o.loc.Mode)
 		}
 	} else if _, _, err = o.held(ctx); err == nil {
@@ -168,18 +169,21 @@ func (o *output) commitManifest(ctx context.Context, m manifest.Manifest, versio
 // errLate means that another manifest was written first.
 var errLate = fmt.Errorf("%s: %w", manifestName, ErrChanged)
 
-// writeManifest is the commit point. An empty version means that there is no manifest yet.
+// writeManifest is the commit point. An empty version means that there is no manifest yet. The caller must call confirm after it.
 func (o *output) writeManifest(ctx context.Context, m manifest.Manifest, version string) error {
 	err := o.write(ctx, o.key(manifestName), m.Encode(), Condition{Absent: version == "", Version: version})
 	if errors.Is(err, ErrChanged) {
 		return errLate
 	}
-	if err == nil {
-		if _, _, err = o.held(ctx); errors.Is(err, errEnded) {
-			err = o.retractManifest(ctx)
-		}
-	}
 	return err
+}
+
+// confirm retracts the manifest if the job has lost its parts. holder was read after the manifest was written.
+func (o *output) confirm(ctx context.Context, holder reserved) error {
+	if o.checkHolder(holder) != nil {
+		return o.retractManifest(ctx)
+	}
+	return nil
 }
 
 var errEnded = errors.New("this job has ended")
@@ -187,28 +191,37 @@ var errEnded = errors.New("this job has ended")
 // held returns the reservation and its version, or an error if the job no longer has it.
 func (o *output) held(ctx context.Context) (reserved, string, error) {
 	holder, version, err := o.holder(ctx)
-	if err == nil && holder.Job == "" {
-		err = retry.Permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
-	} else if err == nil && holder.Job != o.jobID {
-		err = retry.Permanentf("%w, and job %s writes there now", errEnded, holder.Job)
-	} else if err == nil && holder.Aborted {
-		err = retry.Permanentf("%w: it was aborted", errEnded)
+	if err == nil {
+		err = o.checkHolder(holder)
 	}
 	return holder, version, err
 }
 
+// checkHolder returns errEnded unless a reservation lets the job publish.
+func (o *output) checkHolder(holder reserved) error {
+	switch {
+	case holder.Job == "":
+		return retry.Permanentf("%w, or something has removed %s", errEnded, o.name.with(o.key(reservedName)))
+	case holder.Job != o.jobID:
+		return retry.Permanentf("%w, and job %s writes there now", errEnded, holder.Job)
+	case holder.Aborted:
+		return retry.Permanentf("%w: it was aborted", errEnded)
+	}
+	return nil
+}
+
 // unchanged returns what is there. The error says if the job no longer has the output, or if something has appeared there.
-func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version string) (contents, error) {
-	there, err := o.list(ctx, nil)
+//
+// The reservation may be read before the listing, because commitManifest and giveUp check it again before anything rests on the listing.
+func (o *output) unchanged(ctx context.Context, m manifest.Manifest, version string) (there survey, err error) {
+	err = o.together(
+		func() (err error) { there.contents, err = o.list(ctx, nil); return err },
+		func() (err error) { there.holder, there.version, err = o.held(ctx); return err })
 	if err != nil {
 		return there, err
 	}
-	holder, _, err := o.held(ctx)
-	if err != nil {
-		return there, err
-	}
-	err = o.check(there, namesIn(m))
-	if errors.Is(err, fs.ErrExist) || o.loc.Mode == plan.Replace && version != holder.Previous {
+	err = o.check(there.contents, namesIn(m))
+	if errors.Is(err, fs.ErrExist) || o.loc.Mode == plan.Replace && version != there.holder.Previous {
 		err = manifest.Appeared(o.name.String())
 	}
 	return there, err

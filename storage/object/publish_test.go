@@ -177,8 +177,8 @@ func TestJobSaysWhatIsPublished(t *testing.T) {
 		textio.WriteWith(lines, root+"a", sink.Append())
 		textio.WriteWith(lines, root+"b", sink.Append())
 		armed := false
-		b.Fail = func(method, key string) error { // only publishing reads what is staged
-			if method == "Get" && strings.HasPrefix(key, "a/_temporary/two") && !armed {
+		b.Fail = func(method, key string) error { // only publishing writes a part under its name
+			if method == "Put" && strings.HasPrefix(key, "a/part-") && !armed {
 				armed = true
 				b.arm(dies, before)
 			}

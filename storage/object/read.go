@@ -34,10 +34,7 @@ func (o *output) read(ctx context.Context, key string) (text []byte, version str
 		if is.Size > manifest.MaxBytes {
 			return nil, "", retry.Permanentf("%s has %d bytes, more than Fletch writes there", o.name.with(key), is.Size)
 		}
-		if last, ok := o.seen.Load(key); ok && last.(content).version == is.Version {
-			return last.(content).text, is.Version, nil
-		}
-		if text, err = o.bytes(ctx, is, 0, is.Size); err == nil {
+		if text, err = o.text(ctx, is); err == nil {
 			o.seen.Store(key, content{is.Version, text})
 		}
 		if !errors.Is(err, ErrChanged) {
@@ -45,6 +42,14 @@ func (o *output) read(ctx context.Context, key string) (text []byte, version str
 		}
 	}
 	return nil, "", err
+}
+
+// text returns a small object in a given version. It sends no request if this value has read or written that version.
+func (o *output) text(ctx context.Context, is Object) ([]byte, error) {
+	if last, ok := o.seen.Load(is.Key); ok && is.Version != "" && last.(content).version == is.Version {
+		return last.(content).text, nil
+	}
+	return o.bytes(ctx, is, 0, is.Size)
 }
 
 // write stores a small object that is read again later.

@@ -14,8 +14,8 @@ import (
 
 // replayed is the Client of a process that the explorer runs. It adds the requests to the process's tree.
 //
-// The requests must come in a fixed order, so a job has one part, of one chunk. Only abandons are sent concurrently, and the checks of
-// permissions, which touch nothing.
+// The requests must come in a fixed order, so a job has one part, of one chunk. Only abandons are sent concurrently. The checks of
+// permissions touch nothing, and are left out.
 type replayed struct {
 	*explorer
 	at     *node

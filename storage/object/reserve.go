@@ -1,14 +1,11 @@
 package object
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-
-	"golang.org/x/sync/errgroup"
 
 	"fletch/fault"
 	"fletch/storage"
@@ -36,26 +33,29 @@ func (o *output) Reserve(shared bool) error {
 		o.sole.Store(true)
 		o.unpublished.Store(true)
 	}
-	holder, _, err := o.holder(ctx)
-	if err == nil && isDead(holder.Process) { // only its reservation says what it has begun, so that is finished first
-		if err = o.of(holder).Abort(); err == nil {
-			holder, _, err = o.holder(ctx)
-		}
-	}
-	if err != nil {
+	// The order of these reads does not matter. Another job may begin or end between any of them and the write below, which alone decides
+	// who has the output. The commit checks the contents again.
+	var holder reserved
+	var unfit error // counts only if no job has the output
+	err := o.together(
+		func() (err error) { holder, _, err = o.holder(ctx); return err },
+		func() error {
+			unfit = o.together(
+				func() (err error) { mine.Previous, err = o.vacant(ctx); return err },
+				func() error { return o.wrap(o.checkPermissions(ctx)) })
+			return nil
+		})
+	switch {
+	case err != nil:
 		return o.wrap(err)
-	}
-	if holder.reservation == mine.reservation {
+	case isDead(holder.Process): // only its reservation says what it has begun, so that is finished first
+		return o.takeOver(ctx, holder, shared)
+	case holder.reservation == mine.reservation:
 		return nil
-	}
-	if holder.Job != "" {
+	case holder.Job != "":
 		return o.reservedError(holder)
-	}
-	var rights errgroup.Group
-	rights.Go(func() error { return o.checkPermissions(ctx) })
-	mine.Previous, err = o.vacant(ctx)
-	if err = cmp.Or(err, o.wrap(rights.Wait())); err != nil {
-		return err
+	case unfit != nil:
+		return unfit
 	}
 	text, err := json.Marshal(mine)
 	if err == nil {
@@ -68,6 +68,21 @@ func (o *output) Reserve(shared bool) error {
 		err = o.checkKeyPreserved(ctx)
 	}
 	return o.wrap(err)
+}
+
+// takeOver ends the job of a dead process, and then reserves the output.
+func (o *output) takeOver(ctx context.Context, dead reserved, shared bool) error {
+	if err := o.of(dead).Abort(); err != nil {
+		return o.wrap(err)
+	}
+	holder, _, err := o.holder(ctx)
+	if err != nil {
+		return o.wrap(err)
+	}
+	if holder.reservation == dead.reservation { // the store has not removed it, so another try would find it again
+		return o.reservedError(holder)
+	}
+	return o.Reserve(shared)
 }
 
 // checkKeyPreserved gives up the reservation if the store has put it under another name. Stores that keep objects as files turn a//b into a/b, so
@@ -87,18 +102,16 @@ func (o *output) checkKeyPreserved(ctx context.Context) error {
 // lost.
 func (o *output) checkPermissions(ctx context.Context) error {
 	nothing := o.staged("nothing")
-	_, err := o.client.Unfinished(ctx, nothing)
-	if err == nil {
-		err = o.client.DeleteVersion(ctx, nothing, "1")
-	}
-	return err
+	return o.together(
+		func() error { _, err := o.client.Unfinished(ctx, nothing); return err },
+		func() error { return o.client.DeleteVersion(ctx, nothing, "1") })
 }
 
 // of returns the same output for a dead job, to finish what it has begun.
 func (o *output) of(dead reserved) *output {
 	loc := o.loc
 	loc.Mode = dead.Mode
-	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc, token: o.token, inline: o.inline}
+	return &output{client: o.client, name: o.name, jobID: dead.Job, loc: loc, token: o.token, inline: o.inline, together: o.together}
 }
 
 // Sweep implements storage.StoreOutput.

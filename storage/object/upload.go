@@ -29,6 +29,9 @@ const inlineBytes = 256 << 10
 // maxRecord limits how much of a record is read, in bytes. It has room for the tags of MaxChunks.
 const maxRecord = 8 << 20
 
+// keptRecordBytes is how much of its records a sole job keeps in memory, so that it need not read them to publish.
+const keptRecordBytes = 4 << 20
+
 // file is a storage.PartFile. Its chunks are uploaded while it is written.
 type file struct {
 	output *output
@@ -136,12 +139,25 @@ func (f *file) upload(number int, content []byte) (tag string, err error) {
 //
 // Sync writes the record and then reads the reservation, while clean removes the reservation and then lists the records. So at least one of them
 // notices the other. A crash before the record leaves only an invisible upload, which clean abandons.
+//
+// A sole job cleans up in this process. So a flag says whether the listing will see the record, and the reservation may be read at the same
+// time: that only stops a job early whose commit would fail.
 func (f *file) Sync() error {
-	err := f.store()
-	if err == nil && !f.listed {
-		_, _, err = f.output.held(context.Background())
+	o := f.output
+	held := func() error { _, _, err := o.held(context.Background()); return err }
+	switch {
+	case f.listed:
+		return f.store()
+	case o.sole.Load():
+		if err := o.together(f.store, held); err != nil || !o.surveyed.Load() {
+			return err
+		}
+		return retry.Permanentf("%w", errEnded)
 	}
-	return err
+	if err := f.store(); err != nil {
+		return err
+	}
+	return held()
 }
 
 func (f *file) store() error {
@@ -154,9 +170,14 @@ func (f *file) store() error {
 		return f.output.complete(ctx, f.key, c, Condition{})
 	}
 	record, err := json.Marshal(c)
-	if err == nil {
-		_, err = f.output.client.Put(ctx, f.output.staged(f.name), record, Condition{})
+	if err != nil {
+		return err
 	}
+	o := f.output
+	if o.sole.Load() && o.recordBytes.Add(int64(len(record))) <= keptRecordBytes {
+		return o.write(ctx, o.staged(f.name), record, Condition{})
+	}
+	_, err = o.client.Put(ctx, o.staged(f.name), record, Condition{})
 	return err
 }
 

@@ -17,21 +17,20 @@ import (
 
 const (
 	batchKeys = 1000 // the most that a request may delete
-	parallel  = 16   // deletions at once if each needs a request
+	batches   = 4    // at once: S3 counts each key of a batch towards its rate limit
 )
 
-// Delete implements object.Client.
+// Delete implements object.Client. The first batch goes alone, to find out whether the store accepts batches.
 func (c *client) Delete(ctx context.Context, keys ...string) error {
-	for batch := range slices.Chunk(keys, batchKeys) {
-		if err := c.deleteBatch(ctx, batch); err != nil {
-			return err
-		}
+	first := keys[:min(len(keys), batchKeys)]
+	if err := c.deleteBatch(ctx, first); err != nil {
+		return err
 	}
-	return nil
+	return object.ForEach(ctx, slices.Collect(slices.Chunk(keys[len(first):], batchKeys)), batches, c.deleteBatch)
 }
 
 func (c *client) deleteBatch(ctx context.Context, keys []string) error {
-	if len(keys) == 1 || c.noBatches.Load() || slices.ContainsFunc(keys, invalidInXML) {
+	if len(keys) <= 1 || c.noBatches.Load() || slices.ContainsFunc(keys, invalidInXML) {
 		return c.deleteEach(ctx, keys)
 	}
 	err := c.call(ctx, "s3:DeleteObject", keys[0], func(ctx context.Context) error {
@@ -68,7 +67,7 @@ func invalidInXML(key string) bool {
 }
 
 func (c *client) deleteEach(ctx context.Context, keys []string) error {
-	return object.ForEach(ctx, keys, parallel, func(ctx context.Context, key string) error {
+	return object.ForEach(ctx, keys, object.Parallel/batches, func(ctx context.Context, key string) error {
 		_, err := send(ctx, c, "s3:DeleteObject", key, c.s3.DeleteObject, &s3.DeleteObjectInput{Bucket: &c.bucket, Key: &key})
 		return err
 	})

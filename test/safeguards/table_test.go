@@ -182,7 +182,7 @@ var table = []file{
 		{"the upload of a stale publisher", `return «o.abandon(ctx, uploads)»`, "nil", "TestInterleavings"},
 	}},
 	{"storage/object/upload.go", []safeguard{
-		{"a part that is committed after the end of its job", `if err == nil && «!f.listed» {`, "false", "TestLateAttempt"},
+		{"a part that is committed after the end of its job", `return «held()»`, "nil", "TestLateAttempt"},
 	}},
 	{"storage/object/parts.go", []safeguard{
 		{"a damaged part", `«o.checkSum(p.Name, p, crc32.Checksum(c.Content, castagnoli))»`, "nil", "TestWrongParts"},

@@ -22,6 +22,8 @@ type Memory struct {
 	Fail func(method, key string) error
 	// Hashes makes a version a hash of the content, as in S3, so an object can get an earlier version again. Otherwise each write has a new one.
 	Hashes bool
+	// LongPages gives a page 1,000 keys, as in real stores.
+	LongPages bool
 
 	mu       sync.Mutex
 	objects  map[string]stored
@@ -132,9 +134,13 @@ func (m *Memory) List(_ context.Context, prefix string, from object.Cursor) (obj
 	}
 	slices.Sort(keys)
 	var page object.Page
-	if len(keys) > PageKeys {
-		keys = keys[:PageKeys]
-		page.Next = keys[PageKeys-1]
+	most := PageKeys
+	if m.LongPages {
+		most = 1000
+	}
+	if len(keys) > most {
+		keys = keys[:most]
+		page.Next = keys[most-1]
 	}
 	for _, key := range keys {
 		page.Objects = append(page.Objects, m.objects[key].object(key))

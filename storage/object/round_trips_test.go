@@ -1,0 +1,159 @@
+package object_test
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"fletch/engine/plan"
+	"fletch/storage"
+)
+
+// inRow returns how many requests in a row a function sends to a bucket. It must run in a bubble.
+func (b *bucket) inRow(f func()) int {
+	b.delay = func() time.Duration { return time.Second / 2 }
+	defer func() { b.delay = nil }()
+	began := time.Now()
+	f()
+	return int(time.Since(began) / time.Second)
+}
+
+// TestOnePartInRow counts from the reservation to its removal. A job also lists its input and reads it, which takes two more round trips.
+func TestOnePartInRow(t *testing.T) {
+	for mode, want := range map[plan.Mode]int{plan.Create: 11, plan.Replace: 12, plan.Append: 12} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBucket()
+			if mode != plan.Create {
+				must(t, embedded(b, "words-old-0", plan.Create, []string{"old"}))
+			}
+			if got := b.inRow(func() { must(t, embedded(b, job, mode, []string{"new"})) }); got > want {
+				t.Errorf("mode %d: %d requests in a row, want at most %d", mode, got, want)
+			}
+		})
+	}
+}
+
+// TestManyPartsInRow publishes as a cluster does, which has to read each part's record.
+func TestManyPartsInRow(t *testing.T) {
+	for _, test := range []struct {
+		parts, want int
+		lists       bool
+	}{{256, 14, false}, {256, 16, true}, {5000, 66, false}} {
+		synctest.Test(t, func(t *testing.T) {
+			b := newBucket()
+			b.LongPages = true
+			must(t, storage.Stage(job, b.location(plan.Create)))
+			o := adopt(t, b, plan.Create)
+			parts := make([]plan.Part, test.parts)
+			for i := range parts {
+				var err error
+				if test.lists {
+					d := storage.NewDirectoryParts(o, attempt(job, i/16, 1), i)
+					w, failed := d.Create(".")
+					must(t, failed)
+					must(t, d.Add(".", w))
+					parts[i], err = d.Commit()
+				} else {
+					w, failed := o.Create(attempt(job, i/16, 1), i)
+					must(t, failed)
+					parts[i], err = w.Commit()
+				}
+				must(t, err)
+			}
+			got := b.inRow(func() { must(t, adopt(t, b, plan.Create).Publish(parts)) })
+			if t.Log(test, got); got > test.want || len(b.keys(t)) != test.parts+1 {
+				t.Errorf("%+v: %d requests in a row leave %d objects", test, got, len(b.keys(t)))
+			}
+		})
+	}
+}
+
+// TestSourcesInRow lists several sources, each with several patterns.
+func TestSourcesInRow(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b, g := newBucket(), new(plan.Graph)
+		var stages []plan.Stage
+		for id := range 6 {
+			in := new(plan.Input)
+			for i := range 20 {
+				key := fmt.Sprintf("table%d/%d.txt", id, i)
+				put(t, b.Memory, key+"/data", "x")
+				in.Patterns = append(in.Patterns, "bucket://"+b.name+"/"+key)
+			}
+			g.Nodes, stages = append(g.Nodes, plan.Node{ID: id, Kind: plan.Source, Source: in}), append(stages, plan.Stage{Root: id})
+		}
+		got := b.inRow(func() {
+			splits, err := storage.Inputs(t.Context(), g, stages)
+			if err != nil || len(splits) != 6 || !strings.HasSuffix(splits[5][0].Files[0].Path, "table5/0.txt/data") {
+				t.Errorf("%v, %v", splits, err)
+			}
+		})
+		if got > 2 {
+			t.Errorf("%d requests in a row", got)
+		}
+	})
+}
+
+// TestLateAttemptOfSoleJob commits a part while its process cleans up, which does not look for late records.
+func TestLateAttemptOfSoleJob(t *testing.T) {
+	b := newBucket()
+	o, err := storage.NewOutput(job, b.location(plan.Create))
+	must(t, err)
+	part, err := write(o, attempt(job, 0, 1), 0, "text")
+	must(t, err)
+	var late error
+	b.Fail = func(method, key string) error {
+		if method == "DeleteVersion" && key == reservation {
+			_, late = write(o, attempt(job, 0, 2), 0, "late")
+		}
+		return nil
+	}
+	must(t, o.Publish([]plan.Part{part}))
+	if late == nil || len(b.keys(t)) != 2 {
+		t.Errorf("the late attempt ends with %v; there is %q", late, b.keys(t))
+	}
+}
+
+// TestPublishedDuringReserve lets another job publish between the reads of Reserve and its write, so the manifest that it has read is outdated.
+func TestPublishedDuringReserve(t *testing.T) {
+	for _, old := range []bool{false, true} {
+		for mode, want := range map[plan.Mode]string{plan.Replace: "other", plan.Append: "other new"} {
+			b := newBucket()
+			if old {
+				must(t, embedded(b, "words-old-0", plan.Create, []string{"old"}))
+				want = "old " + want
+			}
+			var once sync.Mutex
+			b.Fail = func(method, key string) error {
+				if method == "Put" && key == reservation && once.TryLock() {
+					return embedded(b, "words-2e-0", plan.Append, []string{"other"})
+				}
+				return nil
+			}
+			err := embedded(b, job, mode, []string{"new"})
+			got := b.published(t)
+			if strings.Join(got, " ") != want || len(b.keys(t)) != len(got)+1 || (err == nil) != (mode == plan.Append) || errors.Is(err, storage.ErrMaybePublished) {
+				t.Errorf("mode %d: published %q, want %q; there is %q; error %v", mode, got, want, b.keys(t), err)
+			}
+		}
+	}
+}
+
+// TestRemovedBeforeManifest removes the parts and the reservation just before the first commit, as an abort by version 1.8 does, which ignores
+// the decision.
+func TestRemovedBeforeManifest(t *testing.T) {
+	b := newBucket()
+	b.Fail = func(method, key string) error {
+		if method == "Put" && key == manifestKey {
+			return b.Memory.Delete(t.Context(), b.keys(t)...)
+		}
+		return nil
+	}
+	if err := embedded(b, job, plan.Create, []string{"new"}); err == nil || len(b.keys(t)) > 0 {
+		t.Errorf("there is %q; error %v", b.keys(t), err)
+	}
+}
